@@ -51,8 +51,9 @@ class Fetcher final : private RequestLinkEvents {
   // After a refusal; doubles up to the last one.
   static constexpr Duration kFirstBackoff = std::chrono::milliseconds(5);
   static constexpr Duration kLastBackoff = std::chrono::seconds(1);
-  // How long a request is held for a flush that it is to report.
-  static constexpr Duration kFlushPatience = std::chrono::milliseconds(2);
+  // How long a request is held for a flush that it is to report. What the leader gets
+  // meanwhile would wait for that flush in any case: a disk has one round at a time.
+  static constexpr Duration kFlushPatience = std::chrono::milliseconds(10);
   // None is held for so long after a record where memory is enough: who writes there waits for the
   // next request, and for no disk.
   static constexpr Duration kMemoryPause = std::chrono::milliseconds(100);

@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -33,25 +34,6 @@ class CurrentLoop {
 
 constexpr Instant kNever = Instant::max();
 
-// Sleeps for at most `timeout` (negative: without limit). Kernels before 5.11 know milliseconds
-// only; there the time is rounded up, so that a timer is never early and never spun for.
-int wait_for_events(int epoll, epoll_event* events, int count, Duration timeout) {
-  static bool precise = true;
-  if (precise) {
-    const int64_t us = std::max<int64_t>(timeout.count(), 0);
-    const timespec spec{us / 1000000, (us % 1000000) * 1000};
-    const int n =
-        ::epoll_pwait2(epoll, events, count, timeout.count() < 0 ? nullptr : &spec, nullptr);
-    if (n >= 0 || (errno != ENOSYS && errno != EPERM)) return n;
-    precise = false;
-  }
-  int ms = -1;
-  if (timeout.count() >= 0) {
-    ms = static_cast<int>(std::min<int64_t>((timeout.count() + 999) / 1000, 3600 * 1000));
-  }
-  return ::epoll_wait(epoll, events, count, ms);
-}
-
 }  // namespace
 
 EventLoop::EventLoop() : woke_at_(system_clock().now()) {
@@ -59,11 +41,14 @@ EventLoop::EventLoop() : woke_at_(system_clock().now()) {
   PCHECK(epoll_ >= 0) << "cannot create an epoll descriptor";
   wake_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   PCHECK(wake_ >= 0) << "cannot create an eventfd";
-  // Edge-triggered: each write is one event, and nobody has to read the counter back.
+  alarm_ = ::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
+  PCHECK(alarm_ >= 0) << "cannot create a timerfd";
+  // Edge-triggered: each write and each ring is one event, and nobody has to read a counter back.
   epoll_event event{};
   event.events = EPOLLIN | EPOLLET;
   event.data.ptr = nullptr;
   PCHECK(::epoll_ctl(epoll_, EPOLL_CTL_ADD, wake_, &event) == 0);
+  PCHECK(::epoll_ctl(epoll_, EPOLL_CTL_ADD, alarm_, &event) == 0);
 }
 
 EventLoop::~EventLoop() {
@@ -72,6 +57,7 @@ EventLoop::~EventLoop() {
     stopped_ = true;
   }
   discard_everything();
+  ::close(alarm_);
   ::close(wake_);
   ::close(epoll_);
 }
@@ -190,22 +176,34 @@ void EventLoop::turn(Instant limit) {
   if (running_.empty()) running_.swap(batch);  // keeps the capacity
 }
 
+void EventLoop::wake_no_later_than(Instant when) {
+  if (alarm_at_ <= when) return;
+  alarm_at_ = when;
+  ++alarms_set_;
+  const int64_t us = when.time_since_epoch().count();  // system_clock() is CLOCK_MONOTONIC
+  const itimerspec once{.it_interval = {}, .it_value = {us / 1000000, us % 1000000 * 1000}};
+  PCHECK(::timerfd_settime(alarm_, TFD_TIMER_ABSTIME, &once, nullptr) == 0);
+}
+
 void EventLoop::sleep_and_dispatch(bool wait, Instant limit) {
-  Duration timeout(0);
+  bool sleeps = false;
   if (wait) {
     drop_cancelled_timers();
     const Instant until = timers_.empty() ? limit : std::min(limit, timers_.front().when);
-    timeout = until == kNever ? Duration(-1) : std::max(Duration(0), until - now());
+    // For a time that has passed since the loop woke, the alarm rings at once.
+    sleeps = until > woke_at_;
+    if (sleeps) wake_no_later_than(until);
   }
   constexpr int kEvents = 256;
   epoll_event events[kEvents];
-  const int count = wait_for_events(epoll_, events, kEvents, timeout);
+  const int count = ::epoll_wait(epoll_, events, kEvents, sleeps ? -1 : 0);
   PCHECK(count >= 0 || errno == EINTR) << "epoll_wait failed";
   if (wait) {
     MutexLock lock(mutex_);
     asleep_ = false;
   }
   woke_at_ = now();
+  if (alarm_at_ <= woke_at_) alarm_at_ = kNever;
   if (count < 0 && interrupted_ != nullptr) interrupted_->ready(0);
   for (int i = 0; i < count; ++i) {
     auto* watch = static_cast<Watch*>(events[i].data.ptr);

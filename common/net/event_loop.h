@@ -5,6 +5,11 @@
 // with no tick; descriptors are watched edge-triggered, so that no system call is made to change
 // interest. Why that is safe: the queue is the only state that other threads touch, under one
 // mutex, and the loop looks into it once more, under the same mutex, before it goes to sleep.
+//
+// The sleep itself has no time limit, which the kernel would set and take back each time. One alarm
+// (timerfd) stays set across sleeps instead, and is only ever brought forward: the timer of a
+// request, cancelled long before it is due, costs no system call. An alarm that has lost its timer
+// wakes the loop once for nothing.
 
 #pragma once
 
@@ -74,6 +79,8 @@ class EventLoop final : public Executor {
   Instant woke_at() const { return woke_at_; }
   // Those that are set, and cancelled ones that linger.
   size_t timers_kept() const { return timers_.size(); }
+  // How often the kernel was told when to wake the loop.
+  uint64_t alarms_set() const { return alarms_set_; }
 
  private:
   struct Timer {
@@ -88,13 +95,17 @@ class EventLoop final : public Executor {
   // runs descriptors, timers that are due, and tasks.
   void turn(Instant limit);
   void sleep_and_dispatch(bool wait, Instant limit);
+  void wake_no_later_than(Instant when);
   void run_due_timers(Instant due);
   void drop_cancelled_timers();
   void discard_everything();
   void wake();
 
   int epoll_ = -1;
-  int wake_ = -1;  // eventfd
+  int wake_ = -1;                      // eventfd
+  int alarm_ = -1;                     // timerfd
+  Instant alarm_at_ = Instant::max();  // max: not set, or it has rung
+  uint64_t alarms_set_ = 0;
   Instant woke_at_;
   Watcher* interrupted_ = nullptr;
   std::unique_ptr<char[]> scratch_;

@@ -126,6 +126,42 @@ TEST(EventLoop, TimersSetAndCancelledOverAndOverDoNotPileUp) {
   EXPECT_LT(loop.timers_kept(), 100U);
 }
 
+// As a request's: set, slept on, cancelled.
+TEST(EventLoop, TimersThatAreCancelledInTimeShareOneAlarm) {
+  EventLoop loop;
+  LoopThread other("answers");
+  int left = 1000;
+  std::function<void()> ask = [&] {
+    const TimerId timer = loop.after(seconds(5), [] {});
+    other.loop().post([&, timer] {
+      loop.post([&, timer] {
+        loop.cancel(timer);
+        if (--left > 0) ask();
+      });
+    });
+  };
+  ask();
+  ASSERT_TRUE(run(loop, [&] { return left == 0; }));
+  EXPECT_LE(loop.alarms_set(), 2U);
+}
+
+TEST(EventLoop, TheAlarmOfACancelledTimerHoldsUpNeitherAnEarlierNorALaterOne) {
+  for (const Duration cancelled : {Duration(milliseconds(20)), Duration(seconds(8))}) {
+    EventLoop loop;
+    LoopThread other("wakes");
+    const Instant start = loop.now();
+    const TimerId timer = loop.after(cancelled, [] {});
+    bool ran = false;
+    auto replace = [&] {
+      loop.cancel(timer);
+      loop.after(milliseconds(40), [&] { ran = true; });
+    };
+    other.loop().post([&] { other.loop().after(milliseconds(5), [&] { loop.post(replace); }); });
+    ASSERT_TRUE(run(loop, [&] { return ran; }));
+    EXPECT_LT(loop.now(), start + seconds(8));
+  }
+}
+
 TEST(EventLoop, DropsWhatIsPostedAfterItStopped) {
   auto payload = std::make_shared<int>(1);
   EventLoop loop;
