@@ -32,8 +32,10 @@ struct ConnectionLimits {
   size_t in_flight_requests = 64;
   // Answers that are ready but wait for one before them.
   size_t held_back_bytes = size_t{64} << 20;
-  // Bytes of requests whose frames are still held by their handlers.
-  size_t request_bytes = size_t{128} << 20;
+  // Bytes of those requests; one is taken whatever its size. So far a producer with acks=all gets
+  // ahead of the followers: more would only wait, in front of everybody else's records, and fall
+  // out of the tail cache.
+  size_t request_bytes = size_t{16} << 20;
 };
 
 class Connection final : public LinkSink,

@@ -194,6 +194,16 @@ TEST(Connection, BeyondTheLimitOfRequestsInFlightItIsMuted) {
   }
 }
 
+TEST(Connection, BeyondTheLimitOfBytesInFlightItIsMutedAndNoRequestIsTooLargeForIt) {
+  KafkaPort port({}, {.request_bytes = 10});
+  port.add_topic("board");
+  auto client = port.connect();
+  for (int32_t i = 0; i < 2; ++i) client->send(request_frame(parked_fetch("board", 200), 11, i));
+  port.simulation.run_for(milliseconds(100));
+  EXPECT_EQ(port.metrics.apis[1].requests.value(), 1);
+  EXPECT_TRUE(port.until([&] { return client->frames.size() == 2; }));
+}
+
 TEST(Connection, AClientThatLeavesTakesItsParkedFetchWithIt) {
   KafkaPort port;
   port.add_topic("board");

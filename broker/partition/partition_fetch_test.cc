@@ -173,6 +173,19 @@ TEST_F(PartitionFetch, ABatchThatNobodyCanOpenTakesNoReplicaOutOfService) {
 
 // ---- What has to come from the disk ----
 
+TEST_F(TwoNodes, AFollowerThatIsSomeLargeBatchesBehindIsServedFromMemory) {
+  lead(kSelf);
+  for (int i = 0; i < 8; ++i) a.produce({.value = std::string(900'000, 'v')});
+  const uint64_t before = a.disk.bytes_read();
+  replicate(a, b);
+  EXPECT_EQ(a.partition->view().high_watermark, Offset{8});
+  EXPECT_EQ(a.disk.bytes_read(), before);
+  // What is committed makes room.
+  a.produce({});
+  EXPECT_GT(a.fetch(0).records.size(), 0u);
+  EXPECT_GT(a.disk.bytes_read(), before);
+}
+
 class PartitionWithoutTail : public TwoNodes {
  protected:
   // Two replicas hold one record; the log of one of them keeps nothing in memory.

@@ -207,6 +207,7 @@ std::optional<ProduceAnswer> PartitionShell::append(const Checked& checked, int1
   } else {
     const Instant now = around_.clock.now();
     core_.before_append(log_->end(), now);
+    log_->expect_reads(core_.high_watermark());
     absl::StatusOr<storage::Appended> appended =
         log_->append_as_leader(checked.bytes, core_.leader_epoch(), around_.clock.wall());
     // Nothing that a client sends takes a replica out of service.

@@ -130,6 +130,53 @@ TEST(TailCache, KeepsTheLastTwoChunksAndGivesWholeBatches) {
   EXPECT_TRUE(budget.take(TailCache::kChunkBytes * 2)) << "all of it was given back";
 }
 
+// Of batches that need a large chunk each.
+struct BusyTail {
+  explicit BusyTail(TailBudget& budget) : cache(budget) { cache.keep_from(Offset{0}); }
+  void append(int batches, size_t bytes = 900'000) {
+    for (int i = 0; i < batches; ++i, ++end) {
+      const std::string batch = stored(client_batch(1, std::string(bytes, 'v')), end, 0);
+      cache.append(Offset{end}, Offset{end + 1}, {batch});
+    }
+  }
+  int64_t oldest() const {
+    int64_t offset = end;
+    while (const auto got = cache.read(Offset{offset - 1}, 1, Offset{end}, true)) {
+      EXPECT_EQ(kafka::BatchView::parse(got->view())->base_offset(), Offset{--offset});
+    }
+    return offset;
+  }
+  TailCache cache;
+  int64_t end = 0;
+};
+
+TEST(TailCache, KeepsWhatIsStillToBeReadUpToTheLimitOfALog) {
+  TailBudget budget(TailBudget::kDefaultBytes);
+  BusyTail tail(budget);
+  tail.append(10);
+  EXPECT_EQ(tail.oldest(), 0);
+  tail.cache.keep_from(Offset{4});
+  EXPECT_EQ(tail.oldest(), 4);
+  tail.append(20);
+  EXPECT_EQ(tail.oldest(), 14);
+  tail.cache.keep_from(Offset{30});
+  EXPECT_EQ(tail.oldest(), 28);
+  tail.append(1, TailCache::kLogBytes);
+  EXPECT_EQ(tail.oldest(), 31);
+  EXPECT_TRUE(budget.take(budget.all())) << "all of it was given back";
+}
+
+TEST(TailCache, BusyLogsLeaveHalfOfTheBudgetToTheOthers) {
+  TailBudget budget(size_t{8} << 20);
+  BusyTail busy(budget), second(budget), quiet(budget);
+  busy.append(10);
+  second.append(1);
+  quiet.append(1, 100);
+  EXPECT_EQ(busy.oldest(), 6);
+  EXPECT_EQ(second.oldest(), 1);
+  EXPECT_EQ(quiet.oldest(), 0);
+}
+
 TEST(FileCache, ClosesOthersAtItsLimitAndNeverOneThatIsHeld) {
   MemoryDisk disk;
   FileCache cache(2);

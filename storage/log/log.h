@@ -158,6 +158,9 @@ class Log {
   // what to fetch first (read_around_lock()). To find their place it may wait all the same.
   virtual absl::StatusOr<Buffer> read(Offset from, size_t max_bytes, Offset below,
                                       bool at_least_one, ColdBytes* cold = nullptr) const = 0;
+  // Advice of a leader: what lies at or above `from` is about to be read, and is best kept in
+  // memory (tail_cache.h). Holds until the next call, or an append as follower.
+  virtual void expect_reads(Offset from) = 0;
   // Behind the closed segments from `from` on of which compaction left one batch without records.
   virtual Offset skip_emptied(Offset from) const = 0;
   // How many bytes the batches from the one that holds `from` to before the one that holds `to`

@@ -128,6 +128,7 @@ TEST_F(Logs, OnlyAFollowersPagesThatNobodyReadsAreGivenBack) {
     const std::optional<FlushWork> work = log_->begin_flush(0);
     EXPECT_TRUE(work.has_value());
     EXPECT_TRUE(log_->complete_flush(work->ticket, absl::OkStatus()));
+    EXPECT_EQ(work->unread.to % (2 << 20), 0U) << "a large page that is cut stays in memory";
     return work->unread.file == nullptr ? 0 : (work->unread.to - work->unread.from) >> 20;
   };
   grow(20, /*as_follower=*/true);

@@ -150,7 +150,8 @@ absl::StatusOr<Appended> SegmentedLog::append_as_leader(std::string_view bytes, 
     next = next.next();
   }
   const Offset first = end_;
-  RETURN_IF_ERROR(append(batches, first, pieces, bytes.size(), epoch, now));
+  RETURN_IF_ERROR(append(batches, pieces, bytes.size(), epoch, now));
+  tail_.append(first, end_, pieces);
   copied_ = false;
   return Appended{first, end_};
 }
@@ -195,15 +196,22 @@ absl::StatusOr<Appended> SegmentedLog::append_as_follower(std::string_view bytes
   const Offset first = end_;
   if (batches.empty()) return Appended{first, first};
   const std::array<std::string_view, 2> pieces = {cut, bytes.substr(cut.size(), size - cut.size())};
-  RETURN_IF_ERROR(append(batches, first, pieces, size, kNoLeaderEpoch, now));
+  RETURN_IF_ERROR(append(batches, pieces, size, kNoLeaderEpoch, now));
+  // Hardly anybody reads a follower's log but the journal, and that takes only what is small.
+  constexpr size_t kCached = size_t{64} << 10;
+  if (size <= kCached) {
+    tail_.keep_from(end_);
+    tail_.append(first, end_, pieces);
+  } else {
+    tail_.clear();
+  }
   copied_ = true;
   return Appended{first, end_};
 }
 
 // `epoch`: of all batches; none: each carries its own.
-absl::Status SegmentedLog::append(const Batches& batches, Offset first,
-                                  absl::Span<const std::string_view> pieces, size_t size,
-                                  LeaderEpoch epoch, WallTime now) {
+absl::Status SegmentedLog::append(const Batches& batches, absl::Span<const std::string_view> pieces,
+                                  size_t size, LeaderEpoch epoch, WallTime now) {
   // This replica began an epoch as leader, and wrote nothing in it. The file must not name it over
   // what an older one wrote, which a start would take for damage.
   if ((epoch == kNoLeaderEpoch ? batches.front().leader_epoch() : epoch) < last_epoch()) {
@@ -240,7 +248,6 @@ absl::Status SegmentedLog::append(const Batches& batches, Offset first,
     end_ = advance(end_, int64_t{batch.last_offset_delta()} + 1);
     last_ = {of_batch, batch.stored_crc()};
   }
-  tail_.append(first, end_, pieces);
   return absl::OkStatus();
 }
 
@@ -384,11 +391,12 @@ std::optional<FlushWork> SegmentedLog::for_the_journal(size_t room) {
 // write.
 FlushWork::Pages SegmentedLog::take_unread_pages() {
   constexpr uint64_t kKept = uint64_t{16} << 20;
-  constexpr uint64_t kAtOnce = uint64_t{1} << 20;
+  // The page cache holds aligned pieces up to this size, and keeps one that a range only cuts.
+  constexpr uint64_t kAtOnce = uint64_t{2} << 20;
   const uint64_t size = active().size();
   if (size < looked_to_) looked_to_ = 0;  // another segment, or a shorter one
   if (size < looked_to_ + kKept + kAtOnce) return {};
-  const uint64_t from = std::exchange(looked_to_, size - kKept);
+  const uint64_t from = std::exchange(looked_to_, (size - kKept) / kAtOnce * kAtOnce);
   if (std::exchange(read_, false) || !copied_) return {};
   return {active().file().value_or(nullptr), from, looked_to_};
 }

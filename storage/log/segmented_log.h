@@ -44,6 +44,7 @@ class SegmentedLog final : public Log {
 
   absl::StatusOr<Buffer> read(Offset from, size_t max_bytes, Offset below, bool at_least_one,
                               ColdBytes* cold) const override;
+  void expect_reads(Offset from) override { tail_.keep_from(from); }
   Offset skip_emptied(Offset from) const override;
   absl::StatusOr<uint64_t> bytes_between(Offset from, Offset to) const override;
   absl::StatusOr<std::optional<TimestampHit>> find_timestamp(int64_t timestamp_ms,
@@ -101,9 +102,8 @@ class SegmentedLog final : public Log {
   absl::Status usable() const;
   absl::Status failed_with(const absl::Status& status);
 
-  absl::Status append(const Batches& batches, Offset first,
-                      absl::Span<const std::string_view> pieces, size_t size, LeaderEpoch epoch,
-                      WallTime now);
+  absl::Status append(const Batches& batches, absl::Span<const std::string_view> pieces,
+                      size_t size, LeaderEpoch epoch, WallTime now);
   absl::StatusOr<int64_t> newest_record_ms(Segment& segment) const;
   absl::Status settle_truncation();
   absl::Status roll_before(const Batches& batches, size_t bytes, WallTime now);

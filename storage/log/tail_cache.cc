@@ -10,6 +10,7 @@ namespace barnabas::storage {
 namespace {
 
 constexpr size_t kEntrySpacing = 4096;
+constexpr size_t kNewest = 2;  // chunks that stay for whoever may come
 
 }  // namespace
 
@@ -17,31 +18,50 @@ void TailCache::append(Offset base, Offset next, absl::Span<const std::string_vi
   size_t size = 0;
   for (const std::string_view piece : pieces) size += piece.size();
   appended_ = true;
-  if (size > kChunkBytes) return clear();
-  if (current_.bytes == nullptr || current_.used + size > kChunkBytes || current_.next != base) {
-    if (current_.bytes != nullptr && current_.next != base) clear();
-    release(previous_);
-    previous_ = std::exchange(current_, {});
-    if (!budget_.take(kChunkBytes)) return;
-    // Not zeroed: pages that no append reaches are never touched.
-    current_.bytes = std::make_shared_for_overwrite<char[]>(kChunkBytes);
-  }
-  if (current_.entries.empty() ||
-      current_.used - current_.entries.back().position >= kEntrySpacing) {
-    current_.entries.push_back({base, static_cast<uint32_t>(current_.used)});
+  if (!chunks_.empty() && chunks_.back().next != base) clear();
+  const bool fits = !chunks_.empty() && chunks_.back().used + size <= chunks_.back().capacity;
+  if (!fits && !add_chunk(size)) return clear();
+  Chunk& chunk = chunks_.back();
+  if (chunk.entries.empty() || chunk.used - chunk.entries.back().position >= kEntrySpacing) {
+    chunk.entries.push_back({base, static_cast<uint32_t>(chunk.used)});
   }
   for (const std::string_view piece : pieces) {
-    std::memcpy(current_.bytes.get() + current_.used, piece.data(), piece.size());
-    current_.used += piece.size();
+    std::memcpy(chunk.bytes.get() + chunk.used, piece.data(), piece.size());
+    chunk.used += piece.size();
   }
-  current_.next = next;
+  chunk.next = next;
+}
+
+bool TailCache::add_chunk(size_t least) {
+  if (least > kLogBytes / kNewest) return false;
+  drop_unwanted(kNewest - 1);
+  const bool large = chunks_.size() >= kNewest || least > kChunkBytes;
+  const size_t capacity = std::max(least, large ? 2 * kChunkBytes : kChunkBytes);
+  // Large ones leave half of the budget alone: a few busy logs must not take it from many others.
+  while (capacity_ + capacity > kLogBytes ||
+         !budget_.take(capacity, large ? budget_.all() / 2 : 0)) {
+    if (chunks_.empty()) return false;
+    drop_oldest();
+  }
+  capacity_ += capacity;
+  Chunk& chunk = chunks_.emplace_back();
+  // Not zeroed: pages that no append reaches are never touched.
+  chunk.bytes = std::make_shared_for_overwrite<char[]>(capacity);
+  chunk.capacity = capacity;
+  return true;
+}
+
+void TailCache::keep_from(Offset offset) {
+  wanted_from_ = offset;
+  drop_unwanted(kNewest);
 }
 
 std::optional<Buffer> TailCache::read(Offset from, size_t max_bytes, Offset below,
                                       bool at_least_one) const {
-  if (current_.holds(from)) return read_chunk(current_, from, max_bytes, below, at_least_one);
-  if (previous_.holds(from)) return read_chunk(previous_, from, max_bytes, below, at_least_one);
-  return std::nullopt;
+  const auto chunk = std::partition_point(chunks_.begin(), chunks_.end(),
+                                          [from](const Chunk& each) { return each.next <= from; });
+  if (chunk == chunks_.end() || from < chunk->entries.front().base) return std::nullopt;
+  return read_chunk(*chunk, from, max_bytes, below, at_least_one);
 }
 
 std::optional<Buffer> TailCache::read_chunk(const Chunk& chunk, Offset from, size_t max_bytes,
@@ -67,17 +87,21 @@ std::optional<Buffer> TailCache::read_chunk(const Chunk& chunk, Offset from, siz
 }
 
 void TailCache::clear() {
-  release(current_);
-  release(previous_);
+  while (!chunks_.empty()) drop_oldest();
 }
 
 void TailCache::drop_if_idle() {
   if (!std::exchange(appended_, false)) clear();
 }
 
-void TailCache::release(Chunk& chunk) {
-  if (chunk.bytes != nullptr) budget_.give_back(kChunkBytes);
-  chunk = {};
+void TailCache::drop_unwanted(size_t but_newest) {
+  while (chunks_.size() > but_newest && chunks_.front().next <= wanted_from_) drop_oldest();
+}
+
+void TailCache::drop_oldest() {
+  budget_.give_back(chunks_.front().capacity);
+  capacity_ -= chunks_.front().capacity;
+  chunks_.erase(chunks_.begin());
 }
 
 }  // namespace barnabas::storage

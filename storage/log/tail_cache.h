@@ -2,8 +2,11 @@
 // are served without a system call and without another copy: what read() returns is a share in the
 // chunk that the append copied its bytes into.
 //
-//   chunk   [ batches appended ...........|  free  ]      at most two per log: current, previous
+//   chunk   [ batches appended ...........|  free  ]
 //                     ^ a read's slice
+//
+// A log holds its newest two chunks, and before them those that somebody is known to come for: on a
+// leader, what is not committed yet.
 //
 // Appends write behind what readers can see, and bytes once written never change, so a slice may be
 // read on another thread while the chunk grows. Truncation forgets the chunks; slices given out
@@ -31,23 +34,30 @@ class TailBudget {
  public:
   // Named limit: all tail caches of one disk together.
   static constexpr size_t kDefaultBytes = size_t{64} << 20;
-  explicit TailBudget(size_t bytes) : left_(static_cast<int64_t>(bytes)) {}
+  explicit TailBudget(size_t bytes) : all_(bytes), left_(static_cast<int64_t>(bytes)) {}
 
-  bool take(size_t bytes) {
-    if (left_.fetch_sub(static_cast<int64_t>(bytes)) >= static_cast<int64_t>(bytes)) return true;
+  size_t all() const { return all_; }
+  // Only if `leaving` bytes are left afterwards.
+  bool take(size_t bytes, size_t leaving = 0) {
+    const int64_t had = left_.fetch_sub(static_cast<int64_t>(bytes));
+    if (had >= static_cast<int64_t>(bytes + leaving)) return true;
     give_back(bytes);
     return false;
   }
   void give_back(size_t bytes) { left_.fetch_add(static_cast<int64_t>(bytes)); }
 
  private:
+  const size_t all_;
   std::atomic<int64_t> left_;
 };
 
 class TailCache {
  public:
-  // Named limit: the size of a chunk. A log holds at most two.
+  // The usual size of a chunk. A read gives no more than one chunk holds, so they are twice as
+  // large, which is what a follower asks for, while readers are behind.
   static constexpr size_t kChunkBytes = size_t{512} << 10;
+  // Named limit: all chunks of one log together.
+  static constexpr size_t kLogBytes = size_t{16} << 20;
 
   explicit TailCache(TailBudget& budget) : budget_(budget) {}
   ~TailCache() { clear(); }
@@ -56,6 +66,8 @@ class TailCache {
 
   // `pieces` in a row are whole batches that begin at `base` and end before `next`.
   void append(Offset base, Offset next, absl::Span<const std::string_view> pieces);
+  // What lies at or above `offset` is still to be read, and stays as far as the limits allow.
+  void keep_from(Offset offset);
   // As Log::read; nothing if `from` is not in memory.
   std::optional<Buffer> read(Offset from, size_t max_bytes, Offset below, bool at_least_one) const;
   void clear();
@@ -69,20 +81,22 @@ class TailCache {
   };
   struct Chunk {
     std::shared_ptr<char[]> bytes;
+    size_t capacity = 0;
     size_t used = 0;
     Offset next;                 // behind the last batch
     std::vector<Entry> entries;  // ascending; at least kEntrySpacing bytes apart
-    bool holds(Offset offset) const {
-      return !entries.empty() && offset >= entries.front().base && offset < next;
-    }
   };
   static std::optional<Buffer> read_chunk(const Chunk& chunk, Offset from, size_t max_bytes,
                                           Offset below, bool at_least_one);
-  void release(Chunk& chunk);
+  // False: there is no memory for it.
+  bool add_chunk(size_t least);
+  void drop_unwanted(size_t but_newest);
+  void drop_oldest();
 
   TailBudget& budget_;
-  Chunk current_;
-  Chunk previous_;
+  std::vector<Chunk> chunks_;  // oldest first, none empty, each continues the one before
+  size_t capacity_ = 0;        // of all of them
+  Offset wanted_from_{INT64_MAX};
   bool appended_ = false;
 };
 
