@@ -237,6 +237,17 @@ TEST_F(NodeMembers, RefusalsSayWhy) {
   EXPECT_TRUE(cluster.remove_voter((leader + 1) % 3, std::nullopt, seconds(5)).ok());
 }
 
+TEST_F(NodeMembers, AChangeThatTheVoteFileCouldNotHoldIsRefused) {
+  NodeCluster cluster(5, 1, 2, /*domain=*/std::string(241, 'x'));  // names of 253 characters
+  for (size_t i = 0; i < 7; ++i) cluster.start(i);
+  work(cluster, 1);
+  EXPECT_TRUE(add(cluster, 5).ok());
+  const absl::Status seventh = add(cluster, 6);
+  EXPECT_TRUE(absl::IsFailedPrecondition(seventh)) << seventh;
+  EXPECT_TRUE(cluster.remove_voter(5, std::nullopt, seconds(5)).ok());
+  work(cluster, 1);
+}
+
 TEST_F(NodeMembers, ANewVoterThatDoesNotGetOnIsGivenUp) {
   NodeCluster cluster(3, 1, 1);
   cluster.start_all();

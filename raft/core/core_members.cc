@@ -15,6 +15,22 @@
 #include "raft/core/core.h"
 
 namespace barnabas::raft {
+namespace {
+
+// Named limit: a slot of the vote file holds two configurations (vote_file.h). Enough for six
+// voters with the longest names that DNS has.
+constexpr size_t kConfigurationBytes = 1700;
+
+absl::Status can_be_remembered(const Configuration& configuration) {
+  const size_t bytes = encode_configuration(configuration).size();
+  if (bytes <= kConfigurationBytes) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(configuration.voters.size(), " voters with their host names take ", bytes,
+                   " bytes, and a change can record ", kConfigurationBytes,
+                   ": use shorter names, or fewer voters"));
+}
+
+}  // namespace
 
 // Whose answers mean anything: those of the electorate, and of everybody who is fed.
 bool Core::hears(const VoterId& voter) const {
@@ -141,6 +157,7 @@ void Core::on(VoterAdded event) {
     may = absl::AlreadyExistsError(
         absl::StrCat("controller ", event.voter.id.value(), " votes already"));
   }
+  if (may.ok()) may = can_be_remembered(configuration().with(event.voter, event.endpoint));
   if (!may.ok()) {
     out_->changed = std::move(may);
     return;
@@ -205,6 +222,7 @@ void Core::on(VoterRemoved event) {
                                                        " can be reached, which is no majority"));
     }
   }
+  if (may.ok()) may = can_be_remembered(configuration());
   if (!may.ok()) {
     out_->changed = std::move(may);
     return;

@@ -7,12 +7,12 @@
 
 namespace barnabas::raft::testing {
 
-NodeCluster::NodeCluster(size_t founders, uint64_t seed, size_t joiners)
+NodeCluster::NodeCluster(size_t founders, uint64_t seed, size_t joiners, const std::string& domain)
     : simulation_(seed), network_(simulation_), random_(simulation_.random().fork("cluster")) {
   const size_t members = founders + joiners;
   std::vector<Voter> peers;
   for (size_t i = 0; i < members; ++i) {
-    const std::string name = absl::StrCat("controller-", i + 1);
+    const std::string name = absl::StrCat("controller-", i + 1, domain);
     const Endpoint endpoint{name, 9093};
     network_.assign(endpoint, name);
     peers.push_back({ControllerId{static_cast<int32_t>(i + 1)}, Uuid(), endpoint});

@@ -37,7 +37,8 @@ struct Member {
 class NodeCluster {
  public:
   // `joiners` more name the others and themselves as peers; they found nothing.
-  explicit NodeCluster(size_t members, uint64_t seed = 1, size_t joiners = 0);
+  explicit NodeCluster(size_t members, uint64_t seed = 1, size_t joiners = 0,
+                       const std::string& domain = "");
   ~NodeCluster();
 
   Member& member(size_t i) { return *members_[i]; }
