@@ -295,10 +295,12 @@ TEST_F(PartitionFollow, S17_WhereALogWasStartedAnewIsReportedOnceThatIsOnDisk) {
   ASSERT_EQ(b.partition->view().log_end, Offset{3});
   report(a, b);
   EXPECT_TRUE(a.proposer.proposals.empty());
+  EXPECT_EQ(b.partition->checkpoint().recovery_point, Offset{0}) << "nor promised to a start";
   b.disk.hold_syncs(false);
   run();
   report(a, b);
   EXPECT_EQ(a.proposer.proposals.size(), 1u);
+  EXPECT_EQ(b.partition->checkpoint().recovery_point, Offset{3});
 }
 
 TEST_F(PartitionFollow, S13_AnEmptyLogGoesBackToALeaderThatWasElectedUncleanly) {
