@@ -44,7 +44,8 @@ class Bench:
         cluster = Cluster(directory)
         cluster.settings = dict(settings or {})
         cluster.bin = self.binaries
-        cluster.define(3, 3, self.args.controller_port, self.args.kafka_port)
+        apart = 20 * len(self.clusters)  # from the ports of those that still run
+        cluster.define(3, 3, self.args.controller_port + apart, self.args.kafka_port + apart)
         self.clusters.append(cluster)
         return cluster
 

@@ -1,0 +1,61 @@
+#!/usr/bin/env python3
+"""Measures this build beside others: one cluster of each, the same load on one after the other.
+
+    benchmarks/beside_build.py --other /tmp/before          /tmp/before holds the two daemons
+    benchmarks/beside_build.py sync --other /tmp/before --runs 15 --seconds 1
+
+Sections: sync throughput.
+A shared machine changes its speed by more than most changes gain. So the runs are short and many,
+and what counts is the median of the ratios within a turn.
+"""
+
+import os
+import sys
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+
+from bench import Bench, main  # noqa: E402
+
+
+class BesideBuild(Bench):
+    def sync(self):
+        self.in_turn("sync", 1, {"CPU us per record": lambda out: out["server_cpu_us_per_record"],
+                                 "p50 us": lambda out: out["ack_us"]["p50"]})
+
+    def throughput(self):
+        self.in_turn("produce", 6, {"CPU-s per GB": lambda out: out["server_cpu_s_per_gb"],
+                                    "MB/s": lambda out: out["mb_s"]})
+
+    def in_turn(self, mode, partitions, figures):
+        def load(cluster):
+            return self.kload(cluster, mode, "--topic", "load", "--seconds", self.args.seconds)
+
+        clusters = {}
+        for name, binaries in [("this", self.binaries), *zip(self.args.other, self.args.other)]:
+            cluster = clusters[name] = self.fresh()
+            cluster.bin = os.path.abspath(binaries)
+            cluster.up()
+            self.create(cluster, "load", partitions, "-c", f"acks.durability={self.args.durability}")
+            load(cluster)  # files and memory are made
+        order = list(clusters)
+        for _ in range(self.args.runs):
+            order.reverse()
+            turn = {name: load(clusters[name]) for name in order}
+            for figure, of in figures.items():
+                for name in clusters:
+                    self.note(f"{figure}: {name}", of(turn[name]))
+                for name in self.args.other:
+                    self.note(f"{figure}: this / {name}", round(of(turn["this"]) / of(turn[name]), 3))
+        for cluster in clusters.values():
+            self.end(cluster)
+
+
+def options(parser):
+    parser.add_argument("--other", action="append", required=True, metavar="DIRECTORY",
+                        help="the binaries of another build; may be given several times")
+    parser.add_argument("--durability", choices=["durable", "replicated"], default="durable")
+    parser.set_defaults(runs=11, seconds=2)
+
+
+if __name__ == "__main__":
+    sys.exit(main(BesideBuild, ["sync", "throughput"], __doc__, {"kload": "benchmarks/kload"}, options))
