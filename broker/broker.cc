@@ -353,10 +353,10 @@ void Broker::serve() {
 absl::Status Broker::open_listeners(bool chosen_by_kernel) {
   for (size_t i = 0; i < config_.listeners.size(); ++i) {
     if ((config_.listeners[i].bind.port == 0) != chosen_by_kernel) continue;
-    auto endpoint = server_->listen(config_.listeners[i].name, config_.listeners[i].bind);
-    if (!endpoint.ok()) {
-      return annotate(endpoint.status(), absl::StrCat("listener ", config_.listeners[i].name));
-    }
+    const std::string& name = config_.listeners[i].name;
+    const bool for_brokers = config_.listeners.size() > 1 && name == config_.inter_broker_listener;
+    auto endpoint = server_->listen(name, config_.listeners[i].bind, for_brokers);
+    if (!endpoint.ok()) return annotate(endpoint.status(), absl::StrCat("listener ", name));
     endpoints_[i] = *endpoint;
   }
   return absl::OkStatus();

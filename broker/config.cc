@@ -333,6 +333,8 @@ void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
   out.auto_create_topics = reader.boolean("auto.create.topics.enable", true);
   out.delete_topics = reader.boolean("delete.topic.enable", true);
   out.request_max_bytes = size("socket.request.max.bytes", out.request_max_bytes, 1024, INT32_MAX);
+  out.queued_request_bytes =
+      reader.number("queued.max.request.bytes", out.queued_request_bytes, -1, INT64_MAX);
   out.max_connections = size("max.connections", out.max_connections, 1, INT32_MAX);
   out.max_connections_per_ip =
       size("max.connections.per.ip", out.max_connections_per_ip, 1, INT32_MAX);

@@ -46,7 +46,8 @@ struct BrokerConfig {
   bool auto_create_topics = true;
   bool delete_topics = true;
   size_t request_max_bytes = 104'857'600;
-  size_t max_connections = INT32_MAX;  // and never all files that may be open
+  int64_t queued_request_bytes = int64_t{1} << 30;  // 0 or less: no limit, as in Kafka
+  size_t max_connections = INT32_MAX;               // and never all files that may be open
   size_t max_connections_per_ip = INT32_MAX;
   Duration connections_idle{std::chrono::minutes(10)};
   size_t fetch_max_bytes = 57'671'680;

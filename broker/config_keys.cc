@@ -56,6 +56,7 @@ constexpr std::string_view kEffective[] = {
     "offsets.topic.segment.bytes",
     "process.roles",
     "producer.id.expiration.ms",
+    "queued.max.request.bytes",
     "replica.fetch.max.bytes",
     "replica.fetch.response.max.bytes",
     "replica.fetch.wait.max.ms",

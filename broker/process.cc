@@ -12,15 +12,20 @@
 namespace barnabas::broker {
 namespace {
 
-// Named limit: of the files that may be open, so many (or half of them) are never connections.
+// Named limit: of the files that may be open, so many (or half of them) are never clients'
+// connections. An eighth of those may be other brokers'.
 constexpr size_t kOtherFiles = 8192;
 
 TcpOptions tcp_options(const BrokerConfig& config) {
   TcpOptions tcp;
   tcp.max_frame_bytes = config.request_max_bytes;
+  tcp.max_unfinished_bytes =
+      config.queued_request_bytes > 0 ? static_cast<size_t>(config.queued_request_bytes) : SIZE_MAX;
   // The others are for what lies on the disk.
   const size_t files = raise_file_limit();
-  tcp.max_connections = std::min(config.max_connections, files - std::min(files / 2, kOtherFiles));
+  const size_t others = std::min(files / 2, kOtherFiles);
+  tcp.max_connections = std::min(config.max_connections, files - others);
+  tcp.reserved_connections = others / 8;
   tcp.max_connections_per_ip = config.max_connections_per_ip;
   tcp.idle_timeout = std::max(config.connections_idle, Duration::zero());
   return tcp;

@@ -97,7 +97,6 @@ constexpr std::string_view kNotNeeded[] = {
     "offsets.load.buffer.size",
     "offsets.topic.compression.codec",
     "producer.purgatory.purge.interval.requests",
-    "queued.max.request.bytes",
     "queued.max.requests",
     "quota.window.num",
     "quota.window.size.seconds",

@@ -107,7 +107,7 @@ constexpr ConfigKey kStaticKeys[] = {
         1),
     key("max.connections", KeyType::kInt, "2147483647",
         "The most connections that the broker holds. The limit of open files (ulimit -Hn) holds, "
-        "too.",
+        "too. The inter-broker listener, if it is one of several, has a reserve beyond it.",
         1, kIntMax),
     key("max.connections.per.ip", KeyType::kInt, "2147483647",
         "The most connections that the broker holds from one address.", 1, kIntMax),
@@ -142,6 +142,10 @@ constexpr ConfigKey kStaticKeys[] = {
     key("producer.id.expiration.ms", KeyType::kInt, "86400000",
         "After how long without a batch a producer's state is forgotten, in milliseconds.", 1000,
         kIntMax),
+    key("queued.max.request.bytes", KeyType::kLong, "1073741824",
+        "The most bytes of large requests that are on their way in, over all connections; further "
+        "ones wait. -1: no limit.",
+        -1),
     key("replica.fetch.max.bytes", KeyType::kInt, "1048576",
         "The most bytes of one partition that a follower asks for at once.", 1024, kIntMax),
     key("replica.fetch.response.max.bytes", KeyType::kInt, "10485760",

@@ -78,7 +78,8 @@ Server::Server(Transport& transport, std::vector<Executor*> loops, api::Services
 
 Server::~Server() = default;
 
-absl::StatusOr<Endpoint> Server::listen(const std::string& name, const Endpoint& at) {
+absl::StatusOr<Endpoint> Server::listen(const std::string& name, const Endpoint& at,
+                                        bool for_brokers) {
   auto accept = [open = open_, shards = shards_, name, &services = services_, limits = limits_](
                     Channel, LinkPtr link) {
     if (!open->load(std::memory_order_acquire)) return;  // dropping the link closes it
@@ -87,8 +88,10 @@ absl::StatusOr<Endpoint> Server::listen(const std::string& name, const Endpoint&
       return shard->add(std::move(link), name, services, limits);
     }
   };
-  auto listening =
-      transport_.listen(at, {Channel::kKafka, Channel::kFetch, Channel::kReport}, loops_, accept);
+  // The first one says whom it is meant for.
+  std::vector<Channel> channels = {Channel::kFetch, Channel::kReport};
+  channels.insert(for_brokers ? channels.end() : channels.begin(), Channel::kKafka);
+  auto listening = transport_.listen(at, std::move(channels), loops_, accept);
   if (!listening.ok()) return listening.status();
   Endpoint endpoint = (*listening)->endpoint();
   listening_.push_back(*std::move(listening));

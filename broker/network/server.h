@@ -20,8 +20,10 @@ class Server {
   ~Server();
 
   // Listens at `at` for the listener `name`; gives the real endpoint. Connections are closed at
-  // once until open() is called.
-  absl::StatusOr<Endpoint> listen(const std::string& name, const Endpoint& at);
+  // once until open() is called. `for_brokers`: clients have another listener, and this one takes
+  // connections also when they have used up max.connections (KIP-402).
+  absl::StatusOr<Endpoint> listen(const std::string& name, const Endpoint& at,
+                                  bool for_brokers = false);
   void open();
 
   // Stops listening, lets connections send what they have queued for a moment, closes them. `done`

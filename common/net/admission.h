@@ -11,13 +11,18 @@
 #include <utility>
 
 #include "common/mutex.h"
+#include "common/net/frame_memory.h"
+#include "common/net/tcp.h"
 
 namespace barnabas {
 
 class Admission : public std::enable_shared_from_this<Admission> {
  public:
-  Admission(size_t max_connections, size_t max_connections_per_ip)
-      : max_(max_connections), max_per_ip_(max_connections_per_ip) {}
+  explicit Admission(const TcpOptions& options)
+      : max_(options.max_connections),
+        max_per_ip_(options.max_connections_per_ip),
+        reserved_(options.reserved_connections),
+        frames_(options.max_unfinished_bytes) {}
 
   class Ticket {
    public:
@@ -29,6 +34,8 @@ class Admission : public std::enable_shared_from_this<Admission> {
     ~Ticket() {
       if (from_ != nullptr) from_->leave(ip_);
     }
+    // What all who were admitted share; nullptr without an admission.
+    FrameMemory* frames() const { return from_ == nullptr ? nullptr : &from_->frames_; }
 
    private:
     std::shared_ptr<Admission> from_;
@@ -36,9 +43,9 @@ class Admission : public std::enable_shared_from_this<Admission> {
   };
 
   // Nothing when a limit is reached; `limit` then says which.
-  std::optional<Ticket> admit(const std::string& ip, const char*& limit) {
+  std::optional<Ticket> admit(const std::string& ip, Channel channel, const char*& limit) {
     MutexLock lock(mutex_);
-    if (count_ >= max_) {
+    if (count_ >= max_ + (channel == Channel::kKafka ? 0 : reserved_)) {
       limit = "max.connections, or that of open files,";
       return std::nullopt;
     }
@@ -68,6 +75,8 @@ class Admission : public std::enable_shared_from_this<Admission> {
 
   const size_t max_;
   const size_t max_per_ip_;
+  const size_t reserved_;
+  FrameMemory frames_;
   Mutex mutex_;
   size_t count_ GUARDED_BY(mutex_) = 0;
   absl::flat_hash_map<std::string, size_t> by_ip_ GUARDED_BY(mutex_);

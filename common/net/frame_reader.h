@@ -41,6 +41,8 @@ class FrameReader {
   std::span<char> room();
   void filled(size_t count) { have_ += count; }
 
+  // The length of the incomplete frame; 0 between frames.
+  size_t unfinished() const { return inside_ ? length_ : 0; }
   size_t limit() const { return limit_; }
   // The length that was refused.
   int32_t refused_length() const { return refused_length_; }

@@ -21,9 +21,7 @@ EventLoop& event_loop(Executor& executor) {
 }  // namespace
 
 struct TcpTransport::Shared {
-  explicit Shared(TcpOptions o)
-      : options(o),
-        admission(std::make_shared<Admission>(o.max_connections, o.max_connections_per_ip)) {}
+  explicit Shared(TcpOptions o) : options(o), admission(std::make_shared<Admission>(o)) {}
   const TcpOptions options;
   const std::shared_ptr<Admission> admission;
   Resolver resolver;

@@ -16,6 +16,11 @@ struct TcpOptions {
   // For accepted links: a frame above this is refused when its length arrives, closed(kProtocol).
   // What comes on a dialled link was asked for.
   size_t max_frame_bytes = 100 * 1024 * 1024;
+  // For accepted links: frames above 64 KiB that are on their way in, together (frame_memory.h). A
+  // link that finds no room is not read until there is.
+  size_t max_unfinished_bytes = size_t{1} << 30;
+  // One that has room and falls silent is closed(kTimeout) after once or twice this time.
+  Duration unfinished_timeout = std::chrono::seconds(30);
   // send() returns false while more than this is queued on one link.
   size_t max_queued_bytes = 64 * 1024 * 1024;
   // For dialled links: how long one address may take; closed(kTimeout) when none has answered. To
@@ -29,6 +34,9 @@ struct TcpOptions {
   // listeners.
   size_t max_connections = 100000;
   size_t max_connections_per_ip = 100000;
+  // So many more than max_connections on listeners that are meant for brokers: those whose first
+  // channel is not kKafka.
+  size_t reserved_connections = 0;
   // How long a probe waits before it says "unknown".
   Duration probe_timeout = std::chrono::milliseconds(300);
 };

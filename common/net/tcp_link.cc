@@ -21,6 +21,7 @@ namespace {
 constexpr size_t kBytesPerTurn = 1024 * 1024;
 // And after so many frames: small requests are much work for few bytes.
 constexpr int kFramesPerTurn = 256;
+constexpr Duration kAskForMemoryAgain = std::chrono::milliseconds(10);
 
 void set_socket_options(int socket) {
   const int on = 1;
@@ -98,6 +99,7 @@ TcpLink::~TcpLink() {
   loop_.cancel(connect_timer_);
   loop_.cancel(idle_timer_);
   loop_.cancel(close_timer_);
+  give_memory_back();
   if (watch_ != nullptr) loop_.unwatch(watch_);
 }
 
@@ -197,6 +199,7 @@ void TcpLink::read_some() {
     }
     if (!readable_) return;
     if (taken >= kBytesPerTurn) return read_later();
+    if (!take_memory()) return;
     const std::span<char> room = reader_.room();
     const iovec into[2] = {{room.data(), room.size()}, {loop_.scratch(), EventLoop::kScratchBytes}};
     const ssize_t n = ::readv(socket_.get(), into, 2);
@@ -230,6 +233,7 @@ bool TcpLink::deliver(std::string_view bytes) {
     switch (reader_.next(bytes, frame)) {
       case FrameReader::Result::kFrame:
         --frames_left_;
+        give_memory_back();
         sink_->frame(std::move(frame));
         if (*destroyed || state_ == State::kClosed) return false;
         continue;
@@ -258,6 +262,42 @@ void TcpLink::read_later() {
     link.read_posted_ = false;
     link.ready(0);
   }));
+}
+
+bool TcpLink::take_memory() {
+  const size_t length = reader_.unfinished();
+  FrameMemory* const memory = ticket_.frames();
+  if (length <= FrameReader::kFirstStep || memory_taken_ > 0 || memory == nullptr) return true;
+  loop_.cancel(frame_timer_);
+  if (memory->take(length)) {
+    memory_taken_ = length;
+    watch_frame();
+    return true;
+  }
+  static LogLimit limit(std::chrono::seconds(10));
+  if (limit.admit(loop_.woke_at()).has_value()) {
+    LOG(WARNING) << "a request of " << length << " bytes from " << peer_
+                 << " waits for memory: others that have not arrived whole fill their part of "
+                 << "queued.max.request.bytes=" << options_.max_unfinished_bytes
+                 << ". Usual cause: many large requests over slow networks; raise it if this stays";
+  }
+  frame_timer_ =
+      loop_.after(kAskForMemoryAgain, if_alive(self_, [](TcpLink& link) { link.ready(0); }));
+  return false;
+}
+
+void TcpLink::give_memory_back() {
+  if (frame_timer_ != 0) loop_.cancel(std::exchange(frame_timer_, 0));
+  if (memory_taken_ > 0) ticket_.frames()->give_back(std::exchange(memory_taken_, 0));
+}
+
+void TcpLink::watch_frame() {
+  auto look = [since = loop_.now()](TcpLink& link) {
+    // While it is muted, the silence is ours.
+    if (link.muted_ || link.last_activity_ > since) return link.watch_frame();
+    link.finish(Close::kTimeout);
+  };
+  frame_timer_ = loop_.after(options_.unfinished_timeout, if_alive(self_, look));
 }
 
 bool TcpLink::send(BufferChain frame) {
@@ -338,6 +378,7 @@ void TcpLink::finish(Close why) {
   socket_.reset();
   queue_.clear();
   unparsed_.clear();
+  give_memory_back();
   if (sink_ != nullptr) sink_->closed(why);
 }
 

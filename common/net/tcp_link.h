@@ -60,6 +60,10 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   // False: the link is gone, closed, or does not want more now.
   bool deliver(std::string_view bytes);
   void read_later();
+  // For the incomplete frame. False: there is none now, and it is tried again in a moment.
+  bool take_memory();
+  void give_memory_back();
+  void watch_frame();
   void flush();  // within the loop's own calls: may end the link
   void finish(Close why);
   void finish_later(Close why);
@@ -88,6 +92,8 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   bool read_posted_ = false;
   FrameReader reader_;
   std::string unparsed_;  // received before mute() and not yet cut into frames
+  size_t memory_taken_ = 0;
+  TimerId frame_timer_ = 0;  // without memory: to ask again; with it: to see the frame get on
 
   bool writable_ = false;
   bool in_loop_call_ = false;  // answers wait for its end

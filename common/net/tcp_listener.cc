@@ -87,7 +87,7 @@ class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop:
   void admit(Fd socket) {
     const Endpoint peer = peer_address(socket.get()).endpoint();
     const char* limit = nullptr;
-    auto ticket = admission_->admit(peer.host, limit);
+    auto ticket = admission_->admit(peer.host, channel_, limit);
     if (!ticket.has_value()) {
       static LogLimit lines(std::chrono::seconds(1));
       if (const auto held_back = lines.admit(loops_[0]->woke_at())) {

@@ -13,12 +13,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "common/bytes.h"
 #include "common/net/event_loop.h"
 #include "common/net/tcp_link.h"
 
@@ -200,6 +202,73 @@ TEST_F(Tcp, ConnectionsBeyondTheLimitAreClosedAtOnceAndPlacesAreGivenBack) {
   const int fourth = raw_connection();
   EXPECT_TRUE(run([&] { return accepted_.size() == 2; }));
   for (const int fd : {second, third, fourth}) ::close(fd);
+}
+
+class TcpWithLittleMemory : public Tcp {
+ protected:
+  static constexpr int32_t kLarge = 200'000;
+
+  void listen_for_one_large_frame(Duration patience = seconds(60)) {
+    TcpOptions options;
+    options.max_unfinished_bytes = size_t{3} * kLarge;
+    options.unfinished_timeout = patience;
+    listen(options);
+  }
+  // A connection that has room for a frame, and has sent one byte of it.
+  Fd begin_frame(int32_t length) {
+    Fd socket(raw_connection());
+    char header[sizeof length];
+    store_big_endian(header, length);
+    for (const std::string_view bytes : {std::string_view(header, sizeof header), {"x", 1}}) {
+      write_all(socket.get(), bytes);
+      // What is sent later has come, so this has been read.
+      EXPECT_TRUE(arrives(send_frame(1)));
+    }
+    return socket;
+  }
+  // On a connection of its own; gives the frame.
+  std::string send_frame(size_t length) {
+    Accepted& client = *clients_.emplace_back(new Accepted);
+    client.link = transport_->dial(listening_->endpoint(), Channel::kKafka, loop_, client.sink);
+    std::string frame(length, static_cast<char>('a' + clients_.size()));
+    client.link->send({Buffer::copy(frame)});
+    return frame;
+  }
+  bool arrives(const std::string& frame, Duration limit = seconds(10)) {
+    const auto has_it = [&](const auto& one) { return one->sink.frames == std::vector{frame}; };
+    return run([&] { return std::any_of(accepted_.begin(), accepted_.end(), has_it); }, limit);
+  }
+
+  std::vector<std::unique_ptr<Accepted>> clients_;
+};
+
+TEST_F(TcpWithLittleMemory, LargeFramesWaitForAnUnfinishedOneAndSmallOnesDoNot) {
+  listen_for_one_large_frame();
+  Fd unfinished = begin_frame(kLarge);
+  const std::string first = send_frame(kLarge), second = send_frame(kLarge);
+  EXPECT_TRUE(arrives(send_frame(FrameReader::kFirstStep)));
+  EXPECT_FALSE(arrives(first, milliseconds(100)));
+  unfinished.reset();
+  EXPECT_TRUE(arrives(first));
+  EXPECT_TRUE(arrives(second));
+}
+
+TEST_F(TcpWithLittleMemory, AHugeUnfinishedFrameHoldsUpNoOrdinaryOne) {
+  listen_for_one_large_frame();
+  const Fd unfinished = begin_frame(100'000'000);
+  EXPECT_TRUE(arrives(send_frame(kLarge)));
+}
+
+TEST_F(TcpWithLittleMemory, AFrameThatIsAloneMayBeLargerThanTheLimit) {
+  listen_for_one_large_frame();
+  EXPECT_TRUE(arrives(send_frame(size_t{5} * kLarge)));
+}
+
+TEST_F(TcpWithLittleMemory, WhoHoldsMemoryAndFallsSilentIsClosed) {
+  listen_for_one_large_frame(milliseconds(300));
+  const Fd unfinished = begin_frame(kLarge);
+  EXPECT_TRUE(arrives(send_frame(kLarge)));
+  EXPECT_EQ(accepted_[0]->sink.why, Close::kTimeout);
 }
 
 TEST_F(Tcp, APortInUseNamesItsHolder) {
