@@ -48,6 +48,7 @@ EventLoop::EventLoop() : woke_at_(system_clock().now()) {
   event.events = EPOLLIN | EPOLLET;
   event.data.ptr = nullptr;
   PCHECK(::epoll_ctl(epoll_, EPOLL_CTL_ADD, wake_, &event) == 0);
+  event.data.ptr = &alarm_;
   PCHECK(::epoll_ctl(epoll_, EPOLL_CTL_ADD, alarm_, &event) == 0);
 }
 
@@ -203,7 +204,12 @@ void EventLoop::sleep_and_dispatch(bool wait, Instant limit) {
     asleep_ = false;
   }
   woke_at_ = now();
-  if (alarm_at_ <= woke_at_) alarm_at_ = kNever;
+  // Before any watcher, which may run this loop in its turn.
+  for (int i = 0; i < count; ++i) {
+    if (events[i].data.ptr != &alarm_) continue;
+    events[i].data.ptr = nullptr;
+    alarm_at_ = kNever;
+  }
   if (count < 0 && interrupted_ != nullptr) interrupted_->ready(0);
   for (int i = 0; i < count; ++i) {
     auto* watch = static_cast<Watch*>(events[i].data.ptr);
