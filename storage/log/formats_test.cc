@@ -175,6 +175,8 @@ TEST(TailCache, BusyLogsLeaveHalfOfTheBudgetToTheOthers) {
   EXPECT_EQ(busy.oldest(), 6);
   EXPECT_EQ(second.oldest(), 1);
   EXPECT_EQ(quiet.oldest(), 0);
+  quiet.append(3, 400'000);
+  EXPECT_EQ(quiet.oldest(), 2) << "two usual chunks, where there is no room for a large one";
 }
 
 TEST(FileCache, ClosesOthersAtItsLimitAndNeverOneThatIsHeld) {

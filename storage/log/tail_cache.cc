@@ -35,11 +35,13 @@ void TailCache::append(Offset base, Offset next, absl::Span<const std::string_vi
 bool TailCache::add_chunk(size_t least) {
   if (least > kLogBytes / kNewest) return false;
   drop_unwanted(kNewest - 1);
-  const bool large = chunks_.size() >= kNewest || least > kChunkBytes;
-  const size_t capacity = std::max(least, large ? 2 * kChunkBytes : kChunkBytes);
-  // Large ones leave half of the budget alone: a few busy logs must not take it from many others.
-  while (capacity_ + capacity > kLogBytes ||
-         !budget_.take(capacity, large ? budget_.all() / 2 : 0)) {
+  size_t capacity = 0;
+  while (true) {
+    const bool large = chunks_.size() >= kNewest || least > kChunkBytes;
+    capacity = std::max(least, large ? 2 * kChunkBytes : kChunkBytes);
+    // A few busy logs must not take the budget from many others.
+    const size_t leaving = large ? budget_.all() / 2 : 0;
+    if (capacity_ + capacity <= kLogBytes && budget_.take(capacity, leaving)) break;
     if (chunks_.empty()) return false;
     drop_oldest();
   }
