@@ -4,7 +4,7 @@
     benchmarks/beside_build.py --other /tmp/before          /tmp/before holds the two daemons
     benchmarks/beside_build.py sync --other /tmp/before --runs 15 --seconds 1
 
-Sections: sync throughput.
+Sections: sync throughput paced.
 A shared machine changes its speed by more than most changes gain. So the runs are short and many,
 and what counts is the median of the ratios within a turn.
 """
@@ -26,9 +26,14 @@ class BesideBuild(Bench):
         self.in_turn("produce", 6, {"CPU-s per GB": lambda out: out["server_cpu_s_per_gb"],
                                     "MB/s": lambda out: out["mb_s"]})
 
-    def in_turn(self, mode, partitions, figures):
+    def paced(self):
+        self.in_turn("e2e", 6, {"end to end p50 us": lambda out: out["e2e_us"]["p50"],
+                                "end to end p99 us": lambda out: out["e2e_us"]["p99"]},
+                     "--rate", 1000, "--linger-ms", 0, "--warmup", 1, "--set", "max.in.flight=5")
+
+    def in_turn(self, mode, partitions, figures, *words):
         def load(cluster):
-            return self.kload(cluster, mode, "--topic", "load", "--seconds", self.args.seconds)
+            return self.kload(cluster, mode, "--topic", "load", "--seconds", self.args.seconds, *words)
 
         clusters = {}
         for name, binaries in [("this", self.binaries), *zip(self.args.other, self.args.other)]:
@@ -58,4 +63,5 @@ def options(parser):
 
 
 if __name__ == "__main__":
-    sys.exit(main(BesideBuild, ["sync", "throughput"], __doc__, {"kload": "benchmarks/kload"}, options))
+    sys.exit(main(BesideBuild, ["sync", "throughput", "paced"], __doc__,
+                  {"kload": "benchmarks/kload"}, options))
