@@ -208,7 +208,7 @@ constexpr int kReplicas = 3;  // 0 leads
 using Store = std::function<void(int replica, int i, std::string_view batch)>;
 
 // A client sends a batch to a leader, that to two followers; each stores it and answers. No
-// protocol, no event loop, one address space: no cluster that takes these steps costs less. Gives
+// protocol, no event loop, one address space: a yardstick for clusters that take the steps. Gives
 // the microseconds of processor time of the three replicas for one batch.
 double relay(size_t bytes, int times, const Store& store) {
   const std::array<std::array<int, 2>, kReplicas> links = {connected(), connected(), connected()};
