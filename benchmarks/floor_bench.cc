@@ -25,7 +25,7 @@
 #include <vector>
 
 #include "common/crc32c.h"
-#include "storage/aligned_bytes.h"
+#include "storage/disk/aligned_bytes.h"
 
 DEFINE_string(directory, "/var/tmp", "Where three files of 256 MiB may be written.");
 DEFINE_int32(times, 2000, "How often each step is done.");

@@ -19,10 +19,10 @@
 #include "controller/decide/create_topics.h"
 #include "controller/decide/fencing.h"
 #include "controller/decide/partition_sweep.h"
-#include "controller/store_rows.h"
+#include "controller/state/store_rows.h"
 #include "metadata/image.h"
 #include "metadata/records.h"
-#include "storage/metadata_store.h"
+#include "storage/kv/metadata_store.h"
 
 DEFINE_int32(partitions, 100'000, "in all");
 DEFINE_int32(topics, 1'000, "that share them");

@@ -21,12 +21,12 @@
 #include <thread>
 #include <vector>
 
+#include "common/grpc/real_transport.h"
 #include "common/net/event_loop.h"
-#include "common/net/real_transport.h"
-#include "common/process.h"
+#include "common/process/process.h"
 #include "common/random.h"
-#include "raft/node.h"
-#include "storage/posix_disk.h"
+#include "raft/node/node.h"
+#include "storage/disk/posix_disk.h"
 
 DEFINE_double(seconds, 3, "of each load");
 DEFINE_int32(bytes, 100, "of each entry");

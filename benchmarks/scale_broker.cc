@@ -25,8 +25,8 @@
 #include <vector>
 
 #include "benchmarks/light_broker.h"
+#include "common/grpc/real_transport.h"
 #include "common/net/event_loop.h"
-#include "common/net/real_transport.h"
 #include "metadata/records.h"
 
 DEFINE_int32(id, 1, "the broker's id");

@@ -8,10 +8,10 @@
 #include <thread>
 #include <vector>
 
-#include "broker/config.h"
+#include "broker/config/config.h"
 #include "cli/json_text.h"
-#include "common/properties.h"
-#include "controller/config.h"
+#include "common/config/properties.h"
+#include "controller/server/config.h"
 
 namespace barnabas::cli {
 namespace {

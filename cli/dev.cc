@@ -17,8 +17,8 @@
 #include "cli/dev_signals.h"
 #include "cli/json_text.h"
 #include "common/clock.h"
-#include "common/logging.h"
-#include "common/process.h"
+#include "common/process/logging.h"
+#include "common/process/process.h"
 
 namespace barnabas::cli {
 namespace {

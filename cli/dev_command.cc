@@ -16,7 +16,7 @@
 #include <string_view>
 #include <system_error>
 
-#include "common/process.h"
+#include "common/process/process.h"
 
 namespace barnabas::cli {
 namespace {

@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "broker/process.h"
+#include "broker/server/process.h"
 #include "cli/dev_plan.h"
 #include "common/net/event_loop.h"
-#include "controller/process.h"
+#include "controller/server/process.h"
 
 namespace barnabas::cli {
 

@@ -17,8 +17,8 @@
 #include <utility>
 
 #include "cli/output.h"
+#include "common/config/properties.h"
 #include "common/net/port_holder.h"
-#include "common/properties.h"
 
 namespace barnabas::cli {
 namespace {

@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "broker/config.h"
+#include "broker/config/config.h"
 #include "cli/dev_ports.h"
 #include "cli/local_options.h"
 #include "cli/problem.h"
-#include "controller/config.h"
+#include "controller/server/config.h"
 
 namespace barnabas::cli {
 

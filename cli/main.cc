@@ -20,7 +20,7 @@
 #include "cli/kafka_tools/tools.h"
 #include "cli/run_verb.h"
 #include "cli/watch.h"
-#include "common/process.h"
+#include "common/process/process.h"
 #include "common/random.h"
 #include "common/uuid.h"
 #include "common/version.h"

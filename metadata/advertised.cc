@@ -17,11 +17,11 @@ namespace {
 
 constexpr size_t kHostMax = 255;
 
-absl::string_view absl_view(std::string_view text) { return {text.data(), text.size()}; }
+absl::string_view to_absl(std::string_view text) { return {text.data(), text.size()}; }
 
 std::vector<std::string> entries_of(std::string_view text) {
   std::vector<std::string> out;
-  for (absl::string_view part : absl::StrSplit(absl_view(text), ',', absl::SkipWhitespace())) {
+  for (absl::string_view part : absl::StrSplit(to_absl(text), ',', absl::SkipWhitespace())) {
     out.emplace_back(absl::StripAsciiWhitespace(part));
   }
   return out;
@@ -99,8 +99,7 @@ absl::StatusOr<std::string> checked_advertised(std::string_view text, const Brok
     absl::StrAppend(&out, out.empty() ? "" : ",", address.name, "://",
                     to_string(Endpoint{address.host, address.port}));
   }
-  if (out.empty())
-    return wrong(absl_view(text), "it names no address; delete the setting instead.");
+  if (out.empty()) return wrong(to_absl(text), "it names no address; delete the setting instead.");
   return out;
 }
 

@@ -6,7 +6,7 @@ namespace barnabas::metadata {
 
 namespace {
 
-constexpr int64_t kIntMax = INT32_MAX;
+constexpr int64_t kInt32Max = INT32_MAX;
 constexpr int64_t kLongMax = INT64_MAX;
 constexpr std::string_view kLongMaxText = "9223372036854775807";
 constexpr std::string_view kCodecs = "uncompressed,zstd,lz4,snappy,gzip,producer";
@@ -117,7 +117,7 @@ constexpr ConfigKey kTopicKeys[] = {
      "log.segment.bytes", 14},
     {"segment.index.bytes", KeyType::kInt, "10485760",
      "The size of a segment's index. No effect: indexes grow as needed.",
-     "log.index.size.max.bytes", 4, kIntMax, "", kNoEffect},
+     "log.index.size.max.bytes", 4, kInt32Max, "", kNoEffect},
     {"segment.jitter.ms", KeyType::kLong, "0",
      "The most that is taken off segment.ms, another part for each segment, so that they are not "
      "all rolled at once; in milliseconds.",
@@ -134,7 +134,7 @@ constexpr ConfigKey kBrokerOnlyKeys[] = {
     {"default.replication.factor", KeyType::kInt, "1",
      "How many replicas a topic gets that is created without saying it.", "", 1, 32767},
     {"num.partitions", KeyType::kInt, "1",
-     "How many partitions a topic gets that is created without saying it.", "", 1, kIntMax},
+     "How many partitions a topic gets that is created without saying it.", "", 1, kInt32Max},
 };
 
 }  // namespace

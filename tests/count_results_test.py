@@ -126,8 +126,7 @@ class CountResults(unittest.TestCase):
             env={"PATH": f"{self.directory}/bin:{os.environ['PATH']}", "XDG_CACHE_HOME": self.directory})
         self.assertEqual((ran.returncode, ran.stdout.splitlines()[1:]), (1, [
             "FAILED Debian packages", "FAILED Python clients", "FAILED other clients", "FAILED lint",
-            "FAILED bazel exited with status 2", "FAILED bazel exited with status 2",
-            "0 passed, 6 failed"]), ran.stderr)
+            "FAILED bazel exited with status 2", "0 passed, 5 failed"]), ran.stderr)
 
     def test_several_runs_are_added_up(self):
         self.ran("//a:one_test", "FAILED", GOOD, BAD)

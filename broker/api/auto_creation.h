@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/controller_session.h"
+#include "broker/session/controller_session.h"
 #include "common/executor.h"
 #include "common/mutex.h"
 

@@ -7,8 +7,8 @@
 //   advertised.listeners   changed for this broker > this broker's file > built in
 //
 // Defaults for topics that stand in a file are the cluster's from the broker's first start on
-// (broker/topic_defaults.h). There they can be changed, and so a broker shows them as changed for
-// all; a topic shows them as this file's for as long as they are.
+// (broker/config/topic_defaults.h). There they can be changed, and so a broker shows them as
+// changed for all; a topic shows them as this file's for as long as they are.
 //
 // Texts are borrowed from the image, from `Options` and from static tables: use the views under the
 // image's reader lock.

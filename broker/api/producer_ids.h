@@ -9,7 +9,7 @@
 #include <deque>
 #include <utility>
 
-#include "broker/controller_session.h"
+#include "broker/session/controller_session.h"
 #include "common/executor.h"
 #include "common/mutex.h"
 

@@ -1,5 +1,5 @@
 // What the Kafka port counts. Plain relaxed atomics, one cache line's worth of work a request; the
-// daemon copies them into its registry when somebody looks (broker/metrics.h).
+// daemon copies them into its registry when somebody looks (broker/metrics/metrics.h).
 
 #pragma once
 
@@ -7,7 +7,7 @@
 #include <cstdint>
 
 #include "common/clock.h"
-#include "common/histogram.h"
+#include "common/metrics/histogram.h"
 
 namespace barnabas::api {
 

@@ -9,14 +9,14 @@
 #include <string>
 #include <vector>
 
-#include "broker/advertised_map.h"
 #include "broker/api/networks.h"
 #include "broker/api/request_metrics.h"
 #include "broker/api/unreached_clients.h"
-#include "broker/controller_session.h"
-#include "broker/host_facts.h"
+#include "broker/config/advertised_map.h"
+#include "broker/config/host_facts.h"
 #include "broker/partition/partitions.h"
 #include "broker/replication/lost_leaders.h"
+#include "broker/session/controller_session.h"
 #include "common/clock.h"
 #include "common/ids.h"
 #include "metadata/image.h"

@@ -15,10 +15,10 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/controller_session.h"
 #include "broker/group/loop_shards.h"
 #include "broker/group/offsets_topic.h"
 #include "broker/partition/partitions.h"
+#include "broker/session/controller_session.h"
 #include "common/executor.h"
 #include "common/mutex.h"
 #include "common/random.h"

@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/controller_session.h"
+#include "broker/session/controller_session.h"
 #include "common/executor.h"
 #include "common/mutex.h"
 #include "kafka/errors.h"

@@ -12,7 +12,7 @@ namespace {
 using kafka::ErrorCode;
 using std::chrono::seconds;
 
-JoinCommand consumer(std::string client) { return GroupWorld::consumer(std::move(client)); }
+JoinCommand consumer_join(std::string client) { return GroupWorld::consumer(std::move(client)); }
 
 class GroupShard : public testing::Test {
  protected:
@@ -39,7 +39,7 @@ TEST_F(GroupShard, S26_ServesNothingBeforeItIsLoaded) {
   const auto random = seeded_random(1);
   Shard shard({}, *random);
   Effects effects;
-  shard.join(1, consumer("a"), world.now(), effects);
+  shard.join(1, consumer_join("a"), world.now(), effects);
   shard.fetch_offsets(2, {"g", {}, false}, effects);
   shard.describe_group(3, {"g"}, effects);
   shard.delete_groups(4, {{"g"}}, world.now(), effects);
@@ -56,10 +56,10 @@ TEST_F(GroupShard, S26_ServesNothingBeforeItIsLoaded) {
 }
 
 TEST_F(GroupShard, S26_LosingLeadershipAnswersEverybodyWhoWaits) {
-  const auto ids = world.stable({consumer("a"), consumer("b")});
+  const auto ids = world.stable({consumer_join("a"), consumer_join("b")});
   world.commits_at_once = false;
   const Token commit = world.commit_one(10, 1, ids[0]);
-  const Token join = world.enter(consumer("c"));
+  const Token join = world.enter(consumer_join("c"));
   const Token beat = world.heartbeat({"g", 1, ids[0], {}});
   EXPECT_EQ(world.get<HeartbeatAnswer>(beat).error, ErrorCode::kRebalanceInProgress);
   world.resign();
@@ -118,7 +118,7 @@ TEST_F(GroupShard, S26_WhatIsDecidedOnAnUncommittedDeletionWaitsForIt) {
   const Token first = world.delete_groups({{"g"}});
   const Token second = world.delete_groups({{"g"}});
   const Token beat = world.heartbeat({"g", 1, "x", {}});
-  JoinCommand join = consumer("a");
+  JoinCommand join = consumer_join("a");
   join.member_id = "x";
   const Token joined = world.join(join);
   for (const Token token : {first, second, beat, joined}) EXPECT_FALSE(world.answered(token));
@@ -130,16 +130,16 @@ TEST_F(GroupShard, S26_WhatIsDecidedOnAnUncommittedDeletionWaitsForIt) {
 }
 
 TEST_F(GroupShard, S26_WhoJoinsAGroupThatIsBeingDeletedStartsANewOne) {
-  const auto ids = world.stable({consumer("a")});
+  const auto ids = world.stable({consumer_join("a")});
   world.commit_one(10, 1, ids[0]);
   world.leave({"g", {{ids[0], {}, ""}}});
   world.commits_at_once = false;
   world.delete_groups({{"g"}});
-  const Token token = world.enter(consumer("b"));
+  const Token token = world.enter(consumer_join("b"));
   EXPECT_FALSE(world.answered(token));
   world.commit_all();
   EXPECT_EQ(world.get<JoinAnswer>(token).error, ErrorCode::kMemberIdRequired);
-  JoinCommand join = consumer("b");
+  JoinCommand join = consumer_join("b");
   join.member_id = world.get<JoinAnswer>(token).member_id;
   const Token joined = world.join(join);
   world.advance(seconds(3));
@@ -148,7 +148,7 @@ TEST_F(GroupShard, S26_WhoJoinsAGroupThatIsBeingDeletedStartsANewOne) {
 }
 
 TEST_F(GroupShard, AStableGroupGoesOnWhereAnotherCoordinatorLeftIt) {
-  const auto ids = world.stable({consumer("a"), consumer("b")});
+  const auto ids = world.stable({consumer_join("a"), consumer_join("b")});
   world.commit_one(10, 1, ids[0]);
   world.restart();
   EXPECT_EQ(world.describe().state, GroupState::kStable);
@@ -161,7 +161,7 @@ TEST_F(GroupShard, AStableGroupGoesOnWhereAnotherCoordinatorLeftIt) {
 }
 
 TEST_F(GroupShard, SessionsBeginAnewWhenAGroupIsLoaded) {
-  const auto ids = world.stable({consumer("a"), consumer("b")});
+  const auto ids = world.stable({consumer_join("a"), consumer_join("b")});
   world.restart();
   world.advance(seconds(9));
   EXPECT_EQ(world.beat(ids[0], 1), ErrorCode::kNone);
@@ -171,9 +171,9 @@ TEST_F(GroupShard, SessionsBeginAnewWhenAGroupIsLoaded) {
 }
 
 TEST_F(GroupShard, AGenerationThatWasNotStoredIsNotKnownAfterARestart) {
-  const auto ids = world.stable({consumer("a")});
-  const Token second = world.enter(consumer("b"));
-  JoinCommand again = consumer("a");
+  const auto ids = world.stable({consumer_join("a")});
+  const Token second = world.enter(consumer_join("b"));
+  JoinCommand again = consumer_join("a");
   again.member_id = ids[0];
   world.join(again);
   const std::string newcomer = world.get<JoinAnswer>(second).member_id;
@@ -184,7 +184,7 @@ TEST_F(GroupShard, AGenerationThatWasNotStoredIsNotKnownAfterARestart) {
 
 TEST_F(GroupShard, AGroupThatIsLoadedAboveTheLimitGathersAnew) {
   GroupWorld large;
-  const auto ids = large.stable({consumer("a"), consumer("b"), consumer("c")});
+  const auto ids = large.stable({consumer_join("a"), consumer_join("b"), consumer_join("c")});
   Options options;
   options.max_group_size = 2;
   const auto random = seeded_random(1);
@@ -197,7 +197,7 @@ TEST_F(GroupShard, AGroupThatIsLoadedAboveTheLimitGathersAnew) {
   ASSERT_EQ(effects.rebalances.size(), 1U);
   EXPECT_EQ(effects.rebalances[0].reason.kind, RebalanceKind::kOverCapacity);
   effects = {};
-  JoinCommand again = consumer("a");
+  JoinCommand again = consumer_join("a");
   for (const Token token : {0U, 1U, 2U}) {
     again.member_id = ids[token];
     shard.join(token, again, large.now(), effects);
@@ -246,7 +246,7 @@ TEST_F(GroupShard, NonsenseInTheLogNeitherCrashesTheLoadingNorWhatFollows) {
     (void)shard.replay(key, std::string_view(value));
     Effects effects;
     shard.loaded(world.now(), effects);
-    JoinCommand join = consumer("a");
+    JoinCommand join = consumer_join("a");
     join.require_member_id = false;
     shard.join(1, join, world.now(), effects);
     shard.commit_offsets(2, {"g", -1, "", {}, -1, false, {{"t", {{0, 1, 1, ""}}}}}, world.now(),
@@ -264,7 +264,7 @@ TEST_F(GroupShard, NonsenseInTheLogNeitherCrashesTheLoadingNorWhatFollows) {
 // ---- ListGroups, DescribeGroups, DeleteGroups ----
 
 TEST_F(GroupShard, GroupsAreListedByNameStateAndType) {
-  world.stable({consumer("a")});
+  world.stable({consumer_join("a")});
   world.commit_one(10, -1, "", "simple");
   EXPECT_THAT(listed(), testing::ElementsAre("g", "simple"));
   EXPECT_THAT(listed({{"stable"}, {}}), testing::ElementsAre("g"));
@@ -287,7 +287,7 @@ TEST_F(GroupShard, S26_AGroupThatIsNotCommittedIsNotListed) {
 }
 
 TEST_F(GroupShard, AGroupIsDescribedWithItsMembers) {
-  const auto ids = world.stable({consumer("a"), consumer("b")});
+  const auto ids = world.stable({consumer_join("a"), consumer_join("b")});
   const auto answer = world.describe();
   EXPECT_EQ(answer.error, ErrorCode::kNone);
   EXPECT_EQ(answer.state, GroupState::kStable);
@@ -300,8 +300,8 @@ TEST_F(GroupShard, AGroupIsDescribedWithItsMembers) {
 }
 
 TEST_F(GroupShard, MetadataIsNotShownWhileAGroupIsNotStable) {
-  world.stable({consumer("a")});
-  world.enter(consumer("b"));
+  world.stable({consumer_join("a")});
+  world.enter(consumer_join("b"));
   const auto answer = world.describe();
   EXPECT_EQ(answer.protocol, "");
   EXPECT_EQ(answer.members[0].metadata, "");
@@ -314,9 +314,9 @@ TEST_F(GroupShard, AnUnknownGroupIsDescribedAsDead) {
 }
 
 TEST_F(GroupShard, AGroupWithMembersIsNotDeleted) {
-  const auto ids = world.stable({consumer("a")});
+  const auto ids = world.stable({consumer_join("a")});
   EXPECT_EQ(delete_group(), ErrorCode::kNonEmptyGroup);
-  world.enter(consumer("b"));
+  world.enter(consumer_join("b"));
   EXPECT_EQ(delete_group(), ErrorCode::kNonEmptyGroup);
   EXPECT_EQ(world.beat(ids[0], 1), ErrorCode::kRebalanceInProgress);
 }
@@ -326,7 +326,7 @@ TEST_F(GroupShard, AnUnknownGroupIsNotDeleted) {
 }
 
 TEST_F(GroupShard, AnEmptyGroupIsDeletedWithItsOffsets) {
-  const auto ids = world.stable({consumer("a")});
+  const auto ids = world.stable({consumer_join("a")});
   world.commit_one(10, 1, ids[0]);
   world.leave({"g", {{ids[0], {}, ""}}});
   EXPECT_EQ(delete_group(), ErrorCode::kNone);
@@ -338,7 +338,7 @@ TEST_F(GroupShard, AnEmptyGroupIsDeletedWithItsOffsets) {
 }
 
 TEST_F(GroupShard, AnEmptyGroupWithoutOffsetsGoesWithTheNextCheck) {
-  const auto ids = world.stable({consumer("a")});
+  const auto ids = world.stable({consumer_join("a")});
   world.leave({"g", {{ids[0], {}, ""}}});
   EXPECT_THAT(listed(), testing::ElementsAre("g"));
   world.advance(std::chrono::minutes(10));
@@ -349,7 +349,7 @@ TEST_F(GroupShard, AnEmptyGroupWithoutOffsetsGoesWithTheNextCheck) {
 // ---- Reasons and figures ----
 
 TEST_F(GroupShard, EveryRebalanceHasAReasonThatIsToldCountedAndShown) {
-  const auto ids = world.stable({consumer("a"), consumer("b")});
+  const auto ids = world.stable({consumer_join("a"), consumer_join("b")});
   world.leave({"g", {{ids[1], {}, "shutting down"}}});
   ASSERT_EQ(world.rebalances().size(), 2U);
   EXPECT_EQ(world.rebalances()[0].group, "g");
@@ -368,7 +368,7 @@ TEST_F(GroupShard, EveryRebalanceHasAReasonThatIsToldCountedAndShown) {
 }
 
 TEST_F(GroupShard, StatisticsCountWhatIsThere) {
-  world.stable({consumer("a"), consumer("b")});
+  world.stable({consumer_join("a"), consumer_join("b")});
   world.commit_one(10, -1, "", "simple");
   const Statistics statistics = world.shard().statistics();
   EXPECT_EQ(statistics.groups_by_state[static_cast<size_t>(GroupState::kStable)], 1U);

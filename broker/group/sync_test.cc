@@ -10,7 +10,7 @@ using kafka::ErrorCode;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-JoinCommand consumer(std::string client) { return GroupWorld::consumer(std::move(client)); }
+JoinCommand joining_consumer(std::string client) { return GroupWorld::consumer(std::move(client)); }
 
 class Sync : public testing::Test {
  protected:
@@ -18,8 +18,8 @@ class Sync : public testing::Test {
 
   // Two members, joined and not synced; the first leads.
   void join_two() {
-    const Token a = world.enter(consumer("a"));
-    const Token b = world.enter(consumer("b"));
+    const Token a = world.enter(joining_consumer("a"));
+    const Token b = world.enter(joining_consumer("b"));
     world.advance(seconds(6));
     leader = world.get<JoinAnswer>(a).member_id;
     follower = world.get<JoinAnswer>(b).member_id;
@@ -119,15 +119,15 @@ TEST_F(Sync, AnotherProtocolThanTheChosenOneIsRefused) {
 }
 
 TEST_F(Sync, WhileTheGroupGathersItIsRefused) {
-  const auto ids = world.stable({consumer("a"), consumer("b")});
-  world.enter(consumer("c"));
+  const auto ids = world.stable({joining_consumer("a"), joining_consumer("b")});
+  world.enter(joining_consumer("c"));
   EXPECT_EQ(error_of(world.sync(by(ids[1]))), ErrorCode::kRebalanceInProgress);
 }
 
 TEST_F(Sync, ANewRebalanceSendsThoseWhoWaitBack) {
   join_two();
   const Token waits = world.sync(by(follower));
-  world.enter(consumer("c"));
+  world.enter(joining_consumer("c"));
   EXPECT_EQ(error_of(waits), ErrorCode::kRebalanceInProgress);
 }
 
@@ -135,7 +135,7 @@ TEST_F(Sync, AnAssignmentThatIsOvertakenByARebalanceIsNotGivenOut) {
   join_two();
   world.commits_at_once = false;
   const Token leads = world.sync(by_leader());
-  world.enter(consumer("c"));
+  world.enter(joining_consumer("c"));
   EXPECT_EQ(error_of(leads), ErrorCode::kRebalanceInProgress);
   world.commit_all();
   EXPECT_EQ(world.describe().state, GroupState::kPreparingRebalance);
@@ -165,7 +165,7 @@ TEST_F(Sync, ALeaderThatNeverAssignsLosesItsPlace) {
     world.advance(seconds(1));
   }
   EXPECT_EQ(error_of(waits), ErrorCode::kRebalanceInProgress);
-  JoinCommand again = consumer("b");
+  JoinCommand again = joining_consumer("b");
   again.member_id = follower;
   EXPECT_EQ(world.get<JoinAnswer>(world.join(again)).leader, follower);
 }
@@ -187,7 +187,7 @@ TEST_F(Sync, AnAssignmentThatIsTooLargeToStoreIsRefusedToAll) {
 class Session : public Sync {};
 
 TEST_F(Session, AHeartbeatKeepsAMemberAlive) {
-  const auto ids = world.stable({consumer("a")});
+  const auto ids = world.stable({joining_consumer("a")});
   for (int i = 0; i < 10; ++i) {
     world.advance(milliseconds(9'999));
     EXPECT_EQ(world.beat(ids[0], 1), ErrorCode::kNone);
@@ -200,14 +200,14 @@ TEST_F(Session, AHeartbeatKeepsAMemberAlive) {
 }
 
 TEST_F(Session, AHeartbeatOfAnotherGenerationIsRefused) {
-  const auto ids = world.stable({consumer("a")});
+  const auto ids = world.stable({joining_consumer("a")});
   EXPECT_EQ(world.beat(ids[0], 0), ErrorCode::kIllegalGeneration);
   EXPECT_EQ(world.beat(ids[0], 2), ErrorCode::kIllegalGeneration);
 }
 
 TEST_F(Session, AHeartbeatOfAnUnknownMemberOrGroupIsRefused) {
   EXPECT_EQ(world.beat("x", 1), ErrorCode::kUnknownMemberId);
-  world.stable({consumer("a")});
+  world.stable({joining_consumer("a")});
   EXPECT_EQ(world.beat("x", 1), ErrorCode::kUnknownMemberId);
   EXPECT_EQ(world.beat("x", 1, ""), ErrorCode::kInvalidGroupId);
 }
@@ -218,8 +218,8 @@ TEST_F(Session, HeartbeatsBeforeTheAssignmentAreGood) {
 }
 
 TEST_F(Session, HeartbeatsWhileTheGroupGathersKeepAMemberAlive) {
-  const auto ids = world.stable({consumer("a"), consumer("b")});
-  const Token token = world.enter(consumer("c"));
+  const auto ids = world.stable({joining_consumer("a"), joining_consumer("b")});
+  const Token token = world.enter(joining_consumer("c"));
   for (int second = 0; second < 30; ++second) {
     EXPECT_EQ(world.beat(ids[0], 1), ErrorCode::kRebalanceInProgress);
     EXPECT_EQ(world.beat(ids[1], 1), ErrorCode::kRebalanceInProgress);
@@ -229,22 +229,22 @@ TEST_F(Session, HeartbeatsWhileTheGroupGathersKeepAMemberAlive) {
 }
 
 TEST_F(Session, AMemberThatDiesCausesARebalanceOfTheOthers) {
-  const auto ids = world.stable({consumer("a"), consumer("b")});
+  const auto ids = world.stable({joining_consumer("a"), joining_consumer("b")});
   for (int second = 0; second < 10; ++second) {
     world.advance(seconds(1));
     world.beat(ids[1], 1);
   }
   EXPECT_EQ(world.beat(ids[1], 1), ErrorCode::kRebalanceInProgress);
   EXPECT_EQ(world.describe().last_rebalance->kind, RebalanceKind::kSessionExpired);
-  JoinCommand again = consumer("b");
+  JoinCommand again = joining_consumer("b");
   again.member_id = ids[1];
   EXPECT_EQ(world.get<JoinAnswer>(world.join(again)).leader, ids[1]);
 }
 
 TEST_F(Session, WhoWaitsForTheCoordinatorDoesNotExpire) {
-  const auto ids = world.stable({consumer("a"), consumer("b")});
-  world.enter(consumer("c"));
-  JoinCommand again = consumer("b");
+  const auto ids = world.stable({joining_consumer("a"), joining_consumer("b")});
+  world.enter(joining_consumer("c"));
+  JoinCommand again = joining_consumer("b");
   again.member_id = ids[1];
   const Token token = world.join(again);
   for (int second = 0; second < 30; ++second) {
@@ -266,7 +266,7 @@ class Leave : public Sync {
 };
 
 TEST_F(Leave, CausesARebalanceOfThoseWhoStay) {
-  const auto ids = world.stable({consumer("a"), consumer("b")});
+  const auto ids = world.stable({joining_consumer("a"), joining_consumer("b")});
   EXPECT_EQ(leave(ids[0]).members[0].error, ErrorCode::kNone);
   EXPECT_EQ(world.beat(ids[1], 1), ErrorCode::kRebalanceInProgress);
   EXPECT_EQ(world.describe().last_rebalance->kind, RebalanceKind::kMemberLeft);
@@ -274,14 +274,14 @@ TEST_F(Leave, CausesARebalanceOfThoseWhoStay) {
 }
 
 TEST_F(Leave, OfTheLastMemberEmptiesTheGroup) {
-  const auto ids = world.stable({consumer("a")});
+  const auto ids = world.stable({joining_consumer("a")});
   leave(ids[0]);
   EXPECT_EQ(world.describe().state, GroupState::kEmpty);
   EXPECT_EQ(world.describe().generation, 2);
 }
 
 TEST_F(Leave, IsAnsweredForEachMember) {
-  const auto ids = world.stable({consumer("a"), consumer("b")});
+  const auto ids = world.stable({joining_consumer("a"), joining_consumer("b")});
   const auto answer = world.get<LeaveAnswer>(
       world.leave({"g", {{ids[0], {}, ""}, {"x", {}, ""}, {ids[0], {}, ""}}}));
   EXPECT_EQ(answer.error, ErrorCode::kNone);
@@ -298,19 +298,19 @@ TEST_F(Leave, OfAnUnknownGroupKnowsNobody) {
 }
 
 TEST_F(Leave, AnIdThatWasOnlyGivenOutLeavesWithoutARebalance) {
-  world.stable({consumer("a")});
-  const std::string pending = world.get<JoinAnswer>(world.join(consumer("b"))).member_id;
+  world.stable({joining_consumer("a")});
+  const std::string pending = world.get<JoinAnswer>(world.join(joining_consumer("b"))).member_id;
   EXPECT_EQ(leave(pending).members[0].error, ErrorCode::kNone);
   EXPECT_EQ(world.describe().state, GroupState::kStable);
-  JoinCommand late = consumer("b");
+  JoinCommand late = joining_consumer("b");
   late.member_id = pending;
   EXPECT_EQ(world.get<JoinAnswer>(world.join(late)).error, ErrorCode::kUnknownMemberId);
 }
 
 TEST_F(Leave, AParkedJoinOfTheOneWhoLeavesIsAnswered) {
-  const auto ids = world.stable({consumer("a"), consumer("b")});
-  world.enter(consumer("c"));
-  JoinCommand again = consumer("b");
+  const auto ids = world.stable({joining_consumer("a"), joining_consumer("b")});
+  world.enter(joining_consumer("c"));
+  JoinCommand again = joining_consumer("b");
   again.member_id = ids[1];
   const Token token = world.join(again);
   leave(ids[1]);
@@ -325,8 +325,8 @@ TEST_F(Leave, AParkedSyncOfTheOneWhoLeavesIsAnswered) {
 }
 
 TEST_F(Leave, OfTheOneThatTheOthersWaitForLetsThemGoOn) {
-  const auto ids = world.stable({consumer("a"), consumer("b")});
-  JoinCommand again = consumer("a");
+  const auto ids = world.stable({joining_consumer("a"), joining_consumer("b")});
+  JoinCommand again = joining_consumer("a");
   again.member_id = ids[0];
   const Token token = world.join(again);
   EXPECT_FALSE(world.answered(token));

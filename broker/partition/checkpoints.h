@@ -26,8 +26,8 @@
 
 #include "broker/partition/partition_shell.h"
 #include "common/mutex.h"
-#include "storage/data_directory.h"
-#include "storage/disk.h"
+#include "storage/directory/data_directory.h"
+#include "storage/disk/disk.h"
 
 namespace barnabas::partition {
 

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "common/random.h"
-#include "storage/memory_disk.h"
+#include "storage/testing/memory_disk.h"
 
 namespace barnabas::partition {
 namespace {

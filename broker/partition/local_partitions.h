@@ -22,7 +22,7 @@
 #include "broker/partition/partition_shell.h"
 #include "broker/partition/partitions.h"
 #include "common/mutex.h"
-#include "storage/error_policy.h"
+#include "storage/disk/error_policy.h"
 #include "storage/journal/replay.h"
 #include "storage/log/resources.h"
 

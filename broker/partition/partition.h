@@ -36,7 +36,7 @@
 #include "kafka/errors.h"
 #include "metadata/config_keys.h"
 #include "metadata/image.h"
-#include "storage/flush_scheduler.h"
+#include "storage/journal/flush_scheduler.h"
 #include "storage/log/log.h"
 
 namespace barnabas::partition {

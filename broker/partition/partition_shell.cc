@@ -9,7 +9,7 @@
 #include "broker/partition/producer_recovery.h"
 #include "common/probe.h"
 #include "common/status.h"
-#include "storage/error_policy.h"
+#include "storage/disk/error_policy.h"
 
 namespace barnabas::partition {
 

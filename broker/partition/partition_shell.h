@@ -26,7 +26,7 @@
 #include "broker/partition/refused_sequences.h"
 #include "broker/replication/follower.h"
 #include "common/mutex.h"
-#include "storage/disk.h"
+#include "storage/disk/disk.h"
 
 namespace barnabas::partition {
 

@@ -14,14 +14,14 @@
 #include "broker/partition/partition.h"
 #include "common/net/event_loop.h"
 #include "kafka/records/builder.h"
-#include "storage/memory_disk.h"
+#include "storage/testing/memory_disk.h"
 
 namespace barnabas::partition {
 namespace {
 
 using std::chrono::seconds;
 
-struct NoProposer : Proposer {
+struct IdleProposer : Proposer {
   void propose(InSyncProposal) override {}
 };
 
@@ -61,7 +61,7 @@ TEST(PartitionThreads, EveryRequestIsAnsweredOnceOnItsOwnLoop) {
   LoopThread second("io-2");
   storage::MemoryDisk disk;
   auto flusher = std::make_unique<storage::FlushScheduler>(disk, disk_thread.loop());
-  NoProposer proposer;
+  IdleProposer proposer;
   auto log = storage::Log::open(disk, "/data/t-0", {}, {});
   ASSERT_TRUE(log.ok());
   metadata::TopicSettings settings;

@@ -15,8 +15,8 @@
 #include "broker/partition/partition.h"
 #include "common/transport.h"
 #include "metadata/image.h"
-#include "storage/data_directory.h"
-#include "storage/disk.h"
+#include "storage/directory/data_directory.h"
+#include "storage/disk/disk.h"
 
 namespace barnabas::replication {
 class LostLeaders;

@@ -11,7 +11,7 @@ namespace {
 
 using kafka::ErrorCode;
 constexpr ErrorCode kRefused = ErrorCode::kNotLeaderOrFollower;
-const Instant kNow{std::chrono::seconds(100)};
+const Instant kRefusedAt{std::chrono::seconds(100)};
 
 class RefusedSequencesTest : public testing::Test {
  protected:
@@ -24,10 +24,11 @@ class RefusedSequencesTest : public testing::Test {
     builder.append(1000, "k", "v");
     return builder.finish();
   }
-  void note(const std::string& bytes, std::optional<int32_t> next = {}, Instant now = kNow) {
+  void note(const std::string& bytes, std::optional<int32_t> next = {}, Instant now = kRefusedAt) {
     refused.note(*kafka::BatchView::parse(bytes), kRefused, next, now);
   }
-  ErrorCode before(const std::string& bytes, std::optional<int32_t> next = {}, Instant now = kNow) {
+  ErrorCode before(const std::string& bytes, std::optional<int32_t> next = {},
+                   Instant now = kRefusedAt) {
     return refused.before(*kafka::BatchView::parse(bytes), next, now);
   }
 
@@ -68,19 +69,19 @@ TEST_F(RefusedSequencesTest, ThoseThatNeverComeBackGiveWay) {
   for (int64_t i = 0; i < int64_t{RefusedSequences::kMostProducers}; ++i) note(batch(0, 100 + i));
   note(batch(0));
   EXPECT_EQ(before(batch(5)), ErrorCode::kNone) << "there was no room";
-  const Instant later = kNow + RefusedSequences::kLongest;
+  const Instant later = kRefusedAt + RefusedSequences::kLongest;
   note(batch(0), {}, later);
   EXPECT_EQ(before(batch(5), {}, later), kRefused);
 }
 
 // What was refused before the log was there, nobody has noted.
 TEST_F(RefusedSequencesTest, InANewLogEveryProducerBeginsWithItsFirstBatch) {
-  refused.log_begins(kNow);
+  refused.log_begins(kRefusedAt);
   EXPECT_EQ(before(batch(5)), kRefused);
   EXPECT_EQ(before(batch(0)), ErrorCode::kNone);
   EXPECT_EQ(before(batch(5), 5), ErrorCode::kNone);
   EXPECT_EQ(before(batch(5, -1)), ErrorCode::kNone);
-  EXPECT_EQ(before(batch(5), {}, kNow + RefusedSequences::kNewLog), ErrorCode::kNone);
+  EXPECT_EQ(before(batch(5), {}, kRefusedAt + RefusedSequences::kNewLog), ErrorCode::kNone);
 }
 
 TEST_F(RefusedSequencesTest, OthersAreNotConcerned) {
@@ -99,7 +100,7 @@ TEST_F(RefusedSequencesTest, SequencesBeginAgainAfterTheLargest) {
 
 TEST_F(RefusedSequencesTest, IsBoundedInTimeAndNumber) {
   note(batch(10), 10);
-  EXPECT_EQ(before(batch(15), 10, kNow + RefusedSequences::kLongest), ErrorCode::kNone);
+  EXPECT_EQ(before(batch(15), 10, kRefusedAt + RefusedSequences::kLongest), ErrorCode::kNone);
   for (int64_t producer = 0; producer < 2000; ++producer) note(batch(10, producer), 10);
   EXPECT_EQ(before(batch(15, 0), 10), kRefused);
   EXPECT_EQ(before(batch(15, 1999), 10), ErrorCode::kNone);

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "common/histogram.h"
+#include "common/metrics/histogram.h"
 
 namespace barnabas::partition {
 

@@ -16,9 +16,9 @@ namespace {
 
 using kafka::ErrorCode;
 
-constexpr int16_t kVersion = 0;
-constexpr int16_t kRequestHeader = 2;
-constexpr int16_t kResponseHeader = 1;
+constexpr int16_t kReportVersion = 0;
+constexpr int16_t kReportRequestHeader = 2;
+constexpr int16_t kReportResponseHeader = 1;
 
 }  // namespace
 
@@ -115,12 +115,12 @@ void Reporter::send() {
 
   kafka::RequestHeader header;
   header.request_api_key = kafka::DurableReportRequest::kApiKey;
-  header.request_api_version = kVersion;
+  header.request_api_version = kReportVersion;
   header.correlation_id = link_.next_correlation();
   header.client_id = "barnabas-replica";
   kafka::MessageWriter out(64 + 32 * outstanding_.size());
-  absl::Status written = header.write(out, kRequestHeader);
-  if (written.ok()) written = request.write(out, kVersion);
+  absl::Status written = header.write(out, kReportRequestHeader);
+  if (written.ok()) written = request.write(out, kReportVersion);
   CHECK(written.ok()) << written;
   link_.send(out.finish());
 }
@@ -143,8 +143,8 @@ absl::Status Reporter::read_answer(const Buffer& frame) {
   ByteReader in(frame.view());
   kafka::ResponseHeader header;
   kafka::DurableReportResponse response;
-  RETURN_IF_ERROR(header.read(in, kResponseHeader));
-  RETURN_IF_ERROR(response.read(in, kVersion));
+  RETURN_IF_ERROR(header.read(in, kReportResponseHeader));
+  RETURN_IF_ERROR(response.read(in, kReportVersion));
   const auto error = static_cast<ErrorCode>(response.error_code);
   if (error != ErrorCode::kNone) {
     return absl::UnavailableError(absl::StrCat("error ", std::string(kafka::error_name(error))));

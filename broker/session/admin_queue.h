@@ -17,7 +17,7 @@
 #include <memory>
 #include <string>
 
-#include "broker/controller_session.h"
+#include "broker/session/controller_session.h"
 #include "common/executor.h"
 #include "common/random.h"
 #include "common/uuid.h"

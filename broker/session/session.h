@@ -25,10 +25,10 @@
 #include <string>
 #include <vector>
 
-#include "broker/controller_session.h"
 #include "broker/session/admin_queue.h"
 #include "broker/session/applied_waiters.h"
 #include "broker/session/controller_link.h"
+#include "broker/session/controller_session.h"
 #include "broker/session/metadata_follower.h"
 #include "broker/session/proposal_queue.h"
 #include "common/mutex.h"

@@ -16,13 +16,13 @@ using std::chrono::seconds;
 using testing_support::SessionPort;
 using Message = proto::BrokerMessage;
 
-const Uuid kTopic = *Uuid::parse("AAAAAAAAAAAAAAAAAAAAAw");
+const Uuid kRequestedTopic = *Uuid::parse("AAAAAAAAAAAAAAAAAAAAAw");
 
 class SessionRequests : public SessionPort {
  protected:
   static partition::InSyncProposal proposal(int32_t index) {
     partition::InSyncProposal out;
-    out.partition = {kTopic, PartitionIndex{index}};
+    out.partition = {kRequestedTopic, PartitionIndex{index}};
     return out;
   }
   const proto::AlterPartitions& proposed() {
@@ -33,7 +33,7 @@ class SessionRequests : public SessionPort {
     out.mutable_alter_partitions()->set_correlation(proposed().correlation());
     for (const auto& [index, error] : lines) {
       proto::AlteredPartition& line = *out.mutable_alter_partitions()->add_partitions();
-      line.set_topic_id(kTopic.bytes());
+      line.set_topic_id(kRequestedTopic.bytes());
       line.set_index(index);
       line.mutable_error()->set_code(static_cast<int>(error));
     }
@@ -57,7 +57,7 @@ TEST_F(SessionRequests, S14_AProposalCarriesAllThatTheControllerJudgesItBy) {
   EXPECT_EQ(proposed().epoch(), 1);
   ASSERT_EQ(proposed().partitions_size(), 1);
   const proto::AlterPartition& line = proposed().partitions(0);
-  EXPECT_EQ(line.topic_id(), kTopic.bytes());
+  EXPECT_EQ(line.topic_id(), kRequestedTopic.bytes());
   EXPECT_EQ(line.index(), 4);
   EXPECT_EQ(line.leader_epoch(), 5);
   EXPECT_EQ(line.partition_epoch(), 6);

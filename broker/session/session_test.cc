@@ -17,7 +17,7 @@ using Controller = testing_support::HandController;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-const Uuid kTopic = *Uuid::parse("AAAAAAAAAAAAAAAAAAAAAw");
+const Uuid kSessionTopic = *Uuid::parse("AAAAAAAAAAAAAAAAAAAAAw");
 
 class SessionTest : public testing_support::SessionPort {
  protected:
@@ -36,7 +36,7 @@ class SessionTest : public testing_support::SessionPort {
 };
 
 TEST_F(SessionTest, RegistersWithTheActiveControllerWithinMilliseconds) {
-  quorum_.commit_topic("board", kTopic);
+  quorum_.commit_topic("board", kSessionTopic);
   start(3);
   ASSERT_TRUE(until([&] { return events_.has("caught up"); }, milliseconds(20)));
   EXPECT_EQ(events_.log, (std::vector<std::string>{"registered castle 2", "caught up"}));
@@ -48,7 +48,7 @@ TEST_F(SessionTest, RegistersWithTheActiveControllerWithinMilliseconds) {
 }
 
 TEST_F(SessionTest, S13_AReplicaOutOfServiceIsSaidAtOnceAndInEveryHeartbeatAfterwards) {
-  quorum_.commit_topic("board", kTopic);
+  quorum_.commit_topic("board", kSessionTopic);
   start_and_catch_up(1);
   const auto offline = [&] {
     const proto::BrokerMessage* beat = active().last(proto::BrokerMessage::kHeartbeat);
@@ -56,10 +56,10 @@ TEST_F(SessionTest, S13_AReplicaOutOfServiceIsSaidAtOnceAndInEveryHeartbeatAfter
   };
   simulation_.run_for(milliseconds(10));
   EXPECT_EQ(offline(), 0);
-  session_->out_of_service({kTopic, PartitionIndex{3}}, "its log is damaged");
+  session_->out_of_service({kSessionTopic, PartitionIndex{3}}, "its log is damaged");
   ASSERT_TRUE(until([&] { return offline() == 1; }, milliseconds(10)));
   const proto::BrokerMessage* beat = active().last(proto::BrokerMessage::kHeartbeat);
-  EXPECT_EQ(beat->heartbeat().offline_replicas(0).topic_id(), kTopic.bytes());
+  EXPECT_EQ(beat->heartbeat().offline_replicas(0).topic_id(), kSessionTopic.bytes());
   EXPECT_EQ(beat->heartbeat().offline_replicas(0).index(), 3);
   EXPECT_EQ(beat->heartbeat().offline_replicas(0).reason(), "its log is damaged");
   const uint64_t sequence = beat->heartbeat().sequence();
@@ -109,7 +109,7 @@ TEST_F(SessionTest, SendsAHeartbeatEvery400Milliseconds) {
 }
 
 TEST_F(SessionTest, AttachesToTheNextControllerAndResumesWhereItStopped) {
-  quorum_.commit_topic("board", kTopic);
+  quorum_.commit_topic("board", kSessionTopic);
   start_and_catch_up(1);
   simulation_.kill("controller-1");
   quorum_.active = 2;
@@ -146,7 +146,7 @@ TEST_F(SessionTest, AControllerThatFallsSilentIsLeftForAnother) {
 }
 
 TEST_F(SessionTest, S8_NothingThatWouldTakeTheImageBackIsApplied) {
-  quorum_.commit_topic("board", kTopic);
+  quorum_.commit_topic("board", kSessionTopic);
   start_and_catch_up(1);
   const auto applied = events_.indexes;
   active().say_committed(quorum_.log[0]);  // a second time
@@ -157,7 +157,7 @@ TEST_F(SessionTest, S8_NothingThatWouldTakeTheImageBackIsApplied) {
   proto::Decision decision;
   proto::Topic& topic = *decision.add_records()->mutable_topic();
   topic.set_name("castle");
-  topic.set_id(kTopic.bytes());
+  topic.set_id(kSessionTopic.bytes());
   older.apply(LogIndex{1}, decision);
   proto::ControllerMessage message;
   message.mutable_image_chunk()->set_index(1);
@@ -173,7 +173,7 @@ TEST_F(SessionTest, S8_NothingThatWouldTakeTheImageBackIsApplied) {
 
 TEST_F(SessionTest, S8_AStreamThatStandsStillWhileTheCommitIndexGrowsIsLeft) {
   start_and_catch_up(1);
-  quorum_.commit_topic("board", kTopic);  // committed, and never pushed
+  quorum_.commit_topic("board", kSessionTopic);  // committed, and never pushed
   EXPECT_FALSE(has_topic("board"));
   EXPECT_TRUE(until([&] { return has_topic("board"); }, seconds(6)));
 }
@@ -184,7 +184,7 @@ TEST_F(SessionTest, ASnapshotInPiecesReplacesTheImage) {
   proto::Decision decision;
   proto::Topic& topic = *decision.add_records()->mutable_topic();
   topic.set_name("castle");
-  topic.set_id(kTopic.bytes());
+  topic.set_id(kSessionTopic.bytes());
   image.apply(LogIndex{9}, decision);
   const std::string bytes = image.to_proto().SerializeAsString();
   for (size_t at = 0; at < bytes.size(); at += 5) {
@@ -213,7 +213,7 @@ TEST_F(SessionTest, ProposalsThatComeTogetherTravelTogether) {
   start_and_catch_up(1);
   for (int i = 0; i < 5; ++i) {
     partition::InSyncProposal proposal;
-    proposal.partition = {kTopic, PartitionIndex{i}};
+    proposal.partition = {kSessionTopic, PartitionIndex{i}};
     session_->propose(proposal);
   }
   ASSERT_TRUE(
@@ -227,7 +227,7 @@ TEST_F(SessionTest, ProposalsThatComeTogetherTravelTogether) {
 TEST_F(SessionTest, S14_AProposalWithUnknownOutcomeIsSentAgainUntilItIsAnswered) {
   start_and_catch_up(1);
   partition::InSyncProposal proposal;
-  proposal.partition = {kTopic, PartitionIndex{4}};
+  proposal.partition = {kSessionTopic, PartitionIndex{4}};
   session_->propose(proposal);
   ASSERT_TRUE(
       until([&] { return active().last(proto::BrokerMessage::kAlterPartitions) != nullptr; }));
@@ -241,7 +241,7 @@ TEST_F(SessionTest, S14_AProposalWithUnknownOutcomeIsSentAgainUntilItIsAnswered)
   out.set_correlation(
       active().last(proto::BrokerMessage::kAlterPartitions)->alter_partitions().correlation());
   proto::AlteredPartition& line = *out.add_partitions();
-  line.set_topic_id(kTopic.bytes());
+  line.set_topic_id(kSessionTopic.bytes());
   line.set_index(4);
   active().say(answer);
   EXPECT_TRUE(until([&] { return events_.has("answered 4 0"); }));
@@ -329,7 +329,7 @@ TEST_F(SessionTest, WaitersRunWhenTheIndexIsAppliedOrTheirTimeIsOver) {
   session_->when_applied(LogIndex{99}, milliseconds(200), [&] { ran.push_back(2); });
   simulation_.run_for(milliseconds(100));
   EXPECT_TRUE(ran.empty());
-  quorum_.commit_topic("board", kTopic);
+  quorum_.commit_topic("board", kSessionTopic);
   active().say_committed(quorum_.log.back());
   simulation_.run_for(milliseconds(50));
   EXPECT_EQ(ran, std::vector<int>{1});

@@ -26,7 +26,7 @@
 #include "kafka/wire/message_writer.h"
 #include "proto/admin.pb.h"
 #include "proto/metadata.pb.h"
-#include "storage/memory_disk.h"
+#include "storage/testing/memory_disk.h"
 
 namespace barnabas::testing_support {
 

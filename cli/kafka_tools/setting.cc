@@ -10,7 +10,7 @@
 #include <algorithm>
 
 #include "cli/kafka_tools/exceptions.h"
-#include "common/properties.h"
+#include "common/config/properties.h"
 #include "common/version.h"
 #include "kafka/errors.h"
 

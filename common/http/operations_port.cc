@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "common/http/server.h"
-#include "common/process_metrics.h"
+#include "common/process/process_metrics.h"
 #include "common/status.h"
 
 namespace barnabas::http {

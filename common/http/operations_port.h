@@ -22,7 +22,7 @@
 
 #include "common/executor.h"
 #include "common/http/health.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 #include "common/transport.h"
 
 namespace barnabas::http {

@@ -1,5 +1,5 @@
 // The faults of the simulated network; what every transport owes is in
-// common/net/transport_contract_test.cc.
+// common/grpc/transport_contract_test.cc.
 
 #include "common/sim/sim_network.h"
 
@@ -30,8 +30,9 @@ struct Recorder final : LinkSink {
 };
 
 // A client that sends, a server that records.
-struct World {
-  explicit World(uint64_t seed = 1, Channel channel = Channel::kFetch, NetworkOptions options = {})
+struct NetworkWorld {
+  explicit NetworkWorld(uint64_t seed = 1, Channel channel = Channel::kFetch,
+                        NetworkOptions options = {})
       : simulation(seed), network(simulation, options), channel(channel) {
     simulation.start_node("client");
     start_server();
@@ -75,7 +76,7 @@ struct World {
 };
 
 TEST(SimNetwork, APartitionDelaysFramesAndTheyArriveInOrderWhenItIsHealed) {
-  World world;
+  NetworkWorld world;
   world.connect();
   world.network.reachability().cut("client", "server");
   for (int i = 0; i < 5; ++i) world.link->send({Buffer::copy(std::to_string(i))});
@@ -88,7 +89,7 @@ TEST(SimNetwork, APartitionDelaysFramesAndTheyArriveInOrderWhenItIsHealed) {
 }
 
 TEST(SimNetwork, OneWayCutsStopThatWayOnly) {
-  World world;
+  NetworkWorld world;
   world.connect();
   world.network.reachability().cut_one_way("client", "server");
   world.link->send({Buffer::copy("there")});
@@ -99,7 +100,7 @@ TEST(SimNetwork, OneWayCutsStopThatWayOnly) {
 }
 
 TEST(SimNetwork, RemembersItsLongestQueues) {
-  World world;
+  NetworkWorld world;
   world.connect();
   const auto send = [&world](Link& from, const char* frame) {
     from.send({Buffer::copy(frame)});
@@ -119,7 +120,7 @@ TEST(SimNetwork, RemembersItsLongestQueues) {
 }
 
 TEST(SimNetwork, DiallingAcrossAPartitionTimesOut) {
-  World world;
+  NetworkWorld world;
   world.network.reachability().isolate("server");
   const Instant start = world.simulation.now();
   world.dial();
@@ -130,7 +131,7 @@ TEST(SimNetwork, DiallingAcrossAPartitionTimesOut) {
 }
 
 TEST(SimNetwork, APartitionThatIsMendedInTimeOnlyDelaysTheConnection) {
-  World world;
+  NetworkWorld world;
   world.network.reachability().isolate("server");
   world.dial();
   world.run(milliseconds(700));
@@ -140,7 +141,7 @@ TEST(SimNetwork, APartitionThatIsMendedInTimeOnlyDelaysTheConnection) {
 }
 
 TEST(SimNetwork, ThePeersOfAKilledProcessHearOfItWithinTheLatencyAndDiallingItIsRefused) {
-  World world;
+  NetworkWorld world;
   world.connect();
   world.kill_server();
   world.run(milliseconds(1));
@@ -151,7 +152,7 @@ TEST(SimNetwork, ThePeersOfAKilledProcessHearOfItWithinTheLatencyAndDiallingItIs
 }
 
 TEST(SimNetwork, ADeathBehindAPartitionIsSilentUntilItIsHealed) {
-  World world;
+  NetworkWorld world;
   world.connect();
   world.network.reachability().cut("client", "server");
   world.kill_server();
@@ -163,7 +164,7 @@ TEST(SimNetwork, ADeathBehindAPartitionIsSilentUntilItIsHealed) {
 }
 
 TEST(SimNetwork, AMachineWithoutPowerIsSilentUntilItIsBack) {
-  World world;
+  NetworkWorld world;
   world.connect();
   world.kill_server(Simulation::Death::kPower);
   world.run(seconds(10));
@@ -182,7 +183,7 @@ TEST(SimNetwork, AMachineWithoutPowerIsSilentUntilItIsBack) {
 TEST(SimNetwork, WhatAKilledProcessSentMayBeLostFromAnyPointOnButKeepsItsOrder) {
   std::set<size_t> arrived;
   for (uint64_t seed = 0; seed < 100; ++seed) {
-    World world(seed);
+    NetworkWorld world(seed);
     world.connect();
     for (int i = 0; i < 5; ++i) world.server_link->send({Buffer::copy(std::to_string(i))});
     world.kill_server();
@@ -197,7 +198,7 @@ TEST(SimNetwork, WhatAKilledProcessSentMayBeLostFromAnyPointOnButKeepsItsOrder) 
 }
 
 TEST(SimNetwork, APausedNodeTakesKafkaConnectionsAndBytesAndReadsThemLater) {
-  World world;
+  NetworkWorld world;
   world.simulation.pause("server");
   world.dial();
   world.run(seconds(1));
@@ -211,7 +212,7 @@ TEST(SimNetwork, APausedNodeTakesKafkaConnectionsAndBytesAndReadsThemLater) {
 }
 
 TEST(SimNetwork, AChannelOfGrpcToAPausedNodeTimesOut) {
-  World world(1, Channel::kRaft);
+  NetworkWorld world(1, Channel::kRaft);
   world.simulation.pause("server");
   world.dial();
   world.run(seconds(5));
@@ -220,7 +221,7 @@ TEST(SimNetwork, AChannelOfGrpcToAPausedNodeTimesOut) {
 }
 
 TEST(SimNetwork, ABrokenLinkIsClosedOnBothSides) {
-  World world;
+  NetworkWorld world;
   world.connect();
   world.link->send({Buffer::copy("under way")});
   world.network.break_links("server", "client");
@@ -233,7 +234,7 @@ TEST(SimNetwork, ABrokenLinkIsClosedOnBothSides) {
 TEST(SimNetwork, LinksBreakByChanceIfAsked) {
   NetworkOptions options;
   options.breaks_per_million_frames = 10000;
-  World world(1, Channel::kFetch, options);
+  NetworkWorld world(1, Channel::kFetch, options);
   world.connect();
   int sent = 0;
   while (!world.client_sink.why && sent < 10000) {
@@ -246,7 +247,7 @@ TEST(SimNetwork, LinksBreakByChanceIfAsked) {
 }
 
 TEST(SimNetwork, ProbesTellRefusedFromAcceptedFromSilent) {
-  World world;
+  NetworkWorld world;
   std::vector<Probe> answers;
   const auto probe = [&](const Endpoint& to) {
     world.client.probe(to, *world.simulation.node("client"),
@@ -267,7 +268,7 @@ TEST(SimNetwork, ProbesTellRefusedFromAcceptedFromSilent) {
 }
 
 TEST(SimNetwork, ForgetsConnectionsThatAreOver) {
-  World world;
+  NetworkWorld world;
   for (int i = 0; i < 20; ++i) {
     world.connect();
     world.link.reset();

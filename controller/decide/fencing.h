@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "controller/decide/decided.h"
-#include "controller/incarnation.h"
+#include "controller/decide/incarnation.h"
 #include "metadata/image.h"
 
 namespace barnabas::controller {

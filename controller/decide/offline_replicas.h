@@ -6,7 +6,7 @@
 #pragma once
 
 #include "controller/decide/decided.h"
-#include "controller/incarnation.h"
+#include "controller/decide/incarnation.h"
 #include "metadata/image.h"
 #include "proto/session.pb.h"
 

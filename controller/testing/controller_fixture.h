@@ -13,10 +13,10 @@
 #include "common/sim/sim_network.h"
 #include "common/sim/sim_transport.h"
 #include "common/sim/simulation.h"
-#include "controller/controller.h"
+#include "controller/server/controller.h"
 #include "controller/testing/fake_broker.h"
 #include "controller/testing/fake_node.h"
-#include "storage/memory_store.h"
+#include "storage/testing/memory_store.h"
 
 namespace barnabas::controller {
 

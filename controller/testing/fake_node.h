@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "common/executor.h"
-#include "raft/node.h"
+#include "raft/node/node.h"
 
 namespace barnabas::controller {
 

@@ -17,12 +17,12 @@
 #include "common/sim/sim_network.h"
 #include "common/sim/sim_transport.h"
 #include "common/sim/simulation.h"
-#include "controller/controller.h"
 #include "controller/decide/testing/cluster.h"
+#include "controller/server/controller.h"
 #include "controller/testing/fake_broker.h"
-#include "raft/node.h"
-#include "storage/memory_disk.h"
-#include "storage/memory_store.h"
+#include "raft/node/node.h"
+#include "storage/testing/memory_disk.h"
+#include "storage/testing/memory_store.h"
 
 namespace barnabas::controller {
 

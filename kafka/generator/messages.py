@@ -1,6 +1,6 @@
 """Makes the C++ header and source of one schema file.
 
-    python3 messages.py SCHEMA HEADER_OUT SOURCE_OUT
+    python3 messages.py SCHEMA HEADER_OUT SOURCE_OUT VISITORS_OUT
 
 Each message becomes a struct with read(), write() and visit(); see kafka/messages/README.md.
 """
@@ -152,7 +152,8 @@ def emit_struct(out, message):
     out("};")
 
 
-def emit_source(messages, header, source_name):
+def emit_source(messages, header, source_name, visitors):
+    """The codec, or with `visitors` the visit() functions, which only tests and tools link."""
     out = Lines()
     out(f"// Made from {source_name} by kafka/generator/messages.py. Do not edit.")
     out()
@@ -167,10 +168,10 @@ def emit_source(messages, header, source_name):
     out("namespace barnabas::kafka {")
     for message in messages:
         for name, fields in message.scopes():
-            emit_read(out, message, name, fields)
-            emit_write(out, message, name, fields)
-            emit_visit(out, message, name, fields)
-        emit_entry_points(out, message)
+            for emit in [emit_visit] if visitors else [emit_read, emit_write]:
+                emit(out, message, name, fields)
+        if not visitors:
+            emit_entry_points(out, message)
     out()
     out("}  // namespace barnabas::kafka")
     return out.text()
@@ -411,14 +412,15 @@ def visit_field(out, field):
 
 
 def main():
-    source, header_out, source_out = sys.argv[1:]
+    source, header_out, source_out, visitors_out = sys.argv[1:]
     messages = [Message(entry, section)
                 for entry in schema.parse(source) for section in entry.sections]
     header = f"kafka/messages/{cpp.module_name(source)}.h"
     with open(header_out, "w", encoding="utf-8") as file:
         file.write(emit_header(messages, source))
-    with open(source_out, "w", encoding="utf-8") as file:
-        file.write(emit_source(messages, header, source))
+    for path in (source_out, visitors_out):
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(emit_source(messages, header, source, path == visitors_out))
 
 
 if __name__ == "__main__":

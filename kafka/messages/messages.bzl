@@ -1,6 +1,4 @@
-"""C++ from the schema files: one library per file, so that a change rebuilds little."""
-
-load("//tools/bazel:cc.bzl", "cc_library")
+"""Generates a C++ header and source for each schema file."""
 
 SCHEMAS = [
     "00-produce.txt",
@@ -111,8 +109,8 @@ def module_name(schema):
         parts = parts[1:]
     return "_".join(parts)
 
-def message_libraries():
-    """//kafka/messages:NAME for each schema, and :all."""
+def generate_messages():
+    """NAME.h, NAME.cc and NAME_visit.cc for each schema."""
     for schema in SCHEMAS:
         name = module_name(schema)
         native.genrule(
@@ -121,6 +119,7 @@ def message_libraries():
             outs = [
                 name + ".h",
                 name + ".cc",
+                name + "_visit.cc",
             ],
             cmd = "python3 -B $(location //kafka/generator:messages.py) $< $(OUTS)",
             tools = [
@@ -128,19 +127,3 @@ def message_libraries():
                 "//kafka/generator:modules",
             ],
         )
-        cc_library(
-            name = name,
-            srcs = [name + ".cc"],
-            hdrs = [name + ".h"],
-            deps = [
-                "//common:buffer",
-                "//common:bytes",
-                "//common:uuid",
-                "//kafka/wire",
-                "@debian//:absl",
-            ],
-        )
-    cc_library(
-        name = "all",
-        deps = [":" + module_name(schema) for schema in SCHEMAS],
-    )

@@ -9,7 +9,7 @@ namespace {
 
 // The largest window, with a gzip header instead of a zlib one.
 constexpr int kGzipWindow = MAX_WBITS + 16;
-constexpr std::string_view kName = "gzip";
+constexpr std::string_view kGzipName = "gzip";
 
 // zlib takes a pointer to non-const and only reads.
 Bytef* input_of(std::string_view bytes) {
@@ -38,7 +38,7 @@ struct Deflater {
 }  // namespace
 
 absl::StatusOr<std::string> gzip_decompress(std::string_view input, size_t bound) {
-  if (input.size() > std::numeric_limits<uInt>::max()) return too_large(kName, bound);
+  if (input.size() > std::numeric_limits<uInt>::max()) return too_large(kGzipName, bound);
   Inflater inflater;
   if (!inflater.ready) return absl::InternalError("zlib cannot be set up");
   z_stream& stream = inflater.stream;
@@ -55,16 +55,16 @@ absl::StatusOr<std::string> gzip_decompress(std::string_view input, size_t bound
       if (stream.avail_in == 0) return out.take();
       // Another member follows directly.
       if (inflateReset(&stream) != Z_OK) return absl::InternalError("zlib cannot be reset");
-      if (!out.grow()) return too_large(kName, bound);
+      if (!out.grow()) return too_large(kGzipName, bound);
       continue;
     }
     if (result != Z_OK && result != Z_BUF_ERROR) {
-      return damaged(kName, stream.msg != nullptr ? stream.msg : "it is no gzip stream");
+      return damaged(kGzipName, stream.msg != nullptr ? stream.msg : "it is no gzip stream");
     }
     if (stream.avail_out == 0) {
-      if (!out.grow()) return too_large(kName, bound);
+      if (!out.grow()) return too_large(kGzipName, bound);
     } else if (stream.avail_in == 0) {
-      return damaged(kName, "it is cut off");
+      return damaged(kGzipName, "it is cut off");
     }
   }
 }

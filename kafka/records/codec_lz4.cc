@@ -7,7 +7,7 @@
 namespace barnabas::kafka {
 namespace {
 
-constexpr std::string_view kName = "lz4";
+constexpr std::string_view kLz4Name = "lz4";
 // Kafka's default means the fast mode, and not the ninth of the slower ones.
 constexpr int kFastLevel = 9;
 
@@ -32,14 +32,14 @@ absl::StatusOr<std::string> lz4_decompress(std::string_view input, size_t bound)
     size_t consumed = input.size();
     result =
         LZ4F_decompress(context.get(), out.space(), &produced, input.data(), &consumed, nullptr);
-    if (LZ4F_isError(result) != 0) return damaged(kName, LZ4F_getErrorName(result));
+    if (LZ4F_isError(result) != 0) return damaged(kLz4Name, LZ4F_getErrorName(result));
     out.produced(produced);
     input.remove_prefix(consumed);
     if (input.empty() && result == 0) break;
     if (out.space_size() == 0) {
-      if (!out.grow()) return too_large(kName, bound);
+      if (!out.grow()) return too_large(kLz4Name, bound);
     } else if (input.empty()) {
-      return damaged(kName, "it is cut off");
+      return damaged(kLz4Name, "it is cut off");
     }
   }
   return out.take();

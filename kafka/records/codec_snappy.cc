@@ -8,7 +8,7 @@
 namespace barnabas::kafka {
 namespace {
 
-constexpr std::string_view kName = "snappy";
+constexpr std::string_view kSnappyName = "snappy";
 // The Java client's framing: this magic, two version numbers, then blocks with their length (int32)
 // in front.
 constexpr std::string_view kXerialMagic("\x82SNAPPY\0", 8);
@@ -18,16 +18,16 @@ constexpr size_t kXerialBlockSize = size_t{32} << 10;
 absl::Status append_block(std::string_view block, size_t bound, std::string& out) {
   size_t size = 0;
   if (!snappy::GetUncompressedLength(block.data(), block.size(), &size)) {
-    return damaged(kName, "a block has no length");
+    return damaged(kSnappyName, "a block has no length");
   }
-  if (size > bound - out.size()) return too_large(kName, bound);
+  if (size > bound - out.size()) return too_large(kSnappyName, bound);
   // Read the claim against what the format can do at best (a copy of 64 bytes takes 3), before
   // allocating on its word.
-  if (size / 64 > block.size()) return damaged(kName, "a block claims more than it can hold");
+  if (size / 64 > block.size()) return damaged(kSnappyName, "a block claims more than it can hold");
   const size_t from = out.size();
   out.resize(from + size);
   if (!snappy::RawUncompress(block.data(), block.size(), out.data() + from)) {
-    return damaged(kName, "a block is damaged");
+    return damaged(kSnappyName, "a block is damaged");
   }
   return absl::OkStatus();
 }
@@ -40,12 +40,12 @@ absl::StatusOr<std::string> decompress_xerial(std::string_view input, size_t bou
   std::string out;
   while (in.ok() && !in.at_end()) {
     const int32_t size = in.read_int32();
-    if (size < 0) return damaged(kName, "a block has a negative length");
+    if (size < 0) return damaged(kSnappyName, "a block has a negative length");
     const std::string_view block = in.read_bytes(static_cast<size_t>(size));
     if (!in.ok()) break;
     if (absl::Status status = append_block(block, bound, out); !status.ok()) return status;
   }
-  if (!in.ok()) return damaged(kName, "it is cut off");
+  if (!in.ok()) return damaged(kSnappyName, "it is cut off");
   return out;
 }
 

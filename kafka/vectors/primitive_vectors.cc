@@ -85,7 +85,7 @@ absl::Status check_crc(const Json& line) {
 
 // ---- consumer protocol: a two-byte version in front of the message ----
 
-Json hex_or_null(const std::optional<std::string_view>& bytes) {
+Json nullable_hex(const std::optional<std::string_view>& bytes) {
   if (!bytes.has_value()) return nullptr;
   return absl::BytesToHexString(absl::string_view(bytes->data(), bytes->size()));
 }
@@ -133,7 +133,7 @@ absl::Status check_subscription(const Json& line) {
   Json topics = Json::array();
   for (const std::string_view topic : message.topics) topics.push_back(std::string(topic));
   if (topics != line.at("topics")) return differs("the topics");
-  if (hex_or_null(message.user_data) != line.at("userData")) return differs("the user data");
+  if (nullable_hex(message.user_data) != line.at("userData")) return differs("the user data");
   if (!same_set(pairs(message.owned_partitions), line.at("ownedPartitions"))) {
     return differs("what is owned");
   }
@@ -153,7 +153,7 @@ absl::Status check_assignment(const Json& line) {
   if (!same_set(pairs(message.assigned_partitions), line.at("partitions"))) {
     return differs("the assignment");
   }
-  if (hex_or_null(message.user_data) != line.at("userData")) return differs("the user data");
+  if (nullable_hex(message.user_data) != line.at("userData")) return differs("the user data");
   if (version != line.at("version").get<int16_t>()) return differs("the version");
   return check_rewriting(message, version, bytes);
 }

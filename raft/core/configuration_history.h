@@ -10,7 +10,7 @@
 
 #include <vector>
 
-#include "raft/configuration.h"
+#include "raft/core/configuration.h"
 
 namespace barnabas::raft {
 

@@ -1,7 +1,7 @@
 // Who votes, as a value: what changes keep in common, what goes into logs, and what a log
 // remembers.
 
-#include "raft/configuration.h"
+#include "raft/core/configuration.h"
 
 #include <gtest/gtest.h>
 
@@ -13,10 +13,10 @@
 namespace barnabas::raft {
 namespace {
 
-VoterId voter(int32_t id) { return {ControllerId{id}, Uuid()}; }
+VoterId voter_of(int32_t id) { return {ControllerId{id}, Uuid()}; }
 Configuration voters(std::initializer_list<int32_t> ids) {
   Configuration out;
-  for (const int32_t id : ids) out.voters[voter(id)] = Endpoint();
+  for (const int32_t id : ids) out.voters[voter_of(id)] = Endpoint();
   return out;
 }
 
@@ -24,7 +24,7 @@ Configuration voters(std::initializer_list<int32_t> ids) {
 Configuration voters_of(unsigned set) {
   Configuration out;
   for (int32_t id = 1; id <= 6; ++id) {
-    if (((set >> (id - 1)) & 1U) != 0) out = out.with(voter(id), Endpoint());
+    if (((set >> (id - 1)) & 1U) != 0) out = out.with(voter_of(id), Endpoint());
   }
   return out;
 }
@@ -49,8 +49,8 @@ TEST(Configuration, I15_MajoritiesOfConfigurationsOneVoterApartAlwaysIntersect) 
   for (unsigned before = 1; before < kAll; ++before) {
     const Configuration one = voters_of(before);
     for (int32_t id = 1; id <= 6; ++id) {
-      const Configuration other =
-          one.contains(voter(id)) ? one.without(voter(id)) : one.with(voter(id), Endpoint());
+      const Configuration other = one.contains(voter_of(id)) ? one.without(voter_of(id))
+                                                             : one.with(voter_of(id), Endpoint());
       ASSERT_EQ(voters_apart(one, other), 1U);
       for (unsigned set = 0; set < kAll; ++set) {
         const Configuration rest = voters_of(~set & (kAll - 1));
@@ -63,7 +63,7 @@ TEST(Configuration, I15_MajoritiesOfConfigurationsOneVoterApartAlwaysIntersect) 
 
 TEST(Configuration, TwoVotersApartThereAreMajoritiesWithNobodyInCommon) {
   const Configuration before = voters({1, 2, 3});
-  const Configuration after = before.with(voter(4), Endpoint()).with(voter(5), Endpoint());
+  const Configuration after = before.with(voter_of(4), Endpoint()).with(voter_of(5), Endpoint());
   EXPECT_EQ(voters_apart(before, after), 2U);
   EXPECT_TRUE(commits(before, voters({1, 2})));
   EXPECT_TRUE(elects(after, voters({3, 4, 5})));
@@ -73,7 +73,7 @@ TEST(Configuration, MajorityAgreesWithCounting) {
   for (unsigned set = 1; set < 256; ++set) {
     Configuration configuration;
     for (int32_t id = 0; id < 8; ++id) {
-      if ((set >> id) & 1U) configuration.voters[voter(id)] = Endpoint();
+      if ((set >> id) & 1U) configuration.voters[voter_of(id)] = Endpoint();
     }
     const auto half = static_cast<size_t>(__builtin_popcount(set));
     EXPECT_TRUE(2 * configuration.majority() > half && 2 * (configuration.majority() - 1) <= half);
@@ -130,11 +130,11 @@ TEST(ConfigurationHistory, KnowsWhichOneHeldAtAnEntryAlsoWhenTheLogWasCut) {
 // What was committed before a change may lie whole only on the one that is going.
 TEST(Votes, S6_WhileAChangeIsPendingEverybodyMeansThoseBeforeItToo) {
   Votes votes;
-  votes.record(voter(1), true, true);
-  votes.record(voter(2), true, true);
+  votes.record(voter_of(1), true, true);
+  votes.record(voter_of(2), true, true);
   EXPECT_TRUE(votes.won(voters({1, 2}), voters({1, 2})));
   EXPECT_FALSE(votes.won(voters({1, 2}), voters({1, 2, 3})));
-  votes.record(voter(3), true, false);
+  votes.record(voter_of(3), true, false);
   EXPECT_TRUE(votes.won(voters({1, 2}), voters({1, 2, 3})));
   EXPECT_FALSE(Votes().won(Configuration(), Configuration()));
 }

@@ -36,12 +36,12 @@
 #include "common/clock.h"
 #include "common/random.h"
 #include "raft/core/configuration_history.h"
+#include "raft/core/effects.h"
 #include "raft/core/log_view.h"
 #include "raft/core/progress.h"
 #include "raft/core/quorum.h"
 #include "raft/core/reads.h"
 #include "raft/core/votes.h"
-#include "raft/effects.h"
 
 namespace barnabas::raft {
 

@@ -14,7 +14,7 @@
 #include <optional>
 #include <vector>
 
-#include "raft/message.h"
+#include "raft/core/message.h"
 
 namespace barnabas::raft {
 

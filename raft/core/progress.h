@@ -17,7 +17,7 @@
 #include <deque>
 
 #include "common/clock.h"
-#include "raft/message.h"
+#include "raft/core/message.h"
 
 namespace barnabas::raft {
 

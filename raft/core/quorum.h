@@ -5,7 +5,7 @@
 #include <absl/functional/function_ref.h>
 
 #include "common/ids.h"
-#include "raft/configuration.h"
+#include "raft/core/configuration.h"
 
 namespace barnabas::raft {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "raft/describe.h"
+#include "raft/core/describe.h"
 
 namespace barnabas::raft::testing {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "raft/message.h"
+#include "raft/core/message.h"
 #include "raft/testing/test_disk.h"
 
 namespace barnabas::raft::testing {

@@ -19,11 +19,11 @@
 #include <utility>
 #include <vector>
 
+#include "common/grpc/grpc_link.h"
 #include "common/net/event_loop.h"
-#include "common/net/grpc_link.h"
-#include "raft/node.h"
+#include "raft/node/node.h"
 #include "raft/testing/history.h"
-#include "storage/posix_disk.h"
+#include "storage/disk/posix_disk.h"
 
 namespace barnabas::raft::testing {
 

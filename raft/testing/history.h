@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "raft/node.h"
+#include "raft/node/node.h"
 
 namespace barnabas::raft::testing {
 

@@ -14,9 +14,9 @@
 
 #include "common/sim/sim_transport.h"
 #include "common/sim/simulation.h"
-#include "raft/node.h"
+#include "raft/node/node.h"
 #include "raft/testing/history.h"
-#include "storage/memory_disk.h"
+#include "storage/testing/memory_disk.h"
 
 namespace barnabas::raft::testing {
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "raft/wire.h"
+#include "raft/transport/wire.h"
 
 namespace barnabas::raft::testing {
 

@@ -22,7 +22,7 @@
 #include "raft/testing/simulation.h"
 #include "raft/testing/test_node.h"
 #include "raft/testing/weather.h"
-#include "raft/wire.h"
+#include "raft/transport/wire.h"
 
 namespace barnabas::raft::testing {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "common/sim/probes.h"
-#include "raft/describe.h"
+#include "raft/core/describe.h"
 #include "raft/testing/simulated_cluster.h"
 
 namespace barnabas::raft::testing {

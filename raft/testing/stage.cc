@@ -8,7 +8,7 @@
 #include <array>
 #include <sstream>
 
-#include "raft/describe.h"
+#include "raft/core/describe.h"
 
 namespace barnabas::raft::testing {
 

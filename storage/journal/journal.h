@@ -27,7 +27,7 @@
 
 #include "common/clock.h"
 #include "common/random.h"
-#include "storage/disk.h"
+#include "storage/disk/disk.h"
 #include "storage/journal/entry.h"
 #include "storage/journal/round.h"
 

@@ -17,12 +17,12 @@
 #include "common/random.h"
 #include "common/sim/probes.h"
 #include "common/sim/simulation.h"
-#include "storage/flush_scheduler.h"
+#include "storage/journal/flush_scheduler.h"
 #include "storage/journal/journal.h"
 #include "storage/journal/replay.h"
 #include "storage/log/log.h"
 #include "storage/log/testing/batches.h"
-#include "storage/memory_disk.h"
+#include "storage/testing/memory_disk.h"
 
 namespace barnabas::storage {
 namespace {

@@ -9,16 +9,16 @@
 #include <vector>
 
 #include "common/random.h"
-#include "storage/flush_scheduler.h"
+#include "storage/journal/flush_scheduler.h"
 #include "storage/journal/replay.h"
 #include "storage/journal/round.h"
 #include "storage/log/testing/batches.h"
-#include "storage/memory_disk.h"
+#include "storage/testing/memory_disk.h"
 
 namespace barnabas::storage {
 namespace {
 
-constexpr char kHome[] = "/data";
+constexpr char kDataPath[] = "/data";
 const LogName kBoard{Uuid::from_bytes("0123456789abcdef").value(), PartitionIndex{3}};
 const LogName kOther{Uuid::from_bytes("0123456789abcdef").value(), PartitionIndex{4}};
 
@@ -38,12 +38,12 @@ class NoLog final : public FlushClient {
 class Journals : public testing::Test {
  protected:
   Journals() {
-    EXPECT_TRUE(disk.make_directories(kHome).ok());
+    EXPECT_TRUE(disk.make_directories(kDataPath).ok());
     EXPECT_TRUE(disk.sync_and_wait({.files = {}, .directories = {"/"}}).ok());
     open();
   }
   void open() {
-    auto opened = Journal::open(disk, *random, {.directory = kHome, .file_bytes = 256 << 10});
+    auto opened = Journal::open(disk, *random, {.directory = kDataPath, .file_bytes = 256 << 10});
     ASSERT_TRUE(opened.ok()) << opened.status();
     journal = *std::move(opened);
   }
@@ -71,7 +71,7 @@ class Journals : public testing::Test {
   }
   // Values of the batches that a start would find, in order.
   std::vector<int64_t> found(const LogName& name) {
-    const auto tails = read_journals(disk, kHome);
+    const auto tails = read_journals(disk, kDataPath);
     EXPECT_TRUE(tails.ok()) << tails.status();
     std::vector<int64_t> offsets;
     const auto tail = tails->find(name);
@@ -83,7 +83,7 @@ class Journals : public testing::Test {
     return offsets;
   }
   // The one that is written first.
-  std::string path() { return journal_path(kHome, journal_files(disk, kHome)->front()); }
+  std::string path() { return journal_path(kDataPath, journal_files(disk, kDataPath)->front()); }
 
   MemoryDisk disk;
   std::unique_ptr<Random> random = seeded_random(7);
@@ -121,7 +121,7 @@ TEST_F(Journals, ACutMayGoThroughAnEntry) {
   write({{kBoard, Offset{5}, {LeaderEpoch{1}, 77}, Buffer::own(three)}});
   write({entry(kBoard, 7, "y", 2)});
   EXPECT_EQ(found(kBoard), (std::vector<int64_t>{5, 6, 7}));
-  const auto tails = read_journals(disk, kHome);
+  const auto tails = read_journals(disk, kDataPath);
   EXPECT_EQ(tails->at(kBoard).pieces().size(), 2u);
 }
 
@@ -130,7 +130,7 @@ TEST_F(Journals, S22_WhatIsLeftOfAnEarlierUseOfAFileIsNoContinuation) {
     write({entry(kBoard, i, std::string(300, 'v'))});
     while (!journal->is_done()) journal->settled(log.get());
   }
-  const auto numbers = journal_files(disk, kHome);
+  const auto numbers = journal_files(disk, kDataPath);
   ASSERT_EQ(numbers->size(), 2u);
   EXPECT_GT(numbers->back().number, 4u);
   const std::vector<int64_t> offsets = found(kBoard);
@@ -147,7 +147,7 @@ TEST_F(Journals, S22_NothingThatAClientWritesIsTakenForARound) {
   uint64_t last = 0;
   for (int i = 0; i < 200; ++i) {
     ASSERT_GT(room(), 0u);
-    last = journal_files(disk, kHome)->back().number;
+    last = journal_files(disk, kDataPath)->back().number;
     std::string value = plain;
     for (size_t block = 1; block < 3; ++block) {
       const std::vector<JournalEntry> forged = {entry(kOther, 9, "forged")};
@@ -165,7 +165,7 @@ TEST_F(Journals, S22_NothingThatAClientWritesIsTakenForARound) {
 TEST_F(Journals, AFileIsNotUsedAgainBeforeAllItsLogsAreSynced) {
   int64_t at = 0;
   while (room() > 0) write({entry(kBoard, at++, "v")});
-  EXPECT_EQ(journal_files(disk, kHome)->size(), 2u);
+  EXPECT_EQ(journal_files(disk, kDataPath)->size(), 2u);
   EXPECT_FALSE(journal->is_done());
   EXPECT_EQ(found(kBoard).size(), static_cast<size_t>(at));
   ASSERT_EQ(journal->due(now).size(), 1u);
@@ -174,15 +174,15 @@ TEST_F(Journals, AFileIsNotUsedAgainBeforeAllItsLogsAreSynced) {
   EXPECT_EQ(journal->room(now), 0u);
   SyncSet set;
   journal->add_names(set);
-  EXPECT_EQ(set.directories, std::vector<std::string>{kHome});
+  EXPECT_EQ(set.directories, std::vector<std::string>{kDataPath});
   journal->synced();
   EXPECT_GT(journal->room(now), 0u);
 }
 
 TEST_F(Journals, AnySizeThatIsAskedForWorks) {
   for (const uint64_t size : {1, 20'000, 300'001}) {
-    ASSERT_TRUE(remove_journals(disk, kHome).ok());
-    journal = *Journal::open(disk, *random, {.directory = kHome, .file_bytes = size});
+    ASSERT_TRUE(remove_journals(disk, kDataPath).ok());
+    journal = *Journal::open(disk, *random, {.directory = kDataPath, .file_bytes = size});
     int64_t at = 0;
     while (room() > 0) write({entry(kBoard, at++, std::string(3000, 'v'))});
     EXPECT_GT(at, 32) << size;
@@ -216,7 +216,7 @@ TEST_F(Journals, AFileThatHasVeryManyLogsIsFull) {
 TEST_F(Journals, ADamagedRoundWithOthersBehindItIsNotTakenForTheEnd) {
   for (int i = 0; i < 4; ++i) write({entry(kBoard, i, "v")});
   disk.flip_bit(path(), 4096 + 100, 3);
-  const absl::Status status = read_journals(disk, kHome).status();
+  const absl::Status status = read_journals(disk, kDataPath).status();
   EXPECT_TRUE(absl::IsDataLoss(status)) << status;
   EXPECT_NE(status.message().find("at byte 4096"), std::string::npos) << status;
 }
@@ -235,7 +235,7 @@ TEST_F(Journals, ADamagedLastRoundIsNotTakenForTheEndWhereAnotherFileFollows) {
   EXPECT_FALSE(journal->is_done());
   EXPECT_EQ(found(kBoard), (std::vector<int64_t>{0, 1}));
   disk.flip_bit(first, 100, 3);
-  const absl::Status status = read_journals(disk, kHome).status();
+  const absl::Status status = read_journals(disk, kDataPath).status();
   EXPECT_TRUE(absl::IsDataLoss(status)) << status;
   EXPECT_NE(status.message().find(first), std::string::npos) << status;
 }
@@ -243,7 +243,7 @@ TEST_F(Journals, ADamagedLastRoundIsNotTakenForTheEndWhereAnotherFileFollows) {
 TEST_F(Journals, WithoutSpaceThereIsNoFileUntilThereIsSome) {
   disk.set_capacity(1);
   EXPECT_EQ(room(), 0u);
-  EXPECT_TRUE(journal_files(disk, kHome)->empty());
+  EXPECT_TRUE(journal_files(disk, kDataPath)->empty());
   disk.set_capacity(UINT64_MAX);
   EXPECT_EQ(room(), 0u) << "not at each round";
   now += std::chrono::seconds(10);
@@ -279,24 +279,24 @@ TEST_F(Journals, RemovedJournalsStayAway) {
   for (uint64_t seed = 0; seed < 30; ++seed) {
     open();
     write({entry(kBoard, 1, "v")});
-    ASSERT_TRUE(remove_journals(disk, kHome).ok());
+    ASSERT_TRUE(remove_journals(disk, kDataPath).ok());
     disk.crash(*seeded_random(seed));
-    ASSERT_TRUE(journal_files(disk, kHome)->empty()) << "seed " << seed;
+    ASSERT_TRUE(journal_files(disk, kDataPath)->empty()) << "seed " << seed;
   }
 }
 
 TEST_F(Journals, OneOfAnotherVersionIsNamedAndNotPassedOver) {
-  const std::string old = std::string(kHome) + "/00000000000000000007.journal";
+  const std::string old = std::string(kDataPath) + "/00000000000000000007.journal";
   ASSERT_TRUE(replace_file(disk, old, "BJ01").ok());
-  const absl::Status status = read_journals(disk, kHome).status();
+  const absl::Status status = read_journals(disk, kDataPath).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
   EXPECT_NE(status.message().find(old), std::string::npos) << status;
-  ASSERT_TRUE(remove_journals(disk, kHome).ok());
-  EXPECT_TRUE(read_journals(disk, kHome).ok());
+  ASSERT_TRUE(remove_journals(disk, kDataPath).ok());
+  EXPECT_TRUE(read_journals(disk, kDataPath).ok());
 }
 
 TEST_F(Journals, WhatIsKeptOfOneLogGrowsByWhatComesLaterAndIsWholeOrDamaged) {
-  const std::string path = std::string(kHome) + "/journaled";
+  const std::string path = std::string(kDataPath) + "/journaled";
   JournaledTail tail, later;
   tail.add(entry(kBoard, 5, "a"));
   tail.add(entry(kBoard, 6, "b"));

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/disk.h"
+#include "storage/disk/disk.h"
 #include "storage/journal/entry.h"
 #include "storage/journal/round.h"
 

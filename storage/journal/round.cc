@@ -4,7 +4,7 @@
 
 #include "common/bytes.h"
 #include "common/crc32c.h"
-#include "storage/disk.h"
+#include "storage/disk/disk.h"
 
 namespace barnabas::storage {
 namespace {

@@ -26,7 +26,7 @@
 
 #include "common/clock.h"
 #include "common/ids.h"
-#include "storage/disk.h"
+#include "storage/disk/disk.h"
 #include "storage/log/compaction_plan.h"
 
 namespace barnabas::storage {

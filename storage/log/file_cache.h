@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "common/mutex.h"
-#include "storage/disk.h"
+#include "storage/disk/disk.h"
 
 namespace barnabas::storage {
 

@@ -8,7 +8,7 @@
 #include "storage/log/segment_index.h"
 #include "storage/log/tail_cache.h"
 #include "storage/log/testing/batches.h"
-#include "storage/memory_disk.h"
+#include "storage/testing/memory_disk.h"
 
 namespace barnabas::storage {
 namespace {

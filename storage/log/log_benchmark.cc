@@ -10,10 +10,10 @@
 #include <filesystem>
 #include <string>
 
+#include "storage/disk/posix_disk.h"
 #include "storage/log/log.h"
 #include "storage/log/resources.h"
 #include "storage/log/testing/batches.h"
-#include "storage/posix_disk.h"
 
 namespace barnabas::storage {
 namespace {

@@ -13,7 +13,7 @@
 #include "common/random.h"
 #include "storage/log/log.h"
 #include "storage/log/testing/batches.h"
-#include "storage/memory_disk.h"
+#include "storage/testing/memory_disk.h"
 
 namespace barnabas::storage {
 namespace {
@@ -26,9 +26,9 @@ struct TwinBatch {
   std::string bytes;
 };
 
-class History {
+class LogHistory {
  public:
-  explicit History(uint64_t seed) : random_(seeded_random(seed)) {
+  explicit LogHistory(uint64_t seed) : random_(seeded_random(seed)) {
     EXPECT_TRUE(disk_.make_directories("/data").ok());
     EXPECT_TRUE(disk_.sync_and_wait({.files = {}, .directories = {"/"}}).ok());
     options_.segment_bytes = static_cast<int64_t>(300 + random_->below(3000));
@@ -300,7 +300,7 @@ class History {
 TEST(LogProperty, I42_RecoveryGivesAPrefixOfWhatWasWrittenWithAllThatWasDurable) {
   for (uint64_t seed = 0; seed < 1500; ++seed) {
     SCOPED_TRACE(seed);
-    History history(seed);
+    LogHistory history(seed);
     for (int i = 0; i < 150; ++i) {
       history.step();
       if (testing::Test::HasFatalFailure()) return;

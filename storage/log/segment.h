@@ -22,7 +22,7 @@
 
 #include "common/buffer.h"
 #include "common/ids.h"
-#include "storage/disk.h"
+#include "storage/disk/disk.h"
 #include "storage/log/batch_scanner.h"
 #include "storage/log/epoch_cache.h"
 #include "storage/log/file_cache.h"

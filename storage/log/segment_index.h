@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "kafka/records/batch.h"
-#include "storage/disk.h"
+#include "storage/disk/disk.h"
 
 namespace barnabas::storage {
 

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "storage/flush_scheduler.h"
+#include "storage/journal/flush_scheduler.h"
 
 namespace barnabas::storage {
 

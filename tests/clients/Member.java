@@ -1,4 +1,4 @@
-// One member of a consumer group with Apache Kafka's client, as tests/e2e/member.py is one with
+// One member of a consumer group with Apache Kafka's client, as tests/harness/member.py is one with
 // others:
 //
 //   java Member BOOTSTRAP GROUP TOPIC SESSION_MS range|cooperative

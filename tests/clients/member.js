@@ -1,4 +1,4 @@
-// One member of a consumer group with kafkajs, as tests/e2e/member.py is one with other clients:
+// One member of a consumer group with kafkajs, as tests/harness/member.py is one with other clients:
 //
 //   node member.js BOOTSTRAP GROUP TOPIC SESSION_MS
 //

@@ -1,19 +1,20 @@
-"""An end-to-end test: a Python file that starts real processes (see run.sh and harness.py)."""
+"""An end-to-end test: a Python file that starts real processes (see run.sh and tests/harness)."""
 
-def e2e_test(name, size = "medium", data = [], **kwargs):
+def e2e_test(src, size = "medium", data = [], **kwargs):
+    """The test is named after its file: faults/all_killed_test.py is :all_killed_test."""
     native.sh_test(
-        name = name,
+        name = src.split("/")[-1][:-len(".py")],
         size = size,
-        srcs = ["run.sh"],
-        args = ["tests/e2e/%s.py" % name],
+        srcs = ["//tests/e2e:run.sh"],
+        args = ["%s/%s" % (native.package_name(), src)],
         data = [
-            name + ".py",
-            ":library",
+            src,
             "//broker:barnabas-broker",
             "//cli:barnabas",
             "//controller:barnabas-controller",
             "//deploy:cluster",
             "//tests:clients",
+            "//tests/harness",
             "//tests/tools:ledger",
         ] + data,
         tags = ["e2e"],

@@ -3,9 +3,10 @@
 # are free, and nothing it does reaches beyond. Where that is not allowed it takes part in the host's
 # network, on ports that the test picks.
 #
-#   run.sh tests/e2e/NAME_test.py [test names]
+#   run.sh tests/e2e/FOLDER/NAME_test.py [test names]
 set -euo pipefail
 python=${BARNABAS_PYTHON:-python3}
+export PYTHONPATH=$PWD/tests/harness
 if unshare --net --mount true 2>/dev/null; then
   export BARNABAS_OWN_NETWORK=1
   exec unshare --net --mount sh -c 'ip link set lo up; exec "$@"' sh "$python" -B "$@"

@@ -50,9 +50,10 @@ check_file() {
   else
     local build
     build=$(dirname "$file")/BUILD.bazel
-    local target
+    local target rule=folder_library
     target=$(basename "$file" .cc)
-    if ! grep -qE "\"$target(\.cc)?\"" "$build"; then
+    if [[ $file == *_test.cc ]]; then rule=folder_test; fi
+    if ! grep -qE "^$rule\(|\"$target(\.cc)?\"" "$build"; then
       fail "$list: \"$name\" names $file, which $build does not build"
     fi
   fi
@@ -80,7 +81,7 @@ check_files marks.txt ""
 wrong=$(mktemp -d)
 trap 'rm -rf "$wrong"' EXIT
 sed -e 's/^\(raft: votes twice\) |.*/\1/' \
-  -e 's,^\(group: loses a parked join\) |.*,\1 | raft/simulation_test.cc,' \
+  -e 's,^\(group: loses a parked join\) |.*,\1 | raft/core/simulation_test.cc,' \
   -e '/^raft: learner counted/d' "$lists/mistakes.txt" >"$wrong/mistakes.txt"
 {
   cat "$lists/marks.txt"
@@ -88,7 +89,7 @@ sed -e 's/^\(raft: votes twice\) |.*/\1/' \
 } >"$wrong/marks.txt"
 said=$("$BASH" "${BASH_SOURCE[0]}" "$wrong" || true)
 for expected in 'nothing catches "raft: votes twice"' \
-  '"group: loses a parked join" names raft/simulation_test.cc, which does not know of it' \
+  '"group: loses a parked join" names raft/core/simulation_test.cc, which does not know of it' \
   'lacks "raft: learner counted", which is in the code' \
   'has "raft: never", and no reached("raft: never") is in the code' \
   '"raft: never" names raft/no_such_test.cc, which is not there'; do

@@ -25,10 +25,10 @@
 #include <string>
 #include <vector>
 
-#include "tests/simulation/names.h"
-#include "tests/simulation/settings.h"
-#include "tests/simulation/shrink.h"
-#include "tests/simulation/trial.h"
+#include "tests/simulation/runner/names.h"
+#include "tests/simulation/runner/settings.h"
+#include "tests/simulation/runner/shrink.h"
+#include "tests/simulation/runner/trial.h"
 
 DEFINE_uint64(seed, 0, "Runs this seed alone.");
 DEFINE_string(seeds, "", "Runs the seeds A-B.");

@@ -2,16 +2,16 @@
 
     bazel build --config=lint //...
 
-An aspect: every source file of this workspace, .proto files too, gets one formatting action, every
-.cc file also one clang-tidy action, with the include paths and defines of its own target. Results
-are cached like any other output, so an unchanged file costs nothing. Generated files are left alone.
+An aspect: each target gets one formatting action for its sources, .proto files too, and one clang-tidy
+action for each unity chunk, with the target's include paths and defines. Results are cached like any
+other output. Generated files are skipped; coverage.py checks that no source file is.
 """
+
+load("//tools/bazel:unity.bzl", "UnityInfo")
 
 _KINDS = [
     "_cc_proto",  # //tools/bazel:proto.bzl
-    "cc_binary",
-    "cc_library",
-    "cc_test",
+    "cc_library",  # binaries and tests keep their sources in one too (//tools/bazel:cc.bzl)
 ]
 
 def _flags(context):
@@ -26,48 +26,55 @@ def _flags(context):
         flags += ["-isystem", path]
     return flags
 
+def _format(ctx, sources):
+    stamp = ctx.actions.declare_file("_lint/%s.format" % ctx.label.name)
+    ctx.actions.run(
+        executable = ctx.executable._run,
+        arguments = ["format", stamp.path] + [file.path for file in sources],
+        inputs = sources + [ctx.file._format_config],
+        outputs = [stamp],
+        mnemonic = "ClangFormat",
+        progress_message = "Checking the format of %s" % ctx.label,
+    )
+    return stamp
+
+def _tidy(ctx, context, chunk, own_headers):
+    # clang-tidy ignores #line, so it gets #include lines: findings then name the source file.
+    stem = "_lint/%s/%s" % (ctx.label.name, chunk[0].basename)
+    joined = ctx.actions.declare_file(stem)
+    ctx.actions.write(joined, "".join(['#include "%s"\n' % file.path for file in chunk]))
+    stamp = ctx.actions.declare_file(stem + ".tidy")
+    is_test = "test_headers.h" in ctx.rule.attr.copts
+    headers = ctx.file._test_headers if is_test else ctx.file._headers
+    ctx.actions.run(
+        executable = ctx.executable._run,
+        arguments = ["tidy", stamp.path, joined.path, ctx.file._plugin.path] + _flags(context) +
+                    ["-include-pch", headers.path],
+        inputs = chunk + own_headers + [joined, ctx.file._tidy_config, ctx.file._plugin, headers] +
+                 [file for file in context.headers.to_list() if file.extension != "gch"],
+        outputs = [stamp],
+        mnemonic = "ClangTidy",
+        progress_message = "Analyzing %s and the rest of its chunk" % chunk[0].short_path,
+    )
+    return stamp
+
 def _lint_impl(target, ctx):
-    if ctx.rule.kind not in _KINDS or CcInfo not in target or target.label.workspace_name:
+    if ctx.rule.kind not in _KINDS or target.label.workspace_name:
         return []
-    sources = []
-    for attribute in ["srcs", "hdrs"]:
-        for file in getattr(ctx.rule.files, attribute, []):
-            if file.is_source and file.extension in ["cc", "h", "proto"]:
-                sources.append(file)
-    context = target[CcInfo].compilation_context
-    flags = None
-    stamps = []
-    for file in sources:
-        stem = "_lint/%s/%s" % (target.label.name, file.basename)
-        stamp = ctx.actions.declare_file(stem + ".format")
-        ctx.actions.run(
-            executable = ctx.executable._run,
-            arguments = ["format", stamp.path, file.path],
-            inputs = [file, ctx.file._format_config],
-            outputs = [stamp],
-            mnemonic = "ClangFormat",
-            progress_message = "Checking the format of " + file.short_path,
-        )
-        stamps.append(stamp)
-        if file.extension != "cc":
-            continue
-        if flags == None:
-            headers = ctx.file._test_headers if ctx.rule.kind == "cc_test" else ctx.file._headers
-            flags = _flags(context) + ["-include-pch", headers.path]
-        stamp = ctx.actions.declare_file(stem + ".tidy")
-        ctx.actions.run(
-            executable = ctx.executable._run,
-            arguments = ["tidy", stamp.path, file.path, ctx.file._plugin.path] + flags,
-            inputs = depset(
-                [file, ctx.file._tidy_config, ctx.file._plugin, headers] +
-                [source for source in sources if source.extension == "h"],
-                transitive = [context.headers],
-            ),
-            outputs = [stamp],
-            mnemonic = "ClangTidy",
-            progress_message = "Analyzing " + file.short_path,
-        )
-        stamps.append(stamp)
+    chunks = []
+    for src in ctx.rule.attr.srcs + getattr(ctx.rule.attr, "hdrs", []):
+        files = src[UnityInfo].sources if UnityInfo in src else src.files.to_list()
+        chunk = [file for file in files if file.is_source]
+        if chunk:
+            chunks.append(chunk)
+    if not chunks:
+        return []
+    sources = [file for chunk in chunks for file in chunk]
+    own_headers = [file for file in sources if file.extension == "h"]
+    stamps = [_format(ctx, sources)]
+    for chunk in chunks:
+        if chunk[0].extension == "cc":
+            stamps.append(_tidy(ctx, target[CcInfo].compilation_context, chunk, own_headers))
     return [OutputGroupInfo(lint = depset(stamps))]
 
 lint = aspect(

@@ -26,6 +26,12 @@ class OwnDeclarations : public clang::ASTConsumer {
     return true;
   }
 
+  // Library code is not checked, so its function bodies need not be parsed or instantiated.
+  bool shouldSkipFunctionBody(clang::Decl* declaration) override {
+    return declaration->getASTContext().getSourceManager().isInSystemHeader(
+        declaration->getLocation());
+  }
+
   // Before that of clang-tidy, which matches what is in this scope.
   void HandleTranslationUnit(clang::ASTContext& context) override {
     context.setTraversalScope(own_);
@@ -36,8 +42,9 @@ class OwnDeclarations : public clang::ASTConsumer {
 };
 
 class Action : public clang::PluginASTAction {
-  std::unique_ptr<clang::ASTConsumer> CreateASTConsumer(clang::CompilerInstance& /*compiler*/,
+  std::unique_ptr<clang::ASTConsumer> CreateASTConsumer(clang::CompilerInstance& compiler,
                                                         llvm::StringRef /*file*/) override {
+    compiler.getFrontendOpts().SkipFunctionBodies = true;
     return std::make_unique<OwnDeclarations>();
   }
   bool ParseArgs(const clang::CompilerInstance& /*compiler*/,

@@ -1,14 +1,14 @@
 #!/bin/bash
 # One lint action (lint.bzl), which prints only what is wrong:
-#   run.sh format STAMP FILE
+#   run.sh format STAMP FILE...
 #   run.sh tidy STAMP FILE PLUGIN FLAG...
 set -euo pipefail
 what=$1 stamp=$2 file=$3
 shift 3
 case $what in
   format)
-    if ! clang-format-19 --dry-run --Werror "$file"; then
-      echo "format: run clang-format-19 -i $file" >&2
+    if ! clang-format-19 --dry-run --Werror "$file" "$@"; then
+      echo "format: run clang-format-19 -i on the files above" >&2
       exit 1
     fi
     ;;
@@ -20,4 +20,5 @@ case $what in
     fi
     ;;
 esac
-: >"$stamp"
+# For coverage.py: the files that the chunk includes.
+sed -n 's/^#include "\(.*\.cc\)"$/\1/p' "$file" >"$stamp"

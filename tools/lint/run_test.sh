@@ -9,9 +9,12 @@ failures=0
 # verdict WANTED NAME WHAT [WORD]: runs the action on $scratch/NAME.
 verdict() {
   local wanted=$1 name=$2 what=$3 word=${4:-} said rc=0
+  local more=()
+  if [[ $what == tidy ]]; then
+    more=(tools/lint/own_declarations.so -std=c++20 -Wthread-safety -I. -include-pch tools/lint/headers.pch)
+  fi
   rm -f "$scratch/stamp"
-  said=$("$run" "$what" "$scratch/stamp" "$scratch/$name" tools/lint/own_declarations.so -std=c++20 \
-    -Wthread-safety -I. -include-pch tools/lint/headers.pch 2>&1) || rc=$?
+  said=$("$run" "$what" "$scratch/stamp" "$scratch/$name" "${more[@]}" 2>&1) || rc=$?
   if [[ $wanted == good && ($rc -ne 0 || ! -e $scratch/stamp) ]]; then
     echo "FAILED: $what finds fault with $name: $said"
   elif [[ $wanted == bad && ($rc -eq 0 || -e $scratch/stamp) ]]; then
@@ -70,4 +73,8 @@ verdict bad unformatted.proto format
 verdict good guarded.cc tidy
 verdict bad unguarded.cc tidy thread-safety
 verdict bad moved.cc tidy bugprone-use-after-move
+# In a unity chunk, a finding names the source file and its line.
+printf '#include "%s"\n' formatted.cc moved.cc unguarded.cc >"$scratch/chunk.cc"
+verdict bad chunk.cc tidy moved.cc:6:
+verdict bad chunk.cc tidy unguarded.cc:6:
 exit "$failures"

@@ -1,10 +1,14 @@
-// What most files include, compiled once for clang-tidy (BUILD.bazel). More is not better: each
-// file pays for what it does not use.
+// What most files include, compiled once (BUILD.bazel). More is not better: each file pays for
+// what it does not use.
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/functional/any_invocable.h>
+#include <absl/functional/function_ref.h>
+#include <absl/status/statusor.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_format.h>
 #include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
 #include <glog/logging.h>
 #include <google/protobuf/arena.h>
 #include <google/protobuf/arenastring.h>
@@ -27,6 +31,7 @@
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -37,4 +42,5 @@
 #include <string_view>
 #include <thread>
 #include <unordered_map>
+#include <variant>
 #include <vector>

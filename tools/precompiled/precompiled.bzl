@@ -23,7 +23,7 @@ def _impl(ctx):
         source_file = header.path,
         use_pic = ctx.var["COMPILATION_MODE"] != "opt",
         user_compile_flags = ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts +
-                             ["-x", "c++-header"],
+                             ctx.attr.copts + ["-x", "c++-header"],
     )
     ctx.actions.run_shell(
         command = 'cat "${@:2}" > "$1"',
@@ -60,6 +60,7 @@ precompiled_headers = rule(
     implementation = _impl,
     attrs = {
         "srcs": attr.label_list(allow_files = [".h"], mandatory = True),
+        "copts": attr.string_list(),
         "_cc_toolchain": attr.label(default = "@bazel_tools//tools/cpp:current_cc_toolchain"),
     },
     fragments = ["cpp"],

@@ -7,10 +7,11 @@
 #include <vector>
 
 #include "broker/partition/partition_core.h"
+#include "broker/partition/testing/broker_ids.h"
 
 namespace barnabas::partition {
 
-inline constexpr BrokerId kSelf{1}, kB{2}, kC{3};
+inline constexpr BrokerId kB{2}, kC{3};
 
 // A core together with the log that it is told about.
 struct CoreReplica {

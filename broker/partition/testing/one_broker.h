@@ -12,17 +12,17 @@
 #include <vector>
 
 #include "broker/partition/partitions.h"
+#include "broker/partition/testing/broker_ids.h"
 #include "common/sim/sim_transport.h"
 #include "common/sim/simulation.h"
 #include "kafka/records/builder.h"
 #include "metadata/records.h"
 #include "proto/metadata.pb.h"
-#include "storage/data_directory.h"
-#include "storage/memory_disk.h"
+#include "storage/directory/data_directory.h"
+#include "storage/testing/memory_disk.h"
 
 namespace barnabas::partition {
 
-inline constexpr BrokerId kSelf{1};
 inline constexpr char kPath[] = "/data";
 
 struct NoProposer : Proposer {

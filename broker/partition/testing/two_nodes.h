@@ -12,13 +12,14 @@
 #include <vector>
 
 #include "broker/partition/partition_shell.h"
+#include "broker/partition/testing/broker_ids.h"
 #include "common/sim/simulation.h"
 #include "kafka/records/builder.h"
-#include "storage/memory_disk.h"
+#include "storage/testing/memory_disk.h"
 
 namespace barnabas::partition {
 
-inline constexpr BrokerId kSelf{1}, kOther{2};
+inline constexpr BrokerId kOther{2};
 
 struct Batch {
   int64_t producer = -1;

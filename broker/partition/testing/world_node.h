@@ -13,7 +13,7 @@
 #include "broker/replication/leader_replication.h"
 #include "common/sim/sim_transport.h"
 #include "common/sim/simulation.h"
-#include "storage/memory_disk.h"
+#include "storage/testing/memory_disk.h"
 
 namespace barnabas::partition::testing {
 

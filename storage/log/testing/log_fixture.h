@@ -12,7 +12,7 @@
 #include "storage/log/file_names.h"
 #include "storage/log/log.h"
 #include "storage/log/testing/batches.h"
-#include "storage/memory_disk.h"
+#include "storage/testing/memory_disk.h"
 
 namespace barnabas::storage {
 

@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "tests/simulation/findings.h"
+#include "tests/simulation/checks/findings.h"
 
 namespace barnabas::simulation {
 

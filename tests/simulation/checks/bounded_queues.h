@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "tests/simulation/findings.h"
+#include "tests/simulation/checks/findings.h"
 
 namespace barnabas::simulation {
 

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "tests/simulation/findings.h"
+#include "tests/simulation/checks/findings.h"
 
 namespace barnabas::simulation {
 

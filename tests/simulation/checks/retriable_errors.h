@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "tests/simulation/findings.h"
+#include "tests/simulation/checks/findings.h"
 
 namespace barnabas::simulation {
 

@@ -1,0 +1,102 @@
+#include "broker/config/config_keys.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "common/config/foreign_keys.h"
+#include "metadata/config_keys.h"
+
+namespace barnabas::broker {
+namespace {
+
+constexpr std::string_view kEffective[] = {
+    "advertised.listeners",
+    "advertised.map",
+    "allow.insecure.listener",
+    "auto.create.topics.enable",
+    "broker.id",
+    "broker.rack",
+    "connections.max.idle.ms",
+    "controlled.shutdown.enable",
+    "controller.listener.names",
+    "controller.quorum.bootstrap.servers",
+    "controller.quorum.voters",
+    "delete.topic.enable",
+    "fetch.max.bytes",
+    "flush.journal.bytes",
+    "flush.lag.max.ms",
+    "group.initial.rebalance.delay.ms",
+    "group.max.session.timeout.ms",
+    "group.max.size",
+    "group.min.session.timeout.ms",
+    "inter.broker.listener.name",
+    "listener.security.protocol.map",
+    "listeners",
+    "log.cleaner.backoff.ms",
+    "log.cleaner.dedupe.buffer.size",
+    "log.cleaner.enable",
+    "log.dir",
+    "log.dirs",
+    "log.dirs.free.min.bytes",
+    "log.dirs.stray.retention.ms",
+    "log.retention.check.interval.ms",
+    "max.connections",
+    "max.connections.per.ip",
+    "max.incremental.fetch.session.cache.slots",
+    "metrics.address",
+    "node.id",
+    "num.network.threads",
+    "offset.metadata.max.bytes",
+    "offsets.commit.timeout.ms",
+    "offsets.retention.check.interval.ms",
+    "offsets.retention.minutes",
+    "offsets.topic.num.partitions",
+    "offsets.topic.replication.factor",
+    "offsets.topic.segment.bytes",
+    "process.roles",
+    "producer.id.expiration.ms",
+    "queued.max.request.bytes",
+    "replica.fetch.max.bytes",
+    "replica.fetch.response.max.bytes",
+    "replica.fetch.wait.max.ms",
+    "replica.lag.time.max.ms",
+    "replica.selector.class",
+    "security.inter.broker.protocol",
+    "socket.request.max.bytes",
+    "unflushed.bytes.max",
+};
+
+}  // namespace
+
+KeyKind kind_of(std::string_view key) {
+  if (std::find(std::begin(kEffective), std::end(kEffective), key) != std::end(kEffective)) {
+    return KeyKind::kEffective;
+  }
+  for (const OtherUnit& unit : kOtherUnits) {
+    if (unit.key == key) return KeyKind::kTopicDefault;
+  }
+  if (const metadata::ConfigKey* known = metadata::find_broker_key(key)) {
+    return known->has_effect ? KeyKind::kTopicDefault : KeyKind::kNotNeeded;
+  }
+  switch (foreign_key(key)) {
+    case ForeignKey::kNotNeeded:
+      return KeyKind::kNotNeeded;
+    case ForeignKey::kRefused:
+      return KeyKind::kNotHere;
+    case ForeignKey::kNone:
+      break;
+  }
+  return KeyKind::kUnknown;
+}
+
+std::vector<std::string> all_key_names() {
+  std::vector<std::string> out;
+  for (std::string_view name : kEffective) out.emplace_back(name);
+  for (const OtherUnit& unit : kOtherUnits) out.emplace_back(unit.key);
+  for (std::string& name : foreign_key_names()) out.push_back(std::move(name));
+  for (const metadata::ConfigKey& key : metadata::broker_keys()) out.emplace_back(key.name);
+  return out;
+}
+
+}  // namespace barnabas::broker

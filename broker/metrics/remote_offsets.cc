@@ -1,0 +1,267 @@
+#include "broker/metrics/remote_offsets.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <string_view>
+
+#include "broker/api/replicas.h"
+#include "broker/partition/partitions.h"
+#include "common/bytes.h"
+#include "common/status.h"
+#include "kafka/messages/fetch.h"
+#include "kafka/messages/headers.h"
+#include "kafka/messages/list_offsets.h"
+#include "kafka/records/batch.h"
+#include "kafka/wire/message_writer.h"
+
+namespace barnabas::broker {
+namespace {
+
+constexpr int16_t kOffsetsVersion = 7;
+constexpr int16_t kFetchVersion = 12;  // the newest that names topics by name
+constexpr int16_t kRequestHeader = 2;
+constexpr int16_t kResponseHeader = 1;
+constexpr int64_t kLatest = -1;
+constexpr int64_t kEarliest = -2;
+
+}  // namespace
+
+// To one leader, on a connection of its own. Two requests for the ends, as one names a partition
+// only once; then a fetch for each record that waits, one after the other, as a batch may be large.
+class RemoteOffsets::Question final : private LinkSink {
+ public:
+  Question(RemoteOffsets& owner, BrokerId leader, const Leader& asked)
+      : owner_(owner),
+        leader_(leader),
+        committed_(asked.committed),
+        link_(owner.transport_.dial(asked.at, Channel::kKafka, owner.loop_, *this)) {}
+
+ private:
+  struct Unread {
+    Place place;
+    std::string group;
+    Offset offset;
+  };
+
+  void opened() override {
+    ask_offsets(kEarliest);
+    ask_offsets(kLatest);
+  }
+  void frame(Buffer bytes) override {
+    const bool about_ends = answers_ < 2;
+    if (absl::Status status = about_ends ? read_ends(bytes) : read_batch(bytes); !status.ok()) {
+      LOG(WARNING) << "answer of broker " << leader_ << " about "
+                   << (about_ends ? "the ends of its partitions" : "a record that waits") << ": "
+                   << status.message();
+      return link_->close();
+    }
+    if (++answers_ < 2) return;
+    if (answers_ == 2) {
+      look_for_waiting();
+      owner_.told(leader_, ranges_);
+    }
+    if (unread_.empty()) return link_->close();
+    ask_batch(unread_.back());
+  }
+  void closed(Close) override {}
+
+  void ask_offsets(int64_t timestamp) {
+    kafka::ListOffsetsRequest request;
+    request.replica_id = -1;
+    for (const auto& [place, groups] : committed_) {
+      if (request.topics.empty() || request.topics.back().name != place.first) {
+        request.topics.emplace_back().name = place.first;
+      }
+      auto& line = request.topics.back().partitions.emplace_back();
+      line.partition_index = place.second;
+      line.timestamp = timestamp;
+    }
+    send(request, kOffsetsVersion);
+  }
+
+  void ask_batch(const Unread& unread) {
+    kafka::FetchRequest request;
+    auto& topic = request.topics.emplace_back();
+    topic.topic = unread.place.first;
+    auto& line = topic.partitions.emplace_back();
+    line.partition = unread.place.second;
+    line.fetch_offset = unread.offset.value();
+    line.partition_max_bytes = 1;  // one batch comes in any case
+    send(request, kFetchVersion);
+  }
+
+  template <class Message>
+  void send(const Message& request, int16_t version) {
+    kafka::RequestHeader header;
+    header.request_api_key = Message::kApiKey;
+    header.request_api_version = version;
+    header.client_id = "barnabas-lag";
+    kafka::MessageWriter out(128 + 32 * committed_.size());
+    absl::Status written = header.write(out, kRequestHeader);
+    if (written.ok()) written = request.write(out, version);
+    CHECK(written.ok()) << written;
+    link_->send(out.finish());
+  }
+
+  template <class Message>
+  static absl::Status parse(ByteReader& in, int16_t version, Message& response) {
+    kafka::ResponseHeader header;
+    RETURN_IF_ERROR(header.read(in, kResponseHeader));
+    return response.read(in, version);
+  }
+
+  // Answers come in the order of the requests: first offsets, then high watermarks.
+  absl::Status read_ends(const Buffer& bytes) {
+    ByteReader in(bytes.view());
+    kafka::ListOffsetsResponse response;
+    RETURN_IF_ERROR(parse(in, kOffsetsVersion, response));
+    for (const auto& topic : response.topics) {
+      for (const auto& line : topic.partitions) {
+        const Place place(topic.name, line.partition_index);
+        if (line.error_code != 0) {
+          ranges_.erase(place);
+        } else if (answers_ == 0) {
+          ranges_[place].log_start = Offset(line.offset);
+        } else if (const auto found = ranges_.find(place); found != ranges_.end()) {
+          found->second.high_watermark = Offset(line.offset);
+        }
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  void look_for_waiting() {
+    for (const auto& [place, groups] : committed_) {
+      const auto found = ranges_.find(place);
+      if (found == ranges_.end()) continue;
+      Range& range = found->second;
+      range.when = owner_.loop_.clock().wall();
+      for (const auto& [group, offset] : groups) {
+        const Offset first = std::max(offset, range.log_start);
+        if (first >= range.high_watermark) continue;
+        if (const std::optional<Waiting> known = owner_.known(place, group, first)) {
+          range.waiting[group] = *known;
+        } else if (unread_.size() < kMaxReads) {
+          unread_.push_back({place, group, first});
+        }
+      }
+    }
+  }
+
+  // Each is told at once: the next question may come before the last of them.
+  absl::Status read_batch(const Buffer& bytes) {
+    const Unread unread = std::move(unread_.back());
+    unread_.pop_back();
+    ByteReader in(bytes.view());
+    kafka::FetchResponse response;
+    RETURN_IF_ERROR(parse(in, kFetchVersion, response));
+    for (const auto& topic : response.responses) {
+      for (const auto& line : topic.partitions) {
+        if (line.error_code != 0 || !line.records.has_value() || line.records->empty()) continue;
+        ASSIGN_OR_RETURN(const auto batch, kafka::BatchView::parse(line.records->view()));
+        if (batch.first_timestamp() < 0) continue;
+        Range& range = ranges_[unread.place];
+        range.waiting[unread.group] = {unread.offset, batch.first_timestamp()};
+        owner_.told(leader_, {{unread.place, range}});
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  RemoteOffsets& owner_;
+  const BrokerId leader_;
+  const std::map<Place, std::map<std::string, Offset>> committed_;
+  Ranges ranges_;
+  std::vector<Unread> unread_;
+  int answers_ = 0;
+  const LinkPtr link_;
+};
+
+RemoteOffsets::RemoteOffsets(BrokerId self, Transport& transport, Executor& loop,
+                             std::string listener)
+    : self_(self), transport_(transport), loop_(loop), listener_(std::move(listener)) {}
+
+RemoteOffsets::~RemoteOffsets() = default;
+
+std::optional<int64_t> RemoteOffsets::Range::age(const group::OffsetFacts& committed,
+                                                 WallTime now) const {
+  const auto found = waiting.find(committed.group);
+  const Offset first = std::max(Offset{committed.offset}, log_start);
+  if (found == waiting.end() || first < found->second.offset) return std::nullopt;
+  // Of a group that has gone on since, it is known how far behind it was.
+  const WallTime at = first == found->second.offset ? now : when;
+  return std::max<int64_t>(at.time_since_epoch().count() - found->second.timestamp_ms, 0);
+}
+
+RemoteOffsets::Ranges RemoteOffsets::look(const std::vector<group::OffsetFacts>& committed,
+                                          const ControllerSession& session) {
+  // Many groups may read the same partitions.
+  std::map<std::pair<std::string_view, int32_t>, std::vector<const group::OffsetFacts*>> places;
+  for (const group::OffsetFacts& offset : committed) {
+    places[{offset.topic, offset.partition}].push_back(&offset);
+  }
+  std::map<BrokerId, Leader> leaders;
+  session.with_image([&](const metadata::Image& image) {
+    size_t count = 0;
+    for (const auto& [place, offsets] : places) {
+      const api::Sought sought = api::seek(image.topic_by_name(place.first), place.second);
+      if (sought.error != kafka::ErrorCode::kNone) continue;
+      const metadata::BrokerImage* const leader = image.broker(sought.leader.leader);
+      if (leader == nullptr || image.partition(sought.id)->has_replica(self_)) continue;
+      const std::optional<Endpoint> at = partition::endpoint_of(*leader, listener_);
+      if (!at.has_value()) continue;
+      if (++count > kMaxPartitions) return;
+      Leader& asked = leaders[leader->id];
+      asked.at = *at;
+      auto& groups = asked.committed[Place(place.first, place.second)];
+      for (const group::OffsetFacts* offset : offsets) {
+        groups[offset->group] = Offset{offset->offset};
+      }
+    }
+  });
+
+  const Instant now = loop_.now();
+  Ranges out;
+  MutexLock lock(mutex_);
+  std::erase_if(told_, [&](const auto& entry) { return now - entry.second.when > kKeep; });
+  for (const auto& [id, leader] : leaders) {
+    for (const auto& [place, groups] : leader.committed) {
+      const auto found = told_.find(place);
+      if (found != told_.end() && found->second.leader == id) out[place] = found->second.range;
+    }
+  }
+  if (leaders.empty() || (asked_ != Instant{} && now - asked_ < kBetweenQuestions)) return out;
+  asked_ = now;
+  loop_.post([weak = weak_from_this(), leaders = std::move(leaders)] {
+    if (const auto self = weak.lock()) self->ask(leaders);
+  });
+  return out;
+}
+
+// Who has not answered by now is asked anew.
+void RemoteOffsets::ask(const std::map<BrokerId, Leader>& leaders) {
+  questions_.clear();
+  for (const auto& [id, leader] : leaders) {
+    questions_.push_back(std::make_unique<Question>(*this, id, leader));
+  }
+}
+
+void RemoteOffsets::told(BrokerId leader, const Ranges& ranges) {
+  const Instant now = loop_.now();
+  MutexLock lock(mutex_);
+  for (const auto& [place, range] : ranges) told_[place] = {leader, range, now};
+}
+
+std::optional<RemoteOffsets::Waiting> RemoteOffsets::known(const Place& place,
+                                                           const std::string& group,
+                                                           Offset offset) {
+  MutexLock lock(mutex_);
+  const auto found = told_.find(place);
+  if (found == told_.end()) return std::nullopt;
+  const auto waiting = found->second.range.waiting.find(group);
+  if (waiting == found->second.range.waiting.end()) return std::nullopt;
+  return waiting->second.offset == offset ? std::optional(waiting->second) : std::nullopt;
+}
+
+}  // namespace barnabas::broker

@@ -1,0 +1,498 @@
+#include "broker/server/broker.h"
+
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/config/self_check.h"
+#include "broker/config/topic_defaults.h"
+#include "common/status.h"
+#include "common/version.h"
+#include "kafka/errors.h"
+#include "metadata/advertised.h"
+#include "storage/journal/journal.h"
+
+namespace barnabas::broker {
+namespace {
+
+constexpr Duration kTick = std::chrono::seconds(1);
+constexpr Duration kOfferTime = std::chrono::seconds(2);
+constexpr Duration kSessionIdle = std::chrono::minutes(2);
+constexpr uint64_t kJournalPart = 64;  // of the file system, at most, for each of its files
+constexpr size_t kGuessesTold = 8;     // in each heartbeat
+constexpr size_t kUnreachedTold = 4;   // likewise
+
+bool is_any_address(std::string_view host) {
+  return host.empty() || host == "0.0.0.0" || host == "::";
+}
+
+// So much must stay free that one second of full load, which is how often we look, cannot fill it.
+uint64_t least_free(const BrokerConfig& config, const storage::Space& space) {
+  if (config.free_bytes_min >= 0) return static_cast<uint64_t>(config.free_bytes_min);
+  return std::min(uint64_t{256} << 20, space.total_bytes / 20);
+}
+
+int32_t in_milliseconds(Duration time) {
+  return static_cast<int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
+}
+
+group::CoordinatorOptions group_options(const BrokerConfig& config) {
+  group::CoordinatorOptions out;
+  out.self = config.node;
+  out.topic.partitions = config.offsets_partitions;
+  out.topic.replication = config.offsets_replication;
+  out.topic.segment_bytes = config.offsets_segment_bytes;
+  out.runner.commit_timeout = config.offsets_commit_timeout;
+  group::Options& shard = out.runner.shard;
+  shard.initial_rebalance_delay = config.group_initial_rebalance_delay;
+  shard.min_session_timeout_ms = in_milliseconds(config.group_min_session_timeout);
+  shard.max_session_timeout_ms = in_milliseconds(config.group_max_session_timeout);
+  shard.max_group_size = static_cast<size_t>(config.group_max_size);
+  shard.offset_metadata_max_bytes = static_cast<size_t>(config.offset_metadata_max_bytes);
+  shard.offsets_retention =
+      std::chrono::duration_cast<std::chrono::milliseconds>(config.offsets_retention);
+  shard.retention_check_interval = config.offsets_retention_check;
+  return out;
+}
+
+}  // namespace
+
+Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
+               std::string reachable_host)
+    : config_(std::move(config)),
+      seams_(std::move(seams)),
+      events_(std::move(events)),
+      reachable_host_(std::move(reachable_host)),
+      random_(seams_.random.fork("broker")) {
+  options_.self = config_.node;
+  options_.auto_create_topics = config_.auto_create_topics;
+  options_.delete_topics = config_.delete_topics;
+  options_.advertise_reached = config_.advertised.empty();
+  options_.host = config_.host;
+  options_.advertised_map = config_.advertised_map;
+  options_.fetch_max_bytes = config_.fetch_max_bytes;
+  options_.rack_aware_fetch = config_.rack_aware_fetch;
+  options_.log_dir = config_.directory;
+  options_.file = config_.file;
+  options_.topic_defaults = config_.topic_defaults;
+  options_.chosen = {{"num.network.threads", std::to_string(config_.network_threads)},
+                     {"broker.id", std::to_string(config_.node.value())},
+                     {"node.id", std::to_string(config_.node.value())},
+                     {"inter.broker.listener.name", config_.inter_broker_listener},
+                     {"log.dir", config_.directory},
+                     {"log.dirs", config_.directory}};
+}
+
+Broker::~Broker() {
+  seams_.metadata_loop.cancel(tick_timer_);
+  seams_.metadata_loop.cancel(stop_timer_);
+  // What answers requests goes before what it answers from.
+  server_.reset();
+}
+
+absl::StatusOr<std::unique_ptr<Broker>> Broker::start(BrokerConfig config, BrokerSeams seams,
+                                                      BrokerEvents events,
+                                                      std::string reachable_host) {
+  std::unique_ptr<Broker> broker(new Broker(std::move(config), std::move(seams), std::move(events),
+                                            std::move(reachable_host)));
+  // Ports first: who is refused for one leaves the directory as it was, with the mark of a clean
+  // stop.
+  RETURN_IF_ERROR(broker->check_listeners());
+  RETURN_IF_ERROR(broker->open_directory());
+  broker->make_parts();
+  RETURN_IF_ERROR(broker->open_listeners(/*chosen_by_kernel=*/true));
+  RETURN_IF_ERROR(broker->partitions_->recover(broker->directory_->was_clean()));
+  RETURN_IF_ERROR(broker->begin_journal());
+  broker->session_->start(broker->registered_listeners());
+  broker->tick();
+  return broker;
+}
+
+// ---- Start ----
+
+absl::Status Broker::open_directory() {
+  auto directory =
+      storage::DataDirectory::open(seams_.disk, config_.directory, config_.node.value(), *random_);
+  if (!directory.ok()) return directory.status();
+  directory_ = *std::move(directory);
+  options_.cluster_id = directory_->identity().cluster_id;
+  flusher_ = std::make_unique<storage::FlushScheduler>(seams_.disk, seams_.disk_loop);
+  if (seams_.io_can_write) flusher_->serve(seams_.io_loops);
+  return absl::OkStatus();
+}
+
+// Behind the recovery, which reads what the last one has left.
+absl::Status Broker::begin_journal() {
+  if (config_.journal_bytes == 0) return absl::OkStatus();
+  storage::JournalOptions options;
+  options.directory = directory_->path();
+  ASSIGN_OR_RETURN(const storage::Space space, seams_.disk.space(directory_->path()));
+  options.file_bytes = std::min<uint64_t>(config_.journal_bytes, space.total_bytes / kJournalPart);
+  ASSIGN_OR_RETURN(auto journal, storage::Journal::open(seams_.disk, *random_, std::move(options)));
+  flusher_->use(std::move(journal),
+                seams_.background_loop != nullptr ? *seams_.background_loop : seams_.disk_loop);
+  return absl::OkStatus();
+}
+
+// A port that is in use is to be told before the cluster hears of this broker. A port of the
+// kernel's choice must be known for the registration, so such a listener stays; the others are
+// opened when there is something to serve, and until then refuse connections (S12: a probe of the
+// incarnation before must not be answered by this one).
+absl::Status Broker::check_listeners() {
+  for (const ListenerConfig& listener : config_.listeners) {
+    endpoints_.push_back(listener.bind);
+    if (listener.bind.port == 0) continue;
+    auto trial =
+        seams_.transport.listen(listener.bind, {Channel::kKafka, Channel::kFetch, Channel::kReport},
+                                seams_.io_loops, [](Channel, LinkPtr) {});
+    if (!trial.ok()) return annotate(trial.status(), absl::StrCat("listener ", listener.name));
+  }
+  return absl::OkStatus();
+}
+
+std::vector<metadata::ListenerAddress> Broker::registered_listeners() const {
+  if (!config_.advertised.empty()) {
+    std::vector<metadata::ListenerAddress> out = config_.advertised;
+    for (metadata::ListenerAddress& listener : out) {
+      for (size_t i = 0; i < endpoints_.size(); ++i) {
+        if (config_.listeners[i].name != listener.name) continue;
+        listener.protocol = config_.listeners[i].protocol;
+        if (listener.port == 0) listener.port = endpoints_[i].port;
+      }
+    }
+    return out;
+  }
+  std::vector<metadata::ListenerAddress> out;
+  for (size_t i = 0; i < endpoints_.size(); ++i) {
+    metadata::ListenerAddress& listener = out.emplace_back();
+    listener.name = config_.listeners[i].name;
+    listener.protocol = config_.listeners[i].protocol;
+    const std::string& bound = config_.listeners[i].bind.host;
+    listener.host = is_any_address(bound) ? reachable_host_ : bound;
+    // Who listens for IPv4 only is not to be called by IPv6; empty: where it comes from.
+    if (bound == "0.0.0.0" && listener.host.find(':') != std::string::npos) {
+      const auto fits = std::find_if(
+          config_.host.interfaces.begin(), config_.host.interfaces.end(),
+          [](const InterfaceAddress& one) { return one.host.find(':') == std::string::npos; });
+      listener.host = fits == config_.host.interfaces.end() ? "" : fits->host;
+    }
+    listener.port = endpoints_[i].port;
+  }
+  // Where it is bound to all addresses, clients from any of its networks are told by any broker
+  // which one they can use. The first entry of a name is the one for all others.
+  const size_t own = out.size();
+  for (size_t i = 0; i < own; ++i) {
+    if (!is_any_address(config_.listeners[i].bind.host)) continue;
+    for (const InterfaceAddress& interface : config_.host.interfaces) {
+      if (interface.host == out[i].host) continue;
+      metadata::ListenerAddress more = out[i];
+      more.host = interface.host;
+      out.push_back(std::move(more));
+    }
+  }
+  return out;
+}
+
+void Broker::make_parts() {
+  // The parts refer to each other in a circle (a replica proposes through the session, the
+  // session's image moves the replicas), which is closed here and nowhere else.
+  SessionOptions session;
+  session.controllers = config_.controllers;
+  session.learned_controllers = directory_->controllers();
+  session.self = config_.node;
+  session.incarnation = Uuid::make(*random_);
+  session.cluster_id = directory_->identity().cluster_id;
+  session.rack = config_.rack;
+  session.host_name = config_.host.name;
+  session.directories = {directory_->identity().directory_id};
+  session.last_epoch = directory_->last_broker_epoch();
+  session.clean_stop = directory_->was_clean();
+  session.software = kVersion;
+  session.describe = [guesses = options_.guesses, unreached = options_.unreached,
+                      disk = disk_state_, begun = seams_.metadata_loop.now(),
+                      clock = &seams_.metadata_loop.clock()](proto::Heartbeat& out) {
+    out.set_uptime_ms(
+        std::chrono::duration_cast<std::chrono::milliseconds>(clock->now() - begun).count());
+    out.set_disk_free_bytes(static_cast<int64_t>(disk->free_bytes.load()));
+    out.set_disk_total_bytes(static_cast<int64_t>(disk->total_bytes.load()));
+    out.set_disk_full(disk->full.load());
+    for (std::string& host : unreached->unreached(kUnreachedTold, clock->now())) {
+      out.add_unreached(std::move(host));
+    }
+    for (api::Guess& guess : guesses->first(kGuessesTold)) {
+      proto::ToldAddress& told = *out.add_told();
+      told.set_listener(std::move(guess.listener));
+      told.set_network(std::move(guess.network));
+      told.set_address(std::move(guess.told));
+      told.set_reason(std::move(guess.reason));
+    }
+  };
+
+  session_ = std::make_unique<Session>(std::move(session), seams_.transport, seams_.metadata_loop,
+                                       *random_, *this);
+  partition::PartitionsOptions partitions{
+      partition::Surroundings{config_.node, seams_.metadata_loop.clock(), *flusher_, *session_},
+      directory_->identity().directory_id, config_.inter_broker_listener};
+  partitions.surroundings.replica_lag_max = config_.replica_lag_max;
+  partitions.surroundings.flush_lag_max = config_.flush_lag_max;
+  partitions.surroundings.unflushed_bytes_max = config_.unflushed_bytes_max;
+  partitions.surroundings.producer_expiry = config_.producer_expiry;
+  partitions.fetch_wait = config_.replica_fetch_wait;
+  partitions.fetch_bytes = config_.replica_fetch_bytes;
+  partitions.fetch_response_bytes = config_.replica_fetch_response_bytes;
+  partitions.retention_check = config_.retention_check;
+  partitions.stray_keep = config_.stray_keep;
+  partitions.background = config_.compaction ? seams_.background_loop : nullptr;
+  partitions.compaction_pause = config_.compaction_pause;
+  partitions.compaction_keys_bytes = config_.compaction_keys_bytes;
+  partitions.lost_leaders = &lost_leaders_;
+  partitions.recovery = seams_.recovery;
+  partitions_ =
+      partition::Partitions::make(std::move(partitions), seams_.disk, *directory_, seams_.transport,
+                                  seams_.metadata_loop, seams_.io_loops, *random_);
+  fetch_sessions_ =
+      std::make_unique<api::FetchSessions>(config_.fetch_session_slots, kSessionIdle, *random_);
+  producer_ids_ = std::make_unique<api::ProducerIds>(*session_);
+  auto_creation_ = std::make_unique<api::AutoCreation>(*session_);
+  groups_ = std::make_unique<group::Coordinator>(group_options(config_), *session_, *partitions_,
+                                                 seams_.io_loops, *random_);
+  remote_offsets_ = std::make_shared<RemoteOffsets>(
+      config_.node, seams_.transport, seams_.metadata_loop, config_.inter_broker_listener);
+  services_ = std::make_unique<api::Services>(api::Services{
+      options_, *session_, *partitions_, seams_.metadata_loop.clock(), *fetch_sessions_,
+      *producer_ids_, *auto_creation_, *disk_state_, metrics_, lost_leaders_, *groups_});
+  server_ = std::make_unique<network::Server>(seams_.transport, seams_.io_loops, *services_,
+                                              network::ConnectionLimits{});
+}
+
+// ---- What the session says ----
+
+absl::Status Broker::registered(const std::string& cluster_id, BrokerEpoch epoch) {
+  epoch_ = epoch;
+  image_counts_ = false;
+  RETURN_IF_ERROR(directory_->join_cluster(cluster_id));
+  options_.cluster_id = cluster_id;
+  return directory_->set_broker_epoch(epoch);
+}
+
+void Broker::controllers_told(const std::vector<Endpoint>& controllers) {
+  // Without it this broker works as long as it runs, and as its configuration is true.
+  const absl::Status kept = directory_->set_controllers(controllers);
+  LOG_IF(WARNING, !kept.ok()) << "cannot keep where the controllers are: " << kept.message();
+}
+
+void Broker::image_changed(const metadata::Image& image, const metadata::Delta& delta, bool own) {
+  if (phase_ == Phase::kEnded) return;
+  image_counts_ = own;
+  partitions_->apply(image, delta, epoch_, own);
+  groups_->image_changed(image, delta, own);
+  // What is unset falls back to the file, as in Kafka, and not to what is built in.
+  if (phase_ == Phase::kServing &&
+      (delta.whole || delta.configs.contains({metadata::ResourceType::kBroker, std::string()}))) {
+    offer_defaults([] {});
+  }
+  const std::pair own_settings{metadata::ResourceType::kBroker,
+                               std::to_string(config_.node.value())};
+  if (phase_ == Phase::kServing && (delta.whole || delta.configs.contains(own_settings))) {
+    const std::string* setting = metadata::advertised_setting(image, config_.node);
+    if (advertised_ == (setting == nullptr ? "" : *setting)) return;
+    LOG_IF(INFO, setting == nullptr) << "clients are told again what the file says, or auto finds";
+    look_at_advertised(image);
+  }
+}
+
+void Broker::look_at_advertised(const metadata::Image& image) {
+  BrokerConfig told = config_;
+  const std::string* setting = metadata::advertised_setting(image, config_.node);
+  advertised_ = setting == nullptr ? std::string() : *setting;
+  if (setting != nullptr) {
+    LOG(INFO) << "clients are told that this broker is at " << *setting
+              << ", which was set while it ran and goes before its file";
+    told.advertised = metadata::read_advertised(*setting);
+  }
+  check_advertised(told, seams_.transport, seams_.metadata_loop);
+}
+
+void Broker::caught_up() {
+  if (phase_ != Phase::kStarting) return;
+  phase_ = Phase::kCaughtUp;
+  // Before the first client, so that no topic is created with other defaults in between; but a
+  // broker that cannot get them through serves all the same.
+  offer_defaults([this] { serve(); });
+}
+
+void Broker::offer_defaults(Task then) {
+  TopicDefaultsOffer offer = offer_topic_defaults(session_->image(), config_.topic_defaults);
+  if (phase_ != Phase::kServing) {
+    for (const std::string& remark : offer.remarks) LOG(WARNING) << remark;
+  }
+  if (!offer.request.has_value()) return then();
+  session_->admin(*std::move(offer.request), kOfferTime,
+                  [then = std::move(then)](absl::StatusOr<proto::AdminAnswer> answer) mutable {
+                    if (!answer.ok()) {
+                      LOG(WARNING) << "the defaults for topics from the file were not taken: "
+                                   << answer.status().message();
+                    } else if (answer->error().code() != 0) {
+                      LOG(WARNING) << "the defaults for topics from the file were refused: "
+                                   << answer->error().message();
+                    }
+                    then();
+                  });
+}
+
+void Broker::serve() {
+  if (phase_ != Phase::kCaughtUp) return;
+  absl::Status status = open_listeners(/*chosen_by_kernel=*/false);
+  if (!status.ok()) return end(std::move(status));
+  server_->open();
+  session_->set_ready();
+}
+
+absl::Status Broker::open_listeners(bool chosen_by_kernel) {
+  for (size_t i = 0; i < config_.listeners.size(); ++i) {
+    if ((config_.listeners[i].bind.port == 0) != chosen_by_kernel) continue;
+    const std::string& name = config_.listeners[i].name;
+    const bool for_brokers = config_.listeners.size() > 1 && name == config_.inter_broker_listener;
+    auto endpoint = server_->listen(name, config_.listeners[i].bind, for_brokers);
+    if (!endpoint.ok()) return annotate(endpoint.status(), absl::StrCat("listener ", name));
+    endpoints_[i] = *endpoint;
+  }
+  return absl::OkStatus();
+}
+
+void Broker::fenced(bool fenced) {
+  fenced_ = fenced;
+  if (phase_ == Phase::kCaughtUp && !fenced) {
+    phase_ = Phase::kServing;
+    for (size_t i = 0; i < endpoints_.size(); ++i) {
+      LOG(INFO) << "broker " << config_.node << " serves " << config_.listeners[i].name << " at "
+                << endpoints_[i] << " in cluster " << options_.cluster_id;
+    }
+    look_at_advertised(session_->image());
+    events_.serving();
+  } else if (phase_ == Phase::kServing) {
+    LOG(WARNING) << (fenced ? "this broker was fenced: the controller had not heard of it in time; "
+                              "its leaderships have moved"
+                            : "this broker is no longer fenced");
+  }
+}
+
+void Broker::proposal_answered(const partition::InSyncProposal& proposal, kafka::ErrorCode error) {
+  if (const auto replica = partitions_->find(proposal.partition)) {
+    replica->proposal_answered(proposal, error);
+  }
+}
+
+void Broker::refused(absl::Status why) {
+  if (epoch_ == kNoBrokerEpoch && phase_ == Phase::kStarting) {
+    // Nothing was served or copied. Whoever corrects the configuration starts where the last stop
+    // was.
+    absl::Status kept = partitions_->stop();
+    if (kept.ok()) kept = directory_->mark_clean();
+    LOG_IF(WARNING, !kept.ok()) << "the next start looks through all logs: " << kept.message();
+  }
+  end(std::move(why));
+}
+
+// ---- Once a second ----
+
+absl::Status Broker::disk_trouble() const {
+  RETURN_IF_ERROR(flusher_->failed());
+  RETURN_IF_ERROR(partitions_->failed());
+  const Instant now = seams_.metadata_loop.now();
+  const Duration waited = std::min(flusher_->oldest_wait(now), now - awake_since_);
+  if (waited <= config_.flush_lag_max) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(
+      "a flush to ", config_.directory, " has not come back for ",
+      std::chrono::duration_cast<std::chrono::milliseconds>(waited).count(),
+      " ms: the disk hangs; what this broker led goes to other replicas; look at the disk (dmesg) "
+      "and start the broker again"));
+}
+
+void Broker::look_at_space() {
+  seams_.disk_loop.post([&disk = seams_.disk, state = disk_state_, config = config_] {
+    const auto space = disk.space(config.directory);
+    if (!space.ok()) return;
+    const uint64_t least = least_free(config, *space);
+    const bool was_full = state->full.load();
+    // A tenth more must be free again before produce resumes, lest it flaps at the mark.
+    const bool full = space->free_bytes < (was_full ? least + least / 10 : least);
+    state->free_bytes = space->free_bytes;
+    state->total_bytes = space->total_bytes;
+    state->free_min_bytes = least;
+    state->full = full;
+    if (full == was_full) return;
+    LOG(WARNING) << (full ? "the disk is nearly full: produce is refused until there is room in "
+                          : "there is room again, produce is accepted in ")
+                 << config.directory << ": " << space->free_bytes << " bytes free, least is "
+                 << least << " (log.dirs.free.min.bytes)";
+  });
+}
+
+void Broker::tick() {
+  if (phase_ == Phase::kStopping || phase_ == Phase::kEnded) return;
+  // A process that stood still (SIGSTOP, a paused virtual machine) could not have seen a flush come
+  // back, and begins to wait for it now.
+  const Instant now = seams_.metadata_loop.now();
+  if (now - std::exchange(ticked_, now) > kTick + config_.flush_lag_max / 2) awake_since_ = now;
+  if (absl::Status trouble = disk_trouble(); !trouble.ok()) return end(std::move(trouble));
+  look_at_space();
+  if (image_counts_ && partitions_->lacks_replicas()) {
+    partitions_->apply(session_->image(), {}, epoch_, /*registered=*/true);
+    // Among those that there is room for now may be one whose groups are to be coordinated here.
+    metadata::Delta everything;
+    everything.whole = true;
+    groups_->image_changed(session_->image(), everything, /*registered=*/true);
+  }
+  partitions_->tick();
+  tick_timer_ = seams_.metadata_loop.after(kTick, [this] { tick(); });
+}
+
+// ---- End ----
+
+void Broker::stop() {
+  if (phase_ == Phase::kStopping || phase_ == Phase::kEnded) return;
+  const bool relieve = phase_ == Phase::kServing && session_->attached();
+  phase_ = Phase::kStopping;
+  LOG(INFO) << "stopping" << (relieve ? ": asking the controller to move leaderships away" : "");
+  if (!relieve) return close_connections();
+  stop_timer_ = seams_.metadata_loop.after(config_.controlled_shutdown_limit, [this] {
+    LOG(WARNING) << "the controller has not let this broker go in time; stopping all the same";
+    close_connections();
+  });
+  session_->want_shutdown();
+}
+
+void Broker::may_shut_down() {
+  if (phase_ == Phase::kStopping) close_connections();
+}
+
+void Broker::close_connections() {
+  if (phase_ == Phase::kEnded) return;
+  seams_.metadata_loop.cancel(stop_timer_);
+  phase_ = Phase::kEnded;
+  groups_->stop();
+  server_->stop(seams_.metadata_loop, [this, alive = std::weak_ptr<char>(alive_)] {
+    if (alive.lock() != nullptr) close_logs();
+  });
+}
+
+void Broker::close_logs() {
+  absl::Status status = partitions_->stop();
+  // The marker says "everything is on disk", so it comes last and only if that is so.
+  if (status.ok()) status = directory_->mark_clean();
+  if (!status.ok()) LOG(ERROR) << "not a clean stop: " << status;
+  session_->stop();
+  events_.ended(std::move(status));
+}
+
+void Broker::end(absl::Status why) {
+  if (phase_ == Phase::kEnded) return;
+  phase_ = Phase::kEnded;
+  LOG(ERROR) << "broker " << config_.node << " ends: " << why.message();
+  events_.ended(std::move(why));
+}
+
+}  // namespace barnabas::broker

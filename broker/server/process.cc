@@ -1,0 +1,119 @@
+#include "broker/server/process.h"
+
+#include <glog/logging.h>
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/process/process.h"
+#include "common/status.h"
+
+namespace barnabas::broker {
+namespace {
+
+// Named limit: of the files that may be open, so many (or half of them) are never clients'
+// connections. An eighth of those may be other brokers'.
+constexpr size_t kOtherFiles = 8192;
+
+TcpOptions tcp_options(const BrokerConfig& config) {
+  TcpOptions tcp;
+  tcp.max_frame_bytes = config.request_max_bytes;
+  tcp.max_unfinished_bytes =
+      config.queued_request_bytes > 0 ? static_cast<size_t>(config.queued_request_bytes) : SIZE_MAX;
+  // The others are for what lies on the disk.
+  const size_t files = raise_file_limit();
+  const size_t others = std::min(files / 2, kOtherFiles);
+  tcp.max_connections = std::min(config.max_connections, files - others);
+  tcp.reserved_connections = others / 8;
+  tcp.max_connections_per_ip = config.max_connections_per_ip;
+  tcp.idle_timeout = std::max(config.connections_idle, Duration::zero());
+  return tcp;
+}
+
+}  // namespace
+
+BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
+    : events_(std::move(events)),
+      random_(system_random()),
+      transport_(tcp_options(config)),
+      disk_loop_("disk"),
+      disk_(&disk_loop_.loop()),
+      background_("background"),
+      metadata_("metadata") {
+  // It yields to everybody else: on Linux, 0 is the thread that asks.
+  background_.loop().post([] { ::setpriority(PRIO_PROCESS, 0, 10); });
+  for (int i = 0; i < config.network_threads; ++i) {
+    io_.push_back(std::make_unique<LoopThread>("io-" + std::to_string(i), [this](EventLoop& loop) {
+      std::unique_ptr<storage::WriteRing> ring = storage::WriteRing::make(loop);
+      if (ring == nullptr) return;
+      disk_.use(loop, *ring);
+      rings_.push_back(std::move(ring));
+    }));
+  }
+  if (absl::Status status = open_port(config); !status.ok()) {
+    metadata_.loop().post([this, status] { events_.ended(status); });
+    return;
+  }
+  config.host = look_at_host();
+  std::string host = reachable_host(config.controllers);
+  metadata_.loop().post([this, config = std::move(config), host = std::move(host)]() mutable {
+    start(std::move(config), host);
+  });
+}
+
+BrokerProcess::~BrokerProcess() {
+  port_.reset();
+  for (auto& thread : io_) thread->stop();
+  metadata_.stop();
+  disk_loop_.stop();
+  if (broker_ != nullptr) broker_->partitions().stop_compaction();
+  background_.stop();
+  broker_.reset();
+}
+
+std::vector<Executor*> BrokerProcess::loops() {
+  std::vector<Executor*> out = {&metadata_.loop()};
+  for (auto& thread : io_) out.push_back(&thread->loop());
+  return out;
+}
+
+// Before the start, which may take long, and is to be seen.
+absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
+  std::vector<http::Observed::Loop> loops = {{"metadata", &metadata_.loop()}};
+  for (size_t i = 0; i < io_.size(); ++i) {
+    loops.push_back({"io-" + std::to_string(i), &io_[i]->loop()});
+  }
+  observation_ = std::make_shared<BrokerObservation>(config.node, std::move(loops));
+  if (!config.metrics_address.has_value()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(port_, http::OperationsPort::start(*config.metrics_address, observation_));
+  LOG(INFO) << "metrics and health at http://" << port_->endpoint();
+  http::write_address(config.directory, port_->endpoint());
+  return absl::OkStatus();
+}
+
+void BrokerProcess::start(BrokerConfig config, const std::string& host) {
+  std::vector<Executor*> io_loops;
+  for (auto& thread : io_) io_loops.push_back(&thread->loop());
+  BrokerEvents events;
+  events.serving = [this] { events_.serving(broker_->endpoints()); };
+  events.ended = [this](const absl::Status& status) { events_.ended(status); };
+  auto started =
+      Broker::start(std::move(config),
+                    BrokerSeams{transport_, disk_, *random_, metadata_.loop(), io_loops,
+                                disk_loop_.loop(), &observation_->recovery(), &background_.loop(),
+                                /*io_can_write=*/rings_.size() == io_.size()},
+                    std::move(events), host);
+  if (!started.ok()) return events_.ended(started.status());
+  broker_ = *std::move(started);
+  observation_->show(*broker_);
+}
+
+void BrokerProcess::stop() {
+  metadata_.loop().post([this] {
+    if (broker_ == nullptr) return events_.ended(absl::OkStatus());
+    broker_->stop();
+  });
+}
+
+}  // namespace barnabas::broker

@@ -1,0 +1,71 @@
+// One call as it came in, before and while somebody takes care of it.
+//
+// That the call is over, by the server's answer or because the client has left, is known as soon as
+// gRPC knows: who holds a call and has nothing to send would learn it in no other way.
+
+#pragma once
+
+#include <grpcpp/generic/async_generic_service.h>
+#include <grpcpp/grpcpp.h>
+
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "common/grpc/grpc_queue.h"
+#include "common/mutex.h"
+
+namespace barnabas {
+
+// Outlives the call.
+class GrpcCallEnd {
+ public:
+  // `then` runs once, on the queue's thread or here and now.
+  void when_over(std::function<void()> then) {
+    {
+      MutexLock lock(mutex_);
+      if (!over_) {
+        then_ = std::move(then);
+        return;
+      }
+    }
+    then();
+  }
+  void is_over() {
+    std::function<void()> then;
+    {
+      MutexLock lock(mutex_);
+      over_ = true;
+      then = std::exchange(then_, nullptr);
+    }
+    if (then != nullptr) then();
+  }
+
+ private:
+  Mutex mutex_;
+  bool over_ GUARDED_BY(mutex_) = false;
+  std::function<void()> then_ GUARDED_BY(mutex_);
+};
+
+struct GrpcCall {
+  GrpcCall() : tag_(GrpcQueue::announce([end = end](bool) { end->is_over(); })) {
+    context.AsyncNotifyWhenDone(tag_);
+  }
+  // Of a call that never came in nothing is announced.
+  ~GrpcCall() {
+    if (!began_) GrpcQueue::forget(tag_);
+  }
+  GrpcCall(const GrpcCall&) = delete;
+  GrpcCall& operator=(const GrpcCall&) = delete;
+  void begun() { began_ = true; }
+
+  const std::shared_ptr<GrpcCallEnd> end = std::make_shared<GrpcCallEnd>();
+  grpc::GenericServerContext context;
+  grpc::GenericServerAsyncReaderWriter stream{&context};
+
+ private:
+  void* const tag_;
+  bool began_ = false;
+};
+
+}  // namespace barnabas

@@ -1,0 +1,91 @@
+#include "common/grpc/grpc_watch.h"
+
+#include <utility>
+
+#include "common/grpc/grpc_stream.h"
+
+namespace barnabas {
+
+void GrpcWatch::begin(std::shared_ptr<GrpcQueue> queue, std::unique_ptr<GrpcCall> call,
+                      Executor& loop, std::shared_ptr<GrpcTransport::Watch> handler) {
+  const std::shared_ptr<GrpcCallEnd> end = call->end;
+  const std::shared_ptr<GrpcWatch> watch(new GrpcWatch(std::move(queue), std::move(call)));
+  watch->read(loop, std::move(handler));
+  end->when_over([weak = std::weak_ptr(watch)] {
+    if (const auto watch = weak.lock()) watch->client_left();
+  });
+}
+
+GrpcWatch::~GrpcWatch() {
+  const MutexLock lock(mutex_);
+  if (call_ != nullptr && !finished_) call_->context.TryCancel();
+}
+
+void GrpcWatch::read(Executor& loop, std::shared_ptr<GrpcTransport::Watch> handler) {
+  const MutexLock lock(mutex_);
+  busy_ = queue_->start(
+      [self = shared_from_this(), &loop, handler = std::move(handler)](bool ok) {
+        const Buffer request = ok ? to_buffer(std::exchange(self->request_, {})) : Buffer();
+        self->done(ok);
+        if (ok) loop.post([self, handler, request] { (*handler)(request, self); });
+      },
+      [this](void* tag) NO_THREAD_SAFETY_ANALYSIS { call_->stream.Read(&request_, tag); });
+}
+
+void GrpcWatch::tell(std::string state) {
+  const MutexLock lock(mutex_);
+  if (gone_ || end_.has_value()) return;
+  news_ = std::move(state);
+  go_on();
+}
+
+void GrpcWatch::end(absl::Status status) {
+  const MutexLock lock(mutex_);
+  if (gone_ || end_.has_value()) return;
+  end_ = std::move(status);
+  go_on();
+}
+
+bool GrpcWatch::is_gone() const {
+  const MutexLock lock(mutex_);
+  return gone_;
+}
+
+void GrpcWatch::go_on() {
+  if (busy_ || gone_) return;
+  const auto completion = [self = shared_from_this()](bool ok) { self->done(ok); };
+  if (news_.has_value()) {
+    const grpc::ByteBuffer bytes =
+        to_byte_buffer({Buffer::own(*std::exchange(news_, std::nullopt))});
+    busy_ = queue_->start(
+        completion, [&](void* tag) NO_THREAD_SAFETY_ANALYSIS { call_->stream.Write(bytes, tag); });
+  } else if (end_.has_value() && !finished_) {
+    finished_ = true;
+    const grpc::Status status(static_cast<grpc::StatusCode>(end_->code()),
+                              std::string(end_->message()));
+    busy_ = queue_->start(completion, [&](void* tag) NO_THREAD_SAFETY_ANALYSIS {
+      call_->stream.Finish(status, tag);
+    });
+  }
+}
+
+void GrpcWatch::done(bool ok) {
+  const MutexLock lock(mutex_);
+  busy_ = false;
+  gone_ = gone_ || !ok || finished_;
+  if (gone_) return release();
+  go_on();
+}
+
+void GrpcWatch::client_left() {
+  const MutexLock lock(mutex_);
+  gone_ = true;
+  if (!busy_) release();
+}
+
+void GrpcWatch::release() {
+  if (call_ != nullptr && !finished_) call_->context.TryCancel();
+  call_.reset();
+}
+
+}  // namespace barnabas

@@ -1,0 +1,55 @@
+// A call with one request and as many answers as there is news, until either side ends it:
+//
+//   reading --request--> told --end()--> finishing --> over
+//       \__________ the client has left ____________/
+//
+// One operation is under way at most. A call that is over is freed at once, whoever still holds the
+// watcher: gRPC does not let a server go while it has calls.
+
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "common/grpc/grpc_call.h"
+#include "common/grpc/grpc_link.h"
+#include "common/grpc/grpc_queue.h"
+#include "common/mutex.h"
+
+namespace barnabas {
+
+class GrpcWatch final : public GrpcTransport::Watcher,
+                        public std::enable_shared_from_this<GrpcWatch> {
+ public:
+  static void begin(std::shared_ptr<GrpcQueue> queue, std::unique_ptr<GrpcCall> call,
+                    Executor& loop, std::shared_ptr<GrpcTransport::Watch> handler);
+  ~GrpcWatch() override;
+
+  void tell(std::string state) override;
+  void end(absl::Status status) override;
+  bool is_gone() const override;
+
+ private:
+  GrpcWatch(std::shared_ptr<GrpcQueue> queue, std::unique_ptr<GrpcCall> call)
+      : queue_(std::move(queue)), call_(std::move(call)) {}
+
+  void read(Executor& loop, std::shared_ptr<GrpcTransport::Watch> handler);
+  // Starts what is to be done next, if nothing is under way.
+  void go_on() REQUIRES(mutex_);
+  void done(bool ok);
+  void client_left();
+  void release() REQUIRES(mutex_);
+
+  const std::shared_ptr<GrpcQueue> queue_;
+  mutable Mutex mutex_;
+  std::unique_ptr<GrpcCall> call_ GUARDED_BY(mutex_);  // nullptr: over
+  grpc::ByteBuffer request_;
+  bool busy_ GUARDED_BY(mutex_) = false;
+  bool gone_ GUARDED_BY(mutex_) = false;
+  bool finished_ GUARDED_BY(mutex_) = false;
+  std::optional<std::string> news_ GUARDED_BY(mutex_);
+  std::optional<absl::Status> end_ GUARDED_BY(mutex_);
+};
+
+}  // namespace barnabas

@@ -1,0 +1,173 @@
+#include "controller/server/process.h"
+
+#include <glog/logging.h>
+
+#include <string>
+#include <utility>
+
+#include "common/process/process.h"
+#include "common/status.h"
+#include "controller/server/grpc_tools.h"
+#include "controller/server/hand_over.h"
+#include "proto/admin.pb.h"
+#include "storage/disk/error_policy.h"
+
+namespace barnabas::controller {
+namespace {
+
+constexpr char kAdminService[] = "barnabas.AdminService";
+
+Options controller_options(const ControllerConfig& config) {
+  Options options;
+  options.self = config.node;
+  options.endpoints = config.voters;
+  options.brokers.liveness.session_timeout = config.session_timeout;
+  options.balance_leaders = config.balance_leaders;
+  options.balance_delay = config.balance_delay;
+  options.broker_defaults = config.broker_defaults;
+  return options;
+}
+
+raft::Options raft_options(const ControllerConfig& config, storage::DataDirectory& directory) {
+  raft::Options options;
+  options.self = config.node;
+  for (const auto& [id, endpoint] : config.voters) options.peers.push_back({id, Uuid(), endpoint});
+  options.directory = config.directory;
+  options.directory_id = directory.identity().directory_id;
+  options.cluster_id = directory.identity().cluster_id;
+  options.joined = [&directory](const std::string& id) { return directory.join_cluster(id); };
+  options.heartbeat = config.quorum_heartbeat;
+  options.election_timeout_min = config.election_timeout_min;
+  options.election_timeout_max = config.election_timeout_max;
+  options.snapshot_after_bytes = config.snapshot_after_bytes;
+  return options;
+}
+
+}  // namespace
+
+ControllerProcess::ControllerProcess(ControllerConfig config, Events events)
+    : config_(std::move(config)),
+      events_(std::move(events)),
+      thread_("controller"),
+      random_(system_random()) {
+  raise_file_limit();
+  const absl::Status port = open_port();
+  thread_.loop().post([this, port] {
+    if (!port.ok()) return events_.ended(port);
+    begin();
+  });
+}
+
+ControllerProcess::~ControllerProcess() {
+  port_.reset();
+  thread_.stop();
+  listening_.reset();
+  if (store_ == nullptr) return;
+  if (const absl::Status status = store_->flush(); !status.ok()) LOG(ERROR) << status;
+}
+
+absl::Status ControllerProcess::open_port() {
+  observation_ =
+      std::make_shared<ControllerObservation>(config_.node, config_.directory, thread_.loop());
+  if (!config_.metrics_address.has_value()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(port_, http::OperationsPort::start(*config_.metrics_address, observation_));
+  LOG(INFO) << "metrics and health at http://" << port_->endpoint();
+  http::write_address(config_.directory, port_->endpoint());
+  return absl::OkStatus();
+}
+
+// A controller that was killed while its disk was full comes back by itself, as one that has gone
+// on does. The others rule meanwhile.
+void ControllerProcess::begin() {
+  constexpr auto kLookAgain = std::chrono::seconds(1);
+  if (stopping_) return;
+  const absl::Status status = start();
+  if (status.ok()) return;
+  if (directory_ == nullptr || !storage::lacks_room(status)) return events_.ended(status);
+  LOG_IF(ERROR, !std::exchange(lacks_space_, true))
+      << status.message() << ": this controller waits until that is done";
+  thread_.loop().after(kLookAgain, [this] { begin(); });
+}
+
+absl::Status ControllerProcess::start() {
+  if (directory_ == nullptr) {
+    ASSIGN_OR_RETURN(directory_, storage::DataDirectory::open(disk_, config_.directory,
+                                                              config_.node.value(), *random_));
+  }
+  RETURN_IF_ERROR(load_store());
+  controller_->on_fatal([this](const absl::Status& status) { events_.fatal(status); });
+  ASSIGN_OR_RETURN(node_, raft::Node::start(raft_options(config_, *directory_), disk_, transport_,
+                                            thread_.loop(), *random_, controller_->machine()));
+  node_->on_fatal([this](const absl::Status& status) { events_.fatal(status); });
+  controller_->attach(*node_);
+  serve_admin();
+  serve_grpc_tools(transport_.grpc(), thread_.loop(), *observation_);
+
+  ASSIGN_OR_RETURN(
+      listening_,
+      transport_.listen(config_.listen, {Channel::kRaft, Channel::kRaftBulk, Channel::kController},
+                        {&thread_.loop()}, [this](Channel channel, LinkPtr link) {
+                          if (channel == Channel::kController) {
+                            controller_->accept(std::move(link));
+                          } else {
+                            node_->accept(channel, std::move(link));
+                          }
+                        }));
+  LOG(INFO) << "controller " << config_.node << " listens on " << listening_->endpoint();
+  observation_->show(*controller_, *node_);
+  events_.listening(listening_->endpoint());
+  return absl::OkStatus();
+}
+
+// A damaged store is thrown away: nothing was promised on it, and the Raft log knows all of it.
+absl::Status ControllerProcess::load_store() {
+  const std::string path = config_.directory + "/store";
+  controller_.reset();
+  store_.reset();
+  for (bool anew = false;; anew = true) {
+    absl::StatusOr<std::unique_ptr<storage::MetadataStore>> store =
+        storage::open_rocksdb_store(path);
+    absl::Status status = store.status();
+    if (status.ok()) {
+      store_ = *std::move(store);
+      controller_ = std::make_unique<Controller>(controller_options(config_), thread_.loop(),
+                                                 transport_, *random_, *store_);
+      status = controller_->load();
+    }
+    if (anew || !absl::IsDataLoss(status)) return status;
+    LOG(ERROR) << "the metadata store is damaged: " << status
+               << ". Usual cause: a failing device. It is made anew from the quorum's log and "
+               << "snapshots; the damaged one is kept as " << path << ".damaged";
+    controller_.reset();
+    store_.reset();
+    RETURN_IF_ERROR(storage::set_aside_store(path));
+  }
+}
+
+void ControllerProcess::serve_admin() {
+  transport_.grpc().serve(
+      kAdminService, thread_.loop(),
+      [this](const std::string& method, const Buffer& bytes, GrpcTransport::Respond respond) {
+        proto::AdminRequest request;
+        if (method != "Call") {
+          return respond(absl::UnimplementedError("the admin service has one method, Call"));
+        }
+        if (!request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+          return respond(absl::InvalidArgumentError("the request is no AdminRequest"));
+        }
+        controller_->call(request,
+                          [respond = std::move(respond)](const proto::AdminAnswer& answer) mutable {
+                            respond(answer.SerializeAsString());
+                          });
+      });
+}
+
+void ControllerProcess::stop() {
+  thread_.loop().post([this] {
+    if (std::exchange(stopping_, true)) return;
+    if (node_ == nullptr) return events_.ended(absl::OkStatus());
+    hand_over(*node_, thread_.loop(), [this] { events_.ended(absl::OkStatus()); });
+  });
+}
+
+}  // namespace barnabas::controller

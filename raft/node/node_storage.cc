@@ -1,0 +1,282 @@
+#include "raft/node/node_storage.h"
+
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "common/probe.h"
+#include "common/status.h"
+
+namespace barnabas::raft {
+namespace {
+
+constexpr int64_t kSegmentBytes = int64_t{8} << 20;
+
+class Recovery {
+ public:
+  Recovery(const Options& options, storage::Disk& disk, Executor& loop, StateMachine& machine)
+      : options_(options), disk_(disk), loop_(loop), machine_(machine) {}
+
+  absl::StatusOr<NodeStorage> run() {
+    RETURN_IF_ERROR(disk_.make_directories(options_.directory));
+    RETURN_IF_ERROR(open_votes());
+    ASSIGN_OR_RETURN(out_.snapshots, SnapshotStore::open(disk_, loop_, path("snapshots")));
+    if (is_switch(out_.record.last_round)) {
+      const absl::Status dropped = drop_log();
+      if (out_.wanted.has_value()) return wait_for_state(dropped);
+      RETURN_IF_ERROR(dropped);
+    }
+    RETURN_IF_ERROR(open_log());
+    const absl::Status complete = find_state();
+    if (out_.wanted.has_value()) return wait_for_state(complete);
+    RETURN_IF_ERROR(complete);
+    out_.record.last_round = out_.log->round();
+    RETURN_IF_ERROR(out_.votes->write_and_wait(out_.record));
+    out_.recovered = {out_.record.hard, shape_, machine_.applied(), out_.snapshots->latest(),
+                      configurations()};
+    return std::move(out_);
+  }
+
+ private:
+  std::string path(std::string_view name) const {
+    return absl::StrCat(options_.directory, "/", std::string(name));
+  }
+
+  absl::Status open_votes() {
+    VoteFile::Found found;
+    ASSIGN_OR_RETURN(out_.votes, VoteFile::open(disk_, path("vote"), found));
+    const VoterId self{options_.self, options_.directory_id};
+    out_.record.self = self;
+    if (found.record.has_value()) {
+      out_.record = *std::move(found.record);
+      if (out_.record.self != self) {
+        return absl::FailedPreconditionError(absl::StrCat(
+            "the vote file ", path("vote"), " belongs to controller ", out_.record.self.id.value(),
+            " with directory id ", out_.record.self.directory.text(), ", this is controller ",
+            self.id.value(), " with directory id ", self.directory.text(),
+            ". Usual cause: a data directory copied from another node"));
+      }
+    } else if (disk_.exists(path("log")) || !options_.cluster_id.empty()) {
+      const bool has_log = disk_.exists(path("log"));
+      return absl::DataLossError(absl::StrCat(
+          has_log ? path("log") : "the cluster " + options_.cluster_id, " is there but ",
+          path("vote"), " is not: it is not known what this node ",
+          "voted for. Usual cause: files that were removed, or put back in part, by hand. This "
+          "node does not vote; give it an empty directory and add it as a new voter (barnabas "
+          "quorum replace)"));
+    }
+    if (found.slot_damaged && out_.record.formation == FormationState::kFormed) {
+      LOG(WARNING) << "one of the two slots of the vote file " << path("vote")
+                   << " is damaged: it may have held the last vote. Usual cause: a power cut while "
+                   << "it was written, or a failing device. This node votes only together with all "
+                   << "others until a leader has completed its log: start those that do not run";
+      out_.record.hard.abstaining = true;
+    }
+    ++out_.record.boot;
+    return out_.votes->write_and_wait(out_.record);
+  }
+
+  absl::Status open_log() {
+    const SyncedRound claimed =
+        is_switch(out_.record.last_round) ? SyncedRound() : out_.record.last_round;
+    ASSIGN_OR_RETURN(LogScan scan, scan_log(disk_, path("log"), claimed));
+    if (scan.bytes_behind_end) {
+      LOG(WARNING) << "the Raft log in " << path("log") << " ends in a torn tail, at entry "
+                   << scan.end << ". It may have been promised: this node votes only with all "
+                   << "others until a leader has completed its log";
+      RETURN_IF_ERROR(abstain());
+    }
+    auto log = LogStore::open(disk_, loop_, path("log"), std::move(scan), kSegmentBytes);
+    if (absl::IsDataLoss(log.status())) RETURN_IF_ERROR(abstain());
+    ASSIGN_OR_RETURN(out_.log, std::move(log));
+    shape_ = out_.log->shape();
+    return absl::OkStatus();
+  }
+
+  // Durable before anything is cut: the next start sees a log that holds together.
+  absl::Status abstain() {
+    if (out_.record.formation != FormationState::kFormed) return absl::OkStatus();
+    if (planted("raft: a cut tail is forgotten")) return absl::OkStatus();
+    out_.record.hard.abstaining = true;
+    return out_.votes->write_and_wait(out_.record);
+  }
+
+  absl::Status find_state() {
+    RETURN_IF_ERROR(find_base());
+    RETURN_IF_ERROR(finish_install());
+    return bound_state_machine();
+  }
+
+  // What only another voter can mend. Any committed state that reaches the log will do.
+  absl::Status missing(LogIndex at_least, const absl::Status& why) {
+    const bool others = others_vote();
+    if (others) out_.wanted = at_least;
+    return {why.code(),
+            absl::StrCat(why.message(),
+                         others ? ". It asks the others for theirs, and takes no part before: "
+                                  "start those that do not run"
+                                : ". No other voter has one to give: put back what was removed")};
+  }
+
+  bool others_vote() const {
+    std::set<VoterId> voters(out_.record.founding.voters.begin(),
+                             out_.record.founding.voters.end());
+    for (const auto* later :
+         {&out_.record.configuration.configuration, &out_.record.hard.remembered.voters}) {
+      for (const auto& [voter, endpoint] : later->voters) voters.insert(voter);
+    }
+    voters.erase({options_.self, options_.directory_id});
+    return !voters.empty();
+  }
+
+  absl::StatusOr<NodeStorage> wait_for_state(const absl::Status& why) {
+    LOG(WARNING) << why;
+    out_.why_wanted = std::string(why.message());
+    if (is_switch(out_.record.last_round)) {
+      shape_.base.index = shape_.last = *out_.wanted;  // what the switch leads to
+    } else {
+      out_.record.last_round = out_.log->round();
+    }
+    RETURN_IF_ERROR(out_.votes->write_and_wait(out_.record));
+    out_.recovered = {out_.record.hard, shape_, LogIndex{0}, std::nullopt, {}};
+    return std::move(out_);
+  }
+
+  // An empty log does not know the entry below its first; the state that was switched to with it
+  // does, and so does the snapshot that it stands behind.
+  absl::Status find_base() {
+    if (shape_.last > shape_.base.index || shape_.base.index.value() == 0) return absl::OkStatus();
+    if (machine_.applied() == shape_.base.index) {
+      shape_.base.term = machine_.applied_term();
+      return absl::OkStatus();
+    }
+    const auto snapshot = out_.snapshots->latest();
+    if (!snapshot.has_value() || snapshot->last.index < shape_.base.index) {
+      return missing(shape_.base.index,
+                     absl::DataLossError(absl::StrCat(
+                         "the Raft log in ", path("log"), " goes on behind entry ",
+                         shape_.base.index.value(), ", but no snapshot of it is in ",
+                         path("snapshots"), ". Usual cause: files that were removed by hand")));
+    }
+    if (snapshot->last.index == shape_.base.index) shape_.base = snapshot->last;
+    return absl::OkStatus();
+  }
+
+  // From wherever they stand: the log, what was remembered when it was cut, the snapshot.
+  std::vector<ConfigurationAt> configurations() const {
+    std::vector<ConfigurationAt> found = out_.log->configurations();
+    found.push_back(out_.record.configuration);
+    if (const auto snapshot = out_.snapshots->latest()) found.push_back(snapshot->configuration);
+    std::erase_if(found, [this](const ConfigurationAt& at) {
+      return at.index.value() == 0 || at.index > shape_.last;
+    });
+    std::sort(found.begin(), found.end(),
+              [](const auto& one, const auto& other) { return one.index < other.index; });
+    return found;
+  }
+
+  bool log_holds(const EntryId& id) const {
+    const LogView view(shape_, *out_.log);
+    return view.matches(id) || id.index < shape_.base.index;
+  }
+
+  LogIndex switched_to() const { return LogIndex{out_.record.last_round.begin.value() - 1}; }
+
+  // What a switch to a snapshot has left of the log that it replaces.
+  absl::Status drop_log() {
+    const auto snapshot = out_.snapshots->latest();
+    if (!snapshot.has_value() || snapshot->last.index.next() < out_.record.last_round.begin) {
+      return missing(switched_to(),
+                     absl::DataLossError(absl::StrCat(
+                         "the Raft log in ", path("log"),
+                         " was being replaced by a snapshot that ends with entry ",
+                         switched_to().value(), ", which is not in ", path("snapshots"),
+                         " or is damaged. Usual cause: a failing device")));
+    }
+    if (!disk_.exists(path("log"))) return absl::OkStatus();
+    RETURN_IF_ERROR(disk_.remove_directory(path("log")));
+    return disk_.sync_and_wait({{}, {options_.directory}});
+  }
+
+  // A snapshot that the log does not lead to was being switched to when the process ended.
+  absl::Status finish_install() {
+    const auto snapshot = out_.snapshots->latest();
+    if (!snapshot.has_value() || log_holds(snapshot->last)) return absl::OkStatus();
+    const absl::StatusOr<std::string> loaded = out_.snapshots->load(snapshot->last);
+    if (absl::IsDataLoss(loaded.status()) && is_switch(out_.record.last_round)) {
+      return missing(switched_to(), loaded.status());
+    }
+    // Nothing was switched to it, and nothing promised on it: the leader sends it again.
+    if (absl::IsDataLoss(loaded.status())) {
+      LOG(ERROR) << loaded.status() << ". The leader sends another one";
+      RETURN_IF_ERROR(find_base());  // an older one may be what the log stands behind
+      return finish_install();
+    }
+    if (!loaded.ok()) return loaded.status();
+    const std::string& content = *loaded;
+    out_.record.last_round = switching_behind(snapshot->last.index);
+    if (snapshot->configuration.index > out_.record.configuration.index) {
+      out_.record.configuration = snapshot->configuration;  // snapshots can be lost
+    }
+    RETURN_IF_ERROR(out_.votes->write_and_wait(out_.record));
+    RETURN_IF_ERROR(machine_.restore(snapshot->last.index, snapshot->last.term, content));
+    RETURN_IF_ERROR(machine_.flush());
+    RETURN_IF_ERROR(out_.log->restart_behind(snapshot->last));
+    shape_ = out_.log->shape();
+    return absl::OkStatus();
+  }
+
+  // S4: what lies outside the log, or belongs to another one, is made anew.
+  absl::Status bound_state_machine() {
+    const LogIndex applied = machine_.applied();
+    const bool inside = applied >= shape_.base.index && applied <= shape_.last;
+    if (inside && (applied.value() == 0 || log_holds({applied, machine_.applied_term()}))) {
+      LOG_IF(WARNING, applied.value() == 0 && shape_.last.value() > 0)
+          << "the applied state is empty, and the Raft log in " << path("log") << " holds entries "
+          << "1 to " << shape_.last << ". Usual cause: a store that was damaged or removed. It is "
+          << "made anew from the log";
+      return absl::OkStatus();
+    }
+    LOG(WARNING) << "the applied state ends at entry " << applied << " of term "
+                 << machine_.applied_term() << ", which is not in the Raft log (entries "
+                 << shape_.base.index.next() << " to " << shape_.last
+                 << "). Usual cause: a store that was damaged or removed, or a log that lost its "
+                 << "tail. It is made anew from snapshot and log";
+    for (auto snapshot = out_.snapshots->latest();
+         snapshot.has_value() && snapshot->last.index >= shape_.base.index;
+         snapshot = out_.snapshots->latest()) {
+      const absl::StatusOr<std::string> content = out_.snapshots->load(snapshot->last);
+      if (content.ok()) {
+        return machine_.restore(snapshot->last.index, snapshot->last.term, *content);
+      }
+      if (!absl::IsDataLoss(content.status())) return content.status();
+      LOG(ERROR) << content.status() << ". An older one may do";
+    }
+    if (shape_.base.index.value() == 0) return machine_.restore(LogIndex{0}, Term{0}, "");
+    return missing(shape_.base.index,
+                   absl::DataLossError(absl::StrCat(
+                       "the applied state ends at ", applied.value(),
+                       ", the Raft log begins behind ", shape_.base.index.value(),
+                       ", and no sound snapshot leads from one to the other. Usual cause: files "
+                       "that were removed by hand, or a failing device")));
+  }
+
+  const Options& options_;
+  storage::Disk& disk_;
+  Executor& loop_;
+  StateMachine& machine_;
+  NodeStorage out_;
+  LogShape shape_;
+};
+
+}  // namespace
+
+absl::StatusOr<NodeStorage> recover_storage(const Options& options, storage::Disk& disk,
+                                            Executor& loop, StateMachine& machine) {
+  return Recovery(options, disk, loop, machine).run();
+}
+
+}  // namespace barnabas::raft

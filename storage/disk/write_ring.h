@@ -1,0 +1,47 @@
+// Writes for a thread that must not wait for the medium: the kernel takes them (io_uring), and the
+// loop of that thread hears when they are through. Costs half of a write on another thread and the
+// way there and back (docs/performance.md).
+
+#pragma once
+
+#include <absl/functional/any_invocable.h>
+
+#include <cstdint>
+#include <memory>
+
+#include "common/net/event_loop.h"
+#include "storage/disk/aligned_bytes.h"
+
+struct io_uring;
+
+namespace barnabas::storage {
+
+class WriteRing final : private EventLoop::Watcher {
+ public:
+  // Before the loop runs, or on its thread. nullptr where the kernel has no io_uring, or does not
+  // let this process use it, as in many containers.
+  static std::unique_ptr<WriteRing> make(EventLoop& loop);
+  // When the loop runs no more. Waits for what is under way, and calls nobody back.
+  ~WriteRing();
+
+  // Bytes written, or a negative error number.
+  using Done = absl::AnyInvocable<void(int64_t result)>;
+  // On the loop's thread. `done` comes from the loop, never from inside this call.
+  void write(int descriptor, uint64_t at, AlignedBytes bytes, Done done);
+
+ private:
+  struct Job {
+    AlignedBytes bytes;
+    Done done;
+  };
+
+  WriteRing(EventLoop& loop, std::unique_ptr<io_uring> ring);
+  void ready(uint32_t events) override;
+
+  EventLoop& loop_;
+  const std::unique_ptr<io_uring> ring_;
+  EventLoop::Watch* const watch_;
+  size_t under_way_ = 0;
+};
+
+}  // namespace barnabas::storage

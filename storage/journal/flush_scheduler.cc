@@ -1,0 +1,293 @@
+#include "storage/journal/flush_scheduler.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "common/mutex.h"
+#include "common/probe.h"
+#include "storage/journal/journal.h"
+#include "storage/journal/round.h"
+
+namespace barnabas::storage {
+
+struct FlushScheduler::State : std::enable_shared_from_this<FlushScheduler::State> {
+  struct Participant {
+    std::shared_ptr<FlushClient> client;
+    FlushTicket ticket;
+  };
+  // What a round is made of, while it is collected.
+  struct Round {
+    SyncSet set;
+    std::vector<Participant> participants;
+    std::vector<JournalEntry> entries;
+    std::vector<std::shared_ptr<FlushClient>> journaled;
+    std::vector<FilePtr> write_back;
+    std::vector<FlushWork::Pages> unread;
+    size_t room = 0;  // in the journal
+    uint64_t bytes = 0;
+  };
+
+  State(Disk& disk, Executor& loop) : disk(disk), loop(loop) {}
+
+  void add(const std::shared_ptr<FlushClient>& client) EXCLUDES(mutex);
+  // `here`: the loop that runs this.
+  void begin_round_on(Executor& here);
+  void begin_round(Executor& here) EXCLUDES(mutex);
+  void collect(const std::shared_ptr<FlushClient>& client, Round& round);
+  void settle_old_logs(Round& round);
+  void advise(Round round, const Executor& here);
+  void end_round(std::vector<Participant> round, const absl::Status& status) EXCLUDES(mutex);
+  void look_for_files();
+  void look_at_journal_after(Duration age);
+
+  Disk& disk;
+  Executor& loop;
+  std::vector<Executor*> serving;  // not changed once there are clients
+
+  // Whoever has a round has it: there is one at a time, and it goes from loop to loop.
+  std::unique_ptr<Journal> journal;
+  Executor* maker = nullptr;
+
+  mutable Mutex mutex;
+  std::unique_ptr<Journal> next_journal GUARDED_BY(mutex);  // for the next round
+  struct Made {
+    Journal::NewFile wanted;
+    absl::StatusOr<FilePtr> file;
+  };
+  std::optional<Made> made GUARDED_BY(mutex);
+  bool timer_set GUARDED_BY(mutex) = false;
+  std::vector<std::shared_ptr<FlushClient>> dirty GUARDED_BY(mutex);
+  // Where the newest of them is served, and the next round begins: another loop may be waiting for
+  // old records to be read.
+  Executor* newest GUARDED_BY(mutex) = nullptr;
+  std::optional<Instant> dirty_since GUARDED_BY(mutex);    // of the oldest in `dirty`
+  std::optional<Instant> syncing_since GUARDED_BY(mutex);  // of the oldest in the round
+  bool busy GUARDED_BY(mutex) = false;                     // a round is out, or about to begin
+  bool stopped GUARDED_BY(mutex) = false;
+  absl::Status failure GUARDED_BY(mutex);
+  FlushStatistics statistics;
+};
+
+void FlushScheduler::State::add(const std::shared_ptr<FlushClient>& client) {
+  const auto served = std::find_if(serving.begin(), serving.end(),
+                                   [](const Executor* each) { return each->here(); });
+  Executor& here = served == serving.end() ? loop : **served;
+  bool begin = false;
+  {
+    MutexLock lock(mutex);
+    if (stopped) return;
+    if (dirty.empty()) dirty_since = loop.now();
+    dirty.push_back(client);
+    newest = &here;
+    begin = !std::exchange(busy, true);
+  }
+  if (begin) begin_round_on(here);
+}
+
+void FlushScheduler::State::begin_round_on(Executor& here) {
+  here.post([self = shared_from_this(), &here] { self->begin_round(here); });
+}
+
+void FlushScheduler::State::begin_round(Executor& here) {
+  std::vector<std::shared_ptr<FlushClient>> clients;
+  absl::Status failed;
+  {
+    MutexLock lock(mutex);
+    if (stopped) return;
+    clients.swap(dirty);
+    syncing_since = std::exchange(dirty_since, std::nullopt);
+    failed = failure;
+    if (next_journal != nullptr) journal = std::move(next_journal);
+  }
+  Round round;
+  if (journal != nullptr && failed.ok()) {
+    look_for_files();
+    round.room = journal->room(loop.now());
+  }
+  round.participants.reserve(clients.size());
+  for (const std::shared_ptr<FlushClient>& client : clients) {
+    // Before begin_flush() looks: what is appended after its look must make the client dirty anew.
+    client->queued_.store(false);
+    collect(client, round);
+  }
+  if (!failed.ok()) reached("storage: nothing is flushed after a failure");
+  if (!failed.ok()) return end_round(std::move(round.participants), failed);
+  if (journal != nullptr) settle_old_logs(round);
+  if (round.participants.empty()) return end_round({}, absl::OkStatus());
+  SyncSet set = std::exchange(round.set, {});
+  if (!round.entries.empty()) set.write = journal->write(round.entries, round.journaled);
+  if (journal != nullptr) journal->add_names(set);
+  std::sort(set.directories.begin(), set.directories.end());
+  set.directories.erase(std::unique(set.directories.begin(), set.directories.end()),
+                        set.directories.end());
+  statistics.clients.add(static_cast<int64_t>(round.participants.size()));
+  statistics.bytes.add(static_cast<int64_t>(round.bytes));
+  // A write of the journal alone makes nobody wait, and what follows from it is served there.
+  const bool lone_write = set.files.empty() && set.directories.empty();
+  Executor& then = !lone_write ? loop : serving.empty() || &here != &loop ? here : *serving[0];
+  disk.sync(std::move(set), then,
+            [self = shared_from_this(), &then, participants = std::move(round.participants),
+             begun = loop.now()](absl::Status status) mutable {
+              self->statistics.sync.add((self->loop.now() - begun).count());
+              if (!status.ok()) self->statistics.failures.add(1);
+              if (planted("storage: a failed sync counts")) status = absl::OkStatus();
+              self->end_round(std::move(participants), status);
+            });
+  advise(std::move(round), here);
+}
+
+// So that the sync of a log whose journal is old finds little to do, and holds up no round. It may
+// take a moment, which others need not wait for.
+void FlushScheduler::State::advise(Round round, const Executor& here) {
+  if (round.write_back.empty() && round.unread.empty()) return;
+  auto advise = [write_back = std::move(round.write_back), unread = std::move(round.unread)] {
+    for (const FilePtr& file : write_back) file->begin_write_back();
+    for (const auto& [file, from, to] : unread) file->need_not_stay_in_memory(from, to);
+  };
+  if (&here == &loop) {
+    advise();
+  } else {
+    loop.post(std::move(advise));
+  }
+}
+
+void FlushScheduler::State::collect(const std::shared_ptr<FlushClient>& client, Round& round) {
+  std::optional<FlushWork> work = client->begin_flush(round.room);
+  if (!work.has_value()) return;
+  std::move(work->set.files.begin(), work->set.files.end(), std::back_inserter(round.set.files));
+  std::move(work->set.directories.begin(), work->set.directories.end(),
+            std::back_inserter(round.set.directories));
+  round.bytes += work->bytes;
+  if (work->write_back != nullptr) round.write_back.push_back(std::move(work->write_back));
+  if (work->unread.file != nullptr) round.unread.push_back(std::move(work->unread));
+  if (work->journal.has_value() && round.room > 0) {
+    round.room -= std::min(round.room, kEntryHeaderBytes + work->journal->batches.size());
+    round.entries.push_back(*std::move(work->journal));
+    if (work->ticket.journaled) round.journaled.push_back(client);
+  }
+  round.participants.push_back({client, work->ticket});
+}
+
+void FlushScheduler::State::settle_old_logs(Round& round) {
+  for (const std::shared_ptr<FlushClient>& client : journal->due(loop.now())) {
+    const bool goes_already =
+        std::any_of(round.participants.begin(), round.participants.end(),
+                    [&](const auto& one) { return one.client == client && !one.ticket.journaled; });
+    if (goes_already) continue;  // and would say that it has nothing
+    const size_t before = round.participants.size();
+    round.room = 0;
+    collect(client, round);
+    if (round.participants.size() == before) journal->settled(client.get());  // it has nothing
+  }
+}
+
+// Files of the journal take time to be made.
+void FlushScheduler::State::look_for_files() {
+  std::optional<Made> ready;
+  {
+    MutexLock lock(mutex);
+    ready.swap(made);
+  }
+  if (ready.has_value()) journal->add(ready->wanted, std::move(ready->file), loop.now());
+  std::optional<Journal::NewFile> wanted = journal->wanted(loop.now());
+  if (!wanted.has_value()) return;
+  maker->post([weak = weak_from_this(), &disk = disk, wanted = *std::move(wanted)]() mutable {
+    absl::StatusOr<FilePtr> file = Journal::make(disk, wanted);
+    const std::shared_ptr<State> self = weak.lock();
+    if (self == nullptr) return;
+    MutexLock lock(self->mutex);
+    self->made.emplace(Made{std::move(wanted), std::move(file)});
+  });
+}
+
+void FlushScheduler::State::end_round(std::vector<Participant> round, const absl::Status& status) {
+  if (journal != nullptr && status.ok()) {
+    journal->synced();
+    for (const Participant& participant : round) {
+      if (!participant.ticket.journaled) journal->settled(participant.client.get());
+    }
+    journal->reuse();
+  }
+  {
+    MutexLock lock(mutex);
+    if (stopped) return;
+    if (!status.ok() && failure.ok()) failure = status;
+    syncing_since.reset();
+  }
+  // Before another round may begin, which is perhaps on another thread.
+  for (const Participant& participant : round) {
+    participant.client->flushed(participant.ticket, status);
+  }
+  std::optional<Duration> look_again;
+  {
+    MutexLock lock(mutex);
+    if (stopped) return;
+    const bool unsettled = journal != nullptr && failure.ok() && !journal->due(loop.now()).empty();
+    busy = !dirty.empty() || unsettled;
+    if (busy) return begin_round_on(dirty.empty() || newest == nullptr ? loop : *newest);
+    if (journal != nullptr && journal->holds_rounds() && !std::exchange(timer_set, true)) {
+      look_again = journal->next_look();
+    }
+  }
+  if (look_again.has_value()) look_at_journal_after(*look_again);
+}
+
+// What only the journal has is brought to the logs also when nobody writes any more.
+void FlushScheduler::State::look_at_journal_after(Duration age) {
+  loop.post([weak = weak_from_this(), &loop = loop, age] {
+    loop.after(age, [weak] {
+      const std::shared_ptr<State> self = weak.lock();
+      if (self == nullptr) return;
+      {
+        MutexLock lock(self->mutex);
+        self->timer_set = false;
+        // Whoever is at it looks, and sets the timer anew.
+        if (self->stopped || !self->failure.ok() || std::exchange(self->busy, true)) return;
+      }
+      self->begin_round(self->loop);
+    });
+  });
+}
+
+FlushScheduler::FlushScheduler(Disk& disk, Executor& loop)
+    : state_(std::make_shared<State>(disk, loop)) {}
+
+FlushScheduler::~FlushScheduler() {
+  std::vector<std::shared_ptr<FlushClient>> released;
+  std::unique_ptr<Journal> journal = std::move(state_->journal);
+  std::unique_ptr<Journal> unused;
+  MutexLock lock(state_->mutex);
+  state_->stopped = true;
+  released.swap(state_->dirty);
+  unused = std::move(state_->next_journal);
+}
+
+void FlushScheduler::serve(std::vector<Executor*> loops) { state_->serving = std::move(loops); }
+
+void FlushScheduler::use(std::unique_ptr<Journal> journal, Executor& maker) {
+  MutexLock lock(state_->mutex);
+  state_->maker = &maker;
+  state_->next_journal = std::move(journal);
+}
+
+void FlushScheduler::dirty(const std::shared_ptr<FlushClient>& client) {
+  if (client->queued_.exchange(true)) return;
+  state_->add(client);
+}
+
+Duration FlushScheduler::oldest_wait(Instant now) const {
+  MutexLock lock(state_->mutex);
+  std::optional<Instant> oldest = state_->syncing_since;
+  if (!oldest.has_value()) oldest = state_->dirty_since;
+  return oldest.has_value() && now > *oldest ? now - *oldest : Duration::zero();
+}
+
+const FlushStatistics& FlushScheduler::statistics() const { return state_->statistics; }
+
+absl::Status FlushScheduler::failed() const {
+  MutexLock lock(state_->mutex);
+  return state_->failure;
+}
+
+}  // namespace barnabas::storage

@@ -1,0 +1,179 @@
+# When each alert fires and when it does not, for Prometheus' own checker:
+#   promtool test rules tests/e2e/operations/alerts/rules_test.yml
+rule_files: [../../../deploy/prometheus/barnabas.rules.yml]
+evaluation_interval: 1m
+tests:
+  - name: a broker is down for ten minutes
+    interval: 1m
+    input_series:
+      - series: kafka_server_replicamanager_underreplicatedpartitions{instance="a"}
+        values: 0 3x10 0x10
+      - series: kafka_server_replicamanager_underreplicatedpartitions{instance="b"}
+        values: 0x20
+      - series: kafka_server_replicamanager_underminisrpartitioncount{instance="a"}
+        values: 0 1x10 0x10
+      - series: kafka_controller_kafkacontroller_offlinepartitionscount{instance="c"}
+        values: 0 2x10 0x10
+    alert_rule_test:
+      - { eval_time: 3m, alertname: UnderReplicated, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: UnderReplicated
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: 3 partitions have fewer replicas in sync than they should
+              description: >-
+                One more failure may make them refuse writes. Usual cause: a broker is down or its disk
+                is slow. See barnabas status, and barnabas_fsync_seconds of the brokers.
+      - { eval_time: 15m, alertname: UnderReplicated, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: UnderMinIsr
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: 1 partitions refuse writes with acks=all
+              description: >-
+                Fewer replicas are in sync than min.insync.replicas. Bring the missing brokers back.
+      - eval_time: 3m
+        alertname: Offline
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: 2 partitions have no leader
+              description: >-
+                They can neither be written nor read. Usual cause: all brokers that hold acknowledged
+                records of them are down. Start these; barnabas topic describe names them.
+      - { eval_time: 15m, alertname: Offline, exp_alerts: [] }
+
+  - name: one of three controllers is active, then none, then two
+    interval: 1m
+    input_series:
+      - series: kafka_controller_kafkacontroller_activecontrollercount{instance="a"}
+        values: 1x5 0x5 1x5
+      - series: kafka_controller_kafkacontroller_activecontrollercount{instance="b"}
+        values: 0x5 0x5 1x5
+      - series: barnabas_quorum_voters_lost{instance="a"}
+        values: 0x8 1x8
+      - series: barnabas_quorum_trouble{instance="b"}
+        values: 0x16
+    alert_rule_test:
+      - { eval_time: 4m, alertname: NoController, exp_alerts: [] }
+      - eval_time: 9m
+        alertname: NoController
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: 0 controllers are active, it should be one
+              description: >-
+                Without an active controller no leader is elected and nothing can be changed; what is
+                led goes on. A majority of the controllers must run and reach each other: see barnabas
+                quorum status.
+      - eval_time: 15m
+        alertname: NoController
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: 2 controllers are active, it should be one
+              description: >-
+                Without an active controller no leader is elected and nothing can be changed; what is
+                led goes on. A majority of the controllers must run and reach each other: see barnabas
+                quorum status.
+      - { eval_time: 7m, alertname: QuorumDegraded, exp_alerts: [] }
+      - eval_time: 12m
+        alertname: QuorumDegraded
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: a controller does not follow the quorum
+              description: >-
+                One more failure may leave the cluster without a controller. See barnabas quorum status
+                and the log of the controller that is lost.
+
+  - name: no controller tells anything, as all of them are down
+    interval: 1m
+    input_series:
+      - series: kafka_controller_kafkacontroller_activecontrollercount{instance="a"}
+        values: 1x5 stale
+    alert_rule_test:
+      - { eval_time: 5m, alertname: NoController, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: NoController
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: 0 controllers are active, it should be one
+              description: >-
+                Without an active controller no leader is elected and nothing can be changed; what is
+                led goes on. A majority of the controllers must run and reach each other: see barnabas
+                quorum status.
+
+  - name: one disk fills, one is full enough to matter but does not fill, one fills from nothing
+    interval: 1m
+    input_series:
+      - series: barnabas_disk_free_bytes{instance="fills"}
+        values: 40000-150x120
+      - series: barnabas_disk_total_bytes{instance="fills"}
+        values: 100000x120
+      - series: barnabas_disk_free_bytes{instance="rests"}
+        values: 20000x120
+      - series: barnabas_disk_total_bytes{instance="rests"}
+        values: 100000x120
+      - series: barnabas_disk_free_bytes{instance="fresh"}
+        values: 90000-500x60
+      - series: barnabas_disk_total_bytes{instance="fresh"}
+        values: 100000x120
+    alert_rule_test:
+      - { eval_time: 10m, alertname: DiskFillingIn4h, exp_alerts: [] }
+      - eval_time: 60m
+        alertname: DiskFillingIn4h
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: fills }
+            exp_annotations:
+              summary: the disk of fills is full in less than four hours
+              description: >-
+                At log.dirs.free.min.bytes produce is refused. Lower retention, add a disk, or see which
+                topic grows: kafka_log_log_size at /metrics/full.
+
+  - name: one disk is full, one has a little more than it needs
+    interval: 1m
+    input_series:
+      - series: barnabas_disk_free_bytes{instance="full"}
+        values: 2000-100x10 1000x20
+      - series: barnabas_disk_free_min_bytes{instance="full"}
+        values: 1000x30
+      - series: barnabas_disk_free_bytes{instance="enough"}
+        values: 1101x30
+      - series: barnabas_disk_free_min_bytes{instance="enough"}
+        values: 1000x30
+    alert_rule_test:
+      - { eval_time: 9m, alertname: DiskFull, exp_alerts: [] }
+      - eval_time: 25m
+        alertname: DiskFull
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: full }
+            exp_annotations:
+              summary: "full refuses records, or is about to: its disk is full"
+              description: >-
+                Reading goes on. Lower retention, or trim or delete topics: produce resumes by itself
+                once a tenth more than log.dirs.free.min.bytes is free.
+
+  - name: a group falls behind, one keeps up, one stands still far behind
+    interval: 1m
+    input_series:
+      - series: barnabas_group_lag_records{group="slow"}
+        values: 0+500x60
+      - series: barnabas_group_lag_records{group="good"}
+        values: 10x60
+      - series: barnabas_group_lag_records{group="stands"}
+        values: 5000x60
+    alert_rule_test:
+      - { eval_time: 10m, alertname: LagGrowing, exp_alerts: [] }
+      - eval_time: 40m
+        alertname: LagGrowing
+        exp_alerts:
+          - exp_labels: { severity: warning, group: slow }
+            exp_annotations:
+              summary: "group slow falls behind: 20000 records"
+              description: >-
+                It consumes more slowly than is produced, or not at all. barnabas group describe shows
+                its members; barnabas_group_lag_seconds how old what it reads is.

@@ -1,0 +1,32 @@
+#include "tests/simulation/checks/metadata/certain_commands.h"
+
+#include <absl/strings/str_cat.h>
+
+#include "kafka/errors.h"
+
+namespace barnabas::simulation {
+namespace {
+
+constexpr char kOnce[] = "S3 a command that is asked again gets the first answer";
+
+}  // namespace
+
+void CertainCommands::drained(int broker, int32_t error, const std::string& answer) {
+  if (error == 0) return;
+  findings_.report("I53 a sound command is carried out",
+                   absl::StrCat("drain ", broker, ": ", answer));
+}
+
+void CertainCommands::created(const std::string& topic, int32_t error, const std::string& answer) {
+  if (error != static_cast<int32_t>(kafka::ErrorCode::kTopicAlreadyExists)) return;
+  findings_.report(kOnce, absl::StrCat("the creation of ", topic,
+                                       ", which nobody else creates, was answered ", answer));
+}
+
+void CertainCommands::deleted(const std::string& topic, int32_t error, const std::string& answer) {
+  if (error == 0) return;
+  findings_.report(
+      kOnce, absl::StrCat("the deletion of ", topic, ", which was there, was answered ", answer));
+}
+
+}  // namespace barnabas::simulation

@@ -1,0 +1,93 @@
+#include "tests/simulation/checks/metadata/metadata_history.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "controller/decide/testing/invariants.h"
+#include "metadata/config_keys.h"
+
+namespace barnabas::simulation {
+
+void MetadataHistory::committed(const metadata::Image& image) {
+  if (image.index() <= newest_.index()) return;
+  const std::string broken = controller::broken_progress(newest_, image);
+  if (!broken.empty()) {
+    findings_.report(broken, absl::StrCat("between index ", newest_.index().value(), " and ",
+                                          image.index().value()));
+  }
+  check_topics(image);
+  newest_ = image;
+}
+
+void MetadataHistory::check_topics(const metadata::Image& image) {
+  std::set<Uuid> now;
+  for (const auto& [name, id] : image.topics_by_name()) {
+    now.insert(id);
+    if (dead_.count(id) != 0) {
+      findings_.report("I30 topic ids are never reused",
+                       absl::StrCat("topic ", name, " has the id of one that was deleted"));
+    }
+    const metadata::TopicImage* const topic = image.topic(id);
+    for (size_t i = 0; topic != nullptr && i < topic->partitions.size(); ++i) {
+      partition(image, name, {id, static_cast<int32_t>(i)}, topic->partitions[i]);
+    }
+  }
+  for (const Uuid& id : alive_) {
+    if (now.count(id) == 0) dead_.insert(id);
+  }
+  alive_ = std::move(now);
+}
+
+void MetadataHistory::partition(const metadata::Image& image, const std::string& topic,
+                                const Place& place, const metadata::PartitionImage& partition) {
+  const auto report = [&](const std::string& invariant, const std::string& what) {
+    findings_.report(invariant, absl::StrCat(topic, "-", place.partition, " at index ",
+                                             image.index().value(), ": ", what));
+  };
+  // So few partitions are changed by one decision each time: none is ever left unfinished.
+  const std::string broken =
+      controller::broken_partition(image, topic, partition, /*at_rest=*/true);
+  if (!broken.empty()) report(broken, "after a decision that is complete");
+  const auto [found, is_new] = partitions_.emplace(place, partition);
+  if (is_new) return;
+  metadata::PartitionImage& before = found->second;
+  if (partition.leader_epoch < before.leader_epoch ||
+      partition.partition_epoch < before.partition_epoch || partition.lineage < before.lineage) {
+    report("I32 epochs never go back",
+           absl::StrCat("leader epoch ", before.leader_epoch.value(), " to ",
+                        partition.leader_epoch.value(), ", partition epoch ",
+                        before.partition_epoch.value(), " to ", partition.partition_epoch.value()));
+  }
+  if (partition.leader != before.leader && partition.leader != kNoBroker &&
+      partition.leader_epoch == before.leader_epoch) {
+    report("I32 the leader epoch is bumped at each leader change",
+           absl::StrCat("broker ", before.leader.value(), " and ", partition.leader.value(),
+                        " in epoch ", partition.leader_epoch.value()));
+  }
+  if (partition != before && partition.partition_epoch == before.partition_epoch) {
+    report("I31 each change of a partition has an epoch of its own",
+           absl::StrCat("epoch ", partition.partition_epoch.value(), " says two things"));
+  }
+  if (partition.lineage != before.lineage) {
+    ++unclean_elections_;
+    // Whoever was chosen uncleanly a moment ago may turn out to be damaged.
+    if (!metadata::topic_settings(image, topic).unclean_leader_election && !before.recovering) {
+      report("I34 unclean elections only where they are allowed", "the lineage moved");
+    }
+  } else if (partition.leader != before.leader && partition.leader != kNoBroker &&
+             partition.partition_epoch == before.partition_epoch.next() &&
+             !before.is_in_sync(partition.leader) && !partition.is_in_sync(before.leader)) {
+    // One step only: what lies between two looks that are further apart is not known. And a leader
+    // that stays in the set vouches for whom it lets in, also for one that leads in its place.
+    ++eligible_elections_;
+    if (std::find(before.eligible.begin(), before.eligible.end(), partition.leader) ==
+        before.eligible.end()) {
+      report("I34 without a new lineage only an in-sync or eligible replica is elected",
+             absl::StrCat("broker ", partition.leader.value(), " was neither"));
+    }
+  }
+  before = partition;
+}
+
+}  // namespace barnabas::simulation

@@ -1,0 +1,68 @@
+#include "tests/simulation/clients/trimmer.h"
+
+#include <utility>
+
+namespace barnabas::simulation {
+namespace {
+
+constexpr Duration kTrimLimit = std::chrono::milliseconds(2500);
+constexpr int32_t kTrimTimeoutMs = 2000;
+
+}  // namespace
+
+Trimmer::Trimmer(Client& client, TrimOptions options, DeletedRecords& check)
+    : client_(client), options_(options), check_(check) {}
+
+void Trimmer::start(Settled settled) {
+  settled_ = std::move(settled);
+  client_.follow(kTopic);
+  later();
+}
+
+void Trimmer::later() {
+  const auto spread = static_cast<uint64_t>(options_.every.count()) * 2;
+  client_.loop().after(Duration(static_cast<int64_t>(client_.random().below(spread) + 1)),
+                       [this, alive = std::weak_ptr<char>(alive_)] {
+                         if (!alive.expired() && !finishing_) trim();
+                       });
+}
+
+void Trimmer::trim() {
+  const auto index =
+      static_cast<int32_t>(client_.random().below(static_cast<uint64_t>(options_.partitions)));
+  const Offset settled = settled_(index);
+  const auto leader = client_.leader(kTopic, index);
+  if (settled == Offset(0) || !leader.has_value()) {
+    client_.refresh();
+    return later();
+  }
+  const Offset to(
+      1 + static_cast<int64_t>(client_.random().below(static_cast<uint64_t>(settled.value()))));
+  kafka::DeleteRecordsRequest request;
+  request.timeout_ms = kTrimTimeoutMs;
+  auto& topic = request.topics.emplace_back();
+  topic.name = kTopic;
+  auto& partition = topic.partitions.emplace_back();
+  partition.partition_index = index;
+  partition.offset = to.value();
+  check_.asking({kTopic, index}, to);
+  waiting_ = true;
+  client_.ask<kafka::DeleteRecordsResponse>(
+      leader->leader, request, kTrimLimit,
+      [this, index, to, alive = std::weak_ptr<char>(alive_)](
+          absl::StatusOr<const kafka::DeleteRecordsResponse*> response) {
+        if (alive.expired()) return;
+        waiting_ = false;
+        const bool whole = response.ok() && (*response)->topics.size() == 1 &&
+                           (*response)->topics[0].partitions.size() == 1;
+        const auto* const of = whole ? &(*response)->topics[0].partitions[0] : nullptr;
+        if (of == nullptr || of->error_code != 0) {
+          client_.refresh();
+        } else {
+          check_.answered({kTopic, index}, to, Offset(of->low_watermark));
+        }
+        later();
+      });
+}
+
+}  // namespace barnabas::simulation

@@ -1,0 +1,85 @@
+#include "tests/simulation/runner/plants.h"
+
+namespace barnabas::simulation {
+namespace {
+
+// What needs none of the clients' coming and going, nor the calm.
+#define PLAIN "churn=0,groups=0,risky=0,operations=none,calm_ms=0"
+
+// Leaderships that move, by death and by sleep, over slow disks.
+constexpr char kMoves[] =
+    "faults=power-broker+kill-broker+power-all+pause-broker,between_faults_ms=300,"
+    "sync_us=5000," PLAIN;
+// Brokers that are gone and back before anybody has noticed.
+constexpr char kBlinks[] =
+    "faults=kill-broker+power-broker,between_faults_ms=250,fault_length_ms=60,sync_us=2000," PLAIN;
+// Leaders that others believe dead.
+constexpr char kCuts[] =
+    "faults=isolate+partition+cut-one-way+pause-broker+break-links,between_faults_ms=300," PLAIN;
+constexpr char kWipes[] =
+    "faults=wipe-broker+kill-broker,between_faults_ms=400,fault_length_ms=600," PLAIN;
+// Disks that fail once, and power cuts that show what was on them.
+constexpr char kBadDisks[] =
+    "faults=fail-syncs+power-broker+power-all,between_faults_ms=200,sync_us=3000," PLAIN;
+// Disks that are behind, and power cuts.
+constexpr char kSlowDisks[] =
+    "faults=power-broker+power-all+hang-disk,between_faults_ms=200,sync_us=20000,"
+    "min_isr=1," PLAIN;
+// Logs that are cut while their disks hang, and go on.
+constexpr char kCutsUnderHungDisks[] =
+    "faults=slow-disk+hang-disk+cut-pair+pause-broker,between_faults_ms=150,fault_length_ms=3000,"
+    "sync_us=20000,min_isr=1," PLAIN;
+// In-sync sets that shrink to one, whose machine loses its power.
+constexpr char kThinSets[] =
+    "faults=thin-out,between_faults_ms=2500,fault_length_ms=6000,sync_us=5000,min_isr=2,"
+    "brokers=3," PLAIN;
+// Leaders that are cut off with much that nobody else has.
+constexpr char kBusyCuts[] =
+    "faults=cut-pair+pause-broker+break-links,between_faults_ms=100,fault_length_ms=2500,"
+    "sync_us=20000,min_isr=1,brokers=3,producers=3,pause_ms=5," PLAIN;
+// Controllers whose disks are behind what is committed.
+constexpr char kSlowControllers[] =
+    "faults=power-controller+slow-disk+kill-active+hang-disk+power-all,between_faults_ms=200,"
+    "sync_us=20000," PLAIN;
+// Controllers that come and go while topics do.
+constexpr char kControllers[] =
+    "faults=kill-active+power-controller+partition+kill-controller+isolate,between_faults_ms=250,"
+    "groups=0,risky=0,operations=none,calm_ms=0";
+// Topics that come and go, and whose leaders do.
+constexpr char kNamesakes[] =
+    "faults=kill-broker,between_faults_ms=500,fault_length_ms=500,brokers=3,churn=1,groups=0,"
+    "risky=0,trims=0,operations=none,calm_ms=0";
+
+#undef PLAIN
+
+}  // namespace
+
+const std::vector<Plant> kPlants = {
+    {"controller: a new incarnation keeps its leaderships", kBlinks},
+    {"controller: elects in another decision than it fences", kBlinks},
+    {"controller: elects outside the in-sync set", kMoves},
+    {"controller: forgets what was asked before", kControllers},
+    {"controller: gives producer ids out twice", kBlinks},
+    {"controller: trusts a wiped directory", kWipes},
+    {"partition: a duplicate is answered at once", kMoves},
+    {"partition: a follower never hears that it diverges", kMoves},
+    {"partition: admits by the end of the log", kSlowDisks},
+    {"partition: answers when the leader has it", kMoves},
+    {"partition: consumers read beyond the high watermark", kMoves},
+    {"partition: counts what is not on disk", kMoves},
+    {"partition: forgets its producers at a restart", kMoves},
+    {"partition: remembers what producers wrote and truncation took", kBusyCuts},
+    {"partition: takes any sequence", kMoves},
+    {"partition: the fastest replica is enough", kMoves},
+    {"partition: the high watermark moves below min in sync", kThinSets},
+    {"partition: truncates to the high watermark", kMoves},
+    {"partition: trusts a proposed in-sync set", kCuts},
+    {"raft: applies what is not on its own disk", kSlowControllers},
+    {"raft: decides before its own term is applied", kControllers},
+    {"storage: a failed sync counts", kBadDisks},
+    {"storage: a namesake takes over what was deleted", kNamesakes},
+    {"storage: an old flush completion counts", kCutsUnderHungDisks},
+    {"storage: the applied index is in another batch than the rows", kControllers},
+};
+
+}  // namespace barnabas::simulation

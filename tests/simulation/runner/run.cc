@@ -1,0 +1,387 @@
+#include "tests/simulation/runner/run.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_format.h>
+
+#include <algorithm>
+#include <numeric>
+#include <set>
+#include <utility>
+
+#include "tests/simulation/checks/log/replica_contents.h"
+#include "tests/simulation/checks/log/sound_batches.h"
+#include "tests/simulation/checks/working_cluster.h"
+
+namespace barnabas::simulation {
+namespace {
+
+constexpr Duration kFormingLimit = std::chrono::seconds(10);
+constexpr Duration kBeyondTheAtlas = std::chrono::seconds(15);
+
+}  // namespace
+
+void Happenings::operator+=(const Happenings& other) {
+  runs += other.runs;
+  events += other.events;
+  for (size_t kind = 0; kind < faults.size(); ++kind) faults[kind] += other.faults[kind];
+  acknowledged += other.acknowledged;
+  consumed += other.consumed;
+  leaderships += other.leaderships;
+  images += other.images;
+  exits += other.exits;
+  topics_created += other.topics_created;
+  topics_deleted += other.topics_deleted;
+  topics_told_apart += other.topics_told_apart;
+  records_deleted += other.records_deleted;
+  batches_compared += other.batches_compared;
+  voter_damages += other.voter_damages;
+  majorities += other.majorities;
+  simulated += other.simulated;
+}
+
+uint64_t Happenings::all_faults() const {
+  return std::accumulate(faults.begin(), faults.end(), uint64_t{0});
+}
+
+std::string to_string(const Happenings& h) {
+  return absl::StrFormat(
+      "%d runs, %.0f simulated seconds, %d events, %d faults, %d exits, %d records acknowledged, "
+      "%d consumed, %d leaderships, %d images compared, %d topics created and %d deleted, %d times "
+      "records deleted, %d majorities at work",
+      h.runs, static_cast<double>(h.simulated.count()) / 1e6, h.events, h.all_faults(), h.exits,
+      h.acknowledged, h.consumed, h.leaderships, h.images, h.topics_created, h.topics_deleted,
+      h.records_deleted, h.majorities);
+}
+
+Run::Run(SwarmOptions options)
+    : options_(std::move(options)),
+      cluster_(options_.seed, options_.cluster),
+      workload_(cluster_, options_.workload, findings_),
+      faults_(cluster_, options_),
+      leaderships_(findings_),
+      images_(findings_),
+      history_(findings_),
+      bounds_(findings_),
+      queues_(findings_) {}
+
+Run::~Run() = default;
+
+std::string Run::execute() {
+  if (form()) {
+    faults_.start();
+    until([] { return false; }, options_.safety_phase, "");
+    workload_.slow_down(options_.calm_pause_between_batches);
+    if (!findings_.any()) until([] { return false; }, options_.calm_phase, "");
+    if (options_.majority_first) work_as_a_majority();
+    faults_.heal();
+    if (options_.workload.beyond_the_atlas) {
+      finish_beyond_the_atlas();
+    } else {
+      finish();
+    }
+  }
+  count();
+  return findings_.text();
+}
+
+bool Run::form() {
+  cluster_.start_all();
+  const bool serving = until(
+      [this] {
+        for (const std::string& name : cluster_.broker_names()) {
+          broker::Broker* const broker = cluster_.broker(name);
+          if (broker == nullptr || !broker->is_serving()) return false;
+        }
+        return true;
+      },
+      kFormingLimit, "all brokers serve");
+  if (!serving) return false;
+  cluster_.note("all brokers serve");
+  workload_.start();
+  return until([this] { return workload_.topics_ready(); }, kFormingLimit,
+               "the first topics are created");
+}
+
+// An empty `what` is no demand: the time just passes.
+bool Run::until(absl::AnyInvocable<bool()> done, Duration limit, const char* what) {
+  Simulation& simulation = cluster_.simulation();
+  const bool in_time = simulation.run_until(
+      [&] {
+        look();
+        return findings_.any() || done();
+      },
+      simulation.now() + limit);
+  if (!in_time && *what != 0) {
+    findings_.report("I25 after healing everything works again within a bound",
+                     absl::StrCat("not in time: ", what, ". ", workload_.unfinished(), not_whole(),
+                                  describe_quorum()));
+  }
+  return !findings_.any();
+}
+
+bool Run::finish() {
+  workload_.finish();
+  if (!until([this] { return workload_.finished() && whole(); }, options_.liveness_limit,
+             "everything is acknowledged, read and replicated")) {
+    return false;
+  }
+  cluster_.note("everything is acknowledged, read and replicated");
+  workload_.read_again();
+  if (!until([this] { return workload_.read_everything_again(); }, options_.liveness_limit,
+             "everything is read again")) {
+    return false;
+  }
+  workload_.judge_records();
+  compare_replicas();
+  for (const std::string& name : cluster_.names()) {
+    look_at(name);
+    if (broker::Broker* const broker = cluster_.broker(name)) {
+      workload_.judge_topics(name, broker->session().image());
+    }
+  }
+  return !findings_.any();
+}
+
+// What was lost may leave a partition without a leader for ever, or fenced: nobody is lied to by
+// that. So nothing has to get done; but whatever is served at the end has to be true.
+bool Run::finish_beyond_the_atlas() {
+  workload_.finish();
+  if (!until([this] { return workload_.finished() && whole(); }, kBeyondTheAtlas, "")) return false;
+  workload_.risky().read_again();
+  if (!until([this] { return workload_.risky().read_everything_again(); }, kBeyondTheAtlas, "")) {
+    return false;
+  }
+  uint64_t lossy = 0;
+  for (size_t kind = kAtlasFaultCount; kind < kFaultCount; ++kind) lossy += faults_.counts()[kind];
+  workload_.risky().judge_what_was_read(/*excused=*/lossy > 0);
+  compare_what_is_sound();
+  return !findings_.any();
+}
+
+// After each event, at the process that it belonged to: nothing else has changed.
+void Run::look() {
+  look_at_links();
+  const SimExecutor* const process = cluster_.simulation().ran();
+  if (process == nullptr || !process->alive() || !cluster_.has(process->name())) return;
+  look_at(process->name());
+}
+
+void Run::look_at_links() {
+  const SimNetwork::Peaks& peaks = cluster_.network().peaks();
+  queues_.holds("bytes on a link when more is sent", peaks.queued_bytes,
+                cluster_.network().options().max_queued_bytes);
+  for (const auto& [channel, most] : peaks.requests) {
+    if (channel == Channel::kKafka) {
+      queues_.holds("requests of a client's connection", most,
+                    network::ConnectionLimits().in_flight_requests);
+    } else {
+      queues_.holds("requests of a follower's connection (S16)", most, 1);
+    }
+  }
+}
+
+void Run::look_at(const std::string& name) {
+  Shown& shown = shown_[name];
+  if (const int start = cluster_.starts(name); shown.start != start) {
+    shown = {start, absl::StrCat(name, "#", start), {}};
+  }
+  const std::string& process = shown.process;
+  if (ControllerProcess* const controller = cluster_.controller(name)) {
+    const metadata::Image& image = controller->controller().committed_image();
+    if (images_.holds(process, image)) workload_.judge_topics(process, image);
+    history_.committed(image);
+    queues_.holds("sessions at a controller", controller->controller().sessions(),
+                  controller::Sessions::kMaxSessions);
+  }
+  broker::Broker* const broker = cluster_.broker(name);
+  if (broker == nullptr) return;
+  queues_.holds("admin requests at a broker", broker->session().admin_requests(),
+                broker::AdminQueue::kMaxWaiting);
+  const metadata::Image& image = broker->session().image();
+  if (images_.holds(process, image)) workload_.judge_topics(process, image);
+  const auto partitions = broker->partitions().all();
+  shown.replicas.resize(partitions.size());
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    const partition::PartitionView view = partitions[i]->view();
+    const Place place{partitions[i]->id().topic, partitions[i]->id().index.value()};
+    const ReplicaBounds::Replica replica{view.leading,     view.leader_epoch.value(),
+                                         view.log_start,   view.high_watermark,
+                                         view.durable_end, view.log_end};
+    if (shown.replicas[i] == std::pair(place, replica)) continue;
+    shown.replicas[i] = {place, replica};
+    bounds_.shows(process, place, replica);
+    if (view.leading) leaderships_.leads(place, view.leader_epoch.value(), process);
+  }
+}
+
+bool Run::whole() const { return not_whole().empty(); }
+
+// Of the partitions of all topics those without a leader, or with replicas that are not in sync and
+// could be: of whoever stays away (see FaultDriver) nothing is expected.
+std::string Run::badly_led() const {
+  // Looks only; the cluster's accessors are not const because others act through them.
+  Cluster& cluster = const_cast<Cluster&>(cluster_);
+  const std::set<std::string>& away = faults_.away();
+  const std::string name_of_active = cluster.active_controller_name();
+  if (name_of_active.empty() || away.count(name_of_active) != 0) return "no controller is active; ";
+  const metadata::Image& image = cluster.controller(name_of_active)->controller().committed_image();
+  const auto is_there = [&away](BrokerId broker) {
+    return away.count(Cluster::broker_name(broker.value())) == 0;
+  };
+  std::string out;
+  for (const auto& [name, id] : image.topics_by_name()) {
+    const metadata::TopicImage& topic = *image.topic(id);
+    for (size_t i = 0; i < topic.partitions.size(); ++i) {
+      out += partition_lacks(name, i, topic.partitions[i], is_there);
+    }
+  }
+  return out;
+}
+
+std::string Run::not_whole() const {
+  Cluster& cluster = const_cast<Cluster&>(cluster_);
+  std::string out = badly_led();
+  ControllerProcess* const active = cluster.active_controller();
+  if (active == nullptr) return out;
+  const metadata::Image& image = active->controller().committed_image();
+  std::set<std::string> voters;
+  for (const raft::ProgressView& member : active->node().status().members) {
+    if (member.kind != raft::MemberKind::kVoter) continue;
+    voters.insert(Cluster::controller_name(member.id.value()));
+  }
+  for (const std::string& name : cluster.names()) {
+    if (!Cluster::is_broker(name) && voters.count(name) == 0) continue;
+    ProcessState state;  // it is down
+    if (broker::Broker* const broker = cluster.broker(name)) {
+      state = {true, broker->is_serving(), broker->session().image().index()};
+    } else if (ControllerProcess* const controller = cluster.controller(name)) {
+      state = {true, true, controller->controller().committed_image().index()};
+    }
+    out += process_lacks(name, state, image.index());
+  }
+  return out;
+}
+
+std::string Run::describe_quorum() {
+  std::string out;
+  for (const std::string& name : cluster_.controller_names()) {
+    ControllerProcess* const controller = cluster_.controller(name);
+    if (controller == nullptr) continue;
+    const raft::Status status = controller->node().status();
+    absl::StrAppend(&out, name, " is ", status.role, " of term ", status.term.value(), ", leader ",
+                    status.leader.value_or(kNoController).value(), ", commit ",
+                    status.commit.value(), ", applied ", status.applied.value(), ", last ",
+                    status.last.value(), ", durable ", status.durable.value());
+    for (const raft::ProgressView& voter : status.members) {
+      if (status.role != "leader") continue;
+      absl::StrAppend(&out, ", ", voter.id.value(), " has ", voter.match.value(), " and was heard ",
+                      voter.since_contact.count() / 1000, " ms ago");
+    }
+    absl::StrAppend(&out, status.trouble.empty() ? "" : ", trouble: ", status.trouble, "; ");
+  }
+  return out;
+}
+
+void Run::compare_replicas() {
+  ReplicaContents contents(findings_);
+  ControllerProcess* const active = cluster_.active_controller();
+  if (active == nullptr) return;
+  const metadata::Image& image = active->controller().committed_image();
+  for (const auto& [name, id] : image.topics_by_name()) {
+    const metadata::TopicImage& topic = *image.topic(id);
+    for (size_t i = 0; i < topic.partitions.size(); ++i) {
+      const metadata::PartitionImage& state = topic.partitions[i];
+      const std::string partition = absl::StrCat(name, "-", i);
+      Offset end(0);
+      if (broker::Broker* leader = cluster_.broker(Cluster::broker_name(state.leader.value()))) {
+        const auto replica =
+            leader->partitions().find({id, PartitionIndex(static_cast<int32_t>(i))});
+        if (replica != nullptr) end = replica->view().high_watermark;
+      }
+      // Where all of them start: each drops its beginning when it gets to it.
+      Offset start(0);
+      for (const BrokerId replica : state.replicas) {
+        broker::Broker* const broker = cluster_.broker(Cluster::broker_name(replica.value()));
+        if (broker == nullptr) continue;
+        const auto here = broker->partitions().find({id, PartitionIndex(static_cast<int32_t>(i))});
+        if (here != nullptr) start = std::max(start, here->view().log_start);
+      }
+      for (const BrokerId replica : state.replicas) {
+        const std::string broker = Cluster::broker_name(replica.value());
+        contents.holds(
+            partition, broker,
+            read_batches(cluster_.disk(broker), absl::StrCat("/broker/", partition), end, start));
+      }
+    }
+  }
+  contents.judge();
+}
+
+// Replicas that are out of service, or have not heard of what is committed, promise nothing.
+void Run::compare_what_is_sound() {
+  SoundBatches sound(findings_);
+  ControllerProcess* const active = cluster_.active_controller();
+  if (active == nullptr) return;
+  const metadata::Image& image = active->controller().committed_image();
+  // Whatever brokers have lost, and one voter: what was committed is there.
+  workload_.risky().judge_topic(image);
+  const metadata::TopicImage* const topic = image.topic_by_name(RiskyRecords::kTopic);
+  if (topic == nullptr) return;
+  for (size_t i = 0; i < topic->partitions.size(); ++i) {
+    const auto index = static_cast<int32_t>(i);
+    const metadata::PartitionImage& state = topic->partitions[i];
+    const auto view = [&](BrokerId id) -> std::optional<partition::PartitionView> {
+      if (id == kNoBroker) return std::nullopt;
+      broker::Broker* const broker = cluster_.broker(Cluster::broker_name(id.value()));
+      const auto here = broker == nullptr
+                            ? nullptr
+                            : broker->partitions().find({topic->id, PartitionIndex(index)});
+      if (here == nullptr) return std::nullopt;
+      return here->view();
+    };
+    const auto leader = view(state.leader);
+    if (!leader.has_value()) continue;
+    for (const BrokerId id : state.in_sync) {
+      const auto replica = view(id);
+      if (!replica.has_value() || !replica->trouble.empty() ||
+          replica->leader_epoch != leader->leader_epoch ||
+          replica->high_watermark != leader->high_watermark) {
+        continue;
+      }
+      const std::string name = Cluster::broker_name(id.value());
+      const std::string partition = absl::StrCat(RiskyRecords::kTopic, "-", index);
+      const auto content = read_batches(cluster_.disk(name), absl::StrCat("/broker/", partition),
+                                        replica->high_watermark);
+      if (!content.ok()) continue;
+      sound.holds(partition, name, *content);
+      workload_.risky().judge_file(index, *content);
+    }
+  }
+  happened_.batches_compared = sound.compared();
+}
+
+void Run::count() {
+  happened_.runs = 1;
+  happened_.events = cluster_.simulation().events_run();
+  happened_.faults = faults_.counts();
+  happened_.acknowledged = workload_.acknowledged();
+  happened_.consumed = workload_.consumed();
+  happened_.leaderships = leaderships_.count();
+  happened_.images = images_.count();
+  happened_.exits = cluster_.exits().size();
+  happened_.topics_created = workload_.passing().created();
+  happened_.topics_deleted = workload_.passing().deleted();
+  happened_.topics_told_apart = workload_.passing().told_apart();
+  happened_.voter_damages = faults_.voter_damages();
+  happened_.records_deleted = workload_.deleted().count();
+  happened_.simulated = cluster_.simulation().now().time_since_epoch() - std::chrono::seconds(1000);
+}
+
+std::string Run::report() const {
+  std::string out = absl::StrCat("seed ", options_.seed, "\noptions: ", to_string(options_),
+                                 "\nviolated: ", findings_.text(), "\nlast events:\n");
+  for (const std::string& line : cluster_.history()) absl::StrAppend(&out, "  ", line, "\n");
+  return out;
+}
+
+}  // namespace barnabas::simulation

@@ -1,0 +1,77 @@
+"""Which folder may depend on which. Bazel visibility enforces it: an upward dependency does not build.
+
+    common <- kafka <- storage <- raft <---------- controller <-.
+       ^        ^         ^------ metadata <------ broker <------ cli
+       '- proto '-------------------------------- client <------'
+"""
+
+# Each component's folders from the bottom up. A folder is visible to the ones after it. A new
+# folder gets a place here; `testing` folders need none.
+_FOLDERS = {
+    "common": ["", "config", "metrics", "net", "process", "http", "grpc"],
+    "proto": [""],
+    "kafka": ["", "wire", "messages", "records", "extensions", "vectors"],
+    "storage": ["disk", "directory", "kv", "journal", "log"],
+    "raft": ["core", "formation", "store", "transport", "node"],
+    "metadata": [""],
+    "controller": ["decide", "state", "brokers", "admin", "sessions", "server", ""],
+    "broker": [
+        "config",
+        "replication",
+        "partition",
+        "session",
+        "group",
+        "api",
+        "api/cluster",
+        "api/configs",
+        "api/data",
+        "api/groups",
+        "api/topics",
+        "api/dispatch",
+        "network",
+        "metrics",
+        "server",
+        "",
+    ],
+    "cli": ["wire", "", "kafka_tools"],
+}
+
+# The other components that may use a component, or one folder of it.
+_USERS = {
+    "common": ["kafka", "storage", "raft", "metadata", "controller", "broker", "client", "cli"],
+    "proto": ["raft", "metadata", "controller", "broker", "client", "cli"],
+    "kafka": ["broker", "client", "cli"],
+    "kafka/records": ["storage", "raft"],
+    "storage": ["raft", "metadata", "controller", "broker", "cli"],
+    "raft": ["controller"],
+    "metadata": ["controller", "broker", "cli"],
+    "client": ["cli"],
+    # `barnabas dev` runs both daemons, and `barnabas config check` reads their files.
+    "broker/config": ["cli"],
+    "broker/server": ["cli"],
+    "controller/server": ["cli"],
+}
+
+# These compose whole systems and may use everything.
+_ROOTS = ["benchmarks", "deploy", "tests"]
+
+def _tree(folder):
+    return "//%s:__subpackages__" % folder
+
+def users_of_this_folder():
+    """The visibility of the calling package's libraries."""
+    package = native.package_name()
+    component, _, folder = package.partition("/")
+    users = [_tree(user) for user in _ROOTS + _USERS.get(component, [])]
+    if folder:
+        users += [_tree(user) for user in _USERS.get(package, [])]
+    if component in _ROOTS:
+        return users
+    if folder.endswith("testing") or package == "common/sim":
+        return users + [_tree(component)]
+    order = _FOLDERS[component]
+    if folder not in order:
+        fail("add %s to _FOLDERS in tools/bazel/layers.bzl" % package)
+    above = order[order.index(folder) + 1:] + ["testing", "sim"]
+    above += [(name + "/testing").lstrip("/") for name in order[order.index(folder):] if name]
+    return users + ["//%s:__pkg__" % (component + "/" + name).rstrip("/") for name in above]
