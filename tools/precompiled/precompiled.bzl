@@ -21,7 +21,7 @@ def _impl(ctx):
         feature_configuration = features,
         output_file = compiled.path,
         source_file = header.path,
-        use_pic = ctx.var["COMPILATION_MODE"] != "opt",
+        use_pic = False,
         user_compile_flags = ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts +
                              ctx.attr.copts + ["-x", "c++-header"],
     )
