@@ -22,7 +22,7 @@ void BrokerMetrics::collect(const SessionFacts& facts, const http::MetricsQuery&
 }
 
 void BrokerMetrics::show_session(const SessionFacts& facts, Exposition& into) const {
-  into.gauge("barnabas_info", "Who this is; always 1", 1,
+  into.gauge("barnabas_info", "Node identity; always 1", 1,
              {{"role", "broker"},
               {"node", std::to_string(sources_.self.value())},
               {"cluster", facts.cluster_id}});
@@ -33,37 +33,36 @@ void BrokerMetrics::show_session(const SessionFacts& facts, Exposition& into) co
                              : 1);
   into.gauge("barnabas_broker_attached", "1: has a session with the active controller",
              facts.attached);
-  into.gauge("barnabas_broker_fenced", "1: the controller counts this broker as gone",
-             facts.fenced);
+  into.gauge("barnabas_broker_fenced", "1: this broker is fenced", facts.fenced);
   int64_t index = 0;
   size_t brokers = 0;
   sources_.session.with_image([&](const metadata::Image& image) {
     index = image.index().value();
     for (const auto& [id, broker] : image.brokers()) brokers += broker.fenced ? 0 : 1;
   });
-  into.gauge("barnabas_metadata_index", "Up to which entry of the quorum's log metadata is known",
+  into.gauge("barnabas_metadata_index", "Last applied entry of the metadata log",
              static_cast<double>(index));
-  into.gauge("kafka_brokers", "Brokers that live, as this one knows; take the maximum",
+  into.gauge("kafka_brokers", "Unfenced brokers; take the maximum over brokers",
              static_cast<double>(brokers));
 }
 
 void BrokerMetrics::show_disk(Exposition& into) const {
   const storage::FlushStatistics& flushes = sources_.flushes;
-  into.histogram("barnabas_fsync_seconds", "How long it took to make one round of appends durable",
-                 flushes.sync.snapshot(), 1e6);
-  into.histogram("barnabas_flush_bytes", "Bytes that one round made durable",
-                 flushes.bytes.snapshot(), 1);
-  into.histogram("barnabas_flush_partitions", "Partitions that one round made durable",
+  into.histogram("barnabas_fsync_seconds", "Duration of a flush round", flushes.sync.snapshot(),
+                 1e6);
+  into.histogram("barnabas_flush_bytes", "Bytes per flush round", flushes.bytes.snapshot(), 1);
+  into.histogram("barnabas_flush_partitions", "Partitions per flush round",
                  flushes.clients.snapshot(), 1);
-  into.counter("barnabas_fsync_failures_total", "Rounds that failed; the first one is the last",
+  into.counter("barnabas_fsync_failures_total",
+               "Failed flush rounds; the broker exits after the first",
                static_cast<double>(flushes.failures.value()));
-  into.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Data directories out of service",
+  into.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Offline log directories",
              flushes.failures.value() > 0);
-  into.gauge("barnabas_disk_free_bytes", "Free space where the data is",
+  into.gauge("barnabas_disk_free_bytes", "Free space on the data file system",
              static_cast<double>(sources_.disk.free_bytes.load()));
-  into.gauge("barnabas_disk_total_bytes", "Size of the file system where the data is",
+  into.gauge("barnabas_disk_total_bytes", "Size of the data file system",
              static_cast<double>(sources_.disk.total_bytes.load()));
-  into.gauge("barnabas_disk_free_min_bytes", "Below this, produce is refused",
+  into.gauge("barnabas_disk_free_min_bytes", "Free space below which produce requests are rejected",
              static_cast<double>(sources_.disk.free_min_bytes.load()));
 }
 
@@ -87,9 +86,9 @@ void BrokerMetrics::show_idle(Instant now, Exposition& into) {
   }
   // Requests are handled on the threads that read them: both are one here.
   into.gauge("kafka_network_socketserver_networkprocessoravgidle_percent",
-             "Share of time in which the I/O threads had nothing to do: 1 is idle", idle_);
+             "Idle share of the network threads, from 0 to 1", idle_);
   into.gauge("kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
-             "The same threads handle requests: the same share", idle_);
+             "Idle share of the network threads, which also handle requests", idle_);
 }
 
 }  // namespace barnabas::broker

@@ -19,20 +19,20 @@ void show_sums(const group::Statistics& sums, Exposition& into) {
                static_cast<double>(sums.groups_by_state[static_cast<size_t>(state)]),
                {{"state", group::name_of(state)}});
   }
-  into.gauge("barnabas_group_members", "Members of these groups",
+  into.gauge("barnabas_group_members", "Members of the groups that this broker coordinates",
              static_cast<double>(sums.members));
-  into.gauge("barnabas_group_offsets", "Committed offsets that are kept for these groups",
+  into.gauge("barnabas_group_offsets", "Committed offsets that this coordinator stores",
              static_cast<double>(sums.offsets));
   for (size_t kind = 0; kind < sums.rebalances.size(); ++kind) {
-    into.counter("barnabas_group_rebalances_total", "Rebalances that began, by reason",
+    into.counter("barnabas_group_rebalances_total", "Rebalances started, by reason",
                  static_cast<double>(sums.rebalances[kind]),
                  {{"reason", group::name_of(static_cast<group::RebalanceKind>(kind))}});
   }
-  into.counter("barnabas_group_rebalances_completed_total", "Rebalances that ended",
+  into.counter("barnabas_group_rebalances_completed_total", "Rebalances completed",
                static_cast<double>(sums.completed_rebalances));
   into.counter("barnabas_group_offset_commits_total", "Offsets committed",
                static_cast<double>(sums.offset_commits));
-  into.counter("barnabas_group_offsets_expired_total", "Offsets dropped for their age",
+  into.counter("barnabas_group_offsets_expired_total", "Offsets expired",
                static_cast<double>(sums.expired_offsets));
 }
 

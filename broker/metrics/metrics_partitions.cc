@@ -24,11 +24,11 @@ void show_counts(const std::vector<PartitionFacts>& partitions, BrokerId self, E
   };
   gauge("partitioncount", "Replicas on this broker", static_cast<double>(partitions.size()));
   gauge("leadercount", "Partitions that this broker leads", leading);
-  gauge("underreplicatedpartitions", "Of those it leads: not all replicas are in sync",
+  gauge("underreplicatedpartitions", "Under-replicated partitions that this broker leads",
         under_replicated);
-  gauge("underminisrpartitioncount", "Of those it leads: fewer in sync than min.insync.replicas",
+  gauge("underminisrpartitioncount", "Led partitions with an ISR below min.insync.replicas",
         under_min);
-  gauge("atminisrpartitioncount", "Of those it leads: in sync exactly min.insync.replicas", at_min);
+  gauge("atminisrpartitioncount", "Led partitions with an ISR at min.insync.replicas", at_min);
   gauge("offlinereplicacount", "Replicas on this broker that are damaged or out of service",
         offline);
   into.gauge("barnabas_log_bytes", "Bytes in the logs of this broker", bytes);
@@ -48,7 +48,7 @@ void show_partition(const PartitionFacts& partition, BrokerId self, Exposition& 
           offset(partition.view.log_start));
     gauge("kafka_log_log_logendoffset", "Next offset of this replica",
           offset(partition.view.log_end));
-    gauge("barnabas_log_durable_end_offset", "Everything below is on the disk of this replica",
+    gauge("barnabas_log_durable_end_offset", "Offset up to which this replica is on disk",
           offset(partition.view.durable_end));
   }
   if (partition.leader != self) return;
@@ -58,19 +58,18 @@ void show_partition(const PartitionFacts& partition, BrokerId self, Exposition& 
   gauge("kafka_cluster_partition_insyncreplicascount", "Replicas in sync",
         static_cast<double>(partition.in_sync));
   gauge("kafka_cluster_partition_underreplicated", "1: not all replicas are in sync", under);
-  gauge("kafka_cluster_partition_underminisr", "1: fewer in sync than min.insync.replicas",
+  gauge("kafka_cluster_partition_underminisr", "1: the ISR is below min.insync.replicas",
         partition.in_sync < partition.min_in_sync);
-  gauge("kafka_cluster_partition_atminisr", "1: in sync exactly min.insync.replicas",
+  gauge("kafka_cluster_partition_atminisr", "1: the ISR is at min.insync.replicas",
         partition.in_sync == partition.min_in_sync);
   // As kafka_exporter names them; each by the leader alone, so that they may be added up.
-  gauge("kafka_topic_partition_current_offset", "High watermark: where consumers end",
+  gauge("kafka_topic_partition_current_offset", "High watermark",
         offset(partition.view.high_watermark));
   gauge("kafka_topic_partition_oldest_offset", "First offset", offset(partition.view.log_start));
   gauge("kafka_topic_partition_in_sync_replica", "Replicas in sync",
         static_cast<double>(partition.in_sync));
-  gauge("kafka_topic_partition_leader", "Number of the broker that leads",
-        partition.leader.value());
-  gauge("kafka_topic_partition_leader_is_preferred", "1: the first of its replicas leads",
+  gauge("kafka_topic_partition_leader", "Id of the leader", partition.leader.value());
+  gauge("kafka_topic_partition_leader_is_preferred", "1: the preferred replica leads",
         partition.leader_is_preferred);
   gauge("kafka_topic_partition_replicas", "Replicas", static_cast<double>(partition.replicas));
   gauge("kafka_topic_partition_under_replicated_partition", "1: not all replicas are in sync",
@@ -139,12 +138,10 @@ void PartitionCollector::collect(const std::vector<PartitionFacts>& partitions, 
   traffic_.end();
   const partition::TrafficView& all = traffic_.all();
   show_traffic(all, {}, into);
-  into.counter("kafka_server_replicamanager_isrshrinks_total",
-               "In-sync sets that became smaller, as their leader saw it",
+  into.counter("kafka_server_replicamanager_isrshrinks_total", "ISR shrinks, counted by the leader",
                static_cast<double>(all.in_sync_shrinks));
   into.counter("kafka_server_replicamanager_isrexpands_total",
-               "In-sync sets that became larger, as their leader saw it",
-               static_cast<double>(all.in_sync_expands));
+               "ISR expansions, counted by the leader", static_cast<double>(all.in_sync_expands));
   if (!query.full) return;
   for (const auto& [topic, traffic] : traffic_.topics()) {
     if (matches(query.topic, topic)) show_traffic(traffic, {{"topic", topic}}, into);

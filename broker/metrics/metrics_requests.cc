@@ -29,18 +29,17 @@ void RequestCollector::show(const std::string& name, const api::RequestMetrics::
   if (counted.requests.value() == 0) return;  // nobody here uses it
   into.counter("kafka_network_requestmetrics_requests_total", "Requests received",
                number(counted.requests), {{"request", name}});
-  into.counter("kafka_network_requestmetrics_errors_total",
-               "Requests answered with an error in first place", number(counted.errors),
-               {{"request", name}});
+  into.counter("kafka_network_requestmetrics_errors_total", "Responses with an error",
+               number(counted.errors), {{"request", name}});
   OfApi& recent = apis_[name];
   quantiles("kafka_network_requestmetrics_totaltimems",
-            "Milliseconds from receiving to answering, of the last one to two minutes", name,
+            "Total request time over the last one to two minutes", name,
             recent.total.recent(counted.total.snapshot(), now), into);
   quantiles("kafka_network_requestmetrics_localtimems",
-            "Of these, milliseconds in which this broker worked on it", name,
+            "Request time spent processing on this broker", name,
             recent.local.recent(counted.local.snapshot(), now), into);
   quantiles("kafka_network_requestmetrics_remotetimems",
-            "Of these, milliseconds in which it waited: for replicas, controllers, data", name,
+            "Request time spent waiting for replicas, controllers or data", name,
             recent.remote.recent(counted.remote.snapshot(), now), into);
 }
 
@@ -50,7 +49,7 @@ void RequestCollector::collect(const api::RequestMetrics& requests, Instant now,
     const std::string name(api.name);
     show(name, counted, now, into);
     if (counted.requests.value() == 0) continue;
-    into.histogram("barnabas_request_seconds", "From receiving a request to answering it",
+    into.histogram("barnabas_request_seconds", "Time from request to response",
                    counted.total.snapshot(), 1e6, {{"request", name}});
   }
   // As Kafka names them, beside Fetch for both.
@@ -60,22 +59,24 @@ void RequestCollector::collect(const api::RequestMetrics& requests, Instant now,
     if (requests.errors[code].value() == 0) continue;
     const bool known = code + 1 < requests.errors.size();
     into.counter(
-        "barnabas_errors_total", "Answers with this error in first place",
+        "barnabas_errors_total", "Responses, by their first error code",
         number(requests.errors[code]),
         {{"error",
           known ? std::string(kafka::error_name(static_cast<kafka::ErrorCode>(code))) : "other"}});
   }
   into.counter("barnabas_network_received_bytes_total", "Bytes of requests",
                number(requests.bytes_in));
-  into.counter("barnabas_network_sent_bytes_total", "Bytes of answers", number(requests.bytes_out));
+  into.counter("barnabas_network_sent_bytes_total", "Bytes of responses",
+               number(requests.bytes_out));
   into.gauge("kafka_server_socket_server_metrics_connection_count", "Open connections",
              number(requests.connections));
   into.counter("barnabas_connections_refused_total",
-               "Connections closed for what they sent: no Kafka protocol, or an unknown request",
+               "Connections closed for a malformed or unknown request",
                number(requests.refused_connections));
-  into.counter("barnabas_unreachable_advertised_suspected_total",
-               "Machines whose clients keep asking where the brokers are and never connect to them",
-               number(requests.unreached_clients));
+  into.counter(
+      "barnabas_unreachable_advertised_suspected_total",
+      "Hosts that keep requesting metadata but never connect to a configured advertised address",
+      number(requests.unreached_clients));
   into.counter("barnabas_produce_refused_disk_full_total",
                "Batches refused because the disk is nearly full",
                number(requests.produce_refused_disk_full));

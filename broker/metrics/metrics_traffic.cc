@@ -52,10 +52,8 @@ void show_traffic(const partition::TrafficView& traffic, const Labels& labels, E
        traffic.produce_requests);
   show("totalfetchrequests_total", "Fetch requests of clients, once for each partition in them",
        traffic.fetch_requests);
-  show("failedproducerequests_total", "Of these, produce requests that failed",
-       traffic.failed_produce_requests);
-  show("failedfetchrequests_total", "Of these, fetch requests that failed",
-       traffic.failed_fetch_requests);
+  show("failedproducerequests_total", "Failed produce requests", traffic.failed_produce_requests);
+  show("failedfetchrequests_total", "Failed fetch requests", traffic.failed_fetch_requests);
 }
 
 }  // namespace barnabas::broker

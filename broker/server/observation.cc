@@ -41,7 +41,7 @@ void BrokerObservation::look() {
 void BrokerObservation::collect(const http::MetricsQuery& query, Exposition& into) {
   into.gauge("barnabas_recovery_partitions", "Partitions found in the data directory at the start",
              static_cast<double>(recovery_.found.load()));
-  into.gauge("barnabas_recovery_partitions_done", "Of these, as many are recovered",
+  into.gauge("barnabas_recovery_partitions_done", "Partitions recovered so far",
              static_cast<double>(recovery_.done.load()));
   SessionFacts facts;
   std::shared_ptr<BrokerMetrics> metrics;

@@ -15,16 +15,15 @@ void show_cluster(const ClusterFacts& cluster, Exposition& into) {
   gauge("globaltopiccount", "Topics of the cluster", cluster.topics);
   gauge("globalpartitioncount", "Partitions of the cluster", cluster.partitions);
   gauge("offlinepartitionscount", "Partitions without a leader", cluster.leaderless);
-  gauge("preferredreplicaimbalancecount",
-        "Partitions that are led, but not by the first of their replicas", cluster.not_preferred);
-  gauge("activebrokercount", "Brokers that live", cluster.brokers_alive);
-  gauge("fencedbrokercount", "Brokers that are registered and do not", cluster.brokers_fenced);
+  gauge("preferredreplicaimbalancecount", "Partitions whose leader is not the preferred replica",
+        cluster.not_preferred);
+  gauge("activebrokercount", "Unfenced brokers", cluster.brokers_alive);
+  gauge("fencedbrokercount", "Fenced brokers", cluster.brokers_fenced);
   // One that cannot be applied is a broken invariant, and ends the process.
   gauge("metadataerrorcount", "Metadata records that could not be applied", 0);
-  into.gauge("barnabas_cluster_under_replicated_partitions",
-             "Partitions of which not all replicas are in sync",
+  into.gauge("barnabas_cluster_under_replicated_partitions", "Under-replicated partitions",
              static_cast<double>(cluster.under_replicated));
-  into.gauge("barnabas_metadata_index", "Up to which entry of the quorum's log metadata is known",
+  into.gauge("barnabas_metadata_index", "Last applied entry of the metadata log",
              static_cast<double>(cluster.metadata_index));
 }
 
@@ -67,7 +66,7 @@ void UncleanElections::look(const metadata::Image& image) {
 }
 
 void ControllerMetrics::collect(const ControllerFacts& facts, Instant now, Exposition& into) {
-  into.gauge("barnabas_info", "Who this is; always 1", 1,
+  into.gauge("barnabas_info", "Node identity; always 1", 1,
              {{"role", "controller"},
               {"node", std::to_string(self_.value())},
               {"cluster", facts.quorum.cluster_id}});
@@ -75,8 +74,7 @@ void ControllerMetrics::collect(const ControllerFacts& facts, Instant now, Expos
              "1: this is the active controller", facts.active);
   show_cluster(facts.cluster, into);
   into.counter("kafka_controller_controllerstats_uncleanleaderelections_total",
-               "Leaders elected although they may lack acknowledged records, since this process "
-               "has started",
+               "Unclean leader elections since this process started",
                static_cast<double>(facts.unclean_elections));
   into.gauge("barnabas_controller_sessions", "Brokers attached to this controller",
              static_cast<double>(facts.sessions));
@@ -84,9 +82,9 @@ void ControllerMetrics::collect(const ControllerFacts& facts, Instant now, Expos
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(directory_, error);
   if (error) return;
-  into.gauge("barnabas_disk_free_bytes", "Free space where the data is",
+  into.gauge("barnabas_disk_free_bytes", "Free space on the data file system",
              static_cast<double>(space.available));
-  into.gauge("barnabas_disk_total_bytes", "Size of the file system where the data is",
+  into.gauge("barnabas_disk_total_bytes", "Size of the data file system",
              static_cast<double>(space.capacity));
 }
 
@@ -100,9 +98,8 @@ void ControllerMetrics::show_quorum(const ControllerFacts& facts, Instant now, E
   };
   into.gauge("kafka_server_raftmetrics_current_state", "The role of this node; always 1", 1,
              {{"current_state", quorum.role}});
-  gauge("current_leader", "Number of the leader; -1: none is known", number(quorum.leader));
-  gauge("current_vote", "Whom this node has voted for in this term; -1: nobody",
-        number(quorum.vote));
+  gauge("current_leader", "Id of the leader; -1: unknown", number(quorum.leader));
+  gauge("current_vote", "Id of the node voted for in this term; -1: none", number(quorum.vote));
   gauge("current_epoch", "Term of the quorum", static_cast<double>(quorum.term.value()));
   gauge("high_watermark", "Last entry that is committed",
         static_cast<double>(quorum.commit.value()));
@@ -118,17 +115,17 @@ void ControllerMetrics::show_quorum(const ControllerFacts& facts, Instant now, E
     looked_at_ = now;
     last_index_ = quorum.last.value();
   }
-  gauge("append_records_rate", "Entries per second that came into the log, since the look before",
+  gauge("append_records_rate", "Entries appended per second since the previous scrape",
         append_rate_);
   const Histogram::Snapshot& commit = quorum.counters.commit;
   const Histogram::Snapshot recent = commits_.recent(commit, now);
   gauge("commit_latency_avg",
-        "Milliseconds from a decision to its commit, of the last one to two minutes; active only",
+        "Commit latency in ms over the last one to two minutes; active controller only",
         recent.count == 0
             ? 0
             : static_cast<double>(recent.sum) / 1000 / static_cast<double>(recent.count));
-  into.histogram("barnabas_quorum_commit_seconds",
-                 "From a decision of this controller to its commit", commit, 1e6);
+  into.histogram("barnabas_quorum_commit_seconds", "Commit latency of this controller's entries",
+                 commit, 1e6);
   into.counter("kafka_server_raftchannelmetrics_outgoing_byte_total",
                "Bytes sent to other controllers", static_cast<double>(quorum.counters.sent_bytes));
   into.counter("kafka_server_raftchannelmetrics_incoming_byte_total",
@@ -147,8 +144,7 @@ void ControllerMetrics::show_quorum(const ControllerFacts& facts, Instant now, E
       [](const raft::ProgressView& member) { return member.kind == raft::MemberKind::kVoter; });
   into.gauge("barnabas_quorum_voters", "Voters of the quorum", static_cast<double>(voters));
   into.gauge("barnabas_quorum_trouble",
-             "1: this node does not take part as a whole voter, or cannot write its store; its "
-             "log says why",
+             "1: this node is not a full voter or cannot write its store; see its log",
              !quorum.trouble.empty() && !quorum.spare);
   int lost = 0;
   if (facts.active) {
@@ -165,17 +161,15 @@ void ControllerMetrics::show_quorum(const ControllerFacts& facts, Instant now, E
                                       });
       if (former) continue;
       into.gauge(
-          "barnabas_quorum_voter_lag_entries",
-          "Entries that are not on this voter's disk, as the leader knows",
+          "barnabas_quorum_voter_lag_entries", "Entries not yet on a voter's disk; leader only",
           static_cast<double>(std::max<int64_t>(quorum.last.value() - voter.match.value(), 0)),
           labels);
       into.gauge("barnabas_quorum_voter_contact_age_seconds",
-                 "Since the leader has heard of this voter",
+                 "Time since the last contact with a voter; leader only",
                  self ? 0 : std::chrono::duration<double>(voter.since_contact).count(), labels);
     }
   }
-  into.gauge("barnabas_quorum_voters_lost",
-             "Voters of which the leader has not heard for two seconds; 0 where it is not leader",
+  into.gauge("barnabas_quorum_voters_lost", "Voters silent for two seconds; 0 except on the leader",
              lost);
 }
 
