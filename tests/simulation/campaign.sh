@@ -1,22 +1,25 @@
 #!/bin/bash
-# A campaign: seeds that nobody has run yet, on all cores, for so long; adds its totals as a line to
-# docs/simulation-record.md and goes on there the next time. Failures are kept, with their reports.
-# With options of simulate (--beyond, --set, --plant) the line is only shown: those are other runs.
+# Runs new seeds on all cores for a given time and prints their totals as one row: date, commit,
+# seeds, minutes, runs, simulated hours, faults, acknowledged, consumed, violations.
 #
-#   tests/simulation/campaign.sh --minutes 60 [--jobs N] [--reports DIR] [SIMULATE_OPTION...]
+#   tests/simulation/campaign.sh --minutes 60 [--jobs N] [--reports DIR] [--first SEED] [SIMULATE_OPTION...]
 #
-# Ends with 0 if every seed passed; with 1, and no line, if a process was lost with what it counted.
+# The row is appended to DIR/campaigns.txt, and the next campaign continues after its last seed.
+# With options of simulate (--beyond, --set, --plant) the runs differ, so the row is only printed.
+# Failure reports stay in DIR. Exits with 1 if a seed failed, or, without a row, if a process died.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 minutes=10
 jobs=$(nproc)
 reports=${TMPDIR:-/tmp}/barnabas-campaign
+first=
 options=()
 while (($#)); do
   case "$1" in
     --minutes) minutes=$2 && shift 2 ;;
     --jobs) jobs=$2 && shift 2 ;;
+    --first) first=$2 && shift 2 ;;
     --reports) reports=$2 && shift 2 ;;
     --help | -h)
       sed -n '2,/^set/{/^# \{0,1\}/s///p}' "${BASH_SOURCE[0]}"
@@ -26,13 +29,16 @@ while (($#)); do
   esac
 done
 
-record=docs/simulation-record.md
-# The last seed of the last line of the table, or where campaigns begin: below are those of CI.
-first=$(sed -n 's/^| [0-9-]* | [0-9a-f]* | [0-9]*-\([0-9]*\) |.*/\1/p' "$record" | sort -n | tail -1)
-first=$((${first:-99999} + 1))
+record=$reports/campaigns.txt
+mkdir -p "$reports"
+touch "$record"
+if [[ -z $first ]]; then
+  last=$(sed -n 's/^| [0-9-]* | [0-9a-f]* | [0-9]*-\([0-9]*\) |.*/\1/p' "$record" | sort -n | tail -1)
+  # docs/internals/simulation.md covers the seeds up to 119405.
+  first=$((${last:-119405} + 1))
+fi
 
 bazel build --noshow_progress //tests/simulation:simulate
-mkdir -p "$reports"
 simulate=$reports/simulate # a copy: the tree may be built again meanwhile
 rm -f "$simulate" "$reports"/totals.*
 cp bazel-bin/tests/simulation/simulate "$simulate"
@@ -77,12 +83,7 @@ cat "$reports"/totals.* | awk -F= -v first="$first" -v commit="$commit" -v date=
       last, minutes, sum["seeds"], sum["simulated_us"] / 3.6e9, all, by, sum["acknowledged"],
       sum["consumed"], sum["violations"]
   }' >"$reports/row"
-if ((${#options[@]} == 0)); then
-  # Below the last line of the first table, or below its head.
-  at=$(sed -n "/^| [0-9-]* | [0-9a-f]* | [0-9]*-/=" "$record" | tail -1)
-  [[ $at ]] || at=$(grep -n '^|---' "$record" | head -1 | cut -d: -f1)
-  sed -i "${at}r $reports/row" "$record"
-fi
+if ((${#options[@]} == 0)); then cat "$reports/row" >>"$record"; fi
 cat "$reports/row"
 echo "reports: $reports"
 exit "$failed"

@@ -5,7 +5,7 @@ set -euo pipefail
 here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
-mkdir -p "$tree"/{tests/simulation,docs,bin,bazel-bin/tests/simulation}
+mkdir -p "$tree"/{tests/simulation,reports,bin,bazel-bin/tests/simulation}
 cp "$here/campaign.sh" "$tree/tests/simulation/"
 for command in bazel git; do
   printf '#!/bin/bash\necho abc1234\n' >"$tree/bin/$command"
@@ -28,16 +28,18 @@ FAKE
 chmod +x "$tree"/bin/* "$tree/bazel-bin/tests/simulation/simulate"
 export PATH="$tree/bin:$PATH" ENDS
 
+record=$tree/reports/campaigns.txt
+touch "$record"
 failed=0
 # ENDS, what the campaign must end with, lines that it must add, options.
 check() {
   local ends=$1 expected=$2 lines=$3 code=0
   shift 3
-  cp "$here/../../docs/simulation-record.md" "$tree/docs/"
+  cp "$record" "$tree/before"
   ENDS=$ends "$tree/tests/simulation/campaign.sh" --minutes 7 --jobs 2 --reports "$tree/reports" \
     "$@" >"$tree/said" 2>&1 || code=$?
   local added
-  added=$(diff "$here/../../docs/simulation-record.md" "$tree/docs/simulation-record.md" |
+  added=$(diff "$tree/before" "$record" |
     grep -c '^> | [0-9-]* | abc1234 | [0-9]*-[0-9]* | 7 | 20 | 2.0 | 10 (kill-all 10) |' || true)
   if [[ $code -ne $expected || $added -ne $lines ]]; then
     echo "processes that end with $ends $*: the campaign ended with $code, expected $expected," \
@@ -55,4 +57,11 @@ check "0 0" 0 0 --beyond
 # A failure of an earlier campaign with the same commit is not one of this campaign.
 echo correctness >"$tree/reports/abc1234-1.log"
 check "0 0" 0 1
+# Each campaign continues after the last recorded seed, unless --first names another.
+check "0 0" 0 1 --first 500
+starts=$(cut -d'|' -f4 "$record" | cut -d- -f1 | xargs)
+if [[ $starts != "119406 119428 119450 119472 500" ]]; then
+  echo "the campaigns started at the seeds $starts"
+  failed=1
+fi
 exit "$failed"
