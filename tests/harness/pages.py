@@ -14,6 +14,13 @@ def read(page):
         return file.read()
 
 
+def all_pages():
+    """The path of every page under docs/, relative to the root."""
+    return sorted(os.path.relpath(os.path.join(directory, name), harness.ROOT)
+                  for directory, _, names in os.walk(os.path.join(harness.ROOT, "docs"))
+                  for name in names if name.endswith(".md"))
+
+
 def blocks_of(text):
     """(what the fence says, text) of each block."""
     return [(match.group(1).strip(), match.group(2)) for match in FENCE.finditer(text)]

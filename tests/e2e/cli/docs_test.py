@@ -21,11 +21,11 @@ import harness
 import ports
 import wire
 from harness import wait_until
-from pages import FENCE, blocks, read
+from pages import FENCE, all_pages, blocks, read
 
-PAGES = ["README.md", "docs/getting-started.md", "docs/coming-from-kafka.md", "docs/operations.md",
-         "docs/troubleshooting.md"]
-LINKED = [*PAGES, "docs/architecture.md", "docs/cli.md", "docs/formats.md"]
+PAGES = ["README.md", "docs/guide/getting-started.md", "docs/guide/coming-from-kafka.md",
+         "docs/guide/operations.md", "docs/guide/troubleshooting.md"]
+LINKED = ["README.md", *all_pages()]
 BEFORE_A_COMMAND = ("|", "&&", ";", "(", "until", "exec")
 
 
@@ -94,7 +94,7 @@ class Commands(unittest.TestCase):
             process.kill()
 
     def test_getting_started(self):
-        self.run_page("docs/getting-started.md")
+        self.run_page("docs/guide/getting-started.md")
 
     def test_readme(self):
         self.run_page("README.md")
@@ -102,6 +102,7 @@ class Commands(unittest.TestCase):
 
 class Pages(unittest.TestCase):
     def test_links_lead_to_files_and_headings(self):
+        self.assertGreater(len(LINKED), 30)
         for page in LINKED:
             for target, heading in re.findall(r"\]\(([^)#\s]*)#?([^)\s]*)\)", read(page)):
                 if "://" in target:
@@ -110,6 +111,11 @@ class Pages(unittest.TestCase):
                 self.assertTrue(os.path.exists(os.path.join(harness.ROOT, path)), f"{page}: {target}")
                 if heading:
                     self.assertIn(heading, anchors(path), page)
+
+    def test_every_page_is_linked_from_another(self):
+        targets = {os.path.normpath(os.path.join(os.path.dirname(page), target))
+                   for page in LINKED for target in re.findall(r"\]\(([^)#\s]+)", read(page))}
+        self.assertEqual(sorted(set(all_pages()) - targets), [])
 
     def test_the_readme_shows_the_two_commands_first_and_then_a_picture(self):
         (first, commands), (second, picture) = blocks("README.md")[:2]
@@ -144,7 +150,7 @@ class Pages(unittest.TestCase):
         for name in ("barnabas", "barnabas-broker", "barnabas-controller"):
             with open(os.path.join(directory, name), "rb") as file:
                 said += file.read()
-        section = read("docs/troubleshooting.md").split("## Starting", 1)[1].split("\n## ", 1)[0]
+        section = read("docs/guide/troubleshooting.md").split("## Starting", 1)[1].split("\n## ", 1)[0]
         quoted = [text for row in re.findall(r"^\| ([^|]*) \|", section, re.MULTILINE)
                   for text in re.findall(r"`([^`]+)`", row)]
         checked = 0
@@ -162,7 +168,7 @@ class Claims(harness.ClusterTest):
     controllers, brokers = 1, 1
 
     def test_the_apis_are_those_that_a_broker_offers(self):
-        text = read("docs/coming-from-kafka.md").split("## The APIs", 1)[1].split("\n## ", 1)[0]
+        text = read("docs/guide/coming-from-kafka.md").split("## The APIs", 1)[1].split("\n## ", 1)[0]
         claimed = {int(number) for number in re.findall(r"[A-Z][A-Za-z]+ (\d+)\b", text)}
         with wire.Connection(self.cluster.node("broker", 1).port) as connection:
             connection.send(wire.header(18, 0))

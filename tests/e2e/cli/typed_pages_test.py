@@ -1,7 +1,7 @@
 """The commands of a page, typed on a real cluster in the order in which they stand: each ends as the
 page says, and prints what the page shows, but for numbers, times and ids.
 
-Those of docs/metrics.md are typed in tools_test.py; docs/clients.md has none.
+Those of docs/guide/monitoring.md are typed in tools_test.py; docs/guide/clients.md has none.
 """
 
 import os
@@ -17,7 +17,7 @@ import harness
 from harness import wait_until
 from pages import read, typed
 
-TYPED = ["docs/cli.md", "docs/coming-from-kafka.md", "docs/troubleshooting.md"]
+TYPED = ["docs/guide/cli.md", "docs/guide/coming-from-kafka.md", "docs/guide/troubleshooting.md"]
 UNTIL_INTERRUPTED = re.compile(r"--watch|barnabas dev(?!.*--exec)")
 
 # What differs from run to run. The number of an error stays, and so does the code of an exit.
@@ -119,11 +119,11 @@ class Cli(Page):
     ends = {"barnabas topic create board --format json >/dev/null": 4}
 
     def test_page(self):
-        self.type_page("docs/cli.md")
+        self.type_page("docs/guide/cli.md")
 
 
 class ComingFromKafka(Page):
-    ends = {"barnabas config check FILE": 1, "barnabas config check server.properties": 1}
+    ends = {"barnabas config check server.properties": 1}
 
     def write(self, name, text):
         with open(os.path.join(self.place, name), "w", encoding="utf-8") as file:
@@ -132,7 +132,6 @@ class ComingFromKafka(Page):
 
     def test_page(self):
         self.cluster.create("board")
-        self.filled.update({"FILE": "server.properties", "TOPIC": "board"})
         if not os.environ.get("BARNABAS_OWN_NETWORK"):
             self.filled["barnabas dev"] = "barnabas dev --any-port"
         # A suite that needs the cluster which it is given.
@@ -142,7 +141,7 @@ class ComingFromKafka(Page):
                    "listeners=PLAINTEXT://:9092,CONTROLLER://:9093\n"
                    "controller.listener.names=CONTROLLER\nssl.key.password=secret\n"
                    "num.io.threads=8\nlog.dirs=/tmp/kraft-combined-logs\n")
-        said = self.type_page("docs/coming-from-kafka.md")["barnabas config check server.properties"]
+        said = self.type_page("docs/guide/coming-from-kafka.md")["barnabas config check server.properties"]
         for words in ("process.roles=broker,controller", "write allow.insecure.listener=true",
                       "ssl.key.password", "not needed here: num.io.threads"):
             self.assertIn(words, said)
@@ -172,8 +171,8 @@ class Troubleshooting(Page):
             "quorum replace ID": "quorum replace 3", "T": "board", "NAME": "another", "G": "readers",
             "FILE": os.path.join(self.cluster.directory, "broker-1.properties"),
             "KEY=VALUE": "log.segment.bytes=1048576"})
-        self.type_page("docs/troubleshooting.md")
-        errors = re.findall(r"`([A-Z_]+ \d+)`", read("docs/troubleshooting.md"))
+        self.type_page("docs/guide/troubleshooting.md")
+        errors = re.findall(r"`([A-Z_]+ \d+)`", read("docs/guide/troubleshooting.md"))
         self.assertGreater(len(errors), 15)
         for error in errors:
             _, said = self.type(f"barnabas explain {error.split()[1]}")
@@ -189,14 +188,20 @@ class Verbs(unittest.TestCase):
             return subprocess.run([barnabas, *verb, "--help"], capture_output=True, text=True,
                                   timeout=60, check=True).stdout
 
-        table = read("docs/cli.md").split("\n## Verbs\n", 1)[1].split("\n## ", 1)[0]
+        verbs = re.findall(r"^## barnabas (.+)$", read("docs/reference/commands.md"), re.MULTILINE)
+        self.assertGreater(len(verbs), 30)
+        for verb in verbs:
+            self.assertRegex(commands, rf"barnabas {verb}(?![\w-])")
+
+        guide = read("docs/guide/cli.md")
+        table = guide.split("\n## Behaviour of subcommands\n", 1)[1].split("\n## ", 1)[0]
         cells = re.findall(r"^\| ((?:\\\||[^|])+) \|", table, re.MULTILINE)
         lines = re.findall(r"`([^`]+)`", "\n".join(cells))
-        self.assertGreater(len(lines), 30)
+        self.assertGreater(len(lines), 10)
         common = help_of()
         for line in lines:
-            verb = re.match(r"[a-z-]+(?: [a-z-]+)?(?= |$)", line)[0]
-            self.assertRegex(commands, rf"barnabas {verb}(?![\w-])")
+            verb = re.match(r"[a-z]+(?: [a-z][a-z-]*)?(?= |$)", line)[0]
+            self.assertIn(verb, verbs)
             known = help_of(*verb.split()) + common
             for flag in re.findall(r"(?<![\w-])--?[a-zA-Z][a-z-]*", line):
                 self.assertRegex(known, rf"(?<![\w-]){flag}(?![\w-])", line)

@@ -3,7 +3,7 @@ made anew; where a promise is lost the start is refused, in words that say what 
 done here.
 
 Every file is damaged while its controller does not run. The steps of the operator are those of
-"A controller's files are damaged" in docs/operations.md.
+"Repair a damaged controller" in docs/guide/operations.md.
 """
 
 import http.client
@@ -27,11 +27,11 @@ SLOT = 4096  # of the vote file
 SEGMENT = 8 << 20  # of the Raft log, which is dropped in whole segments only
 TRAILING = 1000  # entries that stay in the log behind a snapshot
 SNAPSHOT_AFTER = 1 << 20
-SECTION = "## A controller's files are damaged"
+SECTION = "## Repair a damaged controller"
 
 
 def steps_of_the_operator():
-    with open(os.path.join(harness.ROOT, "docs", "operations.md"), encoding="utf-8") as page:
+    with open(os.path.join(harness.ROOT, "docs", "guide", "operations.md"), encoding="utf-8") as page:
         return page.read().split(SECTION + "\n", 1)[1].split("\n## ", 1)[0]
 
 

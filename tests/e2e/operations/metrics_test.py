@@ -209,7 +209,7 @@ class Metrics(Watched):
         self.assertGreaterEqual(len(asked), len(alerts))
         self.assertEqual(sorted(asked - small), [], "alerts ask for what is not in the small set")
 
-        sections = re.split(r"^## ", read("docs", "metrics.md"), flags=re.MULTILINE)[2:]
+        sections = re.split(r"^## ", read("docs/reference/metrics.md"), flags=re.MULTILINE)[1:]
         listed = {name: "full set" in section.splitlines()[0] for section in sections
                   for name in re.findall(r"^\| `(\w+)` \|", section, flags=re.MULTILINE)}
         self.assertGreater(len(listed), 100)

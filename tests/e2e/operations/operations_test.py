@@ -1,4 +1,4 @@
-"""The steps of docs/operations.md, typed as they stand there, with a `systemctl` that starts and
+"""The steps of docs/guide/operations.md, typed as they stand there, with a `systemctl` that starts and
 stops the processes of the test's own cluster."""
 
 import os
@@ -32,7 +32,7 @@ exec {script} ${{1/#start/restart}} $node --dir {self.cluster.directory}
 
     def follow(self, heading, nth=0):
         """Types the lines of the nth block below `heading`, and expects a whole cluster behind it."""
-        text = read("docs/operations.md").split(f"\n## {heading}\n", 1)[1].split("\n## ", 1)[0]
+        text = read("docs/guide/operations.md").split(f"\n## {heading}\n", 1)[1].split("\n## ", 1)[0]
         steps = [block for info, block in blocks_of(text) if info == "sh"][nth]
         controller = self.cluster.node("controller", 3)
         steps = steps.replace("/var/lib/barnabas/controller",
@@ -52,11 +52,11 @@ exec {script} ${{1/#start/restart}} $node --dir {self.cluster.directory}
 
     def test_roll(self):
         before = self.cluster.node("broker", 2).pid
-        self.follow("Roll: restart everything, one by one")
+        self.follow("Rolling restart")
         self.assertNotEqual(self.cluster.node("broker", 2).pid, before)
 
     def test_drain(self):
-        self.follow("Drain: take a broker out of service for longer")
+        self.follow("Drain a broker")
 
     def test_replace_the_disk_of_a_controller(self):
         controller = self.cluster.node("controller", 3)
@@ -66,14 +66,14 @@ exec {script} ${{1/#start/restart}} $node --dir {self.cluster.directory}
         self.assertEqual(self.members("observers"), [])
 
     def test_replace_a_controller_whose_files_are_damaged(self):
-        self.follow("A controller's files are damaged")
-        self.follow("A controller's files are damaged", 1)
+        self.follow("Repair a damaged controller")
+        self.follow("Repair a damaged controller", 1)
         self.assertEqual(self.members("observers"), [])
 
     def test_change_the_set_of_controllers(self):
         self.cluster.restart(self.cluster.add("controller"))
         wait_until("it has introduced itself", lambda: self.members("observers") == [4])
-        self.follow("Change the set of controllers")
+        self.follow("Change the voters")
         self.assertEqual(self.members("voters"), [1, 2, 3, 4])
         # And back, for the other cases.
         added = self.cluster.node("controller", 4)

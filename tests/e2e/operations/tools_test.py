@@ -53,7 +53,7 @@ class Grpcurl(harness.ClusterTest):
     def test_the_commands_of_the_page_on_metrics(self):
         active = f"127.0.0.1:{self.cluster.active_controller().port}"
         said = []
-        for command, _ in typed("docs/metrics.md"):
+        for command, _ in typed("docs/guide/monitoring.md"):
             ran = subprocess.run(["bash", "-c", command.replace("127.0.0.1:9640", active)],
                                  env={**os.environ, "PATH": HOME + ":" + os.environ["PATH"]},
                                  capture_output=True, text=True, timeout=60)
