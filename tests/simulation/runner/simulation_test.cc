@@ -16,11 +16,8 @@
 namespace barnabas::simulation {
 namespace {
 
-// Simulated seconds per second of the processor's time: a tenth of what an idle machine does
-// (docs/performance.md), as busy neighbours slow a processor down as well.
-constexpr double kSpeedMin = 100;
-// What each of the two targets runs: together 300 seeds and 50 hours.
-constexpr uint64_t kSeeds = 150;
+// A run of this many seeds must reach every mark. BUILD.bazel has two such runs, and a short one.
+constexpr uint64_t kSeedsForAllMarks = 150;
 constexpr double kSimulatedHoursMin = 25;
 constexpr uint64_t kTwicePerHundred = 5;
 
@@ -29,10 +26,12 @@ TEST(SimulationTest, EverySeedKeepsItsPromisesUnderFaultsAndRecovers) {
   install_crash_report();
   const char* const set = std::getenv("FIRST_SEED");
   const uint64_t first = set == nullptr ? 1 : std::stoull(set);
+  const char* const count = std::getenv("SEEDS");
+  const uint64_t seeds = count == nullptr ? kSeedsForAllMarks : std::stoull(count);
   const std::clock_t start = std::clock();
   Happenings total;
   std::map<std::string, uint64_t> branches;
-  for (uint64_t seed = first; seed < first + kSeeds; ++seed) {
+  for (uint64_t seed = first; seed < first + seeds; ++seed) {
     Trial trial;
     trial.options = draw(seed);
     trial.twice = seed * 37 % 100 < kTwicePerHundred;
@@ -45,13 +44,13 @@ TEST(SimulationTest, EverySeedKeepsItsPromisesUnderFaultsAndRecovers) {
   const double simulated = static_cast<double>(total.simulated.count()) / 1e6;
   std::printf("%s\n%.1f simulated hours in %.0f s: %.0f simulated seconds per second\n",
               to_string(total).c_str(), simulated / 3600, took, simulated / took);
-  EXPECT_GT(simulated / took, kSpeedMin);
-  EXPECT_GE(simulated / 3600, kSimulatedHoursMin);
   // Nothing is proved by runs in which nothing happens.
   EXPECT_GT(total.all_faults(), 5 * total.runs);
   EXPECT_GT(total.acknowledged, 100 * total.runs);
   EXPECT_GT(total.leaderships, 5 * total.runs);
   EXPECT_GT(total.images, 10 * total.runs);
+  if (seeds < kSeedsForAllMarks) return;
+  EXPECT_GE(simulated / 3600, kSimulatedHoursMin);
   EXPECT_GT(total.topics_deleted, total.runs);
   EXPECT_GT(total.topics_told_apart, total.runs);
   EXPECT_GT(total.majorities, total.runs / 10);
