@@ -22,7 +22,11 @@ def _chunk_impl(ctx):
         execution_requirements = {"no-sandbox": "1"},
         mnemonic = "UnityChunk",
     )
-    return [DefaultInfo(files = depset([joined])), UnityInfo(sources = ctx.files.srcs)]
+    return [
+        DefaultInfo(files = depset([joined])),
+        OutputGroupInfo(generated = depset([joined])),
+        UnityInfo(sources = ctx.files.srcs),
+    ]
 
 _chunk = rule(implementation = _chunk_impl, attrs = {"srcs": attr.label_list(allow_files = [".cc"])})
 
