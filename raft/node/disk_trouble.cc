@@ -1,0 +1,49 @@
+#include "raft/node/disk_trouble.h"
+
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+
+#include "storage/disk/error_policy.h"
+
+namespace barnabas::raft {
+namespace {
+
+// A node without disk space looks again after this.
+constexpr Duration kResume = std::chrono::milliseconds(1000);
+
+}  // namespace
+
+void DiskTrouble::storage_failed(const absl::Status& status) {
+  CHECK(!status.ok());
+  if (is_fatal()) return;
+  if (storage::action_of(status) == storage::DiskAction::kWaitForSpace) {
+    suspend(status);
+  } else {
+    stop_for_good(status);
+  }
+}
+
+// D5: without space, step down and keep vote and term; go on by itself when there is space.
+void DiskTrouble::suspend(const absl::Status& status) {
+  LOG(ERROR) << "controller " << self_ << " takes no part in the quorum: " << status
+             << ". Usual cause: a full disk. It goes on by itself when there is space";
+  reason_ = absl::StrCat("no disk space: ", status.message());
+  leave_();
+  resume_timer_ = loop_.after(kResume, [this] {
+    resume_timer_ = 0;
+    restart_();
+  });
+}
+
+// P13: an fsync is never tried again; what the disk holds is found out by a new process.
+void DiskTrouble::stop_for_good(const absl::Status& status) {
+  LOG(ERROR) << "controller " << self_ << " stops for good: " << status;
+  fatal_ = status;
+  reason_ = std::string(status.message());
+  leave_();
+  loop_.post([this] {
+    if (fatal_handler_) fatal_handler_(fatal_);
+  });
+}
+
+}  // namespace barnabas::raft
