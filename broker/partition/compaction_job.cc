@@ -1,0 +1,68 @@
+#include "broker/partition/compaction_job.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+
+#include "storage/log/compaction.h"
+
+namespace barnabas::partition {
+
+std::optional<CompactionJob> CompactionJob::plan(Replica& replica, const ProducerState& producers,
+                                                 Outcome& outcome) {
+  if (replica.in_trouble() || !replica.settings().compacted) return std::nullopt;
+  CompactionJob job;
+  job.rules_ = {.dirty_share = replica.settings().min_cleanable_dirty_ratio,
+                .lag_min_ms = replica.settings().min_compaction_lag_ms,
+                .lag_max_ms = replica.settings().max_compaction_lag_ms,
+                .tombstone_keep_ms = replica.settings().delete_retention_ms};
+  // What is not committed may be cut off, and must have replaced nothing.
+  absl::StatusOr<std::optional<storage::CompactionPlan>> plan =
+      replica.log().compaction_plan(job.rules_, replica.committed_end(), replica.clock().wall());
+  if (!plan.ok()) replica.log_failed(plan.status(), "planning compaction", outcome);
+  if (!plan.ok() || !plan->has_value()) return std::nullopt;
+  job.plan_ = **std::move(plan);
+  job.producer_ends_ = producers.ends();
+  return job;
+}
+
+absl::StatusOr<Offset> CompactionJob::run(
+    const PartitionContext& context, storage::Disk& disk, size_t keys_bytes_max,
+    absl::FunctionRef<absl::StatusOr<bool>(const storage::ClosedSegment&)> replace,
+    absl::FunctionRef<bool()> stopped) const {
+  const absl::StatusOr<storage::CompactionResult> done =
+      storage::compact({.disk = disk,
+                        .plan = plan_,
+                        .rules = rules_,
+                        .now = context.surroundings.clock.wall(),
+                        .keys_bytes_max = keys_bytes_max,
+                        .producer_ends = producer_ends_,
+                        .replace = replace,
+                        .stopped = stopped});
+  if (!done.ok()) return done.status();
+  if (done->compacted_to == kNoOffset) return kNoOffset;
+  LOG(INFO) << context << " is compacted up to offset " << done->compacted_to << ": "
+            << done->bytes_before << " bytes became " << done->bytes_after;
+  return done->compacted_to;
+}
+
+absl::StatusOr<bool> CompactionJob::replace_segment(Replica& replica,
+                                                    const storage::ClosedSegment& segment) const {
+  if (replica.in_trouble()) return false;
+  return replica.log().replace_segment(plan_, segment);
+}
+
+void CompactionJob::succeeded(Replica& replica, Offset compacted_to) const {
+  CHECK_NE(compacted_to, kNoOffset);
+  if (replica.has_log()) replica.log().compacted(plan_, compacted_to);
+}
+
+bool CompactionJob::failed(Replica& replica, const absl::Status& status, Outcome& outcome) const {
+  // Retention, truncation and deletion take files away, or cut them, while they are read.
+  if (replica.in_trouble() || !replica.log().is_valid(plan_) || absl::IsNotFound(status))
+    return false;
+  replica.log_failed(status, "compaction", outcome);
+  return true;
+}
+
+}  // namespace barnabas::partition

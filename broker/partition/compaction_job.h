@@ -1,0 +1,46 @@
+// One pass of log compaction. The job owns a copy of its inputs, so it rewrites segments without
+// the partition lock. Functions that take the Replica need the lock.
+
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+#include <absl/functional/function_ref.h>
+
+#include <optional>
+
+#include "broker/partition/outcome.h"
+#include "broker/partition/producer_state.h"
+#include "broker/partition/replica.h"
+#include "storage/disk/disk.h"
+#include "storage/log/compaction_plan.h"
+
+namespace barnabas::partition {
+
+class CompactionJob {
+ public:
+  // Returns nullopt if the log needs no compaction now.
+  static std::optional<CompactionJob> plan(Replica& replica, const ProducerState& producers,
+                                           Outcome& outcome);
+
+  // Returns the offset up to which the log is compacted, or kNoOffset. `replace` must take the lock
+  // and call replace_segment().
+  absl::StatusOr<Offset> run(
+      const PartitionContext& context, storage::Disk& disk, size_t keys_bytes_max,
+      absl::FunctionRef<absl::StatusOr<bool>(const storage::ClosedSegment&)> replace,
+      absl::FunctionRef<bool()> stopped) const;
+  absl::StatusOr<bool> replace_segment(Replica& replica,
+                                       const storage::ClosedSegment& segment) const;
+
+  // For the result of run(). failed() returns false if the error is harmless and was ignored.
+  void succeeded(Replica& replica, Offset compacted_to) const;
+  bool failed(Replica& replica, const absl::Status& status, Outcome& outcome) const;
+
+ private:
+  CompactionJob() = default;
+
+  storage::CompactionPlan plan_;
+  storage::CompactionRules rules_;
+  absl::flat_hash_map<int64_t, Offset> producer_ends_;
+};
+
+}  // namespace barnabas::partition

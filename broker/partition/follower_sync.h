@@ -1,0 +1,75 @@
+// The follower's side of replication: appends the leader's records, truncates where the logs
+// diverge, and tracks which durable offset the leader has acknowledged.
+//
+// Not thread-safe: the caller holds the partition lock.
+
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "broker/partition/flush_progress.h"
+#include "broker/partition/log_start_mover.h"
+#include "broker/partition/outcome.h"
+#include "broker/partition/producer_tracker.h"
+#include "broker/partition/recovery_point.h"
+#include "broker/partition/replica.h"
+#include "broker/replication/follower.h"
+
+namespace barnabas::partition {
+
+using replication::AfterFetch;
+using replication::FetchedData;
+using replication::FetchPosition;
+using replication::FollowerNews;
+
+class FollowerSync {
+ public:
+  FollowerSync(Replica& replica, ProducerTracker& producers, FlushProgress& flush,
+               RecoveryPoint& recovery_point, LogStartMover& log_start)
+      : replica_(replica),
+        core_(replica.core()),
+        producers_(producers),
+        flush_(flush),
+        recovery_point_(recovery_point),
+        log_start_(log_start) {}
+
+  // As in replication::Follower.
+  void set_news(std::weak_ptr<FollowerNews> news) { news_ = std::move(news); }
+  std::optional<FetchPosition> fetch_position(BrokerId leader) const;
+  std::optional<DurableReport> report_due(BrokerId leader) const;
+  // These return nullopt and false if they ignored the response, for example as stale.
+  std::optional<AfterFetch> fetched(BrokerId leader, const FetchPosition& asked,
+                                    const FetchedData& data, Outcome& outcome);
+  bool report_answered(BrokerId leader, const DurableReport& sent,
+                       const DurableReportAnswer& answer, Outcome& outcome);
+
+  // Fences the replica instead if that would drop committed records.
+  absl::Status truncate(Offset to, Outcome& outcome);
+  // After every step: handles a role change, and puts the listener into `outcome` if it has news.
+  void settle(Outcome& outcome);
+
+ private:
+  storage::Log& log() const { return replica_.log(); }
+  bool follows(BrokerId leader) const;
+  AfterFetch truncate_to_agreement(const storage::EpochEnd& leader_end, Outcome& outcome);
+  AfterFetch append_fetched(const FetchPosition& asked, const FetchedData& data, Outcome& outcome);
+  AfterFetch out_of_range(const FetchPosition& asked, Offset leader_start, Outcome& outcome);
+  absl::Status start_anew(Offset at, Outcome& outcome);
+  absl::Status begin_with(std::string_view records, Outcome& outcome);
+
+  Replica& replica_;
+  PartitionCore& core_;
+  ProducerTracker& producers_;
+  FlushProgress& flush_;
+  RecoveryPoint& recovery_point_;
+  LogStartMover& log_start_;
+
+  // What the leader of this epoch has acknowledged.
+  std::optional<DurableReport> reported_;
+  std::weak_ptr<FollowerNews> news_;
+};
+
+}  // namespace barnabas::partition

@@ -1,0 +1,190 @@
+#include "broker/partition/leader_appender.h"
+
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+
+#include <utility>
+
+#include "common/probe.h"
+
+namespace barnabas::partition {
+
+using kafka::ErrorCode;
+
+LeaderAppender::LeaderAppender(Replica& replica, ProducerTracker& producers, FlushProgress& flush,
+                               FetchWaiters& waiters, Traffic& traffic)
+    : replica_(replica),
+      core_(replica.core()),
+      producers_(producers),
+      flush_(flush),
+      waiters_(waiters),
+      traffic_(traffic) {
+  if (log().end() == Offset{0}) refused_.log_begins(replica_.clock().now());
+}
+
+std::optional<ProduceAnswer> LeaderAppender::reject_early(const Buffer& records, int16_t acks) {
+  std::string message;
+  const ErrorCode error = refusal(acks, message);
+  if (error == ErrorCode::kNone) return std::nullopt;
+  const absl::StatusOr<kafka::BatchView> batch = kafka::BatchView::parse(records.view());
+  if (batch.ok()) remember_refused(*batch, error);
+  return failed_produce(error, std::move(message));
+}
+
+// Why nothing may be appended now; kNone: it may.
+ErrorCode LeaderAppender::refusal(int16_t acks, std::string& message) const {
+  if (replica_.in_trouble()) {
+    if (!replica_.has_log()) return ErrorCode::kUnknownTopicOrPartition;
+    message = absl::StrCat("this replica is out of service: ", core_.trouble());
+    return ErrorCode::kKafkaStorageError;
+  }
+  if (!core_.leading()) return ErrorCode::kNotLeaderOrFollower;
+  if (acks == -1 && !core_.enough_in_sync()) {
+    reached("partition: too few in sync to accept anything");
+    message = absl::StrCat(core_.in_sync_count(), " replicas are in sync, min.insync.replicas is ",
+                           core_.min_in_sync());
+    return ErrorCode::kNotEnoughReplicas;
+  }
+  if (flush_.unflushed_bytes() > replica_.surroundings().unflushed_bytes_max) {
+    message = absl::StrCat("the disk is behind: ", flush_.unflushed_bytes(),
+                           " bytes wait to be made durable, the limit is ",
+                           replica_.surroundings().unflushed_bytes_max);
+    return ErrorCode::kKafkaStorageError;
+  }
+  return ErrorCode::kNone;
+}
+
+void LeaderAppender::remember_refused(const kafka::BatchView& batch, ErrorCode error) {
+  refused_.note(batch, error, producers_.state().next_sequence(batch), replica_.clock().now());
+}
+
+ProduceAnswer LeaderAppender::failed_produce(ErrorCode error, std::string message) const {
+  ProduceAnswer answer;
+  answer.error = error;
+  answer.message = std::move(message);
+  if (error == ErrorCode::kNotLeaderOrFollower) answer.leader = replica_.hint();
+  return answer;
+}
+
+std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked, int16_t acks,
+                                                    Instant deadline, Executor& loop,
+                                                    ProduceDone& done, Outcome& outcome) {
+  std::string message;
+  const kafka::BatchView batch = checked.batch();
+  if (ErrorCode error = refusal(acks, message); error != ErrorCode::kNone) {
+    remember_refused(batch, error);
+    return failed_produce(error, std::move(message));
+  }
+  if (const absl::Status known = producers_.ensure_rebuilt(); !known.ok()) {
+    replica_.log_failed(known, "reading what producers wrote", outcome);
+    remember_refused(batch, ErrorCode::kKafkaStorageError);
+    return failed_produce(ErrorCode::kKafkaStorageError, std::string(known.message()));
+  }
+  SequenceCheck sequence = producers_.state().check(batch);
+  if (!sequence.duplicate.has_value()) {
+    const ErrorCode error =
+        refused_.before(batch, producers_.state().next_sequence(batch), replica_.clock().now());
+    if (error != ErrorCode::kNone) {
+      reached("partition: a batch came behind one that was refused");
+      return failed_produce(error, "an earlier batch of this producer was refused: it comes first");
+    }
+  }
+  if (sequence.error != ErrorCode::kNone) {
+    reached("partition: a sequence was refused");
+    return failed_produce(sequence.error, std::move(sequence.message));
+  }
+
+  ProduceAnswer answer;
+  answer.log_start = log().start();
+  Offset end;
+  if (sequence.duplicate.has_value()) {
+    reached("partition: a duplicate was recognised");
+    answer.base_offset = sequence.duplicate->first_offset();
+    answer.log_append_time_ms = sequence.duplicate->timestamp_ms;
+    end = sequence.duplicate->last_offset.next();
+    if (planted("partition: a duplicate is answered at once")) return answer;
+  } else {
+    const Instant now = replica_.clock().now();
+    core_.before_append(log().end(), now);
+    log().expect_reads(core_.high_watermark());
+    absl::StatusOr<storage::Appended> appended =
+        log().append_as_leader(checked.bytes, core_.leader_epoch(), replica_.clock().wall());
+    // Nothing that a client sends takes a replica out of service.
+    if (absl::IsInvalidArgument(appended.status())) {
+      return failed_produce(ErrorCode::kInvalidRecord, std::string(appended.status().message()));
+    }
+    if (!appended.ok()) {
+      replica_.log_failed(appended.status(), "appending", outcome);
+      remember_refused(batch, ErrorCode::kKafkaStorageError);
+      return failed_produce(ErrorCode::kKafkaStorageError,
+                            std::string(appended.status().message()));
+    }
+    replica_.append_succeeded();
+    traffic_.records_in.add(batch.record_count());
+    traffic_.bytes_in.add(static_cast<int64_t>(checked.bytes.size()));
+    const uint64_t bytes = producers_.appended(checked.bytes, appended->first, /*copied=*/false);
+    core_.appended(replica_.log_view(), now, outcome.effects);
+    waiters_.wake_replicas(outcome);
+    flush_.appended(bytes, outcome);
+    answer.base_offset = appended->first;
+    if (checked.log_append_time) answer.log_append_time_ms = batch.max_timestamp();
+    end = appended->next;
+  }
+  if (acks != -1 || core_.high_watermark() >= end) return answer;
+  if (planted("partition: answers when the leader has it")) return answer;
+  park({end, deadline, &loop, std::move(done), std::move(answer)}, outcome);
+  return std::nullopt;
+}
+
+// ---- Parked requests ----
+
+void LeaderAppender::park(ParkedProduces::Parked parked, Outcome& outcome) {
+  CHECK_GT(parked.end, core_.high_watermark()) << "already committed";
+  if (!timer_at_.has_value() || parked.deadline < *timer_at_) {
+    timer_at_ = parked.deadline;
+    outcome.timer_loop = parked.loop;
+    outcome.timer_at = parked.deadline;
+  }
+  parked_.park(std::move(parked));
+}
+
+void LeaderAppender::settle(Outcome& outcome) {
+  Effects& effects = outcome.effects;
+  if (effects.leadership_ended && !planted("partition: a parked produce outlives its epoch")) {
+    effects.leadership_ended = false;
+    parked_.fail_all(failed_produce(kafka::ErrorCode::kNotLeaderOrFollower,
+                                    "the leadership ended before the records were committed"),
+                     outcome.deliveries);
+  }
+  if (effects.high_watermark_moved && core_.leading()) {
+    parked_.release(core_.high_watermark(), outcome.deliveries);
+  }
+}
+
+void LeaderAppender::fail_due(Instant now, Outcome& outcome) {
+  parked_.fail_due(now, timed_out(), outcome.deliveries);
+}
+
+ProduceAnswer LeaderAppender::timed_out() const {
+  if (!core_.enough_in_sync()) {
+    return failed_produce(
+        ErrorCode::kNotEnoughReplicasAfterAppend,
+        absl::StrCat("appended, but only ", core_.in_sync_count(),
+                     " replicas are in sync and min.insync.replicas is ", core_.min_in_sync()));
+  }
+  return failed_produce(ErrorCode::kRequestTimedOut,
+                        "appended, but not on all in-sync replicas within the request's time");
+}
+
+void LeaderAppender::deadline_passed(Executor& loop, Instant at, Outcome& outcome) {
+  fail_due(replica_.clock().now(), outcome);
+  if (timer_at_ == at) {
+    timer_at_ = parked_.earliest_deadline();
+    if (timer_at_.has_value()) {
+      outcome.timer_loop = &loop;
+      outcome.timer_at = *timer_at_;
+    }
+  }
+}
+
+}  // namespace barnabas::partition

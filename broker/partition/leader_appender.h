@@ -1,0 +1,61 @@
+// The leader's side of Produce: checks sequence numbers, appends, and parks acks=all requests until
+// their records are committed or their deadline passes.
+//
+// Not thread-safe: the caller holds the partition lock.
+
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "broker/partition/fetch_waiters.h"
+#include "broker/partition/flush_progress.h"
+#include "broker/partition/outcome.h"
+#include "broker/partition/parked_produces.h"
+#include "broker/partition/produce_validation.h"
+#include "broker/partition/producer_tracker.h"
+#include "broker/partition/refused_sequences.h"
+#include "broker/partition/replica.h"
+
+namespace barnabas::partition {
+
+class LeaderAppender {
+ public:
+  LeaderAppender(Replica& replica, ProducerTracker& producers, FlushProgress& flush,
+                 FetchWaiters& waiters, Traffic& traffic);
+
+  // Returns an error response if no batch can be appended now. Cheap enough to precede validation.
+  std::optional<ProduceAnswer> reject_early(const Buffer& records, int16_t acks);
+  // As Partition::produce(). Takes `done` only if it parks the request and returns nullopt.
+  std::optional<ProduceAnswer> append(const CheckedBatch& checked, int16_t acks, Instant deadline,
+                                      Executor& loop, ProduceDone& done, Outcome& outcome);
+  // As Partition::was_refused().
+  void remember_refused(const kafka::BatchView& batch, kafka::ErrorCode error);
+
+  // ---- Parked requests ----
+  // Completes those that the effects in `outcome` decide: committed, or no longer led here.
+  void settle(Outcome& outcome);
+  void fail_due(Instant now, Outcome& outcome);
+  // The timer that an Outcome requested for `at` has fired on `loop`.
+  void deadline_passed(Executor& loop, Instant at, Outcome& outcome);
+
+ private:
+  storage::Log& log() const { return replica_.log(); }
+  kafka::ErrorCode refusal(int16_t acks, std::string& message) const;
+  ProduceAnswer failed_produce(kafka::ErrorCode error, std::string message) const;
+  ProduceAnswer timed_out() const;
+  void park(ParkedProduces::Parked parked, Outcome& outcome);
+
+  Replica& replica_;
+  PartitionCore& core_;
+  ProducerTracker& producers_;
+  FlushProgress& flush_;
+  FetchWaiters& waiters_;
+  Traffic& traffic_;
+
+  RefusedSequences refused_;
+  ParkedProduces parked_;
+  std::optional<Instant> timer_at_;  // of the earliest timer that is set
+};
+
+}  // namespace barnabas::partition

@@ -1,0 +1,122 @@
+#include "broker/partition/log_start_mover.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+
+namespace barnabas::partition {
+
+using kafka::ErrorCode;
+
+Offset LogStartMover::wanted_start() const {
+  return std::max(log().start(), std::min(wanted_start_, replica_.committed_end()));
+}
+
+void LogStartMover::ask_for_start(Outcome& outcome) {
+  if (wanted_start_ <= log().start() || wanted_start_ <= asked_start_) return;
+  const Offset due = wanted_start();
+  if (due <= log().start() || due <= asked_start_) return;
+  asked_start_ = due;
+  outcome.start_due = true;
+}
+
+std::optional<Offset> LogStartMover::due() const {
+  if (replica_.in_trouble()) return std::nullopt;
+  const Offset due = wanted_start();
+  return due > log().start() ? std::optional<Offset>(due) : std::nullopt;
+}
+
+bool LogStartMover::move(Offset to, Outcome& outcome) {
+  if (replica_.in_trouble()) return false;
+  // No more than is wanted still: there may be another leader by now, whose log is another.
+  to = std::min(to, wanted_start());
+  if (to <= log().start()) return false;
+  CHECK_LE(to, core_.high_watermark()) << "deleting uncommitted records";
+  // It is written down that nothing below is needed: to cut the log there is to take that back.
+  recovery_point_.raise(to);
+  producers_.before_log_start_moves(to);
+  absl::Status status = log().advance_start(to);
+  if (status.ok() && std::exchange(roll_when_spent_, false)) status = log().roll_if_spent();
+  outcome.dirty = true;
+  if (!status.ok()) replica_.log_failed(status, "dropping old records", outcome);
+  // Consumers below it are to be told; followers are to follow.
+  waiters_.wake_all(outcome);
+  if (core_.role() == Role::kFollowing) outcome.follower_news = true;
+  return true;
+}
+
+void LogStartMover::settle(Outcome& outcome) {
+  if (outcome.effects.role_changed) {
+    // A new leader decides for itself, and a follower follows the new leader.
+    wanted_start_ = asked_start_ = Offset{0};
+    roll_when_spent_ = false;
+  }
+  answer_deletes(outcome);
+  if (!replica_.in_trouble()) ask_for_start(outcome);
+}
+
+void LogStartMover::tick(Instant now, Outcome& outcome) {
+  fail_due(now, outcome);
+  asked_start_ = Offset{0};  // what could not be written down is tried again
+}
+
+// ---- Retention ----
+
+void LogStartMover::look_at_retention(Outcome& outcome) {
+  absl::Status status = log().roll_if_spent();
+  if (status.ok()) status = log().drop_idle_index();
+  if (!status.ok())
+    replica_.log_failed(status, "closing a segment that is not written to", outcome);
+  outcome.dirty = true;
+  if (core_.leading() && replica_.settings().deletes) {
+    const absl::StatusOr<Offset> to = log().retention_start(
+        {replica_.settings().retention_ms, replica_.settings().retention_bytes},
+        replica_.committed_end(), replica_.clock().wall());
+    if (!to.ok()) {
+      replica_.log_failed(to.status(), "looking for old records", outcome);
+    } else if (*to > log().start()) {
+      LOG(INFO) << replica_.context() << ": records " << log().start() << " to " << *to
+                << " are no longer kept (retention.ms=" << replica_.settings().retention_ms
+                << ", retention.bytes=" << replica_.settings().retention_bytes << ")";
+      want(*to);
+      roll_when_spent_ = true;
+    }
+  }
+}
+
+// ---- DeleteRecords ----
+
+std::optional<DeleteRecordsAnswer> LogStartMover::delete_records(Offset to, Instant deadline,
+                                                                 Executor& loop,
+                                                                 DeleteRecordsDone done) {
+  DeleteRecordsAnswer answer;
+  answer.error = replica_.check_epoch(kNoLeaderEpoch);
+  if (answer.error == ErrorCode::kNone && replica_.settings().compacted &&
+      !replica_.settings().deletes) {
+    answer.error = ErrorCode::kPolicyViolation;
+  }
+  if (answer.error != ErrorCode::kNone) return answer;
+  if (to == kNoOffset) to = core_.high_watermark();
+  if (to < Offset{0} || to > core_.high_watermark()) {
+    answer.error = ErrorCode::kOffsetOutOfRange;
+    return answer;
+  }
+  want(to);
+  deletes_.park({to, deadline, &loop, std::move(done)});
+  return std::nullopt;
+}
+
+void LogStartMover::answer_deletes(Outcome& outcome) {
+  if (deletes_.empty()) return;
+  if (!replica_.has_log() || !core_.leading()) {
+    deletes_.fail_all(ErrorCode::kNotLeaderOrFollower, outcome.tasks);
+  } else {
+    deletes_.release(core_.lowest_start(log().start()), outcome.tasks);
+  }
+}
+
+void LogStartMover::fail_due(Instant now, Outcome& outcome) {
+  deletes_.fail_due(now, core_.lowest_start(log().start()), outcome.tasks);
+}
+
+}  // namespace barnabas::partition

@@ -1,0 +1,55 @@
+// Keeps the state of idempotent producers in step with a replica's log, and decides when to write a
+// producer snapshot.
+//
+// Not thread-safe: the caller holds the partition lock.
+
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "broker/partition/producer_state.h"
+#include "broker/partition/replica.h"
+
+namespace barnabas::partition {
+
+class ProducerTracker {
+ public:
+  // The state is empty until rebuild().
+  explicit ProducerTracker(const Replica& replica);
+
+  const ProducerState& state() const { return producers_; }
+
+  // Reads the state from the newest snapshot and the log behind it.
+  absl::Status rebuild();
+  // Retries a failed rebuild(). It must succeed before any append.
+  absl::Status ensure_rebuilt() { return producers_owed_ ? rebuild() : absl::OkStatus(); }
+  void expire();
+
+  // Applies whole batches that were just appended, the first record at `first`. `copied`: they came
+  // from the leader. Returns the size of the batches that the log accepted.
+  uint64_t appended(std::string_view batches, Offset first, bool copied);
+  // Call rebuild() next.
+  void log_truncated() { newest_snapshot_ = Offset{0}; }  // it may have gone
+  void log_restarted();
+
+  // Each writes a snapshot if one is needed.
+  void before_log_start_moves(Offset to);
+  void before_close();
+  void at_checkpoint(uint64_t appended_bytes);
+
+ private:
+  storage::Log& log() const { return replica_.log(); }
+  void snapshot(Offset at);
+
+  const Replica& replica_;
+  ProducerState producers_;
+  Offset snapshot_base_;  // of the segment that was active then
+  Offset snapshot_at_;
+  Offset newest_snapshot_{0};  // of those that this process wrote
+  uint64_t snapshot_bytes_ = 0;
+  // There was no descriptor left to read them anew: before anything is appended.
+  bool producers_owed_ = false;
+};
+
+}  // namespace barnabas::partition

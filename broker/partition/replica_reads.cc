@@ -1,0 +1,262 @@
+#include "broker/partition/replica_reads.h"
+
+#include <optional>
+
+#include "common/probe.h"
+#include "common/status.h"
+#include "kafka/records/batch.h"
+
+namespace barnabas::partition {
+
+using kafka::ErrorCode;
+
+namespace {
+
+FetchAnswer failed_fetch(const Replica& replica, ErrorCode error) {
+  FetchAnswer answer;
+  answer.error = error;
+  if (replica.has_log()) answer.log_start = replica.log().start();
+  if (error == ErrorCode::kNotLeaderOrFollower || error == ErrorCode::kFencedLeaderEpoch) {
+    answer.leader = replica.hint();
+  }
+  return answer;
+}
+
+// Where the asker must cut its log first, if the record before its offset is not ours.
+std::optional<storage::EpochEnd> divergence(const storage::Log& log, const FetchArgs& args) {
+  if (args.last_fetched_epoch == kNoLeaderEpoch) return std::nullopt;
+  if (planted("partition: a follower never hears that it diverges")) return std::nullopt;
+  const storage::EpochEnd ours = log.epoch_end(args.last_fetched_epoch);
+  // Of what this log has let go of, epochs included, nothing is known that could differ.
+  if (ours.end == kNoOffset && args.offset == log.start()) return std::nullopt;
+  if (ours.epoch < args.last_fetched_epoch || ours.end < args.offset) return ours;
+  return std::nullopt;
+}
+
+// Equal epochs of the record below an offset mean equal logs below it.
+bool agrees(const storage::Log& log, Offset end, LeaderEpoch epoch_before) {
+  if (end <= log.start()) return true;
+  return end <= log.end() && log.epoch_before(end) == epoch_before;
+}
+
+// An empty replica holds nothing that could differ, and what it has let go of was committed. After
+// an unclean election that may have been in another history: then its first record tells.
+bool is_emptied(const Replica& replica, Offset end, Offset log_start) {
+  return end == log_start && end <= replica.log().end() && replica.core().lineage() == Lineage{0};
+}
+
+// The batches with records; copied only where others lie between them.
+Buffer with_records(const Buffer& bytes) {
+  BufferChain runs;
+  size_t at = 0;
+  size_t run = 0;  // where the last of them ends
+  kafka::BatchStream batches(bytes.view());
+  while (const auto batch = batches.next()) {
+    const size_t size = batch->size();
+    if (batch->record_count() > 0) {
+      if (runs.empty() || run != at) {
+        runs.push_back(bytes.slice(at, size));
+      } else {
+        runs.back() = bytes.slice(at - runs.back().size(), runs.back().size() + size);
+      }
+      run = at + size;
+    }
+    at += size;
+  }
+  if (runs.empty()) return {};
+  return runs.size() == 1 ? runs.front() : Buffer::own(flatten(runs));
+}
+
+// Batches without records tell a consumer nothing, and clients take them ill: librdkafka for a sign
+// that its limits are too small, kafkajs asks for the same again, kafka-go breaks off at two in a
+// row. Where nothing else follows, the last one is given: by it a reader comes to the end.
+absl::StatusOr<Buffer> read_filled(const storage::Log& log, Offset from, size_t max_bytes,
+                                   Offset below, bool at_least_one, storage::ColdBytes* cold) {
+  constexpr int kReadsAtMost = 1000;  // each may find a segment with several of them
+  Buffer last;
+  for (int i = 0; i < kReadsAtMost && from < below; ++i) {
+    if (const Offset next = log.skip_emptied(from); next < below) from = next;
+    ASSIGN_OR_RETURN(const Buffer bytes, log.read(from, max_bytes, below, at_least_one, cold));
+    if (bytes.empty()) break;
+    if (Buffer filled = with_records(bytes); !filled.empty()) return filled;
+    kafka::BatchStream batches(bytes.view());
+    while (const auto batch = batches.next()) {
+      last = Buffer(bytes.owner(), batch->bytes());
+      from = batch->next_offset();
+    }
+  }
+  return last;
+}
+
+// What `args` asks for of the log below `below`: records, or how much there is.
+absl::Status look_into_log(const storage::Log& log, const FetchArgs& args, Offset below,
+                           FetchAnswer& answer, storage::ColdBytes* cold) {
+  if (args.count_from != kNoOffset) {
+    ASSIGN_OR_RETURN(answer.counted_bytes, log.bytes_between(args.count_from, below));
+  } else if (args.offset < below && (args.max_bytes > 0 || args.at_least_one)) {
+    ASSIGN_OR_RETURN(
+        answer.records,
+        args.replica.has_value()
+            ? log.read(args.offset, args.max_bytes, below, args.at_least_one, cold)
+            : read_filled(log, args.offset, args.max_bytes, below, args.at_least_one, cold));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+bool serve_fetch(Replica& replica, const FetchArgs& args, storage::ColdBytes* cold,
+                 FetchAnswer& answer, Outcome& outcome) {
+  const auto reject = [&](ErrorCode error) {
+    answer = failed_fetch(replica, error);
+    return false;
+  };
+  PartitionCore& core = replica.core();
+  ErrorCode error = replica.check_epoch(args.leader_epoch, args.any_replica);
+  if (error == ErrorCode::kNone && args.replica.has_value()) {
+    error = core.check_replica(*args.replica, args.leader_epoch);
+  }
+  if (error != ErrorCode::kNone) return reject(error);
+
+  const storage::Log& log = replica.log();
+  const bool follower = args.replica.has_value();
+  answer.high_watermark = core.high_watermark();
+  answer.last_stable_offset = core.high_watermark();
+  answer.log_start = log.start();
+  if (follower) core.follower_starts_at(args.replica->broker, args.log_start);
+  if (std::optional<storage::EpochEnd> diverging = divergence(log, args)) {
+    if (diverging->end == kNoOffset) return reject(ErrorCode::kOffsetOutOfRange);
+    answer.diverging = diverging;
+    return false;
+  }
+  if (args.offset < log.start() || args.offset > log.end()) {
+    return reject(ErrorCode::kOffsetOutOfRange);
+  }
+  if (core.leading() && !args.nearby.empty()) {
+    answer.preferred = core.best_follower(args.nearby, args.offset);
+    if (answer.preferred != kNoBroker) return false;
+  }
+  const bool all = follower || planted("partition: consumers read beyond the high watermark");
+  answer.readable_end = all ? log.end() : core.high_watermark();
+  const absl::Status status = look_into_log(log, args, answer.readable_end, answer, cold);
+  if (cold != nullptr && cold->file != nullptr) return false;  // nobody's yet: it is asked again
+  if (!status.ok()) {
+    replica.log_failed(status, "reading", outcome);
+    answer = failed_fetch(replica, ErrorCode::kKafkaStorageError);
+  }
+  if (follower && answer.error == ErrorCode::kNone) {
+    const bool proved = args.last_fetched_epoch != kNoLeaderEpoch || args.offset <= log.start() ||
+                        is_emptied(replica, args.offset, args.log_start);
+    core.follower_fetched(args.replica->broker, args.offset, proved, replica.log_view(),
+                          replica.clock().now(), outcome.effects, args.asked);
+    if (args.on_disk) {
+      const DurableReport report{core.leader_epoch(), args.offset, args.last_fetched_epoch,
+                                 args.log_start};
+      core.follower_reported(args.replica->broker, report, proved, replica.log_view(),
+                             replica.clock().now(), outcome.effects, args.asked);
+    }
+    answer.high_watermark = core.high_watermark();
+    answer.last_stable_offset = core.high_watermark();
+  }
+  return true;
+}
+
+bool fetch_is_ready(const Replica& replica, const FetchArgs& args) {
+  if (replica.check_epoch(args.leader_epoch, args.any_replica) != ErrorCode::kNone) return true;
+  const Offset visible =
+      args.replica.has_value() ? replica.log().end() : replica.core().high_watermark();
+  return args.offset < visible || args.offset < replica.log().start();
+}
+
+bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableReport& report,
+                  DurableReportAnswer& answer, Outcome& outcome) {
+  PartitionCore& core = replica.core();
+  answer.leader_epoch = core.leader_epoch();
+  answer.error = !replica.has_log() ? ErrorCode::kUnknownTopicOrPartition
+                                    : core.check_replica(from, report.leader_epoch);
+  if (answer.error != ErrorCode::kNone) return false;
+  core.follower_starts_at(from.broker, report.log_start);
+  const bool same = agrees(replica.log(), report.durable_end, report.epoch_before_end) ||
+                    is_emptied(replica, report.durable_end, report.log_start);
+  if (!same) answer.error = ErrorCode::kOffsetOutOfRange;
+  core.follower_reported(from.broker, report, same, replica.log_view(), replica.clock().now(),
+                         outcome.effects);
+  answer.high_watermark = core.high_watermark();
+  return true;
+}
+
+ListOffsetsAnswer serve_list_offsets(Replica& replica, const ListOffsetsArgs& args,
+                                     Outcome& outcome) {
+  ListOffsetsAnswer answer;
+  answer.error = replica.check_epoch(args.leader_epoch, args.any_replica);
+  if (answer.error != ErrorCode::kNone) return answer;
+
+  const storage::Log& log = replica.log();
+  const PartitionCore& core = replica.core();
+  // S26: what is below the start of this epoch is committed, but not yet known to be.
+  const bool known = args.replica || core.high_watermark() >= core.epoch_start();
+  const Offset below = args.replica ? log.end() : core.high_watermark();
+  absl::StatusOr<std::optional<storage::TimestampHit>> hit;
+  switch (args.kind) {
+    case ListOffsetsKind::kLatest:
+      if (!known) {
+        answer.error = ErrorCode::kOffsetNotAvailable;
+        return answer;
+      }
+      answer.offset = below;
+      answer.leader_epoch = core.leader_epoch();
+      return answer;
+    case ListOffsetsKind::kEarliest:
+    case ListOffsetsKind::kEarliestLocal:
+      answer.offset = log.start();
+      if (log.start() < log.end()) {
+        answer.leader_epoch = log.epoch_before(log.start().next());
+      }
+      return answer;
+    case ListOffsetsKind::kMaxTimestamp:
+      // The newest of all may lie there.
+      if (!known) {
+        answer.error = ErrorCode::kOffsetNotAvailable;
+        return answer;
+      }
+      hit = log.max_timestamp(below);
+      break;
+    case ListOffsetsKind::kTimestamp:
+      hit = log.find_timestamp(args.timestamp_ms, below);
+      break;
+  }
+  if (!hit.ok()) {
+    replica.log_failed(hit.status(), "looking for a timestamp", outcome);
+    answer.error = ErrorCode::kKafkaStorageError;
+    return answer;
+  }
+  if (!hit->has_value()) {
+    // It may lie in what is committed and not known to be.
+    if (!known) answer.error = ErrorCode::kOffsetNotAvailable;
+    return answer;
+  }
+  answer.offset = (*hit)->offset;
+  answer.timestamp_ms = (*hit)->timestamp_ms;
+  answer.leader_epoch = (*hit)->epoch;
+  return answer;
+}
+
+EpochEndAnswer serve_epoch_end(const Replica& replica, LeaderEpoch asked, LeaderEpoch current) {
+  EpochEndAnswer answer;
+  answer.error = replica.check_epoch(current);
+  if (answer.error == ErrorCode::kNone) answer.end = replica.log().epoch_end(asked);
+  return answer;
+}
+
+absl::StatusOr<Buffer> serve_read_log(Replica& replica, Offset from, size_t max_bytes, Offset below,
+                                      storage::ColdBytes* cold, Outcome& outcome) {
+  absl::StatusOr<Buffer> got =
+      replica.log().read(from, max_bytes, below, /*at_least_one=*/true, cold);
+  // What is damaged is nobody's to load from: another replica is to lead (S25).
+  if (absl::IsDataLoss(got.status()) && !replica.in_trouble()) {
+    replica.log_failed(got.status(), "reading", outcome);
+  }
+  return got;
+}
+
+}  // namespace barnabas::partition
