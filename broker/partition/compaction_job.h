@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "broker/partition/outcome.h"
-#include "broker/partition/producer_state.h"
+#include "broker/partition/producers/producer_state.h"
 #include "broker/partition/replica.h"
 #include "storage/disk/disk.h"
 #include "storage/log/compaction_plan.h"

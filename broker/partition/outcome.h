@@ -5,10 +5,10 @@
 #include <memory>
 #include <vector>
 
+#include "broker/partition/core/partition_core.h"
 #include "broker/partition/parked_deletes.h"
 #include "broker/partition/parked_produces.h"
 #include "broker/partition/partition.h"
-#include "broker/partition/partition_core.h"
 #include "broker/replication/follower.h"
 
 namespace barnabas::partition {

@@ -26,7 +26,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/partition/replication_types.h"
+#include "broker/partition/core/replication_types.h"
 #include "broker/partition/traffic.h"
 #include "common/buffer.h"
 #include "common/clock.h"

@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-#include "broker/partition/producer_recovery.h"
+#include "broker/partition/producers/producer_recovery.h"
 
 namespace barnabas::partition {
 

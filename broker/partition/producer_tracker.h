@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "broker/partition/producer_state.h"
+#include "broker/partition/producers/producer_state.h"
 #include "broker/partition/replica.h"
 
 namespace barnabas::partition {

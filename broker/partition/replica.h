@@ -15,9 +15,9 @@
 #include <string>
 #include <vector>
 
+#include "broker/partition/core/partition_core.h"
 #include "broker/partition/outcome.h"
 #include "broker/partition/partition.h"
-#include "broker/partition/partition_core.h"
 
 namespace barnabas::partition {
 

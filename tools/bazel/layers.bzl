@@ -18,6 +18,8 @@ _FOLDERS = {
     "broker": [
         "config",
         "replication",
+        "partition/core",
+        "partition/producers",
         "partition",
         "session",
         "group",

@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "broker/partition/partition_core.h"
+#include "broker/partition/core/partition_core.h"
 #include "broker/partition/testing/broker_ids.h"
 
 namespace barnabas::partition {

@@ -1,4 +1,4 @@
-#include "broker/partition/producer_state.h"
+#include "broker/partition/producers/producer_state.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "broker/partition/follower_progress.h"
+#include "broker/partition/core/follower_progress.h"
 
 #include <gtest/gtest.h>
 

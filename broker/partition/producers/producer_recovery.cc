@@ -1,4 +1,4 @@
-#include "broker/partition/producer_recovery.h"
+#include "broker/partition/producers/producer_recovery.h"
 
 #include <glog/logging.h>
 

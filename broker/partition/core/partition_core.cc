@@ -1,4 +1,4 @@
-#include "broker/partition/partition_core.h"
+#include "broker/partition/core/partition_core.h"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 
 #include <absl/status/status.h>
 
-#include "broker/partition/producer_state.h"
+#include "broker/partition/producers/producer_state.h"
 #include "common/clock.h"
 #include "storage/log/log.h"
 

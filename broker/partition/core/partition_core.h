@@ -28,10 +28,10 @@
 #include <string>
 #include <vector>
 
-#include "broker/partition/follower_progress.h"
-#include "broker/partition/high_watermark.h"
-#include "broker/partition/in_sync.h"
-#include "broker/partition/replication_types.h"
+#include "broker/partition/core/follower_progress.h"
+#include "broker/partition/core/high_watermark.h"
+#include "broker/partition/core/in_sync.h"
+#include "broker/partition/core/replication_types.h"
 #include "common/clock.h"
 #include "common/ids.h"
 #include "metadata/image.h"

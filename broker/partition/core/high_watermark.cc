@@ -1,4 +1,4 @@
-#include "broker/partition/high_watermark.h"
+#include "broker/partition/core/high_watermark.h"
 
 #include <algorithm>
 

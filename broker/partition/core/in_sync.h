@@ -18,8 +18,8 @@
 #include <optional>
 #include <vector>
 
-#include "broker/partition/high_watermark.h"
-#include "broker/partition/replication_types.h"
+#include "broker/partition/core/high_watermark.h"
+#include "broker/partition/core/replication_types.h"
 #include "common/clock.h"
 #include "common/ids.h"
 

@@ -1,4 +1,4 @@
-#include "broker/partition/in_sync.h"
+#include "broker/partition/core/in_sync.h"
 
 #include <glog/logging.h>
 
