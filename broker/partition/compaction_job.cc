@@ -59,8 +59,9 @@ void CompactionJob::succeeded(Replica& replica, Offset compacted_to) const {
 
 bool CompactionJob::failed(Replica& replica, const absl::Status& status, Outcome& outcome) const {
   // Retention, truncation and deletion take files away, or cut them, while they are read.
-  if (replica.in_trouble() || !replica.log().is_valid(plan_) || absl::IsNotFound(status))
+  if (replica.in_trouble() || !replica.log().is_valid(plan_) || absl::IsNotFound(status)) {
     return false;
+  }
   replica.log_failed(status, "compaction", outcome);
   return true;
 }

@@ -29,8 +29,9 @@ std::optional<storage::FlushWork> FlushProgress::begin_flush(size_t journal_room
   std::optional<storage::FlushWork> work =
       replica_.log().begin_flush(std::min(journal_room, kJournaled));
   if (work.has_value()) {
-    if (work->journal.has_value())
+    if (work->journal.has_value()) {
       work->journal->log = {replica_.context().id.topic, replica_.context().id.index};
+    }
     work->bytes = unflushed_bytes();
     if (new_start_ == NewStart::kMade) new_start_ = NewStart::kInFlight;
   }

@@ -51,8 +51,9 @@ std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosi
   const bool fits =
       follows(leader) && core_.leader_epoch() == asked.leader_epoch && log().end() == asked.offset;
   if (!fits) return std::nullopt;
-  if (data.error == ErrorCode::kOffsetOutOfRange)
+  if (data.error == ErrorCode::kOffsetOutOfRange) {
     return out_of_range(asked, data.log_start, outcome);
+  }
   if (data.error != ErrorCode::kNone) return AfterFetch::kWait;
   if (data.diverging.has_value()) return truncate_to_agreement(*data.diverging, outcome);
   return append_fetched(asked, data, outcome);

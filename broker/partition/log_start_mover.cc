@@ -65,8 +65,9 @@ void LogStartMover::tick(Instant now, Outcome& outcome) {
 void LogStartMover::look_at_retention(Outcome& outcome) {
   absl::Status status = log().roll_if_spent();
   if (status.ok()) status = log().drop_idle_index();
-  if (!status.ok())
+  if (!status.ok()) {
     replica_.log_failed(status, "closing a segment that is not written to", outcome);
+  }
   outcome.dirty = true;
   if (core_.leading() && replica_.settings().deletes) {
     const absl::StatusOr<Offset> to = log().retention_start(
