@@ -7,7 +7,7 @@ namespace {
 
 using kafka::ErrorCode;
 constexpr BrokerId kA{1}, kB{2}, kC{3};
-const Instant kStart{std::chrono::seconds(100)};
+const Instant kT0{std::chrono::seconds(100)};
 
 InSyncProposal proposal(PartitionEpoch epoch, std::vector<BrokerId> members) {
   InSyncProposal out;
@@ -20,7 +20,7 @@ InSyncProposal proposal(PartitionEpoch epoch, std::vector<BrokerId> members) {
 TEST(InSync, AProposedMemberIsInTheMaximalSetAtOnce) {
   InSync set;
   set.commit({kA}, PartitionEpoch{7});
-  set.propose(proposal(PartitionEpoch{7}, {kA, kB}), kStart);
+  set.propose(proposal(PartitionEpoch{7}, {kA, kB}), kT0);
   EXPECT_TRUE(set.in_maximal(kB));
   EXPECT_FALSE(set.is_committed(kB));
 }
@@ -28,7 +28,7 @@ TEST(InSync, AProposedMemberIsInTheMaximalSetAtOnce) {
 TEST(InSync, AMemberThatIsToLeaveStaysInTheMaximalSet) {
   InSync set;
   set.commit({kA, kB}, PartitionEpoch{7});
-  set.propose(proposal(PartitionEpoch{7}, {kA}), kStart);
+  set.propose(proposal(PartitionEpoch{7}, {kA}), kT0);
   EXPECT_TRUE(set.in_maximal(kB));
 }
 
@@ -36,7 +36,7 @@ TEST(InSync, S14_AProposalWithUnknownOutcomeStaysInFlightUntilANewerPartitionEpo
   InSync set;
   set.commit({kA}, PartitionEpoch{7});
   const InSyncProposal sent = proposal(PartitionEpoch{7}, {kA, kB});
-  set.propose(sent, kStart);
+  set.propose(sent, kT0);
   EXPECT_FALSE(set.answered(sent, std::nullopt));
   EXPECT_FALSE(set.settled());
   set.commit({kA}, PartitionEpoch{7});  // the same state once more says nothing
@@ -53,7 +53,7 @@ TEST(InSync, S14_ARefusalThatNamesANewerEpochProvesNothing) {
     InSync set;
     set.commit({kA}, PartitionEpoch{7});
     const InSyncProposal sent = proposal(PartitionEpoch{7}, {kA, kB});
-    set.propose(sent, kStart);
+    set.propose(sent, kT0);
     EXPECT_FALSE(set.answered(sent, error)) << kafka::error_name(error);
     EXPECT_TRUE(set.in_maximal(kB));
   }
@@ -63,7 +63,7 @@ TEST(InSync, ARefusalOnTheVeryEpochFreesTheProposal) {
   InSync set;
   set.commit({kA}, PartitionEpoch{7});
   const InSyncProposal sent = proposal(PartitionEpoch{7}, {kA, kB});
-  set.propose(sent, kStart);
+  set.propose(sent, kT0);
   EXPECT_TRUE(set.answered(sent, ErrorCode::kIneligibleReplica));
   EXPECT_TRUE(set.settled());
   EXPECT_FALSE(set.in_maximal(kB));
@@ -73,9 +73,9 @@ TEST(InSync, AnAnswerToAnEarlierProposalIsDropped) {
   InSync set;
   set.commit({kA}, PartitionEpoch{7});
   const InSyncProposal old = proposal(PartitionEpoch{7}, {kA, kB});
-  set.propose(old, kStart);
+  set.propose(old, kT0);
   set.commit({kA, kB}, PartitionEpoch{8});
-  set.propose(proposal(PartitionEpoch{8}, {kA, kB, kC}), kStart);
+  set.propose(proposal(PartitionEpoch{8}, {kA, kB, kC}), kT0);
   EXPECT_FALSE(set.answered(old, ErrorCode::kIneligibleReplica));
   EXPECT_TRUE(set.in_maximal(kC));
 }
@@ -83,13 +83,13 @@ TEST(InSync, AnAnswerToAnEarlierProposalIsDropped) {
 TEST(InSync, AProposalWithoutNewsIsSentAgainUnchangedAfterAWhile) {
   InSync set;
   set.commit({kA}, PartitionEpoch{7});
-  set.propose(proposal(PartitionEpoch{7}, {kA, kB}), kStart);
-  EXPECT_FALSE(set.due_again(kStart + Duration(999), Duration(1000)).has_value());
-  const auto again = set.due_again(kStart + Duration(1000), Duration(1000));
+  set.propose(proposal(PartitionEpoch{7}, {kA, kB}), kT0);
+  EXPECT_FALSE(set.due_again(kT0 + Duration(999), Duration(1000)).has_value());
+  const auto again = set.due_again(kT0 + Duration(1000), Duration(1000));
   ASSERT_TRUE(again.has_value());
   EXPECT_EQ(again->partition_epoch, PartitionEpoch{7});
   EXPECT_EQ(again->in_sync.size(), 2u);
-  EXPECT_FALSE(set.due_again(kStart + Duration(1001), Duration(1000)).has_value());
+  EXPECT_FALSE(set.due_again(kT0 + Duration(1001), Duration(1000)).has_value());
 }
 
 }  // namespace
