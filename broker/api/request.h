@@ -13,6 +13,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/api/early_refusals.h"
 #include "common/buffer.h"
 #include "common/bytes.h"
 #include "common/clock.h"
@@ -30,6 +31,7 @@ struct ConnectionFacts {
   Endpoint peer;
   Executor* loop = nullptr;
   Instant opened{};
+  mutable EarlyRefusals early_refusals;
 };
 
 struct Request {

@@ -31,6 +31,7 @@ class LeaderAppender {
                                       Executor& loop, ProduceDone& done, Outcome& outcome);
   // As Partition::was_refused().
   void remember_refused(const kafka::BatchView& batch, kafka::ErrorCode error);
+  void remember_refused(const RefusedBatch& batch) { refused_.note(batch); }
 
   // ---- Parked requests ----
   // Completes those that the effects in `outcome` decide: committed, or no longer led here.

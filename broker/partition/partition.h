@@ -27,6 +27,7 @@
 #include <vector>
 
 #include "broker/partition/core/replication_types.h"
+#include "broker/partition/refused_sequences.h"
 #include "broker/partition/traffic.h"
 #include "common/buffer.h"
 #include "common/clock.h"
@@ -221,6 +222,8 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   // `records` was refused with `error` before it came here, for a reason that passes: what its
   // producer has sent behind it must not be taken first.
   virtual void was_refused(const Buffer& /*records*/, kafka::ErrorCode /*error*/) {}
+  // The same for a batch that was refused before this replica was open.
+  virtual void note_refused(const RefusedBatch& /*batch*/) {}
   virtual FetchAnswer fetch(const FetchArgs& args) = 0;
   // This is what a client was answered in the end: who waits for more reads several times.
   virtual void count_fetch(const FetchAnswer& /*answer*/) {}

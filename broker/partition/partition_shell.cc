@@ -219,6 +219,11 @@ void PartitionShell::was_refused(const Buffer& records, ErrorCode error) {
   appender_.remember_refused(*batch, error);
 }
 
+void PartitionShell::note_refused(const RefusedBatch& batch) {
+  MutexLock lock(mutex_);
+  appender_.remember_refused(batch);
+}
+
 void PartitionShell::set_deadline_timer(Executor& loop, Instant at) {
   std::weak_ptr<Partition> weak = weak_from_this();
   auto arm = [weak, &loop, at] {

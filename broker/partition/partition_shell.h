@@ -63,6 +63,7 @@ class PartitionShell final : public Partition, public Follower {
   std::optional<ProduceAnswer> produce(const Buffer& records, int16_t acks, Instant deadline,
                                        Executor& loop, ProduceDone done) override;
   void was_refused(const Buffer& records, kafka::ErrorCode error) override;
+  void note_refused(const RefusedBatch& batch) override;
   void count_fetch(const FetchAnswer& answer) override;
   FetchAnswer fetch(const FetchArgs& args) override;
   bool watch(const FetchArgs& args, const std::weak_ptr<Waiter>& waiter) override;

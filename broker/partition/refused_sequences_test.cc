@@ -64,6 +64,15 @@ TEST_F(RefusedSequencesTest, WhatHasReachedTheLogThroughAnotherLeaderIsForgotten
   EXPECT_EQ(before(batch(45), 40), kRefused);
 }
 
+TEST_F(RefusedSequencesTest, TheSecondRefusedBatchCountsOnceTheFirstHasBeenReplicated) {
+  note(batch(10), 10);
+  note(batch(15), 10);
+  EXPECT_EQ(before(batch(20), 15), kRefused);
+  EXPECT_EQ(before(batch(15), 15), ErrorCode::kNone);
+  EXPECT_EQ(before(batch(20), 20), ErrorCode::kNone);
+  EXPECT_TRUE(refused.empty());
+}
+
 // Most producers end, or go on elsewhere.
 TEST_F(RefusedSequencesTest, ThoseThatNeverComeBackGiveWay) {
   for (int64_t i = 0; i < int64_t{RefusedSequences::kMostProducers}; ++i) note(batch(0, 100 + i));

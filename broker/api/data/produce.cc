@@ -59,6 +59,11 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   ProduceAnswer check(const Request& request, const ProduceRequest& message,
                       const ProduceRequest::TopicProduceData& topic,
                       const ProduceRequest::PartitionProduceData& data) const;
+  // Tells the replica of batches that were refused with a retriable error before they reached it,
+  // so that a pipelined batch does not overtake them. `replica` is null while it is not open.
+  void keep_order(const Request& request, std::string_view topic,
+                  const ProduceRequest::PartitionProduceData& data, partition::Partition* replica,
+                  ErrorCode error) const;
   // Says of a limit that a batch is over where it is set.
   void name_limit(std::string_view topic, ProduceAnswer& answer) const;
   void answered(size_t topic, size_t partition, ProduceAnswer answer);
@@ -162,10 +167,8 @@ void ProduceCall::run(const Request& request, const ProduceRequest& message) {
         refusal.leader = at.leader;
       }
       ++pending_;
-      if (refusal.error == ErrorCode::kKafkaStorageError) {
-        find_replica(services_, at);
-        if (at.replica != nullptr) at.replica->was_refused(*data.records, refusal.error);
-      }
+      if (refusal.error == ErrorCode::kKafkaStorageError) find_replica(services_, at);
+      keep_order(request, message.topic_data[t].name, data, at.replica.get(), refusal.error);
       if (refusal.error != ErrorCode::kNone) {
         answered(t, p, std::move(refusal));
         continue;
@@ -180,6 +183,28 @@ void ProduceCall::run(const Request& request, const ProduceRequest& message) {
     }
   }
   if (--pending_ == 0) finish();
+}
+
+void ProduceCall::keep_order(const Request& request, std::string_view topic,
+                             const ProduceRequest::PartitionProduceData& data,
+                             partition::Partition* replica, ErrorCode error) const {
+  EarlyRefusals& early = connection_->early_refusals;
+  if (replica != nullptr) {
+    if (!early.empty()) {
+      for (const auto& batch : early.take(topic, data.index, request.received))
+        replica->note_refused(batch);
+    }
+    if (error == ErrorCode::kKafkaStorageError) replica->was_refused(*data.records, error);
+    return;
+  }
+  const bool retriable = error == ErrorCode::kNotLeaderOrFollower ||
+                         error == ErrorCode::kUnknownTopicOrPartition ||
+                         error == ErrorCode::kKafkaStorageError;
+  if (!retriable) return;
+  const auto batch = kafka::BatchView::parse(data.records->view());
+  if (batch.ok() && batch->has_producer()) {
+    early.add(topic, data.index, partition::RefusedBatch::of(*batch, error, request.received));
+  }
 }
 
 void ProduceCall::name_limit(std::string_view topic, ProduceAnswer& answer) const {

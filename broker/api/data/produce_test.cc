@@ -176,6 +176,31 @@ TEST_F(Produce, ABatchBehindOneThatANearlyFullDiskRefusedComesAfterIt) {
   EXPECT_EQ(error(request("board", idempotent_batch(1, 5, 1))), ErrorCode::kNone);
 }
 
+// After a restart, the replica may open between two pipelined batches.
+TEST_F(Produce, ABatchBehindOneThatFoundNoReplicaGetsTheSameRetriableError) {
+  port.add_topic("board");
+  const auto send = [&](int32_t sequence) {
+    return error(request("board", idempotent_batch(1, 5, sequence)));
+  };
+  ASSERT_EQ(send(0), ErrorCode::kNone);
+  const auto replicas = std::exchange(port.partitions.replicas, {});
+  EXPECT_EQ(send(0), ErrorCode::kNotLeaderOrFollower);  // a retry of what the log has
+  EXPECT_EQ(send(1), ErrorCode::kNotLeaderOrFollower);
+  port.partitions.replicas = replicas;
+  EXPECT_EQ(send(2), ErrorCode::kNotLeaderOrFollower);
+  for (int32_t sequence : {0, 1, 2}) EXPECT_EQ(send(sequence), ErrorCode::kNone);
+  EXPECT_EQ(replicas.begin()->second->view().log_end, Offset{3});
+  EXPECT_EQ(send(9), ErrorCode::kOutOfOrderSequenceNumber);
+}
+
+TEST_F(Produce, ABatchBehindOneThatFoundNoTopicGetsTheSameRetriableError) {
+  EXPECT_EQ(error(request("board", idempotent_batch(1, 5, 7))),
+            ErrorCode::kUnknownTopicOrPartition);
+  port.add_topic("board");
+  EXPECT_EQ(error(request("board", idempotent_batch(1, 5, 8))),
+            ErrorCode::kUnknownTopicOrPartition);
+}
+
 TEST_F(Produce, ADamagedBatchIsRefusedAndNothingIsAppended) {
   port.add_topic("board");
   const std::string good(batch_of(2).view());
