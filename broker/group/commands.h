@@ -12,23 +12,16 @@
 #include <variant>
 #include <vector>
 
+#include "broker/coordinator/effects.h"
 #include "broker/group/rebalance_reason.h"
 #include "common/clock.h"
 #include "kafka/errors.h"
 
 namespace barnabas::group {
 
-// By which an answer finds its request; chosen by the caller, opaque here, unique while open.
-using Token = uint64_t;
-// Counts the batches that one shard wants appended, upwards from 1 and never used twice.
-using AppendId = uint64_t;
-
-// Both times of one moment: every decision is by `steady`, `wall` only goes into records and is
-// compared with what records say.
-struct Now {
-  Instant steady;
-  WallTime wall;
-};
+using coordinator::AppendId;
+using coordinator::Now;
+using coordinator::Token;
 
 enum class GroupState { kEmpty, kPreparingRebalance, kCompletingRebalance, kStable, kDead };
 // As Kafka spells it in ListGroups and DescribeGroups.

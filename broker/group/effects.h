@@ -2,31 +2,17 @@
 
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
+#include "broker/coordinator/effects.h"
 #include "broker/group/commands.h"
 
 namespace barnabas::group {
 
-// One record of the offsets topic; no value: a tombstone.
-struct LogRecord {
-  std::string key;
-  std::optional<std::string> value;
-};
-
-// To be appended as one batch, in the order of the ids.
-struct Append {
-  AppendId id = 0;
-  WallTime at;  // the records' timestamp
-  std::vector<LogRecord> records;
-};
-
-struct Answer {
-  Token token = 0;
-  Result result;
-};
+using coordinator::Append;
+using coordinator::LogRecord;
+using Answer = coordinator::Answer<Result>;
 
 // A rebalance has begun; for the log and the counters.
 struct RebalanceBegun {
@@ -35,12 +21,8 @@ struct RebalanceBegun {
   size_t members = 0;
 };
 
-struct Effects {
-  std::vector<Append> appends;
-  std::vector<Answer> answers;
+struct Effects : coordinator::Effects<Result> {
   std::vector<RebalanceBegun> rebalances;
-  // The shard has dropped its state (an append failed): replay the log anew, then call loaded().
-  bool reload = false;
 };
 
 }  // namespace barnabas::group

@@ -20,8 +20,8 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/coordinator/deadlines.h"
 #include "broker/group/commands.h"
-#include "broker/group/deadlines.h"
 #include "broker/group/group_offsets.h"
 #include "broker/group/group_records.h"
 #include "broker/group/subscription.h"
@@ -39,7 +39,7 @@ struct Due {
   Member* member = nullptr;
   const std::string* pending = nullptr;
 };
-using Timers = Deadlines<Due>;
+using Timers = coordinator::Deadlines<Due>;
 
 struct Member {
   std::string id;

@@ -15,12 +15,12 @@
 #include <utility>
 #include <vector>
 
+#include "broker/coordinator/uncommitted.h"
 #include "broker/group/commands.h"
 #include "broker/group/effects.h"
 #include "broker/group/group.h"
 #include "broker/group/options.h"
-#include "broker/group/shard.h"
-#include "broker/group/uncommitted.h"
+#include "broker/group/statistics.h"
 
 namespace barnabas::group {
 
@@ -33,7 +33,7 @@ class GroupTable {
 
   Options options;
   Timers timers;
-  Uncommitted uncommitted;
+  coordinator::Uncommitted<Effects> uncommitted;
   Statistics counted;  // only what is counted, not the sizes
 
   const Groups& groups() const { return groups_; }

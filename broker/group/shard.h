@@ -32,7 +32,6 @@
 #include <absl/functional/function_ref.h>
 #include <absl/status/status.h>
 
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -41,24 +40,13 @@
 #include "broker/group/commands.h"
 #include "broker/group/effects.h"
 #include "broker/group/options.h"
+#include "broker/group/statistics.h"
 #include "common/clock.h"
 #include "common/random.h"
 
 namespace barnabas::group {
 
 class Coordination;
-
-// Counted since this shard was made, apart from the sizes, which are of this moment.
-struct Statistics {
-  std::array<size_t, 5> groups_by_state{};  // by GroupState
-  size_t members = 0;
-  size_t offsets = 0;
-  std::array<uint64_t, kRebalanceKinds> rebalances{};  // by RebalanceKind
-  uint64_t completed_rebalances = 0;
-  uint64_t offset_commits = 0;  // partitions
-  uint64_t expired_offsets = 0;
-  uint64_t deleted_groups = 0;
-};
 
 class Shard {
  public:

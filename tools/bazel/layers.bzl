@@ -22,6 +22,7 @@ _FOLDERS = {
         "partition/producers",
         "partition",
         "session",
+        "coordinator",
         "group",
         "api",
         "api/cluster",

@@ -22,7 +22,7 @@
 
 #include "broker/partition/partition.h"
 
-namespace barnabas::group {
+namespace barnabas::coordinator {
 
 class LogLoader {
  public:
@@ -57,4 +57,4 @@ class LogLoader {
   uint64_t bytes_ = 0;
 };
 
-}  // namespace barnabas::group
+}  // namespace barnabas::coordinator

@@ -1,4 +1,4 @@
-#include "broker/group/offsets_topic.h"
+#include "broker/coordinator/internal_topic.h"
 
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
@@ -10,7 +10,7 @@
 #include "kafka/java_hash.h"
 #include "proto/admin.pb.h"
 
-namespace barnabas::group {
+namespace barnabas::coordinator {
 namespace {
 
 constexpr Duration kDeadline = std::chrono::seconds(10);
@@ -23,16 +23,16 @@ void add_config(proto::NewTopic& topic, const char* key, const std::string& valu
 
 }  // namespace
 
-GroupPlace place_of(const metadata::Image& image, std::string_view group) {
-  GroupPlace out;
-  const metadata::TopicImage* topic = image.topic_by_name(kOffsetsTopic);
+Place place_of(const metadata::Image& image, std::string_view name, std::string_view key) {
+  Place out;
+  const metadata::TopicImage* topic = image.topic_by_name(name);
   if (topic == nullptr || topic->partitions.empty()) {
     out.error = kafka::ErrorCode::kCoordinatorNotAvailable;
     return out;
   }
   out.topic_exists = true;
   const int32_t index =
-      kafka::coordinator_partition(group, static_cast<int32_t>(topic->partitions.size()));
+      kafka::coordinator_partition(key, static_cast<int32_t>(topic->partitions.size()));
   const metadata::PartitionImage& state = topic->partitions[static_cast<size_t>(index)];
   out.partition = {topic->id, PartitionIndex{index}};
   out.leader = state.leader;
@@ -41,7 +41,7 @@ GroupPlace place_of(const metadata::Image& image, std::string_view group) {
   return out;
 }
 
-struct OffsetsTopic::Waiter {
+struct InternalTopic::Waiter {
   Executor& loop;
   Task then;  // on the loop only
 
@@ -50,29 +50,30 @@ struct OffsetsTopic::Waiter {
   }
 };
 
-void OffsetsTopic::registered(Instant now) {
+void InternalTopic::registered(Instant now) {
   MutexLock lock(mutex_);
   gathered_ = now + kGathering;
 }
 
-int32_t OffsetsTopic::brokers() const {
+int32_t InternalTopic::brokers() const {
   int32_t count = 0;
   session_.with_image(
       [&](const metadata::Image& image) { count = static_cast<int32_t>(image.brokers().size()); });
   return count;
 }
 
-bool OffsetsTopic::waits_for_brokers(Instant now) {
+bool InternalTopic::waits_for_brokers(Instant now) {
   const int32_t count = brokers();
   if (count >= options_.replication) return false;
   MutexLock lock(mutex_);
   if (now >= gathered_) return false;
-  LOG_FIRST_N(INFO, 1) << "groups wait some seconds for more brokers: there are " << count
-                       << ", and offsets.topic.replication.factor is " << options_.replication;
+  LOG_FIRST_N(INFO, 1) << names_.subject << " wait some seconds for more brokers: there are "
+                       << count << ", and " << names_.replication_setting << " is "
+                       << options_.replication;
   return true;
 }
 
-void OffsetsTopic::create(Executor& loop, Task then) {
+void InternalTopic::create(Executor& loop, Task then) {
   if (waits_for_brokers(loop.now())) return then();
   auto waiter = std::make_shared<Waiter>(Waiter{loop, std::move(then)});
   bool first = false;
@@ -85,12 +86,12 @@ void OffsetsTopic::create(Executor& loop, Task then) {
   if (first) ask();
 }
 
-void OffsetsTopic::ask() {
+void InternalTopic::ask() {
   const int32_t replication = std::clamp(brokers(), 1, options_.replication);
   proto::AdminRequest request;
   request.set_principal("User:ANONYMOUS");
   proto::NewTopic& topic = *request.mutable_create_topics()->add_topics();
-  topic.set_name(std::string(kOffsetsTopic));
+  topic.set_name(std::string(names_.topic));
   topic.set_partitions(options_.partitions);
   topic.set_replication_factor(replication);
   add_config(topic, "cleanup.policy", "compact");
@@ -104,26 +105,28 @@ void OffsetsTopic::ask() {
         const proto::CreatedTopic& created = answer->create_topics().topics(0);
         const auto error = static_cast<kafka::ErrorCode>(created.error().code());
         if (error == kafka::ErrorCode::kNone) {
-          LOG(INFO) << "created " << kOffsetsTopic
-                    << " for the groups of this cluster: " << created.partitions()
-                    << " partitions, " << created.replication_factor() << " replicas each"
+          LOG(INFO) << "created " << names_.topic << " for the " << names_.subject
+                    << " of this cluster: " << created.partitions() << " partitions, "
+                    << created.replication_factor() << " replicas each"
                     << (replication < options_.replication
-                            ? absl::StrCat(" (offsets.topic.replication.factor is ",
+                            ? absl::StrCat(" (", std::string(names_.replication_setting), " is ",
                                            options_.replication,
                                            ", but there are no more brokers now; once there are, "
-                                           "and no groups, delete it, and it is made anew)")
+                                           "and no ",
+                                           std::string(names_.subject),
+                                           ", delete it, and it is made anew)")
                             : std::string());
         } else if (error != kafka::ErrorCode::kTopicAlreadyExists) {
           LOG_EVERY_N(WARNING, 20)
-              << "could not create " << kOffsetsTopic
-              << ", without which there are no groups: " << created.error().message();
+              << "could not create " << names_.topic << ", without which there are no "
+              << names_.subject << ": " << created.error().message();
         }
         session_.when_applied(LogIndex{answer->create_topics().index()}, kMoment,
                               [this] { finished(); });
       });
 }
 
-void OffsetsTopic::finished() {
+void InternalTopic::finished() {
   std::vector<std::shared_ptr<Waiter>> done;
   {
     MutexLock lock(mutex_);
@@ -135,4 +138,4 @@ void OffsetsTopic::finished() {
   }
 }
 
-}  // namespace barnabas::group
+}  // namespace barnabas::coordinator

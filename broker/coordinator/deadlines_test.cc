@@ -1,4 +1,4 @@
-#include "broker/group/deadlines.h"
+#include "broker/coordinator/deadlines.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <random>
 #include <string>
 
-namespace barnabas::group {
+namespace barnabas::coordinator {
 namespace {
 
 Instant at(int64_t time) { return Instant(Duration(time)); }
@@ -112,4 +112,4 @@ TEST(Deadlines, AgreeWithAPlainMapOnRandomHistories) {
 }
 
 }  // namespace
-}  // namespace barnabas::group
+}  // namespace barnabas::coordinator

@@ -1,84 +1,33 @@
 // Who waits for which append: the replica's outcomes are in the test's hand.
 
-#include "broker/group/shard_runner.h"
+#include "broker/group/group_machine.h"
 
 #include <gtest/gtest.h>
 
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "broker/coordinator/shard_runner.h"
+#include "broker/coordinator/testing/hand_replica.h"
 #include "common/sim/simulation.h"
 
 namespace barnabas::group {
 namespace {
 
+using coordinator::HandReplica;
 using partition::ProduceAnswer;
 using partition::ProduceDone;
+using ShardRunner = coordinator::ShardRunner<GroupMachine>;
 
 constexpr LeaderEpoch kEpoch{1};
-
-// An empty replica that leads, and keeps what is to be told of each append.
-class HandReplica final : public partition::Partition {
- public:
-  std::optional<ProduceAnswer> produce(const Buffer&, int16_t, Instant, Executor&,
-                                       ProduceDone done) override {
-    under_way.push_back(std::move(done));
-    return std::nullopt;
-  }
-  partition::PartitionView view() const override {
-    partition::PartitionView view;
-    view.leading = true;
-    view.leader_epoch = kEpoch;
-    view.log_start = view.high_watermark = view.log_end = Offset{0};
-    return view;
-  }
-  const metadata::TopicPartition& id() const override { return id_; }
-  const std::string& topic() const override { return topic_; }
-
-  // Nobody asks it anything else.
-  std::optional<storage::FlushWork> begin_flush(size_t) override { return std::nullopt; }
-  void flushed(const storage::FlushTicket&, const absl::Status&) override {}
-  void update(const metadata::PartitionImage&, BrokerEpoch,
-              const std::map<BrokerId, BrokerEpoch>&) override {}
-  void update_settings(const metadata::TopicSettings&) override {}
-  void tick() override {}
-  void proposal_answered(const partition::InSyncProposal&,
-                         std::optional<kafka::ErrorCode>) override {}
-  partition::FetchAnswer fetch(const partition::FetchArgs&) override { return {}; }
-  bool watch(const partition::FetchArgs&, const std::weak_ptr<partition::Waiter>&) override {
-    return true;
-  }
-  partition::ListOffsetsAnswer list_offsets(const partition::ListOffsetsArgs&) override {
-    return {};
-  }
-  std::optional<partition::DeleteRecordsAnswer> delete_records(
-      Offset, Instant, Executor&, partition::DeleteRecordsDone) override {
-    return partition::DeleteRecordsAnswer{};
-  }
-  partition::EpochEndAnswer epoch_end(LeaderEpoch, LeaderEpoch) override { return {}; }
-  absl::StatusOr<Buffer> read_log(Offset, size_t, Offset) override { return Buffer(); }
-  partition::DurableReportAnswer report(const partition::ReplicaIdentity&,
-                                        const partition::DurableReport&) override {
-    return {};
-  }
-  absl::Status close() override { return absl::OkStatus(); }
-  void abandon() override {}
-
-  std::deque<ProduceDone> under_way;
-
- private:
-  const metadata::TopicPartition id_;
-  const std::string topic_ = "__consumer_offsets";
-};
 
 class Runner : public testing::Test {
  protected:
   Runner() {
-    runner = std::make_shared<ShardRunner>(RunnerOptions(), replica, kEpoch, loop,
+    runner = std::make_shared<ShardRunner>(ShardRunner::Options(), replica, kEpoch, loop,
                                            simulation.random().fork("groups"));
     on_loop([this] { runner->start(); });
   }
@@ -123,7 +72,7 @@ class Runner : public testing::Test {
 
   Simulation simulation{1};
   SimExecutor& loop = simulation.start_node("broker");
-  std::shared_ptr<HandReplica> replica = std::make_shared<HandReplica>();
+  std::shared_ptr<HandReplica> replica = std::make_shared<HandReplica>(kEpoch);
   std::shared_ptr<ShardRunner> runner;
 };
 

@@ -1,4 +1,4 @@
-#include "broker/group/log_loader.h"
+#include "broker/coordinator/log_loader.h"
 
 #include <absl/strings/str_cat.h>
 
@@ -10,7 +10,7 @@
 #include "kafka/records/compression.h"
 #include "kafka/records/record.h"
 
-namespace barnabas::group {
+namespace barnabas::coordinator {
 
 absl::StatusOr<LogLoader::Progress> LogLoader::step(size_t bytes, Sink sink) {
   const partition::PartitionView view = replica_->view();
@@ -70,4 +70,4 @@ bool LogLoader::watch(const std::weak_ptr<partition::Waiter>& waiter) const {
   return replica_->watch(args, waiter);
 }
 
-}  // namespace barnabas::group
+}  // namespace barnabas::coordinator

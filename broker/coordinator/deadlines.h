@@ -18,7 +18,7 @@
 
 #include "common/clock.h"
 
-namespace barnabas::group {
+namespace barnabas::coordinator {
 
 template <class Payload>
 class Deadlines {
@@ -127,4 +127,4 @@ class Deadlines {
   uint64_t order_ = 0;
 };
 
-}  // namespace barnabas::group
+}  // namespace barnabas::coordinator

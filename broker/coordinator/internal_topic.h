@@ -1,0 +1,86 @@
+// The compacted topic that stores a coordinator's state: the partition for a key, and the creation
+// of the topic on first use.
+//
+// The topic gets the configured replication factor, but at most one replica per registered broker.
+// So a one-broker cluster works with the default settings and logs what it did, where Apache Kafka
+// would reject every request. A registered broker counts even while it is down, because its replica
+// catches up later. A broker that has just registered first waits for other brokers. Otherwise the
+// first client of a starting cluster would fix the replication factor at one.
+//
+// Thread-safe.
+
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "broker/session/controller_session.h"
+#include "common/executor.h"
+#include "common/mutex.h"
+#include "kafka/errors.h"
+#include "metadata/image.h"
+
+namespace barnabas::coordinator {
+
+struct Names {
+  std::string_view topic;                // "__consumer_offsets"
+  std::string_view subject;              // "groups": for log messages and the random stream
+  std::string_view replication_setting;  // "offsets.topic.replication.factor"
+};
+
+struct InternalTopicOptions {
+  int32_t partitions = 50;
+  int32_t replication = 3;
+  int64_t segment_bytes = 104'857'600;
+  int64_t max_batch_bytes = 16'777'216;  // the members of one large group go into one record
+};
+
+// The partition that stores a key. COORDINATOR_NOT_AVAILABLE: no such topic, or no leader.
+struct Place {
+  kafka::ErrorCode error = kafka::ErrorCode::kNone;
+  metadata::TopicPartition partition;
+  BrokerId leader = kNoBroker;
+  LeaderEpoch epoch = kNoLeaderEpoch;
+  bool topic_exists = false;
+};
+// With the image's reader lock held.
+Place place_of(const metadata::Image& image, std::string_view name, std::string_view key);
+
+class InternalTopic {
+ public:
+  InternalTopic(Names names, InternalTopicOptions options, broker::ControllerSession& session)
+      : names_(names), options_(options), session_(session) {}
+
+  // So long after its own registration a broker waits for others.
+  static constexpr Duration kGathering = std::chrono::seconds(3);
+  // This broker is registered, since `now`.
+  void registered(Instant now);
+
+  // Those who ask wait this long for the outcome: a client that is told "not available" sleeps. It
+  // happens once in the life of a cluster, and making many partitions takes a slow disk a while.
+  static constexpr Duration kMoment = std::chrono::seconds(3);
+
+  // Creates it unless it exists. On `loop`; `then` runs there, once, when the topic has been
+  // created and this broker knows it, or the moment is over; at once, and nothing is created, while
+  // other brokers are waited for.
+  void create(Executor& loop, Task then);
+
+ private:
+  struct Waiter;
+  int32_t brokers() const;
+  bool waits_for_brokers(Instant now);
+  void ask();
+  void finished();
+
+  const Names names_;
+  const InternalTopicOptions options_;
+  broker::ControllerSession& session_;
+  Mutex mutex_;
+  Instant gathered_ GUARDED_BY(mutex_){};
+  bool under_way_ GUARDED_BY(mutex_) = false;
+  std::vector<std::shared_ptr<Waiter>> waiters_ GUARDED_BY(mutex_);
+};
+
+}  // namespace barnabas::coordinator

@@ -1,0 +1,129 @@
+// The shards of one I/O loop. Everything on that loop only; the runtime posts to it.
+
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/coordinator/shard_runner.h"
+#include "common/executor.h"
+
+namespace barnabas::coordinator {
+
+template <class Machine>
+class LoopShards {
+ public:
+  using Runner = ShardRunner<Machine>;
+  using Command = typename Machine::Command;
+  using Result = typename Machine::Result;
+  using Facts = typename Machine::Facts;
+  using AllDone = absl::AnyInvocable<void(std::vector<Result>)>;
+
+  explicit LoopShards(Executor& loop) : loop_(loop) {}
+
+  // This broker leads the partition in this epoch: loads it. If it is there already, only
+  // `max_append_bytes` counts.
+  void lead(int32_t partition, LeaderEpoch epoch, const typename Runner::Options& options,
+            size_t max_append_bytes, std::shared_ptr<partition::Partition> replica,
+            std::unique_ptr<Random> random);
+  // It does not, or no longer.
+  void resign(int32_t partition);
+  void resign_all();
+
+  // Without a shard the answer is COORDINATOR_LOAD_IN_PROGRESS: whoever asks here has seen that
+  // this broker leads.
+  void ask(int32_t partition, Command command, typename Runner::Done done);
+  // Sends the command to every shard of this loop.
+  void ask_each(const Command& command, AllDone done);
+  void topic_deleted(const std::string& topic);
+
+  Facts facts() const;
+
+  Executor& loop() const { return loop_; }
+
+ private:
+  Executor& loop_;
+  std::map<int32_t, std::shared_ptr<Runner>> shards_;
+  Facts past_;  // what shards counted that are gone
+};
+
+template <class Machine>
+void LoopShards<Machine>::lead(int32_t partition, LeaderEpoch epoch,
+                               const typename Runner::Options& options, size_t max_append_bytes,
+                               std::shared_ptr<partition::Partition> replica,
+                               std::unique_ptr<Random> random) {
+  const auto known = shards_.find(partition);
+  if (known != shards_.end() && known->second->epoch() == epoch) {
+    return known->second->limit_appends(max_append_bytes);
+  }
+  // The same leader in a new epoch: what was under way in the old one has failed.
+  resign(partition);
+  auto shard =
+      std::make_shared<Runner>(options, std::move(replica), epoch, loop_, std::move(random));
+  shards_[partition] = shard;
+  shard->limit_appends(max_append_bytes);
+  shard->start();
+}
+
+template <class Machine>
+void LoopShards<Machine>::resign(int32_t partition) {
+  const auto found = shards_.find(partition);
+  if (found == shards_.end()) return;
+  const std::shared_ptr<Runner> shard = std::move(found->second);
+  shards_.erase(found);
+  shard->resign();
+  shard->add_facts(past_);
+}
+
+template <class Machine>
+void LoopShards<Machine>::resign_all() {
+  while (!shards_.empty()) resign(shards_.begin()->first);
+}
+
+template <class Machine>
+void LoopShards<Machine>::ask(int32_t partition, Command command, typename Runner::Done done) {
+  const auto found = shards_.find(partition);
+  if (found == shards_.end()) {
+    return done(Machine::refused(command, kafka::ErrorCode::kCoordinatorLoadInProgress));
+  }
+  found->second->ask(std::move(command), std::move(done));
+}
+
+template <class Machine>
+void LoopShards<Machine>::ask_each(const Command& command, AllDone done) {
+  struct Gathered {
+    size_t pending = 1;  // one for the loop below
+    std::vector<Result> results;
+    AllDone done;
+  };
+  auto gathered = std::make_shared<Gathered>();
+  gathered->done = std::move(done);
+  const auto arrived = [](const std::shared_ptr<Gathered>& all) {
+    if (--all->pending == 0) all->done(std::move(all->results));
+  };
+  for (const auto& [partition, shard] : shards_) {
+    ++gathered->pending;
+    shard->ask(command, [gathered, arrived](Result result) {
+      gathered->results.push_back(std::move(result));
+      arrived(gathered);
+    });
+  }
+  arrived(gathered);
+}
+
+template <class Machine>
+void LoopShards<Machine>::topic_deleted(const std::string& topic) {
+  for (const auto& [partition, shard] : shards_) shard->topic_deleted(topic);
+}
+
+template <class Machine>
+typename Machine::Facts LoopShards<Machine>::facts() const {
+  Facts out = past_;
+  for (const auto& [partition, shard] : shards_) shard->add_facts(out);
+  return out;
+}
+
+}  // namespace barnabas::coordinator

@@ -1,0 +1,294 @@
+// Runs a coordinator on a broker: one state machine (state_machine.h) for each partition of its
+// internal topic that this broker leads, on the I/O loop that the partition's number selects.
+//
+//   handler (a connection's loop) --ask()--> post --> shard's loop --answer--> post --> handler
+//
+// Commands that one loop asks about one key arrive in the order in which they were asked.
+// Leadership follows the committed image (image_changed); until a shard has loaded, and the high
+// watermark has passed what it loaded (S26), its commands are answered
+// COORDINATOR_LOAD_IN_PROGRESS.
+
+#pragma once
+
+#include <glog/logging.h>
+
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "broker/coordinator/internal_topic.h"
+#include "broker/coordinator/loop_shards.h"
+#include "broker/partition/partitions.h"
+#include "broker/session/controller_session.h"
+#include "common/executor.h"
+#include "common/mutex.h"
+#include "common/random.h"
+#include "metadata/config_keys.h"
+#include "metadata/image.h"
+
+namespace barnabas::coordinator {
+
+template <class MachineOptions>
+struct RuntimeOptions {
+  BrokerId self;
+  InternalTopicOptions topic;
+  RunnerOptions<MachineOptions> runner;
+};
+
+template <class Machine>
+class Runtime {
+ public:
+  using Options = RuntimeOptions<typename Machine::Options>;
+  using Command = typename Machine::Command;
+  using Result = typename Machine::Result;
+  using Facts = typename Machine::Facts;
+  using Done = absl::AnyInvocable<void(Result)>;
+  using AllDone = absl::AnyInvocable<void(std::vector<Result>)>;
+
+  Runtime(const Options& options, broker::ControllerSession& session,
+          const partition::Partitions& partitions, const std::vector<Executor*>& loops,
+          Random& random);
+
+  // ---- On the metadata loop ----
+  // After the replicas have been told. Images from before this broker's own registration do not
+  // count (`registered`), as for the replicas.
+  void image_changed(const metadata::Image& image, const metadata::Delta& delta, bool registered);
+  // All shards resign.
+  void stop();
+
+  // ---- Thread-safe ----
+  InternalTopic& internal_topic() { return topic_; }
+  // `done` runs on `from`, once: with the shard's answer, or NOT_COORDINATOR where another broker
+  // leads, or COORDINATOR_NOT_AVAILABLE where nobody does.
+  void ask(Command command, Executor& from, Done done);
+  // All of them at once; `then` gets the answers in the order of the commands.
+  void ask_all(std::vector<Command> commands, Executor& from, AllDone then);
+  // Sends the command to every shard on this broker. `done` runs on `from`.
+  void ask_each_shard(const Command& command, Executor& from, AllDone done);
+
+  // For metrics: what the last look has found. A look is taken at most once a second, behind this
+  // call; so who calls every few seconds sees what was at his last call, or after it.
+  Facts facts();
+
+ private:
+  using Shards = std::shared_ptr<LoopShards<Machine>>;  // shared with what is posted to its loop
+
+  // Of a batch's own header, and of the record's around key and value.
+  static constexpr size_t kAroundRecords = 1024;
+  static constexpr Duration kBetweenLooks = std::chrono::seconds(1);
+
+  // Facts of each loop, as they come in.
+  struct Looks {
+    Mutex mutex;
+    std::vector<Facts> of_loop GUARDED_BY(mutex);
+    Instant taken GUARDED_BY(mutex){};
+    bool ever GUARDED_BY(mutex) = false;
+  };
+
+  const Shards& shards_of(int32_t partition) const {
+    return loops_[static_cast<size_t>(partition) % loops_.size()];
+  }
+  void topic_deleted(const std::string& name);
+  void follow(const metadata::Image& image, const metadata::TopicImage& topic, int32_t partition);
+
+  const Options options_;
+  broker::ControllerSession& session_;
+  const partition::Partitions& partitions_;
+  const std::unique_ptr<Random> random_;
+  InternalTopic topic_;
+  std::vector<Shards> loops_;
+  const std::shared_ptr<Looks> looks_ = std::make_shared<Looks>();
+  bool judged_ = false;
+  std::set<int32_t> led_;  // on the metadata loop
+};
+
+template <class Machine>
+Runtime<Machine>::Runtime(const Options& options, broker::ControllerSession& session,
+                          const partition::Partitions& partitions,
+                          const std::vector<Executor*>& loops, Random& random)
+    : options_(options),
+      session_(session),
+      partitions_(partitions),
+      random_(random.fork(Machine::kNames.subject)),
+      topic_(Machine::kNames, options_.topic, session) {
+  CHECK(!loops.empty()) << "a coordinator needs a loop";
+  for (Executor* loop : loops) loops_.push_back(std::make_shared<LoopShards<Machine>>(*loop));
+  MutexLock lock(looks_->mutex);
+  looks_->of_loop.resize(loops.size());
+}
+
+// ---- Leadership ----
+
+template <class Machine>
+void Runtime<Machine>::image_changed(const metadata::Image& image, const metadata::Delta& delta,
+                                     bool registered) {
+  if (!registered) return;
+  const bool first = !std::exchange(judged_, true);
+  if (first) topic_.registered(loops_.front()->loop().now());
+  // What may be appended follows the settings.
+  const bool all = delta.whole || first || !delta.configs.empty();
+  for (const auto* deleted : {&delta.removed_topics, &delta.missed_topics}) {
+    for (const auto& [id, name] : *deleted) topic_deleted(name);
+  }
+  const metadata::TopicImage* topic = image.topic_by_name(Machine::kNames.topic);
+  if (topic == nullptr) return;
+  const auto count = static_cast<int32_t>(topic->partitions.size());
+  for (int32_t partition = 0; partition < count; ++partition) {
+    if (all || delta.partitions.contains({topic->id, PartitionIndex{partition}})) {
+      follow(image, *topic, partition);
+    }
+  }
+}
+
+template <class Machine>
+void Runtime<Machine>::topic_deleted(const std::string& name) {
+  if (name == Machine::kNames.topic) return stop();
+  if (led_.empty()) return;
+  for (const Shards& shards : loops_) {
+    shards->loop().post([shards, name] { shards->topic_deleted(name); });
+  }
+}
+
+template <class Machine>
+void Runtime<Machine>::follow(const metadata::Image& image, const metadata::TopicImage& topic,
+                              int32_t partition) {
+  const metadata::PartitionImage& state = topic.partitions[static_cast<size_t>(partition)];
+  const Shards& shards = shards_of(partition);
+  std::shared_ptr<partition::Partition> replica;
+  if (state.leader == options_.self) {
+    replica = partitions_.find({topic.id, PartitionIndex{partition}});
+  }
+  if (replica == nullptr) {
+    if (led_.erase(partition) == 0) return;
+    shards->loop().post([shards, partition] { shards->resign(partition); });
+    return;
+  }
+  led_.insert(partition);
+  auto options = options_.runner;
+  options.topic_exists = [&session = session_](const std::string& name) {
+    bool exists = false;
+    session.with_image(
+        [&](const metadata::Image& now) { exists = now.topic_by_name(name) != nullptr; });
+    return exists;
+  };
+  const auto most = static_cast<size_t>(
+      metadata::topic_settings(image, topic.name, options_.self).max_message_bytes);
+  const size_t max_append_bytes = most > 2 * kAroundRecords ? most - kAroundRecords : most / 2;
+  shards->loop().post(
+      [shards, partition, epoch = state.leader_epoch, options, max_append_bytes,
+       replica = std::move(replica),
+       random = random_->fork(topic.name + "-" + std::to_string(partition) + "-" +
+                              std::to_string(state.leader_epoch.value()))]() mutable {
+        shards->lead(partition, epoch, options, max_append_bytes, std::move(replica),
+                     std::move(random));
+      });
+}
+
+template <class Machine>
+void Runtime<Machine>::stop() {
+  if (led_.empty()) return;
+  led_.clear();
+  for (const Shards& shards : loops_) {
+    shards->loop().post([shards] { shards->resign_all(); });
+  }
+}
+
+// ---- Commands ----
+
+template <class Machine>
+void Runtime<Machine>::ask(Command command, Executor& from, Done done) {
+  Place place;
+  session_.with_image([&](const metadata::Image& image) {
+    place = place_of(image, Machine::kNames.topic, Machine::key_of(command));
+  });
+  if (place.error == kafka::ErrorCode::kNone && place.leader != options_.self) {
+    place.error = kafka::ErrorCode::kNotCoordinator;
+  }
+  if (place.error != kafka::ErrorCode::kNone) {
+    from.post([done = std::move(done), result = Machine::refused(command, place.error)]() mutable {
+      done(std::move(result));
+    });
+    return;
+  }
+  const int32_t partition = place.partition.index.value();
+  const Shards& shards = shards_of(partition);
+  shards->loop().post(
+      [shards, partition, command = std::move(command), &from, done = std::move(done)]() mutable {
+        shards->ask(partition, std::move(command),
+                    [&from, done = std::move(done)](Result result) mutable {
+                      from.post([done = std::move(done), result = std::move(result)]() mutable {
+                        done(std::move(result));
+                      });
+                    });
+      });
+}
+
+template <class Machine>
+void Runtime<Machine>::ask_all(std::vector<Command> commands, Executor& from, AllDone then) {
+  struct Gathered {  // on `from` only
+    size_t pending;
+    std::vector<Result> results;
+    AllDone then;
+  };
+  auto gathered = std::make_shared<Gathered>(Gathered{commands.size(), {}, std::move(then)});
+  gathered->results.resize(commands.size());
+  if (commands.empty()) return gathered->then({});
+  for (size_t i = 0; i < commands.size(); ++i) {
+    ask(std::move(commands[i]), from, [gathered, i](Result result) {
+      gathered->results[i] = std::move(result);
+      if (--gathered->pending == 0) gathered->then(std::move(gathered->results));
+    });
+  }
+}
+
+template <class Machine>
+void Runtime<Machine>::ask_each_shard(const Command& command, Executor& from, AllDone done) {
+  struct Gathered {  // on `from` only
+    size_t pending;
+    std::vector<Result> results;
+    AllDone done;
+  };
+  auto gathered = std::make_shared<Gathered>(Gathered{loops_.size(), {}, std::move(done)});
+  for (const Shards& shards : loops_) {
+    shards->loop().post([shards, command, &from, gathered] {
+      shards->ask_each(command, [&from, gathered](std::vector<Result> results) {
+        from.post([gathered, results = std::move(results)]() mutable {
+          for (Result& result : results) gathered->results.push_back(std::move(result));
+          if (--gathered->pending == 0) gathered->done(std::move(gathered->results));
+        });
+      });
+    });
+  }
+}
+
+// ---- Metrics ----
+
+template <class Machine>
+typename Machine::Facts Runtime<Machine>::facts() {
+  Facts out;
+  bool look = false;
+  {
+    const Instant now = loops_.front()->loop().now();
+    MutexLock lock(looks_->mutex);
+    for (const Facts& one : looks_->of_loop) out.add(one);
+    look = !looks_->ever || now - looks_->taken >= kBetweenLooks;
+    if (look) {
+      looks_->ever = true;
+      looks_->taken = now;
+    }
+  }
+  if (!look) return out;
+  for (size_t i = 0; i < loops_.size(); ++i) {
+    loops_[i]->loop().post([shards = loops_[i], looks = looks_, i] {
+      Facts facts = shards->facts();
+      MutexLock lock(looks->mutex);
+      looks->of_loop[i] = std::move(facts);
+    });
+  }
+  return out;
+}
+
+}  // namespace barnabas::coordinator

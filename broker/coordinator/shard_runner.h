@@ -1,0 +1,382 @@
+// One shard, carried out: its partition of the internal topic as the log, a loop as the only thread
+// and the clock. Lives on that loop, for one leadership (one leader epoch).
+//
+//   start() -> [loading] --replayed, high watermark has passed the end--> [serving]
+//                  ^                                                          |
+//                  +------ an append failed: everything is read anew ---------+
+//   resign(): all who wait are answered NOT_COORDINATOR; nothing is done any more.
+//
+// Why it keeps S26: an append goes through Partition::produce() with acks=-1, so "done" means that
+// every in-sync replica has it on disk, and an error means that nobody knows; then the shard drops
+// all state, and what the log really holds is read back up to the end that the log has by then.
+//
+// Appends go out in the order in which the shard decided them and several may be under way. A
+// client that commits and asks for its offsets without waiting in between must see what it
+// committed, as it would where requests are handled one by one; so such a read waits for the
+// appends that are under way when it comes, and not for those that follow
+// (StateMachine::waits_for_appends).
+
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+#include <absl/functional/any_invocable.h>
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <deque>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/coordinator/log_loader.h"
+#include "broker/coordinator/state_machine.h"
+#include "broker/partition/partition.h"
+#include "common/executor.h"
+#include "common/random.h"
+
+namespace barnabas::coordinator {
+
+template <class MachineOptions>
+struct RunnerOptions {
+  MachineOptions shard;
+  Duration commit_timeout{std::chrono::seconds(5)};
+  // By an image that is as new as the leadership: then a topic for which something is committed,
+  // and which is not there, has been deleted. Asked on the runner's loop.
+  TopicExists topic_exists = [](const std::string&) { return true; };
+};
+
+// Encodes the records as one record batch.
+Buffer batch_of(const Append& append);
+
+template <class Machine>
+class ShardRunner final : public partition::Waiter,
+                          public std::enable_shared_from_this<ShardRunner<Machine>> {
+ public:
+  using Options = RunnerOptions<typename Machine::Options>;
+  using Command = typename Machine::Command;
+  using Result = typename Machine::Result;
+  using Done = absl::AnyInvocable<void(Result)>;
+
+  ShardRunner(const Options& options, std::shared_ptr<partition::Partition> replica,
+              LeaderEpoch epoch, Executor& loop, std::unique_ptr<Random> random);
+
+  void start();
+  // `done` runs on this loop, once, possibly from inside.
+  void ask(Command command, Done done);
+  // A topic is gone, and with it what was committed for it.
+  void topic_deleted(const std::string& topic);
+  void resign();
+  void limit_appends(size_t bytes) { shard_.limit_appends(bytes); }
+
+  LeaderEpoch epoch() const { return epoch_; }
+  void add_facts(typename Machine::Facts& facts) const { shard_.add_facts(facts); }
+
+  // From any thread: the high watermark has moved.
+  void wake() override;
+
+ private:
+  using Effects = typename Machine::Effects;
+  enum class Phase { kLoading, kServing, kResigned };
+
+  static constexpr std::string_view kSubject = Machine::kNames.subject;
+  // Read in one go; then others on this loop have their turn.
+  static constexpr size_t kLoadBytes = size_t{1} << 20;
+  static constexpr Duration kNotLeadingYet = std::chrono::milliseconds(20);
+  static constexpr Duration kUnreadable = std::chrono::seconds(1);
+  static constexpr Duration kReloadFirst = std::chrono::milliseconds(20);
+  static constexpr Duration kReloadMost = std::chrono::seconds(1);
+
+  Now now() const { return {loop_.now(), loop_.clock().wall()}; }
+  void begin_loading();
+  void load();
+  void load_later(Duration delay);
+  void loaded();
+  void carry_out(Effects effects);
+  void append(const Append& append, Effects& consequences);
+  void appended(AppendId id, kafka::ErrorCode error, const std::string& message,
+                Effects& consequences);
+  void hand_in(Command command, Done done);
+  // Those who waited for appends whose outcome is known now.
+  void let_in();
+  void set_timer();
+  std::string name() const;
+
+  struct Behind {
+    AppendId append;
+    Command command;
+    Done done;
+  };
+
+  const Options options_;
+  const std::shared_ptr<partition::Partition> replica_;
+  const LeaderEpoch epoch_;
+  Executor& loop_;
+  const std::unique_ptr<Random> random_;
+  Machine shard_;
+
+  Phase phase_ = Phase::kLoading;
+  std::unique_ptr<LogLoader> loader_;
+  Instant loading_since_{};
+  int failures_ = 0;  // in a row
+  std::vector<std::string> deleted_meanwhile_;
+
+  AppendId last_append_ = 0;
+  AppendId last_committed_ = 0;
+  std::deque<Behind> behind_;
+  bool letting_in_ = false;
+  Token last_token_ = 0;
+  absl::flat_hash_map<Token, Done> waiting_;
+  TimerId timer_ = 0;
+  Instant timer_at_{};
+};
+
+template <class Machine>
+ShardRunner<Machine>::ShardRunner(const Options& options,
+                                  std::shared_ptr<partition::Partition> replica, LeaderEpoch epoch,
+                                  Executor& loop, std::unique_ptr<Random> random)
+    : options_(options),
+      replica_(std::move(replica)),
+      epoch_(epoch),
+      loop_(loop),
+      random_(std::move(random)),
+      shard_(options_.shard, *random_) {}
+
+template <class Machine>
+std::string ShardRunner<Machine>::name() const {
+  return absl::StrCat(replica_->topic(), "-", replica_->id().index.value());
+}
+
+// ---- Loading ----
+
+template <class Machine>
+void ShardRunner<Machine>::start() {
+  begin_loading();
+}
+
+template <class Machine>
+void ShardRunner<Machine>::begin_loading() {
+  phase_ = Phase::kLoading;
+  loader_ = std::make_unique<LogLoader>(replica_, epoch_);
+  loading_since_ = loop_.now();
+  load();
+}
+
+template <class Machine>
+void ShardRunner<Machine>::load_later(Duration delay) {
+  loop_.after(delay, [weak = this->weak_from_this()] {
+    if (const auto self = weak.lock()) self->load();
+  });
+}
+
+template <class Machine>
+void ShardRunner<Machine>::wake() {
+  loop_.post([weak = this->weak_from_this()] {
+    if (const auto self = weak.lock()) self->load();
+  });
+}
+
+template <class Machine>
+void ShardRunner<Machine>::load() {
+  if (phase_ != Phase::kLoading || loader_ == nullptr) return;
+  absl::Status damage;
+  const auto sink = [&](std::string_view key, std::optional<std::string_view> value) {
+    if (damage.ok()) damage = shard_.replay(key, value);
+  };
+  absl::StatusOr<LogLoader::Progress> progress = loader_->step(kLoadBytes, sink);
+  if (progress.ok() && !damage.ok()) progress = damage;
+  if (!progress.ok()) {
+    // To serve from half of the state would be to lose the other half.
+    LOG_EVERY_N(ERROR, 60) << "the " << kSubject << " of " << name()
+                           << " cannot be loaded: " << progress.status().message()
+                           << "; trying again. If it stays so, the replica is damaged: move the "
+                              "leadership to another one";
+    loader_ = nullptr;
+    loop_.after(kUnreadable, [weak = this->weak_from_this()] {
+      const auto self = weak.lock();
+      if (self != nullptr && self->phase_ == Phase::kLoading) self->begin_loading();
+    });
+    return;
+  }
+  switch (*progress) {
+    case LogLoader::Progress::kNotLeading:
+      return load_later(kNotLeadingYet);
+    case LogLoader::Progress::kMore:
+      return wake();
+    case LogLoader::Progress::kAwaiting:
+      if (loader_->watch(this->weak_from_this())) load_later(kNotLeadingYet);
+      return;
+    case LogLoader::Progress::kLoaded:
+      return loaded();
+  }
+}
+
+template <class Machine>
+void ShardRunner<Machine>::loaded() {
+  phase_ = Phase::kServing;
+  const uint64_t records = loader_->records();
+  loader_ = nullptr;
+  if (records > 0) {
+    LOG(INFO) << "coordinating the " << kSubject << " of " << name() << " in leader epoch "
+              << epoch_ << ": " << records << " records loaded in "
+              << std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - loading_since_)
+                     .count()
+              << " ms";
+  }
+  Effects effects;
+  shard_.loaded(now(), effects);
+  // After a failure only once the log has taken something: what it refuses has everything read
+  // anew, again and again, and no read could be served meanwhile.
+  if (failures_ == 0) shard_.drop_deleted_topics(options_.topic_exists, now(), effects);
+  carry_out(std::move(effects));
+  for (const std::string& topic : std::exchange(deleted_meanwhile_, {})) topic_deleted(topic);
+}
+
+// ---- Commands ----
+
+template <class Machine>
+void ShardRunner<Machine>::ask(Command command, Done done) {
+  const bool under_way = phase_ == Phase::kServing && last_committed_ < last_append_;
+  if (under_way && shard_.waits_for_appends(command)) {
+    behind_.push_back({last_append_, std::move(command), std::move(done)});
+    return;
+  }
+  hand_in(std::move(command), std::move(done));
+}
+
+template <class Machine>
+void ShardRunner<Machine>::hand_in(Command command, Done done) {
+  const Token token = ++last_token_;
+  waiting_.emplace(token, std::move(done));
+  Effects effects;
+  shard_.handle(token, std::move(command), now(), effects);
+  carry_out(std::move(effects));
+}
+
+template <class Machine>
+void ShardRunner<Machine>::let_in() {
+  if (letting_in_) return;  // whoever is let in comes by here: there may be thousands
+  letting_in_ = true;
+  while (!behind_.empty() &&
+         (phase_ != Phase::kServing || behind_.front().append <= last_committed_)) {
+    Behind next = std::move(behind_.front());
+    behind_.pop_front();
+    // What has been appended since it came is not its business: there may always be something.
+    hand_in(std::move(next.command), std::move(next.done));
+  }
+  letting_in_ = false;
+}
+
+template <class Machine>
+void ShardRunner<Machine>::topic_deleted(const std::string& topic) {
+  if (phase_ == Phase::kLoading) {
+    deleted_meanwhile_.push_back(topic);
+    return;
+  }
+  Effects effects;
+  shard_.topic_deleted(topic, now(), effects);
+  carry_out(std::move(effects));
+}
+
+template <class Machine>
+void ShardRunner<Machine>::resign() {
+  if (phase_ == Phase::kResigned) return;
+  phase_ = Phase::kResigned;
+  loop_.cancel(std::exchange(timer_, 0));
+  Effects effects;
+  shard_.resign(effects);
+  carry_out(std::move(effects));
+}
+
+// ---- Effects ----
+
+template <class Machine>
+void ShardRunner<Machine>::carry_out(Effects effects) {
+  bool reload = false;
+  while (true) {
+    shard_.perform(effects);
+    if (!effects.reload && effects.appends.empty() && effects.answers.empty()) break;
+    Effects consequences;
+    for (const Append& one : effects.appends) append(one, consequences);
+    for (Answer<Result>& answer : effects.answers) {
+      const auto found = waiting_.find(answer.token);
+      if (found == waiting_.end()) continue;
+      Done done = std::move(found->second);
+      waiting_.erase(found);
+      done(std::move(answer.result));
+    }
+    reload |= effects.reload;
+    effects = std::move(consequences);
+  }
+  if (phase_ == Phase::kResigned) return let_in();
+  if (reload) {
+    phase_ = Phase::kLoading;
+    last_committed_ = last_append_;
+    loader_ = nullptr;
+    const Duration delay = std::min(kReloadFirst * (1 << std::min(failures_, 8)), kReloadMost);
+    ++failures_;
+    loop_.after(delay, [weak = this->weak_from_this()] {
+      const auto self = weak.lock();
+      if (self != nullptr && self->phase_ == Phase::kLoading) self->begin_loading();
+    });
+  }
+  set_timer();
+  let_in();
+}
+
+template <class Machine>
+void ShardRunner<Machine>::append(const Append& append, Effects& consequences) {
+  DCHECK_GT(append.id, last_append_) << "appends are out of order";
+  last_append_ = append.id;
+  std::optional<partition::ProduceAnswer> answer = replica_->produce(
+      batch_of(append), /*acks=*/-1, loop_.now() + options_.commit_timeout, loop_,
+      [weak = this->weak_from_this(), id = append.id](const partition::ProduceAnswer& late) {
+        const auto self = weak.lock();
+        if (self == nullptr) return;
+        Effects effects;
+        self->appended(id, late.error, late.message, effects);
+        self->carry_out(std::move(effects));
+      });
+  if (answer.has_value()) appended(append.id, answer->error, answer->message, consequences);
+}
+
+template <class Machine>
+void ShardRunner<Machine>::appended(AppendId id, kafka::ErrorCode error, const std::string& message,
+                                    Effects& consequences) {
+  if (phase_ == Phase::kResigned) return;
+  if (error == kafka::ErrorCode::kNone) {
+    last_committed_ = std::max(last_committed_, id);
+    shard_.committed(id, now(), consequences);
+    if (std::exchange(failures_, 0) > 0)
+      shard_.drop_deleted_topics(options_.topic_exists, now(), consequences);
+    return;
+  }
+  LOG_EVERY_N(WARNING, 20) << "what was decided about " << kSubject << " could not be written to "
+                           << name() << ": " << kafka::error_name(error)
+                           << (message.empty() ? "" : ", ") << message << "; the " << kSubject
+                           << " are read anew from what is committed";
+  shard_.append_failed(id, error, consequences);
+}
+
+// ---- Time ----
+
+template <class Machine>
+void ShardRunner<Machine>::set_timer() {
+  const std::optional<Instant> deadline = shard_.next_deadline();
+  if (!deadline.has_value()) return;
+  // One that fires too early costs less than setting a new one with each heartbeat.
+  if (timer_ != 0 && timer_at_ <= *deadline) return;
+  loop_.cancel(timer_);
+  timer_at_ = *deadline;
+  timer_ = loop_.at(timer_at_, [weak = this->weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr || self->phase_ == Phase::kResigned) return;
+    self->timer_ = 0;
+    Effects effects;
+    self->shard_.tick(self->now(), effects);
+    self->carry_out(std::move(effects));
+  });
+}
+
+}  // namespace barnabas::coordinator

@@ -1,0 +1,89 @@
+// What a shard has appended and does not yet know to be committed, and the answers that wait for
+// it.
+//
+// Appends commit in their order, so one queue holds all: an answer that was decided on several
+// appends waits for the newest of them.
+
+#pragma once
+
+#include <absl/functional/any_invocable.h>
+
+#include <deque>
+#include <utility>
+#include <vector>
+
+#include "broker/coordinator/effects.h"
+
+namespace barnabas::coordinator {
+
+template <class Effects>
+class Uncommitted {
+ public:
+  using Answer = coordinator::Answer<typename Effects::Result>;
+  // Carries over into committed state what the append says.
+  using Apply = absl::AnyInvocable<void(Now now, Effects& effects)>;
+
+  AppendId append(std::vector<LogRecord> records, WallTime at, Apply apply, Effects& effects);
+  // The id that the next append will have.
+  AppendId next() const { return next_; }
+  bool waits(AppendId id) const { return !queue_.empty() && id >= queue_.front().id; }
+  // Answers at once if `after` is committed.
+  void answer_after(AppendId after, Answer answer, Effects& effects);
+  // False: no such append waits (one of an earlier life).
+  bool commit_through(AppendId id, Now now, Effects& effects);
+  // Forgets all appends; gives the answers that waited for them.
+  std::vector<Answer> drop();
+  bool knows(AppendId id) const { return waits(id) && id < next_; }
+  size_t size() const { return queue_.size(); }
+
+ private:
+  struct Waiting {
+    AppendId id = 0;
+    Apply apply;
+    std::vector<Answer> answers;
+  };
+  std::deque<Waiting> queue_;  // ids without gaps
+  AppendId next_ = 1;
+};
+
+template <class Effects>
+AppendId Uncommitted<Effects>::append(std::vector<LogRecord> records, WallTime at, Apply apply,
+                                      Effects& effects) {
+  const AppendId id = next_++;
+  queue_.push_back({id, std::move(apply), {}});
+  effects.appends.push_back({id, at, std::move(records)});
+  return id;
+}
+
+template <class Effects>
+void Uncommitted<Effects>::answer_after(AppendId after, Answer answer, Effects& effects) {
+  if (!waits(after)) {
+    effects.answers.push_back(std::move(answer));
+    return;
+  }
+  queue_[after - queue_.front().id].answers.push_back(std::move(answer));
+}
+
+template <class Effects>
+bool Uncommitted<Effects>::commit_through(AppendId id, Now now, Effects& effects) {
+  if (!knows(id)) return false;
+  while (waits(id) && queue_.front().id <= id) {
+    Waiting done = std::move(queue_.front());
+    queue_.pop_front();
+    done.apply(now, effects);
+    for (Answer& answer : done.answers) effects.answers.push_back(std::move(answer));
+  }
+  return true;
+}
+
+template <class Effects>
+auto Uncommitted<Effects>::drop() -> std::vector<Answer> {
+  std::vector<Answer> answers;
+  for (Waiting& waiting : queue_) {
+    for (Answer& answer : waiting.answers) answers.push_back(std::move(answer));
+  }
+  queue_.clear();
+  return answers;
+}
+
+}  // namespace barnabas::coordinator

@@ -1,0 +1,73 @@
+#include "broker/group/group_machine.h"
+
+#include <glog/logging.h>
+
+#include <set>
+#include <utility>
+
+namespace barnabas::group {
+namespace {
+
+void add_statistics(const Statistics& from, Statistics& to) {
+  for (size_t state = 0; state < from.groups_by_state.size(); ++state) {
+    to.groups_by_state[state] += from.groups_by_state[state];
+  }
+  to.members += from.members;
+  to.offsets += from.offsets;
+  for (size_t kind = 0; kind < kRebalanceKinds; ++kind) {
+    to.rebalances[kind] += from.rebalances[kind];
+  }
+  to.completed_rebalances += from.completed_rebalances;
+  to.offset_commits += from.offset_commits;
+  to.expired_offsets += from.expired_offsets;
+  to.deleted_groups += from.deleted_groups;
+}
+
+}  // namespace
+
+void CoordinatorFacts::add(const CoordinatorFacts& other) {
+  add_statistics(other.sums, sums);
+  groups.insert(groups.end(), other.groups.begin(), other.groups.end());
+  offsets.insert(offsets.end(), other.offsets.begin(), other.offsets.end());
+}
+
+void GroupMachine::handle(Token token, Command command, Now now, Effects& effects) {
+  hand_over(shard_, token, std::move(command), now, effects);
+}
+
+void GroupMachine::topic_deleted(const std::string& topic, Now now, Effects& effects) {
+  shard_.partitions_deleted({topic, {}}, now, effects);
+}
+
+void GroupMachine::drop_deleted_topics(const coordinator::TopicExists& exists, Now now,
+                                       Effects& effects) {
+  std::set<std::string, std::less<>> topics;
+  shard_.each_offset([&](std::string_view, std::string_view topic, int32_t, int64_t) {
+    if (!topics.contains(topic)) topics.emplace(topic);
+  });
+  for (const std::string& topic : topics) {
+    if (!exists(topic)) topic_deleted(topic, now, effects);
+  }
+}
+
+void GroupMachine::perform(const Effects& effects) {
+  for (const RebalanceBegun& rebalance : effects.rebalances) {
+    LOG(INFO) << "group " << rebalance.group << " rebalances (" << name_of(rebalance.reason.kind)
+              << "): " << rebalance.reason.text << "; generation " << rebalance.reason.generation
+              << " with " << rebalance.members << " members ends";
+  }
+}
+
+void GroupMachine::add_facts(CoordinatorFacts& facts) const {
+  add_statistics(shard_.statistics(), facts.sums);
+  if (!shard_.active()) return;
+  shard_.each_group([&](std::string_view group, GroupState state, size_t members) {
+    facts.groups.push_back({std::string(group), state, members});
+  });
+  shard_.each_offset(
+      [&](std::string_view group, std::string_view topic, int32_t partition, int64_t offset) {
+        facts.offsets.push_back({std::string(group), std::string(topic), partition, offset});
+      });
+}
+
+}  // namespace barnabas::group

@@ -1,0 +1,84 @@
+// Adapts a Shard to the coordinator runtime.
+
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/coordinator/state_machine.h"
+#include "broker/group/offsets_topic.h"
+#include "broker/group/routing.h"
+#include "broker/group/shard.h"
+
+namespace barnabas::group {
+
+// Where one group stands, for metrics.
+struct GroupFacts {
+  std::string group;
+  GroupState state = GroupState::kEmpty;
+  size_t members = 0;
+};
+struct OffsetFacts {
+  std::string group;
+  std::string topic;
+  int32_t partition = 0;
+  int64_t offset = -1;
+};
+
+// What metrics show. `groups` and `offsets` are of those that this broker coordinates.
+struct CoordinatorFacts {
+  Statistics sums;
+  std::vector<GroupFacts> groups;
+  std::vector<OffsetFacts> offsets;
+
+  void add(const CoordinatorFacts& other);
+};
+
+class GroupMachine final : public coordinator::StateMachine<Command, Effects, CoordinatorFacts> {
+ public:
+  using Options = group::Options;
+  static constexpr coordinator::Names kNames{kOffsetsTopic, "groups",
+                                             "offsets.topic.replication.factor"};
+
+  GroupMachine(const Options& options, Random& random) : shard_(options, random) {}
+
+  // Send DeleteGroups for one group at a time: only its first group selects the partition.
+  static std::string_view key_of(const Command& command) { return group_of(command); }
+  static Result refused(const Command& command, kafka::ErrorCode error) {
+    return group::refused(command, error);
+  }
+
+  absl::Status replay(std::string_view key, std::optional<std::string_view> value) override {
+    return shard_.replay(key, value);
+  }
+  void loaded(Now now, Effects& effects) override { shard_.loaded(now, effects); }
+  void handle(Token token, Command command, Now now, Effects& effects) override;
+  void committed(AppendId id, Now now, Effects& effects) override {
+    shard_.committed(id, now, effects);
+  }
+  void append_failed(AppendId id, kafka::ErrorCode error, Effects& effects) override {
+    shard_.append_failed(id, error, effects);
+  }
+  void resign(Effects& effects) override { shard_.resign(effects); }
+
+  // OffsetFetch sees every commit that arrived before it, so it is stable in the sense of KIP-447.
+  bool waits_for_appends(const Command& command) const override {
+    return std::holds_alternative<FetchOffsetsCommand>(command);
+  }
+  std::optional<Instant> next_deadline() const override { return shard_.next_deadline(); }
+  void tick(Now now, Effects& effects) override { shard_.tick(now, effects); }
+  void limit_appends(size_t bytes) override { shard_.limit_appends(bytes); }
+  void topic_deleted(const std::string& topic, Now now, Effects& effects) override;
+  void drop_deleted_topics(const coordinator::TopicExists& exists, Now now,
+                           Effects& effects) override;
+  // Logs the rebalances.
+  void perform(const Effects& effects) override;
+  void add_facts(CoordinatorFacts& facts) const override;
+
+ private:
+  Shard shard_;
+};
+
+}  // namespace barnabas::group

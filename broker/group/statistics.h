@@ -1,0 +1,25 @@
+// The counters and sizes of a shard, for metrics.
+
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+
+#include "broker/group/rebalance_reason.h"
+
+namespace barnabas::group {
+
+// Counted since this shard was made, apart from the sizes, which are of this moment.
+struct Statistics {
+  std::array<size_t, 5> groups_by_state{};  // by GroupState
+  size_t members = 0;
+  size_t offsets = 0;
+  std::array<uint64_t, kRebalanceKinds> rebalances{};  // by RebalanceKind
+  uint64_t completed_rebalances = 0;
+  uint64_t offset_commits = 0;  // partitions
+  uint64_t expired_offsets = 0;
+  uint64_t deleted_groups = 0;
+};
+
+}  // namespace barnabas::group
