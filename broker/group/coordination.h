@@ -5,10 +5,10 @@
 #include <optional>
 #include <vector>
 
+#include "broker/group/classic/membership.h"
 #include "broker/group/group_commands.h"
-#include "broker/group/group_table.h"
-#include "broker/group/membership.h"
-#include "broker/group/offset_commands.h"
+#include "broker/group/offsets/offset_commands.h"
+#include "broker/group/state/group_table.h"
 #include "common/random.h"
 
 namespace barnabas::group {

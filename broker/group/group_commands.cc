@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/group/refusals.h"
+#include "broker/group/state/refusals.h"
 
 namespace barnabas::group {
 namespace {

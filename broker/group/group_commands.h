@@ -2,10 +2,10 @@
 
 #pragma once
 
-#include "broker/group/commands.h"
-#include "broker/group/effects.h"
-#include "broker/group/group_table.h"
-#include "broker/group/membership.h"
+#include "broker/group/classic/membership.h"
+#include "broker/group/state/commands.h"
+#include "broker/group/state/effects.h"
+#include "broker/group/state/group_table.h"
 
 namespace barnabas::group {
 

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <variant>
 
-#include "broker/group/commands.h"
 #include "broker/group/shard.h"
+#include "broker/group/state/commands.h"
 
 namespace barnabas::group {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "broker/group/coordination.h"
-#include "broker/group/refusals.h"
+#include "broker/group/state/refusals.h"
 #include "common/probe.h"
 
 namespace barnabas::group {

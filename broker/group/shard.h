@@ -37,10 +37,10 @@
 #include <optional>
 #include <string_view>
 
-#include "broker/group/commands.h"
-#include "broker/group/effects.h"
-#include "broker/group/options.h"
-#include "broker/group/statistics.h"
+#include "broker/group/state/commands.h"
+#include "broker/group/state/effects.h"
+#include "broker/group/state/options.h"
+#include "broker/group/state/statistics.h"
 #include "common/clock.h"
 #include "common/random.h"
 

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "broker/group/group_records.h"
+#include "broker/group/state/group_records.h"
 #include "broker/group/testing/group_world.h"
 
 namespace barnabas::group {

@@ -19,7 +19,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/group/group_records.h"
+#include "broker/group/state/group_records.h"
 #include "broker/group/testing/group_world.h"
 
 namespace barnabas::group {

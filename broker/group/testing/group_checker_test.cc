@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "broker/group/group_records.h"
+#include "broker/group/state/group_records.h"
 
 namespace barnabas::group {
 namespace {

@@ -1,4 +1,4 @@
-#include "broker/group/refusals.h"
+#include "broker/group/state/refusals.h"
 
 #include <utility>
 

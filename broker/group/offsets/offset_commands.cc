@@ -1,10 +1,10 @@
-#include "broker/group/offset_commands.h"
+#include "broker/group/offsets/offset_commands.h"
 
 #include <algorithm>
 #include <limits>
 #include <utility>
 
-#include "broker/group/refusals.h"
+#include "broker/group/state/refusals.h"
 #include "common/probe.h"
 #include "common/utf8.h"
 

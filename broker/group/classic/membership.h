@@ -15,10 +15,10 @@
 #include <optional>
 #include <string>
 
-#include "broker/group/commands.h"
-#include "broker/group/effects.h"
-#include "broker/group/group.h"
-#include "broker/group/group_table.h"
+#include "broker/group/state/commands.h"
+#include "broker/group/state/effects.h"
+#include "broker/group/state/group.h"
+#include "broker/group/state/group_table.h"
 #include "common/random.h"
 
 namespace barnabas::group {

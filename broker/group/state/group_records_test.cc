@@ -1,4 +1,4 @@
-#include "broker/group/group_records.h"
+#include "broker/group/state/group_records.h"
 
 #include <absl/strings/escaping.h>
 #include <gtest/gtest.h>

@@ -9,10 +9,10 @@
 #include <optional>
 #include <vector>
 
-#include "broker/group/commands.h"
-#include "broker/group/effects.h"
-#include "broker/group/group.h"
-#include "broker/group/group_table.h"
+#include "broker/group/state/commands.h"
+#include "broker/group/state/effects.h"
+#include "broker/group/state/group.h"
+#include "broker/group/state/group_table.h"
 
 namespace barnabas::group {
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "broker/group/membership.h"
-#include "broker/group/refusals.h"
+#include "broker/group/classic/membership.h"
+#include "broker/group/state/refusals.h"
 #include "common/probe.h"
 
 namespace barnabas::group {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "broker/coordinator/effects.h"
-#include "broker/group/rebalance_reason.h"
+#include "broker/group/state/rebalance_reason.h"
 #include "common/clock.h"
 #include "kafka/errors.h"
 

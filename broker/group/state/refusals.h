@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "broker/group/commands.h"
+#include "broker/group/state/commands.h"
 
 namespace barnabas::group {
 

@@ -1,4 +1,4 @@
-#include "broker/group/group_records.h"
+#include "broker/group/state/group_records.h"
 
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "broker/group/rebalance_reason.h"
+#include "broker/group/state/rebalance_reason.h"
 
 namespace barnabas::group {
 

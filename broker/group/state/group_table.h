@@ -16,11 +16,11 @@
 #include <vector>
 
 #include "broker/coordinator/uncommitted.h"
-#include "broker/group/commands.h"
-#include "broker/group/effects.h"
-#include "broker/group/group.h"
-#include "broker/group/options.h"
-#include "broker/group/statistics.h"
+#include "broker/group/state/commands.h"
+#include "broker/group/state/effects.h"
+#include "broker/group/state/group.h"
+#include "broker/group/state/options.h"
+#include "broker/group/state/statistics.h"
 
 namespace barnabas::group {
 

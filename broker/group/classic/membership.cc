@@ -1,13 +1,13 @@
 // Staying and going: heartbeats, leaves, expired sessions.
 
-#include "broker/group/membership.h"
+#include "broker/group/classic/membership.h"
 
 #include <absl/strings/str_cat.h>
 
 #include <utility>
 
-#include "broker/group/refusals.h"
-#include "broker/group/text.h"
+#include "broker/group/classic/text.h"
+#include "broker/group/state/refusals.h"
 #include "common/probe.h"
 #include "common/utf8.h"
 

@@ -1,4 +1,4 @@
-#include "broker/group/rebalance_reason.h"
+#include "broker/group/state/rebalance_reason.h"
 
 namespace barnabas::group {
 

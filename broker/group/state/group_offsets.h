@@ -19,7 +19,7 @@
 #include <string_view>
 #include <utility>
 
-#include "broker/group/commands.h"
+#include "broker/group/state/commands.h"
 
 namespace barnabas::group {
 

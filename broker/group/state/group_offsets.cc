@@ -1,4 +1,4 @@
-#include "broker/group/group_offsets.h"
+#include "broker/group/state/group_offsets.h"
 
 namespace barnabas::group {
 

@@ -1,4 +1,4 @@
-#include "broker/group/group.h"
+#include "broker/group/state/group.h"
 
 #include <glog/logging.h>
 

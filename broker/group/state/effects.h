@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "broker/coordinator/effects.h"
-#include "broker/group/commands.h"
+#include "broker/group/state/commands.h"
 
 namespace barnabas::group {
 

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/group/membership.h"
-#include "broker/group/text.h"
+#include "broker/group/classic/membership.h"
+#include "broker/group/classic/text.h"
 #include "common/utf8.h"
 
 namespace barnabas::group {

@@ -1,4 +1,4 @@
-#include "broker/group/subscription.h"
+#include "broker/group/state/subscription.h"
 
 #include "common/bytes.h"
 #include "kafka/messages/data.h"

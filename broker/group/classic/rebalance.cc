@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/group/membership.h"
+#include "broker/group/classic/membership.h"
 #include "common/probe.h"
 
 namespace barnabas::group {

@@ -21,10 +21,10 @@
 #include <vector>
 
 #include "broker/coordinator/deadlines.h"
-#include "broker/group/commands.h"
-#include "broker/group/group_offsets.h"
-#include "broker/group/group_records.h"
-#include "broker/group/subscription.h"
+#include "broker/group/state/commands.h"
+#include "broker/group/state/group_offsets.h"
+#include "broker/group/state/group_records.h"
+#include "broker/group/state/subscription.h"
 
 namespace barnabas::group {
 

@@ -1,4 +1,4 @@
-#include "broker/group/group_table.h"
+#include "broker/group/state/group_table.h"
 
 #include <algorithm>
 

@@ -13,8 +13,8 @@
 #include <variant>
 #include <vector>
 
-#include "broker/group/effects.h"
-#include "broker/group/group_offsets.h"
+#include "broker/group/state/effects.h"
+#include "broker/group/state/group_offsets.h"
 
 namespace barnabas::group {
 
