@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the figures of docs/performance.md on a cluster of three controllers and three brokers.
+"""Measures the figures of docs/reference/performance.md on a cluster of three controllers and three brokers.
 
     benchmarks/measure.py                      all sections, builds with --config=opt first
     benchmarks/measure.py start failover       some of them

@@ -1,5 +1,6 @@
 // Every configuration key that exists, declared once (key_tables.h): parsing, validation,
-// documentation, DescribeConfigs and `barnabas config explain` all read it (docs/operations.md).
+// documentation, DescribeConfigs and `barnabas config explain` all read it
+// (docs/guide/operations.md).
 
 #pragma once
 

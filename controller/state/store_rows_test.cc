@@ -12,8 +12,8 @@
 namespace barnabas::controller {
 namespace {
 
-// What earlier programs have written must be read for ever: see docs/formats.md for the keys, and
-// proto/metadata.proto for the values.
+// What earlier programs have written must be read for ever: see docs/reference/formats.md for the
+// keys, and proto/metadata.proto for the values.
 TEST(StoreRows, AreReadAndWrittenAsTheyWereFirst) {
   const std::string topic(32, 'a');
   const std::string directory(32, 'b');

@@ -15,8 +15,8 @@
 // Why a sound node is never refused: a start is counted on disk before the node speaks; so is a
 // term; an acknowledgement rests on the disk, and until a newer term is on disk nothing that was
 // acknowledged is dropped. A node that knows that it may have lost something (S6) is not judged.
-// What cannot be seen (docs/decisions/0010): a copy, when everybody who would know has restarted
-// since it was made, or is away.
+// What cannot be seen (docs/internals/decisions/0010): a copy, when everybody who would know has
+// restarted since it was made, or is away.
 
 #pragma once
 

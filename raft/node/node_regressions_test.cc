@@ -1,4 +1,5 @@
-// Schedules that have hurt other systems, played with whole nodes (docs/faults-and-invariants.md).
+// Schedules that have hurt other systems, played with whole nodes
+// (docs/internals/faults-and-invariants.md).
 
 #include <absl/strings/str_cat.h>
 #include <gtest/gtest.h>

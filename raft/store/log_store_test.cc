@@ -225,7 +225,8 @@ TEST_F(LogStoreTest, F37_SegmentsThatGoLeaveNoGapWhateverAPowerCutKeeps) {
   }
 }
 
-// What earlier programs have written must be read for ever: see docs/formats.md for the fields.
+// What earlier programs have written must be read for ever: see docs/reference/formats.md for the
+// fields.
 TEST(RaftEntry, IsWrittenAsItWasFirst) {
   const std::string batch =
       "0000000000000009000000770000000502"

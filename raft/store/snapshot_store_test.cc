@@ -104,7 +104,8 @@ TEST_F(SnapshotStoreTest, TheTwoNewestAreKeptAndComeBackWhole) {
   EXPECT_TRUE(absl::IsNotFound(store_->load(id(20, 1)).status()));
 }
 
-// What earlier programs have written must be read for ever: see docs/formats.md for the fields.
+// What earlier programs have written must be read for ever: see docs/reference/formats.md for the
+// fields.
 TEST_F(SnapshotStoreTest, FilesOfBothKindsAreWrittenAsTheyWereFirst) {
   const std::string content = "636f6e74656e74";
   ASSERT_TRUE(save(10, "content").ok());

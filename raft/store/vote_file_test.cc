@@ -75,7 +75,8 @@ TEST_F(VoteFileTest, S6_WhomTheLogHasLetVoteComesBackWithAndWithoutACutLog) {
   }
 }
 
-// What earlier programs have written must be read for ever: see docs/formats.md for the fields.
+// What earlier programs have written must be read for ever: see docs/reference/formats.md for the
+// fields.
 TEST_F(VoteFileTest, RecordsOfEachVersionAreReadAndWrittenAsTheyWereFirst) {
   const std::string self = "00000005" + std::string(32, 'a');
   const std::string head = "010000000000000007" + self + "0000000b" + "01" + self +

@@ -1,5 +1,5 @@
-// Kafka's text formats of a data directory (docs/formats.md). Parsing is strict: these files are
-// replaced as a whole, so that anything unexpected is damage.
+// Kafka's text formats of a data directory (docs/reference/formats.md). Parsing is strict: these
+// files are replaced as a whole, so that anything unexpected is damage.
 
 #pragma once
 

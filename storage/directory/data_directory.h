@@ -1,5 +1,5 @@
 // One data directory of a node: who it belongs to, whether the last stop was clean, and the
-// checkpoints beside the partitions. Kafka's file names (docs/formats.md):
+// checkpoints beside the partitions. Kafka's file names (docs/reference/formats.md):
 //   .lock  meta.properties  .kafka_cleanshutdown  recovery-point-offset-checkpoint
 //   log-start-offset-checkpoint  replication-offset-checkpoint  broker-epoch  controllers  reserve
 //

@@ -2,7 +2,7 @@
 //
 // One that is written through (OpenMode::kWriteThrough) is open with O_DSYNC, and with O_DIRECT
 // where the file system has that: a write costs half of a write and an fdatasync
-// (docs/performance.md).
+// (docs/reference/performance.md).
 
 #pragma once
 

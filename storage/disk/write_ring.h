@@ -1,6 +1,6 @@
 // Writes for a thread that must not wait for the medium: the kernel takes them (io_uring), and the
 // loop of that thread hears when they are through. Costs half of a write on another thread and the
-// way there and back (docs/performance.md).
+// way there and back (docs/reference/performance.md).
 
 #pragma once
 

@@ -313,7 +313,8 @@ TEST_F(Journals, WhatIsKeptOfOneLogGrowsByWhatComesLaterAndIsWholeOrDamaged) {
   EXPECT_TRUE(absl::IsDataLoss(read_kept_tail(disk, path).status()));
 }
 
-// What earlier programs have written must be read for ever: see docs/formats.md for the fields.
+// What earlier programs have written must be read for ever: see docs/reference/formats.md for the
+// fields.
 TEST(JournalRound, IsWrittenAsItWasFirst) {
   const std::vector<JournalEntry> entries = {
       {kBoard, Offset{5}, {LeaderEpoch{1}, 77}, Buffer::borrow("ab")}};

@@ -192,7 +192,8 @@ TEST(MetadataStore, P17_BothGiveTheSameAnswersAndSurviveInWholeBatches) {
   }
 }
 
-// What earlier programs have written must be read for ever: see docs/formats.md for the fields.
+// What earlier programs have written must be read for ever: see docs/reference/formats.md for the
+// fields.
 TEST(MetadataStore, RowsAndTheAppliedIndexAreWrittenAsTheyWereFirst) {
   const std::string path = fresh_directory("store_first");
   {

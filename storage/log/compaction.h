@@ -9,7 +9,7 @@
 //
 // Offsets stay, and so does their continuity: where batches went whole, an empty batch of the same
 // epoch spans their offsets. So a compacted log is checked like any other, by contiguity and by the
-// epoch checkpoint (S25), and every replica may compact by itself (docs/decisions/0011).
+// epoch checkpoint (S25), and every replica may compact by itself (docs/internals/decisions/0011).
 //
 // A crash at any moment leaves each segment as it was or as it is to be; both hold the last record
 // of each key. What is found damaged is never given a new checksum.

@@ -2,8 +2,8 @@
 // the questions of KIP-101 and KIP-279, and is the witness against flipped epochs in batches, which
 // lie outside their checksum (S25).
 //
-// Stored in Kafka's `leader-epoch-checkpoint` (docs/formats.md), lazily: what a crash takes from
-// the file is derived again from the batches.
+// Stored in Kafka's `leader-epoch-checkpoint` (docs/reference/formats.md), lazily: what a crash
+// takes from the file is derived again from the batches.
 
 #pragma once
 

@@ -1,5 +1,6 @@
-// The segmented log: Kafka v2 record batches back to back, in Kafka's own layout (docs/formats.md).
-// The partitions, the coordinators' topics and the Raft log are all this class.
+// The segmented log: Kafka v2 record batches back to back, in Kafka's own layout
+// (docs/reference/formats.md). The partitions, the coordinators' topics and the Raft log are all
+// this class.
 //
 //   start <= durable_end <= end
 //
@@ -59,8 +60,8 @@ struct LogOptions {
   // Named limit: so much index stays in memory while nothing is appended.
   size_t idle_index_bytes = size_t{64} << 10;
   // Named limit: so many zeros are written behind the end while records come a few at a time. A
-  // sync costs half where the file need not grow (docs/performance.md). 0 where a torn tail must be
-  // told from one that was never written.
+  // sync costs half where the file need not grow (docs/reference/performance.md). 0 where a torn
+  // tail must be told from one that was never written.
   uint64_t spare_bytes = uint64_t{64} << 10;
   // The Raft log keeps its own chain of hashes and wants each append to be exactly one batch.
   bool one_batch_per_append = false;

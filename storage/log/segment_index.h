@@ -1,6 +1,6 @@
-// The two indexes of a segment, in Kafka's formats (docs/formats.md). Both are derivable: they are
-// kept in memory for the segment that is being written, stored when it is closed, and made anew
-// from the batches when a file is missing or does not fit.
+// The two indexes of a segment, in Kafka's formats (docs/reference/formats.md). Both are derivable:
+// they are kept in memory for the segment that is being written, stored when it is closed, and made
+// anew from the batches when a file is missing or does not fit.
 //
 //   .index      per index interval: (last offset of a batch - base, position of that batch)
 //   .timeindex  per index interval: (largest timestamp so far, offset of its batch - base)

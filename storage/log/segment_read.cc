@@ -164,7 +164,7 @@ Segment::Walk Segment::walk(std::string_view bytes, uint64_t position,
 }
 
 // Each time (S25): which pages the kernel has dropped and read again nobody is told, not even for
-// what this process wrote. It costs 3 % of a fetch (docs/performance.md).
+// what this process wrote. It costs 3 % of a fetch (docs/reference/performance.md).
 absl::Status Segment::verify(std::string_view batches, uint64_t position,
                              const EpochCache& epochs) const {
   if (planted("storage: a cold read is not verified")) return absl::OkStatus();

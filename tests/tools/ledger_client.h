@@ -1,4 +1,4 @@
-// How `ledger` reaches a cluster: librdkafka with the short waits of docs/performance.md.
+// How `ledger` reaches a cluster: librdkafka with the short waits of docs/reference/performance.md.
 
 #pragma once
 

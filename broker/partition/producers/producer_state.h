@@ -5,9 +5,9 @@
 // same state, recovery builds it from a snapshot and the batches behind it, truncation builds it
 // anew. (Expiry forgets by the time of this process; that only widens what is accepted.)
 //
-// Snapshot bytes are Kafka's (docs/formats.md). Kafka keeps one entry per producer in them; here a
-// producer has one per remembered batch, oldest first. Its own reader lets the last entry of an id
-// win, so either side can read the other's.
+// Snapshot bytes are Kafka's (docs/reference/formats.md). Kafka keeps one entry per producer in
+// them; here a producer has one per remembered batch, oldest first. Its own reader lets the last
+// entry of an id win, so either side can read the other's.
 //
 // Plain data: no lock, no clock.
 

@@ -1,5 +1,5 @@
 // Schedules that have hurt other systems, played with the whole cluster (the pitfalls of
-// docs/faults-and-invariants.md, by their numbers).
+// docs/internals/faults-and-invariants.md, by their numbers).
 
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
