@@ -1,18 +1,14 @@
 #include "controller/admin/admin.h"
 
 #include <absl/strings/str_cat.h>
+#include <glog/logging.h>
 
 #include <set>
 #include <string>
 
 #include "common/probe.h"
 #include "controller/admin/describe.h"
-#include "controller/decide/configs.h"
-#include "controller/decide/create_partitions.h"
-#include "controller/decide/create_topics.h"
-#include "controller/decide/delete_topics.h"
-#include "controller/decide/elect_leaders.h"
-#include "controller/decide/retire_broker.h"
+#include "controller/admin/operations.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -25,45 +21,9 @@ namespace {
 // Decides and sets the answer's own part; `index` is where the decision will stand.
 proto::Decision decide(const metadata::Image& image, const AdminRequest& request, Random& random,
                        const Limits& limits, LogIndex next, AdminAnswer& answer) {
-  const auto finish = [&](auto decided, auto* place) {
-    const bool appends = !decided.decision.records().empty();
-    *place = std::move(decided.answer);
-    place->set_index((appends ? next : image.index()).value());
-    return std::move(decided.decision);
-  };
-  const auto finish_or_refuse = [&](auto decided, auto* place) -> proto::Decision {
-    if (!decided.failure.failed()) return finish(std::move(decided), place);
-    answer.Clear();
-    set_error(answer.mutable_error(), decided.failure);
-    return {};
-  };
-  switch (request.kind_case()) {
-    case AdminRequest::kCreateTopics:
-      return finish(decide_create_topics(image, request.create_topics(), random, limits),
-                    answer.mutable_create_topics());
-    case AdminRequest::kDeleteTopics:
-      return finish(decide_delete_topics(image, request.delete_topics(), limits),
-                    answer.mutable_delete_topics());
-    case AdminRequest::kAlterConfigs:
-      return finish(decide_alter_configs(image, request.alter_configs(), limits),
-                    answer.mutable_alter_configs());
-    case AdminRequest::kCreatePartitions:
-      return finish(decide_create_partitions(image, request.create_partitions(), random, limits),
-                    answer.mutable_create_partitions());
-    case AdminRequest::kElectLeaders:
-      return finish(decide_elect_leaders(image, request.elect_leaders(), limits),
-                    answer.mutable_elect_leaders());
-    case AdminRequest::kUnregisterBroker:
-      return finish_or_refuse(decide_unregister_broker(image, request.unregister_broker()),
-                              answer.mutable_unregister_broker());
-    case AdminRequest::kDrainBroker:
-      return finish_or_refuse(decide_drain_broker(image, request.drain_broker(), limits),
-                              answer.mutable_drain_broker());
-    default:
-      set_error(answer.mutable_error(), ErrorCode::kInvalidRequest,
-                "This controller does not know such a request.");
-      return {};
-  }
+  const Operation* operation = find_operation(request);
+  CHECK(operation != nullptr && operation->change != nullptr);
+  return operation->change({image, random, limits, next}, request, answer);
 }
 
 // What is left of a request to create topics.
@@ -88,18 +48,8 @@ void remember(const AdminRequest& request, const AdminAnswer& answer, proto::Dec
 }
 
 bool is_change(const AdminRequest& request) {
-  switch (request.kind_case()) {
-    case AdminRequest::kCreateTopics:
-    case AdminRequest::kDeleteTopics:
-    case AdminRequest::kAlterConfigs:
-    case AdminRequest::kCreatePartitions:
-    case AdminRequest::kElectLeaders:
-    case AdminRequest::kUnregisterBroker:
-    case AdminRequest::kDrainBroker:
-      return true;
-    default:
-      return false;
-  }
+  const Operation* operation = find_operation(request);
+  return operation != nullptr && operation->change != nullptr;
 }
 
 bool is_quorum_change(const AdminRequest& request) {
@@ -192,24 +142,13 @@ void Admin::change_quorum(const AdminRequest& request, Answered answered) {
 void Admin::question(const AdminRequest& request, Answered answered) {
   ledger_.read([this, request, answered = std::move(answered)](Fate fate) mutable {
     if (fate != Fate::kCommitted) return answered(without(fate));
-    const metadata::Image& image = ledger_.committed();
-    AdminAnswer answer;
-    switch (request.kind_case()) {
-      case AdminRequest::kDescribeTopics:
-        *answer.mutable_describe_topics() = describe_topics(image, request.describe_topics());
-        break;
-      case AdminRequest::kDescribeCluster:
-        *answer.mutable_describe_cluster() =
-            describe_cluster(image, brokers_.cluster_id(), self_,
-                             [this](Incarnation who) { return brokers_.view(who); });
-        break;
-      case AdminRequest::kDescribeConfigs:
-        *answer.mutable_describe_configs() = describe_configs(image, request.describe_configs());
-        break;
-      default:
-        answer =
-            failed({ErrorCode::kInvalidRequest, "This controller does not know such a request."});
+    const Operation* operation = find_operation(request);
+    if (operation == nullptr) {
+      return answered(
+          failed({ErrorCode::kInvalidRequest, "This controller does not know such a request."}));
     }
+    AdminAnswer answer;
+    operation->query({ledger_.committed(), brokers_, self_}, request, answer);
     answered(std::move(answer));
   });
 }

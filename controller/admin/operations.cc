@@ -1,0 +1,95 @@
+#include "controller/admin/operations.h"
+
+#include <glog/logging.h>
+
+#include "controller/admin/describe.h"
+#include "controller/decide/configs.h"
+#include "controller/decide/create_partitions.h"
+#include "controller/decide/create_topics.h"
+#include "controller/decide/delete_topics.h"
+#include "controller/decide/elect_leaders.h"
+#include "controller/decide/retire_broker.h"
+
+namespace barnabas::controller {
+
+const Operation* find_operation(const proto::AdminRequest& request) {
+  for (const Operation& operation : kOperations) {
+    if (operation.kind != request.kind_case()) continue;
+    CHECK((operation.change == nullptr) != (operation.query == nullptr));
+    return &operation;
+  }
+  return nullptr;
+}
+
+proto::Decision handle_create_topics(const ChangeContext& context,
+                                     const proto::AdminRequest& request,
+                                     proto::AdminAnswer& answer) {
+  return context.finish(
+      decide_create_topics(context.image, request.create_topics(), context.random, context.limits),
+      answer.mutable_create_topics());
+}
+
+proto::Decision handle_delete_topics(const ChangeContext& context,
+                                     const proto::AdminRequest& request,
+                                     proto::AdminAnswer& answer) {
+  return context.finish(
+      decide_delete_topics(context.image, request.delete_topics(), context.limits),
+      answer.mutable_delete_topics());
+}
+
+proto::Decision handle_alter_configs(const ChangeContext& context,
+                                     const proto::AdminRequest& request,
+                                     proto::AdminAnswer& answer) {
+  return context.finish(
+      decide_alter_configs(context.image, request.alter_configs(), context.limits),
+      answer.mutable_alter_configs());
+}
+
+proto::Decision handle_create_partitions(const ChangeContext& context,
+                                         const proto::AdminRequest& request,
+                                         proto::AdminAnswer& answer) {
+  return context.finish(decide_create_partitions(context.image, request.create_partitions(),
+                                                 context.random, context.limits),
+                        answer.mutable_create_partitions());
+}
+
+proto::Decision handle_elect_leaders(const ChangeContext& context,
+                                     const proto::AdminRequest& request,
+                                     proto::AdminAnswer& answer) {
+  return context.finish(
+      decide_elect_leaders(context.image, request.elect_leaders(), context.limits),
+      answer.mutable_elect_leaders());
+}
+
+proto::Decision handle_unregister_broker(const ChangeContext& context,
+                                         const proto::AdminRequest& request,
+                                         proto::AdminAnswer& answer) {
+  return context.finish(decide_unregister_broker(context.image, request.unregister_broker()),
+                        answer.mutable_unregister_broker(), answer);
+}
+
+proto::Decision handle_drain_broker(const ChangeContext& context,
+                                    const proto::AdminRequest& request,
+                                    proto::AdminAnswer& answer) {
+  return context.finish(decide_drain_broker(context.image, request.drain_broker(), context.limits),
+                        answer.mutable_drain_broker(), answer);
+}
+
+void handle_describe_topics(const QueryContext& context, const proto::AdminRequest& request,
+                            proto::AdminAnswer& answer) {
+  *answer.mutable_describe_topics() = describe_topics(context.image, request.describe_topics());
+}
+
+void handle_describe_cluster(const QueryContext& context, const proto::AdminRequest& /*request*/,
+                             proto::AdminAnswer& answer) {
+  *answer.mutable_describe_cluster() =
+      describe_cluster(context.image, context.brokers.cluster_id(), context.self,
+                       [&](Incarnation who) { return context.brokers.view(who); });
+}
+
+void handle_describe_configs(const QueryContext& context, const proto::AdminRequest& request,
+                             proto::AdminAnswer& answer) {
+  *answer.mutable_describe_configs() = describe_configs(context.image, request.describe_configs());
+}
+
+}  // namespace barnabas::controller

@@ -1,0 +1,87 @@
+// The table of admin operations and their handlers. Admin takes care of leadership, retries and
+// commits. Operations on the quorum itself are in quorum_changes.h.
+
+#pragma once
+
+#include <utility>
+
+#include "common/random.h"
+#include "controller/brokers/brokers.h"
+#include "controller/decide/decided.h"
+#include "metadata/image.h"
+#include "proto/admin.pb.h"
+
+namespace barnabas::controller {
+
+struct ChangeContext {
+  const metadata::Image& image;  // includes decisions that are not committed yet
+  Random& random;
+  const Limits& limits;
+  LogIndex next;  // the log index that this decision will get
+
+  // Moves the response into `field`, sets its `index`, and returns the records to commit.
+  template <class Answer>
+  proto::Decision finish(Decided<Answer> decided, Answer* field) const {
+    *field = std::move(decided.answer);
+    field->set_index((decided.decision.records().empty() ? image.index() : next).value());
+    return std::move(decided.decision);
+  }
+  // The same, but a refusal replaces all of `answer` with the error.
+  template <class Answer>
+  proto::Decision finish(DecidedOrRefused<Answer> decided, Answer* field,
+                         proto::AdminAnswer& answer) const {
+    if (!decided.failure.failed()) return finish<Answer>(std::move(decided), field);
+    answer.Clear();
+    set_error(answer.mutable_error(), decided.failure);
+    return {};
+  }
+};
+
+struct QueryContext {
+  const metadata::Image& image;  // committed state
+  const Brokers& brokers;
+  ControllerId self;
+};
+
+// Fills the response and returns the records to commit. It must change no state itself. The
+// response is sent after the commit, and a retry gets the same response.
+using ChangeHandler = proto::Decision(const ChangeContext&, const proto::AdminRequest&,
+                                      proto::AdminAnswer&);
+// Fills the response. Runs after a read-index round.
+using QueryHandler = void(const QueryContext&, const proto::AdminRequest&, proto::AdminAnswer&);
+
+// Exactly one handler is set.
+struct Operation {
+  proto::AdminRequest::KindCase kind;
+  ChangeHandler* change = nullptr;
+  QueryHandler* query = nullptr;
+};
+
+ChangeHandler handle_create_topics;
+ChangeHandler handle_delete_topics;
+ChangeHandler handle_alter_configs;
+ChangeHandler handle_create_partitions;
+ChangeHandler handle_elect_leaders;
+ChangeHandler handle_unregister_broker;
+ChangeHandler handle_drain_broker;
+QueryHandler handle_describe_topics;
+QueryHandler handle_describe_cluster;
+QueryHandler handle_describe_configs;
+
+inline constexpr Operation kOperations[] = {
+    {.kind = proto::AdminRequest::kCreateTopics, .change = handle_create_topics},
+    {.kind = proto::AdminRequest::kDeleteTopics, .change = handle_delete_topics},
+    {.kind = proto::AdminRequest::kAlterConfigs, .change = handle_alter_configs},
+    {.kind = proto::AdminRequest::kCreatePartitions, .change = handle_create_partitions},
+    {.kind = proto::AdminRequest::kElectLeaders, .change = handle_elect_leaders},
+    {.kind = proto::AdminRequest::kUnregisterBroker, .change = handle_unregister_broker},
+    {.kind = proto::AdminRequest::kDrainBroker, .change = handle_drain_broker},
+    {.kind = proto::AdminRequest::kDescribeTopics, .query = handle_describe_topics},
+    {.kind = proto::AdminRequest::kDescribeCluster, .query = handle_describe_cluster},
+    {.kind = proto::AdminRequest::kDescribeConfigs, .query = handle_describe_configs},
+};
+
+// nullptr if the request is not in the table.
+const Operation* find_operation(const proto::AdminRequest& request);
+
+}  // namespace barnabas::controller
