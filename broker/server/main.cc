@@ -19,7 +19,7 @@
 #include "common/process/process.h"
 #include "common/process/service_manager.h"
 
-DEFINE_string(config, "", "Properties file of this broker.");
+DEFINE_string(config, "", "Path to the broker's properties file.");
 
 namespace barnabas::broker {
 namespace {
@@ -88,7 +88,7 @@ int run(const std::string& file) {
 int main(int argc, char** argv) {
   barnabas::occupy_standard_files();
   barnabas::block_stop_signals();
-  gflags::SetUsageMessage("stores and serves records: barnabas-broker --config=FILE");
+  gflags::SetUsageMessage("Runs a broker. Usage: barnabas-broker --config=FILE");
   gflags::ParseCommandLineFlags(&argc, &argv, /*remove_flags=*/true);
   return barnabas::broker::run(FLAGS_config);
 }

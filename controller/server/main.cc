@@ -17,7 +17,7 @@
 #include "controller/server/config.h"
 #include "controller/server/process.h"
 
-DEFINE_string(config, "", "Properties file of this controller.");
+DEFINE_string(config, "", "Path to the controller's properties file.");
 
 namespace barnabas::controller {
 namespace {
@@ -90,7 +90,7 @@ int run(const std::string& file) {
 int main(int argc, char** argv) {
   barnabas::occupy_standard_files();
   barnabas::block_stop_signals();
-  gflags::SetUsageMessage("rules a cluster: barnabas-controller --config=FILE");
+  gflags::SetUsageMessage("Runs a controller. Usage: barnabas-controller --config=FILE");
   gflags::ParseCommandLineFlags(&argc, &argv, /*remove_flags=*/true);
   return barnabas::controller::run(FLAGS_config);
 }
