@@ -1,10 +1,17 @@
-#include "cli/command_line.h"
+#include "cli/framework/command_line.h"
 
 #include <gtest/gtest.h>
 
 #include <map>
 
-#include "cli/completion_words.h"
+#include "cli/commands/config/config_verbs.h"
+#include "cli/commands/group/group_verbs.h"
+#include "cli/commands/node/node_verbs.h"
+#include "cli/commands/quorum/quorum_verbs.h"
+#include "cli/commands/records/streams.h"
+#include "cli/commands/table.h"
+#include "cli/commands/topic/topic_verbs.h"
+#include "cli/framework/completion_words.h"
 
 namespace barnabas::cli {
 namespace {
@@ -12,7 +19,7 @@ namespace {
 Parsed parsed(const std::vector<std::string>& words,
               const std::map<std::string, std::string>& variables = {}) {
   return parse(
-      words,
+      kCommands, words,
       [&](const std::string& name) -> std::optional<std::string> {
         const auto found = variables.find(name);
         if (found == variables.end()) return std::nullopt;
@@ -39,22 +46,29 @@ TEST(CommandLine, TakesTopicCreateWithAllThatBelongsToIt) {
   const CommandLine line =
       understood({"topic", "create", "a", "b", "-p", "3", "-r", "2", "-c", "retention.ms=5", "-c",
                   "x=y=z", "--if-not-exists", "--validate-only"});
-  EXPECT_EQ(line.verb, Verb::kTopicCreate);
-  EXPECT_EQ(line.create.names, (std::vector<std::string>{"a", "b"}));
-  EXPECT_EQ(line.create.partitions, 3);
-  EXPECT_EQ(line.create.replicas, 2);
-  ASSERT_EQ(line.create.configs.size(), 2U);
-  EXPECT_EQ(line.create.configs[1], std::make_pair(std::string("x"), std::string("y=z")));
-  EXPECT_TRUE(line.create.if_not_exists);
-  EXPECT_TRUE(line.create.validate_only);
+  EXPECT_EQ(line.path, "topic create");
+  EXPECT_EQ(line.command->stored<TopicCreateOptions>().names, (std::vector<std::string>{"a", "b"}));
+  EXPECT_EQ(line.command->stored<TopicCreateOptions>().partitions, 3);
+  EXPECT_EQ(line.command->stored<TopicCreateOptions>().replicas, 2);
+  ASSERT_EQ(line.command->stored<TopicCreateOptions>().configs.size(), 2U);
+  EXPECT_EQ(line.command->stored<TopicCreateOptions>().configs[1],
+            std::make_pair(std::string("x"), std::string("y=z")));
+  EXPECT_TRUE(line.command->stored<TopicCreateOptions>().if_not_exists);
+  EXPECT_TRUE(line.command->stored<TopicCreateOptions>().validate_only);
 }
 
 TEST(CommandLine, NamesAndNumbersAreWhatTheyLookLike) {
-  EXPECT_EQ(understood({"topic", "delete", "[a,b]", "[c]", "d"}).remove.names,
+  EXPECT_EQ(understood({"topic", "delete", "[a,b]", "[c]", "d"})
+                .command->stored<TopicDeleteOptions>()
+                .names,
             (std::vector<std::string>{"[a,b]", "[c]", "d"}));
-  EXPECT_EQ(understood({"topic", "create", "a", "-p", "010"}).create.partitions, 10);
-  EXPECT_EQ(understood({"quorum", "remove", "08"}).quorum.id, 8);
-  EXPECT_EQ(understood({"consume", "a", "-f", "[%v]"}).consume.layout, "[%v]");
+  EXPECT_EQ(understood({"topic", "create", "a", "-p", "010"})
+                .command->stored<TopicCreateOptions>()
+                .partitions,
+            10);
+  EXPECT_EQ(understood({"quorum", "remove", "08"}).command->stored<QuorumOptions>().id, 8);
+  EXPECT_EQ(understood({"consume", "a", "-f", "[%v]"}).command->stored<ConsumeOptions>().layout,
+            "[%v]");
 }
 
 TEST(CommandLine, WatchIsForVerbsThatOnlyShow) {
@@ -81,7 +95,8 @@ TEST(CommandLine, WatchIsForVerbsThatOnlyShow) {
 TEST(CommandLine, TakesAnAssignmentPerPartition) {
   const CommandLine line =
       understood({"topic", "create", "a", "--assign", "1=2,3", "--assign", "0=1,2"});
-  EXPECT_EQ(line.create.assignment, (std::vector<std::vector<int32_t>>{{1, 2}, {2, 3}}));
+  EXPECT_EQ(line.command->stored<TopicCreateOptions>().assignment,
+            (std::vector<std::vector<int32_t>>{{1, 2}, {2, 3}}));
 }
 
 TEST(CommandLine, TakesGlobalFlagsBeforeAndAfterTheVerb) {
@@ -90,7 +105,7 @@ TEST(CommandLine, TakesGlobalFlagsBeforeAndAfterTheVerb) {
         std::vector<std::string>{"topic", "list", "-q", "--format", "json"},
         std::vector<std::string>{"topic", "list", "--quiet", "--format=json"}}) {
     const CommandLine line = understood(words);
-    EXPECT_EQ(line.verb, Verb::kTopicList);
+    EXPECT_EQ(line.path, "topic list");
     EXPECT_EQ(line.common.format, Format::kJson);
     EXPECT_TRUE(line.common.quiet);
   }
@@ -100,82 +115,102 @@ TEST(CommandLine, TakesConsumeAndProduce) {
   const CommandLine consume =
       understood({"consume", "board", "-o", "-10", "-n", "5", "--exit-at-end", "-f", "%k %v\\n",
                   "-X", "fetch.wait.max.ms=10", "--bootstrap", "h:1"});
-  EXPECT_EQ(consume.consume.from.kind, Position::Kind::kLast);
-  EXPECT_EQ(consume.consume.from.value, 10);
-  EXPECT_EQ(consume.consume.count, 5);
-  EXPECT_TRUE(consume.consume.exit_at_end);
-  EXPECT_EQ(consume.consume.stream.bootstrap, "h:1");
-  ASSERT_EQ(consume.consume.stream.properties.size(), 1U);
+  EXPECT_EQ(consume.command->stored<ConsumeOptions>().from.kind, Position::Kind::kLast);
+  EXPECT_EQ(consume.command->stored<ConsumeOptions>().from.value, 10);
+  EXPECT_EQ(consume.command->stored<ConsumeOptions>().count, 5);
+  EXPECT_TRUE(consume.command->stored<ConsumeOptions>().exit_at_end);
+  EXPECT_EQ(consume.command->stored<ConsumeOptions>().stream.connection.bootstrap, "h:1");
+  ASSERT_EQ(consume.command->stored<ConsumeOptions>().stream.properties.size(), 1U);
   const CommandLine produce =
       understood({"produce", "board", "-k", ":", "-z", "zstd", "--acks", "1"});
-  EXPECT_EQ(produce.produce.key_separator, ":");
-  EXPECT_EQ(produce.produce.codec, "zstd");
-  EXPECT_EQ(produce.produce.acks, "1");
+  EXPECT_EQ(produce.command->stored<ProduceOptions>().key_separator, ":");
+  EXPECT_EQ(produce.command->stored<ProduceOptions>().codec, "zstd");
+  EXPECT_EQ(produce.command->stored<ProduceOptions>().acks, "1");
 }
 
 TEST(CommandLine, TakesTheVerbsOnTopics) {
   const CommandLine alter =
       understood({"topic", "alter", "a", "b", "-c", "retention.ms=5", "--unset", "cleanup.policy"});
-  EXPECT_EQ(alter.verb, Verb::kTopicAlter);
-  EXPECT_EQ(alter.alter.names, (std::vector<std::string>{"a", "b"}));
-  EXPECT_EQ(alter.alter.configs[0].second, "5");
-  EXPECT_EQ(alter.alter.unset, (std::vector<std::string>{"cleanup.policy"}));
-  EXPECT_EQ(understood({"topic", "add-partitions", "a", "--add", "3"}).add_partitions.more, 3);
-  EXPECT_EQ(understood({"topic", "add-partitions", "a", "-p", "6"}).add_partitions.total, 6);
+  EXPECT_EQ(alter.path, "topic alter");
+  EXPECT_EQ(alter.command->stored<TopicAlterOptions>().names, (std::vector<std::string>{"a", "b"}));
+  EXPECT_EQ(alter.command->stored<TopicAlterOptions>().configs[0].second, "5");
+  EXPECT_EQ(alter.command->stored<TopicAlterOptions>().unset,
+            (std::vector<std::string>{"cleanup.policy"}));
+  EXPECT_EQ(understood({"topic", "add-partitions", "a", "--add", "3"})
+                .command->stored<AddPartitionsOptions>()
+                .more,
+            3);
+  EXPECT_EQ(understood({"topic", "add-partitions", "a", "-p", "6"})
+                .command->stored<AddPartitionsOptions>()
+                .total,
+            6);
   const CommandLine trim = understood({"topic", "trim", "a:0,2", "--before", "-10", "--dry-run"});
-  EXPECT_EQ(trim.trim.topic.topic, "a");
-  EXPECT_EQ(trim.trim.topic.partitions, (std::vector<int32_t>{0, 2}));
-  EXPECT_EQ(trim.trim.before.kind, Position::Kind::kLast);
-  EXPECT_EQ(trim.trim.before.value, 10);
-  EXPECT_TRUE(trim.trim.dry_run);
+  EXPECT_EQ(trim.command->stored<TopicTrimOptions>().topic.topic, "a");
+  EXPECT_EQ(trim.command->stored<TopicTrimOptions>().topic.partitions,
+            (std::vector<int32_t>{0, 2}));
+  EXPECT_EQ(trim.command->stored<TopicTrimOptions>().before.kind, Position::Kind::kLast);
+  EXPECT_EQ(trim.command->stored<TopicTrimOptions>().before.value, 10);
+  EXPECT_TRUE(trim.command->stored<TopicTrimOptions>().dry_run);
 }
 
 TEST(CommandLine, TakesTheVerbsOnGroups) {
-  EXPECT_EQ(understood({"group", "list", "--state", "Empty"}).group_list.states[0], "Empty");
-  EXPECT_EQ(understood({"group", "lag", "g"}).groups.names[0], "g");
+  EXPECT_EQ(understood({"group", "list", "--state", "Empty"})
+                .command->stored<GroupListOptions>()
+                .states[0],
+            "Empty");
+  EXPECT_EQ(understood({"group", "lag", "g"}).command->stored<GroupNames>().names[0], "g");
   const CommandLine seek = understood(
       {"group", "seek", "g", "--topic", "a", "--topic", "b:1", "--to", "-5", "--execute"});
-  EXPECT_EQ(seek.seek.group, "g");
-  ASSERT_EQ(seek.seek.topics.size(), 2U);
-  EXPECT_EQ(seek.seek.topics[1].partitions, (std::vector<int32_t>{1}));
-  EXPECT_EQ(seek.seek.to.kind, Position::Kind::kShift);
-  EXPECT_EQ(seek.seek.to.value, -5);
-  EXPECT_TRUE(seek.seek.execute);
+  EXPECT_EQ(seek.command->stored<GroupSeekOptions>().group, "g");
+  ASSERT_EQ(seek.command->stored<GroupSeekOptions>().topics.size(), 2U);
+  EXPECT_EQ(seek.command->stored<GroupSeekOptions>().topics[1].partitions,
+            (std::vector<int32_t>{1}));
+  EXPECT_EQ(seek.command->stored<GroupSeekOptions>().to.kind, Position::Kind::kShift);
+  EXPECT_EQ(seek.command->stored<GroupSeekOptions>().to.value, -5);
+  EXPECT_TRUE(seek.command->stored<GroupSeekOptions>().execute);
   const auto to = [](const std::string& place) {
-    return understood({"group", "seek", "g", "--to", place}).seek.to;
+    return understood({"group", "seek", "g", "--to", place}).command->stored<GroupSeekOptions>().to;
   };
   EXPECT_EQ(to("+7").kind, Position::Kind::kShift);
   EXPECT_EQ(to("+7").value, 7);
   EXPECT_EQ(to("7").kind, Position::Kind::kOffset);
   EXPECT_EQ(to("start").kind, Position::Kind::kStart);
   EXPECT_EQ(to("@-1s").value, 999'999'000);
-  EXPECT_FALSE(understood({"group", "seek", "g", "--to", "end", "--dry-run"}).seek.execute);
-  EXPECT_EQ(understood({"group", "offset-delete", "g", "--topic", "t"}).offset_delete.group, "g");
+  EXPECT_FALSE(understood({"group", "seek", "g", "--to", "end", "--dry-run"})
+                   .command->stored<GroupSeekOptions>()
+                   .execute);
+  EXPECT_EQ(understood({"group", "offset-delete", "g", "--topic", "t"})
+                .command->stored<OffsetDeleteOptions>()
+                .group,
+            "g");
 }
 
 TEST(CommandLine, TakesTheVerbsOnNodesAndSettings) {
-  EXPECT_EQ(understood({"node", "drain", "3"}).node.node, 3);
+  EXPECT_EQ(understood({"node", "drain", "3"}).command->stored<NodeOptions>().node, 3);
   EXPECT_EQ(understood({"node", "drain", "3"}).common.timeout, std::chrono::minutes(1));
-  EXPECT_FALSE(understood({"node", "drain", "3", "--no-wait"}).node.wait);
+  EXPECT_FALSE(understood({"node", "drain", "3", "--no-wait"}).command->stored<NodeOptions>().wait);
   const CommandLine set =
       understood({"config", "set", "--topic", "t", "a=1", "b=x=y", "--unset", "c"});
-  EXPECT_EQ(set.config.targets[0].kind, ConfigTarget::Kind::kTopic);
-  EXPECT_EQ(set.config.changes[1].second, "x=y");
-  EXPECT_EQ(set.config.unset[0], "c");
+  EXPECT_EQ(set.command->stored<ConfigOptions>().targets[0].kind, ConfigTarget::Kind::kTopic);
+  EXPECT_EQ(set.command->stored<ConfigOptions>().changes[1].second, "x=y");
+  EXPECT_EQ(set.command->stored<ConfigOptions>().unset[0], "c");
   const CommandLine told =
       understood({"config", "set", "--node", "1", "advertised=broker.lan:9093"});
-  EXPECT_EQ(told.config.changes[0].first, "advertised.listeners");
-  EXPECT_EQ(told.config.changes[0].second, "broker.lan:9093");
-  EXPECT_EQ(understood({"config", "explain", "advertised"}).word, "advertised.listeners");
+  EXPECT_EQ(told.command->stored<ConfigOptions>().changes[0].first, "advertised.listeners");
+  EXPECT_EQ(told.command->stored<ConfigOptions>().changes[0].second, "broker.lan:9093");
+  EXPECT_EQ(understood({"config", "explain", "advertised"}).command->stored<std::string>(),
+            "advertised.listeners");
   const CommandLine back = understood({"config", "set", "--node", "1", "--unset", "advertised"});
-  EXPECT_EQ(back.config.unset[0], "advertised.listeners");
+  EXPECT_EQ(back.command->stored<ConfigOptions>().unset[0], "advertised.listeners");
   const CommandLine diff = understood({"config", "diff", "--node", "1", "--node", "2"});
-  ASSERT_EQ(diff.config.targets.size(), 2U);
-  EXPECT_EQ(diff.config.targets[1].name, "2");
-  EXPECT_EQ(understood({"config", "get", "--cluster", "k"}).config.keys[0], "k");
-  EXPECT_EQ(understood({"explain", "19"}).word, "19");
-  EXPECT_EQ(understood({"explain", "-1"}).word, "-1");
-  EXPECT_EQ(understood({"completion", "zsh"}).word, "zsh");
+  ASSERT_EQ(diff.command->stored<ConfigOptions>().targets.size(), 2U);
+  EXPECT_EQ(diff.command->stored<ConfigOptions>().targets[1].name, "2");
+  EXPECT_EQ(
+      understood({"config", "get", "--cluster", "k"}).command->stored<ConfigOptions>().keys[0],
+      "k");
+  EXPECT_EQ(understood({"explain", "19"}).command->stored<std::string>(), "19");
+  EXPECT_EQ(understood({"explain", "-1"}).command->stored<std::string>(), "-1");
+  EXPECT_EQ(understood({"completion", "zsh"}).command->stored<std::string>(), "zsh");
 }
 
 TEST(CommandLine, TakesEachForm) {
@@ -188,7 +223,7 @@ TEST(CommandLine, TakesEachForm) {
 }
 
 std::vector<std::string> completed(const std::vector<std::string>& words) {
-  return completion_of(words).words;
+  return completion_of(kCommands, words).words;
 }
 
 TEST(Completion, KnowsVerbsFlagsAndFixedValues) {
@@ -221,21 +256,26 @@ TEST(Completion, KnowsWhatKindOfNameComesNext) {
       {{"quorum", "transfer", "--to", ""}, Names::kControllers},
   };
   for (const auto& [words, kind] : cases) {
-    EXPECT_EQ(completion_of(words).names, kind) << words.front() << " ... " << words.back();
+    EXPECT_EQ(completion_of(kCommands, words).names, kind)
+        << words.front() << " ... " << words.back();
   }
-  EXPECT_EQ(completion_of({"config", "set", "--topic", "t", "reten"}).behind, "=");
-  EXPECT_EQ(completion_of({"config", "set", "--topic", "t", "reten"}).begun, "reten");
+  EXPECT_EQ(completion_of(kCommands, {"config", "set", "--topic", "t", "reten"}).behind, "=");
+  EXPECT_EQ(completion_of(kCommands, {"config", "set", "--topic", "t", "reten"}).begun, "reten");
 }
 
 TEST(CommandLine, FindsTheClusterInTheEnvironmentUnlessItIsNamed) {
   const std::map<std::string, std::string> variables = {{"BARNABAS_CONTROLLERS", "a:1, b:2"},
                                                         {"BARNABAS_BROKERS", "c:3"}};
-  EXPECT_EQ(parsed({"topic", "list"}, variables).line->common.controllers,
+  EXPECT_EQ(parsed({"topic", "list"}, variables).line->common.connection.controllers,
             (std::vector<std::string>{"a:1", "b:2"}));
-  EXPECT_EQ(parsed({"topic", "list", "--controllers", "d:4"}, variables).line->common.controllers,
+  EXPECT_EQ(parsed({"topic", "list", "--controllers", "d:4"}, variables)
+                .line->common.connection.controllers,
             (std::vector<std::string>{"d:4"}));
-  EXPECT_EQ(parsed({"consume", "t"}, variables).line->consume.stream.bootstrap, "c:3");
-  EXPECT_EQ(parsed({"topic", "list"}).line->common.controllers.size(), 3U);
+  EXPECT_EQ(parsed({"consume", "t"}, variables)
+                .line->command->stored<ConsumeOptions>()
+                .stream.connection.bootstrap,
+            "c:3");
+  EXPECT_EQ(parsed({"topic", "list"}).line->common.connection.controllers.size(), 3U);
 }
 
 TEST(CommandLine, GivesEachVerbATimeThatSuitsIt) {
@@ -337,17 +377,17 @@ TEST(CommandLine, HelpIsThatOfTheVerb) {
 }
 
 TEST(CommandLine, QuorumVerbsNameAControllerByItsIdAlone) {
-  EXPECT_EQ(understood({"quorum", "add", "4"}).quorum.id, 4);
+  EXPECT_EQ(understood({"quorum", "add", "4"}).command->stored<QuorumOptions>().id, 4);
   EXPECT_EQ(understood({"quorum", "add", "4"}).common.timeout, std::chrono::minutes(10));
   const CommandLine remove =
       understood({"quorum", "remove", "3", "--directory", "MDEyMzQ1Njc4OWFiY2RlZg"});
-  EXPECT_EQ(remove.verb, Verb::kQuorumRemove);
-  EXPECT_EQ(remove.quorum.directory, "0123456789abcdef");
-  EXPECT_EQ(understood({"quorum", "transfer"}).quorum.to, std::nullopt);
-  EXPECT_EQ(understood({"quorum", "transfer", "2"}).quorum.to, 2);
-  EXPECT_EQ(understood({"quorum", "transfer", "--to", "2"}).quorum.to, 2);
+  EXPECT_EQ(remove.path, "quorum remove");
+  EXPECT_EQ(remove.command->stored<QuorumOptions>().directory, "0123456789abcdef");
+  EXPECT_EQ(understood({"quorum", "transfer"}).command->stored<QuorumOptions>().to, std::nullopt);
+  EXPECT_EQ(understood({"quorum", "transfer", "2"}).command->stored<QuorumOptions>().to, 2);
+  EXPECT_EQ(understood({"quorum", "transfer", "--to", "2"}).command->stored<QuorumOptions>().to, 2);
   EXPECT_EQ(refused({"quorum", "transfer", "2", "--to", "3"}).exit, ExitCode::kUsage);
-  EXPECT_EQ(understood({"quorum", "replace", "3"}).verb, Verb::kQuorumReplace);
+  EXPECT_EQ(understood({"quorum", "replace", "3"}).path, "quorum replace");
 }
 
 TEST(CommandLine, ADirectoryIsTwentyTwoCharacters) {

@@ -2,14 +2,18 @@
 
 #include <gtest/gtest.h>
 
-#include "cli/command_line.h"
+#include "cli/commands/config/config_check.h"
+#include "cli/commands/dev/dev.h"
+#include "cli/commands/doctor/doctor.h"
+#include "cli/commands/table.h"
+#include "cli/framework/command_line.h"
 
 namespace barnabas::cli {
 namespace {
 
-Parsed parsed(const std::vector<std::string>& words, const std::string& brokers = "") {
+Parsed parse_local(const std::vector<std::string>& words, const std::string& brokers = "") {
   return parse(
-      words,
+      kCommands, words,
       [&](const std::string& name) -> std::optional<std::string> {
         if (name == "BARNABAS_BROKERS" && !brokers.empty()) return brokers;
         return std::nullopt;
@@ -18,20 +22,20 @@ Parsed parsed(const std::vector<std::string>& words, const std::string& brokers 
 }
 
 TEST(DevWords, NothingHasToBeSaid) {
-  const Parsed none = parsed({"dev"});
+  const Parsed none = parse_local({"dev"});
   ASSERT_TRUE(none.line.has_value());
-  EXPECT_EQ(none.line->verb, Verb::kDev);
-  EXPECT_FALSE(none.line->dev.nodes.has_value());
-  EXPECT_FALSE(none.line->dev.command.has_value());
-  EXPECT_TRUE(none.line->dev.directory.empty());
+  EXPECT_EQ(none.line->path, "dev");
+  EXPECT_FALSE(none.line->command->stored<DevOptions>().nodes.has_value());
+  EXPECT_FALSE(none.line->command->stored<DevOptions>().command.has_value());
+  EXPECT_TRUE(none.line->command->stored<DevOptions>().directory.empty());
 }
 
 TEST(DevWords, EverythingCanBeSaid) {
-  const Parsed all =
-      parsed({"dev", "--nodes", "3", "--exec", "pytest -q", "--dir", "/d", "--fresh", "--any-port",
-              "--kafka-port", "19092", "--controller-port", "19640", "-X", "broker.rack=a"});
+  const Parsed all = parse_local({"dev", "--nodes", "3", "--exec", "pytest -q", "--dir", "/d",
+                                  "--fresh", "--any-port", "--kafka-port", "19092",
+                                  "--controller-port", "19640", "-X", "broker.rack=a"});
   ASSERT_TRUE(all.line.has_value());
-  const DevOptions& options = all.line->dev;
+  const DevOptions& options = all.line->command->stored<DevOptions>();
   EXPECT_EQ(options.nodes, 3);
   EXPECT_EQ(options.command, "pytest -q");
   EXPECT_EQ(options.directory, "/d");
@@ -43,25 +47,39 @@ TEST(DevWords, EverythingCanBeSaid) {
 }
 
 TEST(DevWords, APortIsAPort) {
-  EXPECT_TRUE(parsed({"dev", "--kafka-port", "0"}).problem.has_value());
-  EXPECT_TRUE(parsed({"dev", "--kafka-port", "70000"}).problem.has_value());
-  EXPECT_TRUE(parsed({"dev", "--nodes", "many"}).problem.has_value());
+  EXPECT_TRUE(parse_local({"dev", "--kafka-port", "0"}).problem.has_value());
+  EXPECT_TRUE(parse_local({"dev", "--kafka-port", "70000"}).problem.has_value());
+  EXPECT_TRUE(parse_local({"dev", "--nodes", "many"}).problem.has_value());
 }
 
 TEST(DoctorWords, AnAddressIsTypedOrInTheEnvironmentOrTheUsualOne) {
-  EXPECT_EQ(parsed({"doctor", "h:1"}).line->doctor.bootstrap, "h:1");
-  EXPECT_EQ(parsed({"doctor", "h:1"}, "e:2").line->doctor.bootstrap, "h:1");
-  EXPECT_EQ(parsed({"doctor"}, "e:2").line->doctor.bootstrap, "e:2");
-  EXPECT_EQ(parsed({"doctor"}).line->doctor.bootstrap, "localhost:9092");
-  EXPECT_EQ(parsed({"doctor", "--timeout", "1s"}).line->doctor.timeout.count(), 1000);
+  EXPECT_EQ(
+      parse_local({"doctor", "h:1"}).line->command->stored<DoctorOptions>().connection.bootstrap,
+      "h:1");
+  EXPECT_EQ(parse_local({"doctor", "h:1"}, "e:2")
+                .line->command->stored<DoctorOptions>()
+                .connection.bootstrap,
+            "h:1");
+  EXPECT_EQ(
+      parse_local({"doctor"}, "e:2").line->command->stored<DoctorOptions>().connection.bootstrap,
+      "e:2");
+  EXPECT_EQ(parse_local({"doctor"}).line->command->stored<DoctorOptions>().connection.bootstrap,
+            "localhost:9092");
+  EXPECT_EQ(parse_local({"doctor", "--timeout", "1s"})
+                .line->command->stored<DoctorOptions>()
+                .timeout.count(),
+            1000);
 }
 
 TEST(ConfigCheckWords, AFileIsNeededAndARoleIsOneOfTwo) {
-  EXPECT_EQ(parsed({"config", "check", "f"}).line->config_check.file, "f");
-  EXPECT_EQ(parsed({"config", "check", "f", "--role", "controller"}).line->config_check.role,
+  EXPECT_EQ(parse_local({"config", "check", "f"}).line->command->stored<ConfigCheckOptions>().file,
+            "f");
+  EXPECT_EQ(parse_local({"config", "check", "f", "--role", "controller"})
+                .line->command->stored<ConfigCheckOptions>()
+                .role,
             "controller");
-  EXPECT_TRUE(parsed({"config", "check"}).problem.has_value());
-  EXPECT_TRUE(parsed({"config", "check", "f", "--role", "king"}).problem.has_value());
+  EXPECT_TRUE(parse_local({"config", "check"}).problem.has_value());
+  EXPECT_TRUE(parse_local({"config", "check", "f", "--role", "king"}).problem.has_value());
 }
 
 }  // namespace

@@ -4,82 +4,22 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include <chrono>
 #include <cstdlib>
 #include <iostream>
-#include <thread>
 
-#include "cli/admin_client.h"
-#include "cli/admin_grpc.h"
-#include "cli/command_line.h"
-#include "cli/completion.h"
-#include "cli/config_check.h"
-#include "cli/dev.h"
-#include "cli/doctor.h"
-#include "cli/json_text.h"
+#include "cli/commands/table.h"
+#include "cli/framework/command_line.h"
+#include "cli/framework/run_verb.h"
 #include "cli/kafka_tools/tools.h"
-#include "cli/run_verb.h"
-#include "cli/watch.h"
 #include "common/process/process.h"
-#include "common/random.h"
-#include "common/uuid.h"
-#include "common/version.h"
 
 namespace barnabas::cli {
 namespace {
-
-Patience real_patience() {
-  return {[] {
-            return std::chrono::duration_cast<Milliseconds>(
-                std::chrono::steady_clock::now().time_since_epoch());
-          },
-          [](Milliseconds time) { std::this_thread::sleep_for(time); }};
-}
-
-int64_t wall_ms() {
-  return std::chrono::duration_cast<Milliseconds>(
-             std::chrono::system_clock::now().time_since_epoch())
-      .count();
-}
 
 std::optional<std::string> environment(const std::string& name) {
   const char* value = std::getenv(name.c_str());
   if (value == nullptr || *value == '\0') return std::nullopt;
   return value;
-}
-
-int version(const Output& output) {
-  if (output.data()) {
-    output.print_data(JsonObject().add("name", "barnabas").add("version", kVersion).text());
-  } else {
-    output.out << "barnabas " << kVersion << '\n';
-  }
-  return 0;
-}
-
-int run(CommandLine line, int64_t now_ms) {
-  const Output output = terminal_output(line.common.format, line.common.quiet, line.common.headers);
-  switch (line.verb) {  // what needs no controller
-    case Verb::kDev:
-      return dev(output, line.dev);
-    case Verb::kDoctor:
-      return doctor(output, line.doctor);
-    case Verb::kConfigCheck:
-      return config_check(output, line.config_check);
-    default:
-      break;
-  }
-  if (line.verb == Verb::kVersion) return version(output);
-  const Patience patience = real_patience();
-  if (line.verb == Verb::kComplete) line.common.timeout = kCompletionTime;
-  AdminClient client(line.common.controllers, dial_grpc, patience,
-                     Uuid::make(*system_random()).bytes(), line.common.timeout);
-  if (line.common.watch) {
-    return watch(output, patience, [&](const Output& picture) {
-      return run_verb(client, {patience, wall_ms()}, picture, line);
-    });
-  }
-  return run_verb(client, {patience, now_ms}, output, line);
 }
 
 // Called by the name of one of Kafka's own tools, or with that name as the first word.
@@ -111,8 +51,8 @@ int start(int argc, char** argv) {
   signal(SIGPIPE, SIG_IGN);
   if (const auto code = kafka_tool(argc, argv)) return *code;
   const int64_t now_ms = wall_ms();
-  Parsed parsed = parse({argv + 1, argv + argc}, environment, now_ms);
-  if (parsed.line.has_value()) return run(std::move(*parsed.line), now_ms);
+  Parsed parsed = parse(kCommands, {argv + 1, argv + argc}, environment, now_ms);
+  if (parsed.line.has_value()) return run_verb(*parsed.line, now_ms);
   if (!parsed.problem.has_value()) {
     std::cout << parsed.help;
     return 0;

@@ -1,6 +1,6 @@
-#include "cli/problem.h"
-
 #include <gtest/gtest.h>
+
+#include "cli/output/problem_text.h"
 
 namespace barnabas::cli {
 namespace {

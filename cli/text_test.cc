@@ -2,13 +2,14 @@
 
 #include <gtest/gtest.h>
 
-#include "cli/data_text.h"
-#include "cli/duration.h"
-#include "cli/input_layout.h"
-#include "cli/json_text.h"
-#include "cli/nearest.h"
-#include "cli/record_layout.h"
-#include "cli/table.h"
+#include "cli/commands/records/input_layout.h"
+#include "cli/framework/options.h"
+#include "cli/output/data_text.h"
+#include "cli/output/duration.h"
+#include "cli/output/json_text.h"
+#include "cli/output/nearest.h"
+#include "cli/output/record_layout.h"
+#include "cli/output/table.h"
 
 namespace barnabas::cli {
 namespace {

@@ -1,6 +1,6 @@
 // A verb that is shown again and again: on a terminal in its place, elsewhere one after the other.
 
-#include "cli/watch.h"
+#include "cli/framework/watch.h"
 
 #include <gtest/gtest.h>
 

@@ -10,13 +10,13 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kPurpose[] = "Shows which APIs, in which versions, each broker has.";
+constexpr char kBrokerApiVersionsPurpose[] = "Show the API versions that each broker supports.";
 
 std::string range(int16_t min, int16_t max) {
   return min == max ? absl::StrCat(min) : absl::StrCat(min, " to ", max);
 }
 
-std::vector<std::string> lines_of(const std::map<int16_t, wire::Versions>& apis) {
+std::vector<std::string> lines_of(const std::map<int16_t, client::Versions>& apis) {
   std::vector<std::string> out;
   for (const kafka::ApiInfo& api : kafka::all_apis()) {
     const auto key = static_cast<int16_t>(api.key);
@@ -26,7 +26,7 @@ std::vector<std::string> lines_of(const std::map<int16_t, wire::Versions>& apis)
       out.push_back(absl::StrCat(std::string(api.name), "(", key, "): UNSUPPORTED"));
       continue;
     }
-    const wire::Versions& spoken = found->second;
+    const client::Versions& spoken = found->second;
     const std::string use = spoken.min > api.max_version ? "unusable: node too new"
                             : spoken.max < api.min_version
                                 ? "unusable: node too old"
@@ -46,9 +46,10 @@ std::vector<std::string> lines_of(const std::map<int16_t, wire::Versions>& apis)
 int broker_api_versions(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = with_common({});
   const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kPurpose, streams)) return *code;
+  if (const auto code = settle(arguments, flags, kBrokerApiVersionsPurpose, streams)) return *code;
   if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kPurpose, flags);
+    return misuse(streams, "Missing required argument \"[bootstrap-server]\"",
+                  kBrokerApiVersionsPurpose, flags);
   }
   const auto cluster = find_cluster(*arguments);
   if (!cluster.ok()) {
@@ -56,10 +57,10 @@ int broker_api_versions(const std::vector<std::string>& words, Streams streams) 
     return 1;
   }
   int exit = 0;
-  for (const wire::Node& node : (*cluster)->nodes()) {
-    streams.out << to_string(node.at) << " (id: " << node.id
-                << " rack: " << node.rack.value_or("null") << " isFenced: false) -> ";
-    const auto connection = (*cluster)->broker(node.id);
+  for (const client::Node& node : (*cluster)->pool().nodes()) {
+    streams.out << node.endpoint << " (id: " << node.id << " rack: " << node.rack.value_or("null")
+                << " isFenced: false) -> ";
+    const auto connection = (*cluster)->pool().broker(node.id);
     if (!connection.ok()) {
       streams.out << "ERROR: " << connection.status().message() << '\n';
       exit = 1;

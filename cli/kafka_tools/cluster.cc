@@ -11,28 +11,29 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kPurpose[] =
-    "cluster-id, list-endpoints [--include-fenced-brokers], or unregister --id N.";
+constexpr char kClusterPurpose[] =
+    "Manage the cluster: cluster-id, list-endpoints [--include-fenced-brokers], or unregister --id "
+    "N.";
 
-absl::StatusOr<wire::Received<kafka::DescribeClusterResponse>> ask(wire::Cluster& cluster,
-                                                                   bool fenced) {
+absl::StatusOr<client::Received<kafka::DescribeClusterResponse>> ask(WireCluster& cluster,
+                                                                     bool fenced) {
   kafka::DescribeClusterRequest request;
   request.include_fenced_brokers = fenced;
-  auto answer = cluster.ask<kafka::DescribeClusterResponse>(request);
+  auto answer = cluster.pool().ask<kafka::DescribeClusterResponse>(request);
   if (answer.ok() && answer->body.error_code != 0) {
     return absl::UnavailableError(exception(answer->body.error_code, answer->body.error_message));
   }
   return answer;
 }
 
-absl::Status print_id(wire::Cluster& cluster, Streams streams) {
+absl::Status print_id(WireCluster& cluster, Streams streams) {
   const auto answer = ask(cluster, false);
   if (!answer.ok()) return answer.status();
   streams.out << "Cluster ID: " << answer->body.cluster_id << '\n';
   return absl::OkStatus();
 }
 
-absl::Status list_endpoints(wire::Cluster& cluster, bool fenced, Streams streams) {
+absl::Status list_endpoints(WireCluster& cluster, bool fenced, Streams streams) {
   const auto answer = ask(cluster, fenced);
   if (!answer.ok()) return answer.status();
   const auto& brokers = answer->body.brokers;
@@ -58,10 +59,10 @@ absl::Status list_endpoints(wire::Cluster& cluster, bool fenced, Streams streams
   return absl::OkStatus();
 }
 
-absl::Status unregister(wire::Cluster& cluster, int64_t id, Streams streams) {
+absl::Status unregister(WireCluster& cluster, int64_t id, Streams streams) {
   kafka::UnregisterBrokerRequest request;
   request.broker_id = static_cast<int32_t>(id);
-  const auto answer = cluster.ask<kafka::UnregisterBrokerResponse>(request);
+  const auto answer = cluster.pool().ask<kafka::UnregisterBrokerResponse>(request);
   if (!answer.ok()) return answer.status();
   if (answer->body.error_code != 0) {
     return absl::InternalError(exception(answer->body.error_code, answer->body.error_message));
@@ -70,7 +71,7 @@ absl::Status unregister(wire::Cluster& cluster, int64_t id, Streams streams) {
   return absl::OkStatus();
 }
 
-absl::Status run(const std::string& command, const Arguments& arguments, Streams streams) {
+absl::Status run_cluster(const std::string& command, const Arguments& arguments, Streams streams) {
   const auto id = arguments.number_or("id", -1);
   if (!id.ok()) return id.status();
   if (*id != static_cast<int32_t>(*id)) {
@@ -89,23 +90,23 @@ int cluster(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = with_common({
       {"config", Takes::kValue, "", "command-config"},
       {"c", Takes::kValue, "", "command-config"},
-      {"id", Takes::kValue, "With unregister: the broker"},
+      {"id", Takes::kValue, "Broker ID (with unregister)"},
       {"i", Takes::kValue, "", "id"},
-      {"include-fenced-brokers", Takes::kNothing, "With list-endpoints: also those"},
+      {"include-fenced-brokers", Takes::kNothing, "Include fenced brokers (with list-endpoints)"},
   });
   const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kPurpose, streams, 1)) return *code;
+  if (const auto code = settle(arguments, flags, kClusterPurpose, streams, 1)) return *code;
   const std::string command = arguments->rest().empty() ? "" : arguments->rest()[0];
   if (command != "cluster-id" && command != "list-endpoints" && command != "unregister") {
-    return misuse(streams, absl::StrCat("invalid choice: '", command, "'"), kPurpose, flags);
+    return misuse(streams, absl::StrCat("invalid choice: '", command, "'"), kClusterPurpose, flags);
   }
   if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Please specify --bootstrap-server.", kPurpose, flags);
+    return misuse(streams, "Please specify --bootstrap-server.", kClusterPurpose, flags);
   }
   if (command == "unregister" && !arguments->has("id")) {
-    return misuse(streams, "argument --id/-i is required", kPurpose, flags);
+    return misuse(streams, "argument --id/-i is required", kClusterPurpose, flags);
   }
-  const absl::Status status = run(command, *arguments, streams);
+  const absl::Status status = run_cluster(command, *arguments, streams);
   if (status.ok()) return 0;
   streams.err << status.message() << '\n';
   return 1;

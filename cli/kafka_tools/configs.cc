@@ -15,19 +15,19 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kPurpose[] = "Shows and changes settings of topics and brokers.";
+constexpr char kConfigsPurpose[] = "Describe and alter topic and broker configs.";
 
 std::vector<Flag> config_flags() {
   return with_common({
-      {"describe", Takes::kNothing, "Shows the settings"},
-      {"alter", Takes::kNothing, "Changes the settings"},
-      {"all", Takes::kNothing, "Also those that were never set (with --describe)"},
-      {"add-config", Takes::kValue, "k1=v1,k2=[v2,v3]"},
-      {"add-config-file", Takes::kValue, "A properties file of settings to add"},
-      {"delete-config", Takes::kValues, "k1,k2: back to the default"},
+      {"describe", Takes::kNothing, "Show configs"},
+      {"alter", Takes::kNothing, "Change configs"},
+      {"all", Takes::kNothing, "Include default values (with --describe)"},
+      {"add-config", Takes::kValue, "Configs to set: k1=v1,k2=[v2,v3]"},
+      {"add-config-file", Takes::kValue, "Properties file with configs to set"},
+      {"delete-config", Takes::kValues, "Configs to reset to their defaults: k1,k2"},
       {"entity-type", Takes::kValue, "topics or brokers"},
-      {"entity-name", Takes::kValue, "A topic's name or a broker's id"},
-      {"entity-default", Takes::kNothing, "The default of all brokers"},
+      {"entity-name", Takes::kValue, "Topic name or broker ID"},
+      {"entity-default", Takes::kNothing, "Cluster-wide defaults for all brokers"},
       {"topic", Takes::kValue, "Short for --entity-type topics --entity-name"},
       {"broker", Takes::kValue, "Short for --entity-type brokers --entity-name"},
       {"broker-defaults", Takes::kNothing, "Short for --entity-type brokers --entity-default"},
@@ -86,7 +86,7 @@ absl::StatusOr<Entity> entity_of(const Arguments& arguments) {
   return Entity{type == "topics" ? kTopic : kBroker, arguments.value_or("entity-name", "")};
 }
 
-// "k1=v1,k2=[v2,v3]": a comma within brackets belongs to the value.
+// "Configs to set: k1=v1,k2=[v2,v3]": a comma within brackets belongs to the value.
 absl::StatusOr<Settings> parse_additions(const std::string& text) {
   Settings out;
   std::string word;
@@ -118,13 +118,13 @@ absl::StatusOr<Settings> parse_additions(const std::string& text) {
 
 // Broker settings are asked of the broker itself.
 template <class Response, class Request>
-absl::StatusOr<wire::Received<Response>> ask(wire::Cluster& cluster, const Entity& entity,
-                                             const Request& request) {
+absl::StatusOr<client::Received<Response>> ask(WireCluster& cluster, const Entity& entity,
+                                               const Request& request) {
   int32_t id = 0;
   if (entity.type == kBroker && absl::SimpleAtoi(entity.name, &id)) {
-    return cluster.ask_broker<Response>(id, request);
+    return cluster.pool().ask_broker<Response>(id, request);
   }
-  return cluster.ask<Response>(request);
+  return cluster.pool().ask<Response>(request);
 }
 
 std::string headline(const Entity& entity, bool all) {
@@ -138,7 +138,7 @@ bool is_own(const Entity& entity, int8_t source) {
   return source == (entity.name.empty() ? kDynamicDefault : kDynamicBroker);
 }
 
-absl::Status describe_one(wire::Cluster& cluster, const Entity& entity, bool all, Streams streams) {
+absl::Status describe_one(WireCluster& cluster, const Entity& entity, bool all, Streams streams) {
   kafka::DescribeConfigsRequest request;
   request.include_synonyms = true;
   auto& resource = request.resources.emplace_back();
@@ -169,14 +169,14 @@ absl::Status describe_one(wire::Cluster& cluster, const Entity& entity, bool all
   return absl::OkStatus();
 }
 
-absl::Status describe(wire::Cluster& cluster, const Arguments& arguments, const Entity& entity,
+absl::Status describe(WireCluster& cluster, const Arguments& arguments, const Entity& entity,
                       Streams streams) {
   const bool all = arguments.has("all");
   const bool one =
       !entity.name.empty() || arguments.has("entity-default") || arguments.has("broker-defaults");
   std::vector<Entity> entities;
   if (entity.type == kTopic) {
-    const auto known = cluster.metadata(std::nullopt);
+    const auto known = cluster.pool().metadata(std::nullopt);
     if (!known.ok()) return known.status();
     for (const auto& topic : known->body.topics) {
       entities.push_back({kTopic, std::string(topic.name.value_or(""))});
@@ -184,7 +184,7 @@ absl::Status describe(wire::Cluster& cluster, const Arguments& arguments, const 
     std::sort(entities.begin(), entities.end(),
               [](const Entity& a, const Entity& b) { return a.name < b.name; });
   } else {
-    for (const wire::Node& node : cluster.nodes()) {
+    for (const client::Node& node : cluster.pool().nodes()) {
       entities.push_back({kBroker, std::to_string(node.id)});
     }
     entities.push_back({kBroker, ""});
@@ -223,7 +223,7 @@ absl::StatusOr<std::map<std::string, std::string>> additions_of(const Arguments&
   return out;
 }
 
-absl::Status alter(wire::Cluster& cluster, const Arguments& arguments, const Entity& entity,
+absl::Status alter(WireCluster& cluster, const Arguments& arguments, const Entity& entity,
                    Streams streams) {
   const auto additions = additions_of(arguments);
   if (!additions.ok()) return additions.status();
@@ -275,22 +275,23 @@ absl::Status alter(wire::Cluster& cluster, const Arguments& arguments, const Ent
 int configs(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = config_flags();
   const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kPurpose, streams)) return *code;
+  if (const auto code = settle(arguments, flags, kConfigsPurpose, streams)) return *code;
   if (arguments->has("describe") == arguments->has("alter")) {
-    return misuse(streams, "Command must include exactly one action: --describe, --alter", kPurpose,
-                  flags);
+    return misuse(streams, "Command must include exactly one action: --describe, --alter",
+                  kConfigsPurpose, flags);
   }
   if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kPurpose, flags);
+    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kConfigsPurpose,
+                  flags);
   }
   const auto entity = entity_of(*arguments);
   if (!entity.ok()) {
-    return misuse(streams, std::string(entity.status().message()), kPurpose, flags);
+    return misuse(streams, std::string(entity.status().message()), kConfigsPurpose, flags);
   }
   const bool named = !entity->name.empty() || arguments->has("entity-default") ||
                      arguments->has("broker-defaults");
   if (arguments->has("alter") && !named) {
-    return misuse(streams, "an entity name must be specified with --alter", kPurpose, flags);
+    return misuse(streams, "an entity name must be specified with --alter", kConfigsPurpose, flags);
   }
   const auto cluster = find_cluster(*arguments);
   absl::Status status = cluster.status();

@@ -4,9 +4,7 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
-#include <librdkafka/rdkafka.h>
 
-#include <memory>
 #include <set>
 
 namespace barnabas::cli::kafka_tools {
@@ -46,15 +44,6 @@ std::string assignor(const std::string& value) {
   return "";
 }
 
-// Whether librdkafka has a setting of that name.
-bool is_known(const std::string& key, const std::string& value) {
-  const std::unique_ptr<rd_kafka_conf_t, decltype(&rd_kafka_conf_destroy)> probe(
-      rd_kafka_conf_new(), rd_kafka_conf_destroy);
-  char error[512];
-  return rd_kafka_conf_set(probe.get(), key.c_str(), value.c_str(), error, sizeof error) !=
-         RD_KAFKA_CONF_UNKNOWN;
-}
-
 }  // namespace
 
 absl::StatusOr<Settings> client_settings(const Arguments& arguments, std::ostream& err) {
@@ -77,7 +66,7 @@ absl::StatusOr<Settings> client_settings(const Arguments& arguments, std::ostrea
     if (key == "partition.assignment.strategy") value = assignor(value);
     if (key == "ssl.endpoint.identification.algorithm" && value.empty()) value = "none";
     if (absl::EndsWith(key, ".buffer.bytes") && value == "-1") value = "0";  // the system's choice
-    if (key == kExcludeInternalTopics || is_known(key, value)) {
+    if (key == kExcludeInternalTopics || client::is_kafka_property(key, value)) {
       if (!value.empty()) out.emplace_back(key, value);
     } else {
       err << "The setting " << name << " was left out: this client does not know it\n";
@@ -109,7 +98,7 @@ absl::StatusOr<std::map<std::string, std::string>> properties_of(const Arguments
 StreamOptions stream_of(const Arguments& arguments, Settings settings) {
   StreamOptions out;
   out.topic = arguments.value_or("topic", "");
-  out.bootstrap = arguments.value_or("bootstrap-server", "");
+  out.connection.bootstrap = arguments.value_or("bootstrap-server", "");
   out.properties = std::move(settings);
   return out;
 }

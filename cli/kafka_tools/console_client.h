@@ -10,9 +10,12 @@
 #include <vector>
 
 #include "cli/kafka_tools/setting.h"
-#include "cli/options.h"
+#include "client/kafka_client.h"
 
 namespace barnabas::cli::kafka_tools {
+
+using client::open_kafka;
+using client::StreamOptions;
 
 // Stays among the settings below, though no setting of librdkafka: the console consumer itself
 // honours it.

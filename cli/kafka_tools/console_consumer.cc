@@ -8,45 +8,50 @@
 #include <memory>
 #include <random>
 
-#include "cli/kafka_client.h"
+#include "cli/framework/interrupts.h"
 #include "cli/kafka_tools/console_client.h"
 #include "cli/kafka_tools/deserializer.h"
 #include "cli/kafka_tools/record_formatter.h"
+#include "cli/output/output.h"
+#include "client/kafka_client.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kPurpose[] = "Reads records from topics and prints them.";
+constexpr char kConsoleConsumerPurpose[] = "Consume records and print them.";
 
 std::vector<Flag> consumer_flags() {
   return with_common({
-      {"topic", Takes::kValue, "The topic to read"},
-      {"include", Takes::kValue, "A pattern of topics to read"},
+      {"topic", Takes::kValue, "Topic to consume"},
+      {"include", Takes::kValue, "Regular expression of topics to consume"},
       {"whitelist", Takes::kValue, "", "include"},
-      {"from-beginning", Takes::kNothing, "Where there is no committed offset: from the start"},
-      {"partition", Takes::kValue, "Only this one"},
-      {"offset", Takes::kValue, "With --partition: a number, earliest or latest (the default)"},
-      {"group", Takes::kValue, "The consumer group"},
-      {"max-messages", Takes::kValue, "How many records to read"},
-      {"timeout-ms", Takes::kValue, "Leaves when nothing came for so long"},
+      {"from-beginning", Takes::kNothing,
+       "Start at the earliest offset if the group has no committed offset"},
+      {"partition", Takes::kValue, "Consume only this partition"},
+      {"offset", Takes::kValue,
+       "Start offset: a number, earliest or latest (default); needs --partition"},
+      {"group", Takes::kValue, "Consumer group ID"},
+      {"max-messages", Takes::kValue, "Exit after this many records"},
+      {"timeout-ms", Takes::kValue, "Exit if no record arrives for this many milliseconds"},
       {"isolation-level", Takes::kValue, "read_uncommitted (the default) or read_committed"},
       {"formatter-property", Takes::kValues,
        "print.timestamp, print.partition, print.offset, print.headers, print.key, print.value, "
        "key.separator, line.separator, headers.separator, null.literal, key.deserializer, "
        "value.deserializer"},
       {"property", Takes::kValues, "", "formatter-property"},
-      {"formatter-config", Takes::kValue, "A file of such properties"},
+      {"formatter-config", Takes::kValue, "File with these properties"},
       {"formatter", Takes::kValue,
-       "OffsetsMessageFormatter or GroupMetadataMessageFormatter: __consumer_offsets as JSON"},
-      {"command-property", Takes::kValues, "key=value for the client"},
+       "OffsetsMessageFormatter or GroupMetadataMessageFormatter, to print __consumer_offsets as "
+       "JSON"},
+      {"command-property", Takes::kValues, "Client property as key=value"},
       {"consumer-property", Takes::kValues, "", "command-property"},
       {"consumer.config", Takes::kValue, "", "command-config"},
       {"key-deserializer", Takes::kValue,
-       "What keys are: StringDeserializer (the default), Long..., Integer..., Short..., Double..., "
+       "Key deserializer: StringDeserializer (default), Long..., Integer..., Short..., Double..., "
        "Float..."},
-      {"value-deserializer", Takes::kValue, "The same of values"},
-      {"skip-message-on-error", Takes::kNothing, "Goes on behind a record that cannot be printed"},
-      {"enable-systest-events", Takes::kNothing, "Not needed"},
+      {"value-deserializer", Takes::kValue, "Value deserializer; same choices as for keys"},
+      {"skip-message-on-error", Takes::kNothing, "Skip records that cannot be printed"},
+      {"enable-systest-events", Takes::kNothing, "Ignored; accepted for compatibility"},
   });
 }
 
@@ -309,7 +314,7 @@ absl::StatusOr<Formatter> formatter_of(const Arguments& arguments) {
   return formatter;
 }
 
-absl::Status run(const Arguments& arguments, Streams streams) {
+absl::Status run_console_consumer(const Arguments& arguments, Streams streams) {
   const auto formatter = formatter_of(arguments);
   if (!formatter.ok()) return formatter.status();
   const auto at_most = arguments.number_or("max-messages", -1);
@@ -366,21 +371,24 @@ absl::Status run(const Arguments& arguments, Streams streams) {
 int console_consumer(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = consumer_flags();
   const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kPurpose, streams)) return *code;
+  if (const auto code = settle(arguments, flags, kConsoleConsumerPurpose, streams)) return *code;
   if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required option(s) [bootstrap-server]", kPurpose, flags);
+    return misuse(streams, "Missing required option(s) [bootstrap-server]", kConsoleConsumerPurpose,
+                  flags);
   }
   if (arguments->has("topic") == arguments->has("include")) {
-    return misuse(streams, "Exactly one of --include/--topic is required.", kPurpose, flags);
+    return misuse(streams, "Exactly one of --include/--topic is required.", kConsoleConsumerPurpose,
+                  flags);
   }
   if (arguments->has("offset") && !arguments->has("partition")) {
-    return misuse(streams, "The partition is required when offset is specified.", kPurpose, flags);
+    return misuse(streams, "The partition is required when offset is specified.",
+                  kConsoleConsumerPurpose, flags);
   }
   if (arguments->has("offset") && arguments->has("from-beginning")) {
     return misuse(streams, "Options from-beginning and offset cannot be specified together.",
-                  kPurpose, flags);
+                  kConsoleConsumerPurpose, flags);
   }
-  const absl::Status status = run(*arguments, streams);
+  const absl::Status status = run_console_consumer(*arguments, streams);
   if (status.ok()) return 0;
   streams.err << status.message() << '\n';
   return 1;

@@ -9,40 +9,42 @@
 
 #include <memory>
 
-#include "cli/kafka_client.h"
+#include "cli/framework/interrupts.h"
 #include "cli/kafka_tools/console_client.h"
+#include "cli/output/output.h"
+#include "client/kafka_client.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kPurpose[] = "Reads lines from stdin and sends each as a record.";
+constexpr char kConsoleProducerPurpose[] = "Produce one record per line of stdin.";
 
 std::vector<Flag> producer_flags() {
   return with_common({
       {"broker-list", Takes::kValue, "", "bootstrap-server"},
-      {"topic", Takes::kValue, "Where the records go"},
+      {"topic", Takes::kValue, "Topic to produce to"},
       {"reader-property", Takes::kValues,
        "parse.key, key.separator, parse.headers, headers.delimiter, headers.separator, "
        "headers.key.separator, ignore.error, null.marker"},
       {"property", Takes::kValues, "", "reader-property"},
-      {"reader-config", Takes::kValue, "A file of such properties"},
-      {"command-property", Takes::kValues, "key=value for the client"},
+      {"reader-config", Takes::kValue, "File with these properties"},
+      {"command-property", Takes::kValues, "Client property as key=value"},
       {"producer-property", Takes::kValues, "", "command-property"},
       {"producer.config", Takes::kValue, "", "command-config"},
       {"compression-codec", Takes::kMaybe, "none, gzip (the default), snappy, lz4, zstd"},
       {"request-required-acks", Takes::kValue, "0, 1 or all (-1)"},
-      {"sync", Takes::kNothing, "Waits for each record"},
-      {"timeout", Takes::kValue, "How long a batch waits for more records, in milliseconds"},
-      {"request-timeout-ms", Takes::kValue, "How long the broker may take"},
-      {"batch-size", Takes::kValue, "Bytes of a batch"},
+      {"sync", Takes::kNothing, "Wait for each record to be acknowledged"},
+      {"timeout", Takes::kValue, "Time to wait for a batch to fill, in milliseconds"},
+      {"request-timeout-ms", Takes::kValue, "Request timeout in milliseconds"},
+      {"batch-size", Takes::kValue, "Batch size in bytes"},
       {"max-partition-memory-bytes", Takes::kValue, "", "batch-size"},
-      {"message-send-max-retries", Takes::kValue, "How often to try again"},
-      {"retry-backoff-ms", Takes::kValue, "How long to wait before"},
-      {"metadata-expiry-ms", Takes::kValue, "How old metadata may be"},
-      {"line-reader", Takes::kValue, "Only the default one"},
-      {"max-block-ms", Takes::kValue, "Not needed"},
-      {"max-memory-bytes", Takes::kValue, "Not needed"},
-      {"socket-buffer-size", Takes::kValue, "Not needed"},
+      {"message-send-max-retries", Takes::kValue, "Maximum number of retries"},
+      {"retry-backoff-ms", Takes::kValue, "Delay before a retry, in milliseconds"},
+      {"metadata-expiry-ms", Takes::kValue, "Maximum age of metadata, in milliseconds"},
+      {"line-reader", Takes::kValue, "Only the default reader is supported"},
+      {"max-block-ms", Takes::kValue, "Ignored; accepted for compatibility"},
+      {"max-memory-bytes", Takes::kValue, "Ignored; accepted for compatibility"},
+      {"socket-buffer-size", Takes::kValue, "Ignored; accepted for compatibility"},
   });
 }
 
@@ -222,7 +224,7 @@ absl::StatusOr<Settings> settings_of(const Arguments& arguments, std::ostream& e
   return out;
 }
 
-absl::Status run(const Arguments& arguments, Streams streams) {
+absl::Status run_console_producer(const Arguments& arguments, Streams streams) {
   const auto properties = properties_of(arguments, "reader-property", "reader-config");
   if (!properties.ok()) return properties.status();
   const Reader reader = make_reader(*properties);
@@ -275,14 +277,14 @@ absl::Status run(const Arguments& arguments, Streams streams) {
 int console_producer(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = producer_flags();
   const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kPurpose, streams)) return *code;
+  if (const auto code = settle(arguments, flags, kConsoleProducerPurpose, streams)) return *code;
   for (const char* needed : {"bootstrap-server", "topic"}) {
     if (!arguments->has(needed)) {
-      return misuse(streams, absl::StrCat("Missing required option(s) [", needed, "]"), kPurpose,
-                    flags);
+      return misuse(streams, absl::StrCat("Missing required option(s) [", needed, "]"),
+                    kConsoleProducerPurpose, flags);
     }
   }
-  const absl::Status status = run(*arguments, streams);
+  const absl::Status status = run_console_producer(*arguments, streams);
   if (status.ok()) return 0;
   streams.err << status.message() << '\n';
   return 1;

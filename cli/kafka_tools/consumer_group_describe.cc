@@ -32,7 +32,7 @@ void print_rows(const Group& group, const std::vector<OffsetRow>& rows, bool ver
   size_t name = std::max(kColumn, group.name.size());
   size_t topic = kColumn, consumer = kColumn, host = kColumn;
   for (const OffsetRow& row : rows) {
-    topic = std::max(topic, row.id.first.size());
+    topic = std::max(topic, row.id.topic.size());
     if (row.member == nullptr) continue;
     consumer = std::max(consumer, row.member->id.size());
     host = std::max(host, row.member->host.size());
@@ -56,13 +56,13 @@ void print_rows(const Group& group, const std::vector<OffsetRow>& rows, bool ver
     std::optional<int64_t> lag;
     if (row.committed.has_value() && row.end.has_value()) lag = *row.end - *row.committed;
     const bool owned = row.member != nullptr;
-    line(group.name, row.id.first, absl::StrCat(row.id.second), number(row.epoch),
+    line(group.name, row.id.topic, absl::StrCat(row.id.partition), number(row.epoch),
          number(row.committed), number(row.end), number(lag), owned ? row.member->id : "-",
          owned ? row.member->host : "-", owned ? row.member->client_id : "-");
   }
 }
 
-absl::Status describe_offsets(wire::Cluster& cluster, const Group& group, bool verbose,
+absl::Status describe_offsets(WireCluster& cluster, const Group& group, bool verbose,
                               Streams streams) {
   const auto committed = committed_offsets(cluster, group);
   if (!committed.ok()) return committed.status();
@@ -140,7 +140,7 @@ void describe_members(const Group& group, bool verbose, Streams streams) {
 
 void describe_state(const Group& group, bool verbose, Streams streams) {
   const std::string coordinator =
-      absl::StrCat(to_string(group.coordinator.at), "  (", group.coordinator.id, ")");
+      absl::StrCat(group.coordinator.endpoint, "  (", group.coordinator.id, ")");
   const size_t name = std::max(kColumn, group.name.size());
   const size_t width = std::max<size_t>(25, coordinator.size());
   const auto line = [&](std::string_view a, std::string_view b, std::string_view c,
@@ -161,7 +161,7 @@ void describe_state(const Group& group, bool verbose, Streams streams) {
 
 }  // namespace
 
-absl::Status describe_groups(wire::Cluster& cluster, const Arguments& arguments, Streams streams) {
+absl::Status describe_groups(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   const auto names = meant_groups(cluster, arguments);
   if (!names.ok()) return names.status();
   const bool verbose = arguments.has("verbose");

@@ -13,7 +13,6 @@
 #include "cli/kafka_tools/duration_text.h"
 #include "cli/kafka_tools/groups.h"
 #include "kafka/errors.h"
-#include "kafka/messages/offset_delete.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -21,13 +20,13 @@ namespace {
 using Offsets = std::map<TopicPartition, int64_t>;
 
 // "topic" or "topic:0,1", as often as it was said.
-absl::StatusOr<std::vector<TopicPartition>> meant_partitions(wire::Cluster& cluster,
+absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluster,
                                                              const Arguments& arguments) {
   std::vector<TopicPartition> out;
   for (const std::string& word : arguments.values("topic")) {
     const std::vector<std::string> parts = absl::StrSplit(word, absl::MaxSplits(':', 1));
     if (parts.size() < 2) {
-      const auto all = partitions_of(cluster, {parts[0]});
+      const auto all = partitions_of(cluster, parts[0]);
       if (!all.ok()) return all.status();
       out.insert(out.end(), all->begin(), all->end());
       continue;
@@ -38,7 +37,7 @@ absl::StatusOr<std::vector<TopicPartition>> meant_partitions(wire::Cluster& clus
         return absl::InvalidArgumentError(
             absl::StrCat("Invalid partition number '", piece, "' in ", word));
       }
-      out.emplace_back(parts[0], index);
+      out.push_back({parts[0], index});
     }
   }
   return out;
@@ -106,8 +105,8 @@ absl::StatusOr<int64_t> time_of(const Arguments& arguments) {
 }
 
 // What a wish comes to within what there is.
-Offsets within(const Offsets& wishes, const std::map<TopicPartition, OffsetFound>& first,
-               const std::map<TopicPartition, OffsetFound>& last, Streams streams) {
+Offsets within(const Offsets& wishes, const std::map<TopicPartition, OffsetAnswer>& first,
+               const std::map<TopicPartition, OffsetAnswer>& last, Streams streams) {
   Offsets out;
   for (const auto& [id, wish] : wishes) {
     const int64_t low = first.at(id).offset, high = last.at(id).offset;
@@ -116,12 +115,12 @@ Offsets within(const Offsets& wishes, const std::map<TopicPartition, OffsetFound
     streams.err << "New offset (" << wish << ") is "
                 << (wish < low ? "lower than earliest offset for topic partition "
                                : "higher than latest offset for topic partition ")
-                << id.first << '-' << id.second << ". Value will be set to " << out[id] << '\n';
+                << id.topic << '-' << id.partition << ". Value will be set to " << out[id] << '\n';
   }
   return out;
 }
 
-absl::StatusOr<Offsets> wanted_offsets(wire::Cluster& cluster, const Arguments& arguments,
+absl::StatusOr<Offsets> wanted_offsets(WireCluster& cluster, const Arguments& arguments,
                                        const Group& group, Streams streams) {
   const auto committed = committed_offsets(cluster, group);
   if (!committed.ok()) return committed.status();
@@ -152,7 +151,7 @@ absl::StatusOr<Offsets> wanted_offsets(wire::Cluster& cluster, const Arguments& 
     for (const auto& [id, at] : *found) {
       wishes[id] = at.offset >= 0 ? at.offset : last->at(id).offset;
       if (at.offset >= 0) continue;
-      streams.out << "\nWarn: Partition " << id.second << " from topic " << id.first
+      streams.out << "\nWarn: Partition " << id.partition << " from topic " << id.topic
                   << " is empty. Falling back to latest known offset.\n";
     }
   }
@@ -173,7 +172,7 @@ absl::StatusOr<Offsets> wanted_offsets(wire::Cluster& cluster, const Arguments& 
       if (!by.ok()) return by.status();
       if (present == committed->end()) {
         return absl::FailedPreconditionError(
-            absl::StrCat("Cannot shift offset for partition ", id.first, "-", id.second,
+            absl::StrCat("Cannot shift offset for partition ", id.topic, "-", id.partition,
                          " since there is no current committed offset"));
       }
       wishes[id] = present->second.offset + *by;
@@ -186,7 +185,7 @@ void print_plan(const std::map<std::string, Offsets>& plan, Streams streams) {
   size_t group_width = 15, topic_width = 15;
   for (const auto& [group, offsets] : plan) {
     group_width = std::max(group_width, group.size());
-    for (const auto& [id, offset] : offsets) topic_width = std::max(topic_width, id.first.size());
+    for (const auto& [id, offset] : offsets) topic_width = std::max(topic_width, id.topic.size());
   }
   const auto line = [&](std::string_view group, std::string_view topic, std::string_view index,
                         std::string_view offset) {
@@ -197,7 +196,7 @@ void print_plan(const std::map<std::string, Offsets>& plan, Streams streams) {
   if (!plan.empty()) line("GROUP", "TOPIC", "PARTITION", "NEW-OFFSET");
   for (const auto& [group, offsets] : plan) {
     for (const auto& [id, offset] : offsets) {
-      line(group, id.first, absl::StrCat(id.second), absl::StrCat(offset));
+      line(group, id.topic, absl::StrCat(id.partition), absl::StrCat(offset));
     }
   }
 }
@@ -206,21 +205,21 @@ using Errors = std::map<TopicPartition, int16_t>;
 
 void print_errors(const Errors& errors, Streams streams) {
   size_t width = 15;
-  for (const auto& [id, error] : errors) width = std::max(width, id.first.size());
+  for (const auto& [id, error] : errors) width = std::max(width, id.topic.size());
   const auto line = [&](std::string_view topic, std::string_view index, std::string_view status) {
     streams.out << pad(topic, width) << ' ' << pad(index, 10) << ' ' << pad(status, 15) << '\n';
   };
   streams.out << '\n';
   line("TOPIC", "PARTITION", "STATUS");
   for (const auto& [id, error] : errors) {
-    line(id.first, absl::StrCat(id.second),
+    line(id.topic, absl::StrCat(id.partition),
          error == 0 ? "Successful" : absl::StrCat("Error: ", exception(error, std::nullopt)));
   }
 }
 
 }  // namespace
 
-absl::Status reset_offsets(wire::Cluster& cluster, const Arguments& arguments, Streams streams) {
+absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   const auto names = meant_groups(cluster, arguments);
   if (!names.ok()) return names.status();
   std::map<std::string, Offsets> outcome;
@@ -256,7 +255,7 @@ absl::Status reset_offsets(wire::Cluster& cluster, const Arguments& arguments, S
     for (const auto& [name, offsets] : outcome) {
       for (const auto& [id, offset] : offsets) {
         if (!one_named) streams.out << name << ',';
-        streams.out << id.first << ',' << id.second << ',' << offset << '\n';
+        streams.out << id.topic << ',' << id.partition << ',' << offset << '\n';
       }
     }
     streams.out << '\n';
@@ -266,31 +265,18 @@ absl::Status reset_offsets(wire::Cluster& cluster, const Arguments& arguments, S
   return lacks_plan ? said_already() : absl::OkStatus();
 }
 
-absl::Status delete_offsets(wire::Cluster& cluster, const Arguments& arguments, Streams streams) {
+absl::Status delete_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   const std::string name = arguments.value_or("group", "");
   const auto ids = meant_partitions(cluster, arguments);
   if (!ids.ok()) return ids.status();
-  const auto coordinator = ready_coordinator(cluster, name);
-  if (!coordinator.ok()) return coordinator.status();
-  kafka::OffsetDeleteRequest request;
-  request.group_id = name;
-  for (const auto& [topic, index] : *ids) {
-    if (request.topics.empty() || request.topics.back().name != topic) {
-      request.topics.emplace_back().name = topic;
-    }
-    request.topics.back().partitions.emplace_back().partition_index = index;
-  }
-  const auto answer = cluster.ask_broker<kafka::OffsetDeleteResponse>(coordinator->id, request);
-  if (!answer.ok()) return answer.status();
-  const int16_t whole = answer->body.error_code;
+  const auto codes = cluster.delete_offsets(name, {ids->begin(), ids->end()});
+  const auto whole = static_cast<int16_t>(codes.ok() ? 0 : codes.problem().error_code);
+  if (!codes.ok() && whole == 0) return status_of(codes.problem());
   Errors errors;
-  if (whole != 0) {
+  if (codes.ok()) {
+    for (const auto& [id, code] : codes.value()) errors[id] = static_cast<int16_t>(code);
+  } else {
     for (const TopicPartition& id : *ids) errors[id] = whole;
-  }
-  for (const auto& topic : answer->body.topics) {
-    for (const auto& partition : topic.partitions) {
-      errors[{std::string(topic.name), partition.partition_index}] = partition.error_code;
-    }
   }
   const bool clean =
       std::all_of(errors.begin(), errors.end(), [](const auto& each) { return each.second == 0; });

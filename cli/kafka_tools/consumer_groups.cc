@@ -11,47 +11,46 @@
 #include <map>
 
 #include "cli/kafka_tools/groups.h"
-#include "kafka/messages/delete_groups.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kPurpose[] =
-    "Lists consumer groups, describes them, deletes them, and sets their offsets.";
+constexpr char kConsumerGroupsPurpose[] =
+    "List, describe and delete consumer groups, and reset their offsets.";
 
 std::vector<Flag> group_flags() {
   return with_common({
-      {"list", Takes::kNothing, "Lists all groups"},
-      {"describe", Takes::kNothing, "Shows a group: its offsets and lag, or --members, --state"},
-      {"delete", Takes::kNothing, "Deletes empty groups"},
-      {"reset-offsets", Takes::kNothing, "Sets the offsets of a group without members"},
-      {"delete-offsets", Takes::kNothing, "Forgets a group's offsets of topics"},
-      {"group", Takes::kValues, "The group; several times for several"},
-      {"all-groups", Takes::kNothing, "All of them"},
-      {"topic", Takes::kValues, "A topic, or topic:0,1 with partitions"},
-      {"all-topics", Takes::kNothing, "All topics of which the group has offsets"},
-      {"members", Takes::kNothing, "Shows the members (with --describe)"},
-      {"offsets", Takes::kNothing, "Shows offsets and lag (with --describe; the default)"},
-      {"state", Takes::kMaybe, "Shows states; with --list also: only groups in these states"},
-      {"type", Takes::kMaybe, "Shows types (with --list)"},
-      {"verbose", Takes::kNothing, "More of it"},
-      {"timeout", Takes::kValue, "How long to wait, in milliseconds (5000)"},
-      {"dry-run", Takes::kNothing, "Shows what --reset-offsets would do (the default)"},
-      {"execute", Takes::kNothing, "Does it"},
-      {"export", Takes::kNothing, "Prints the offsets as CSV"},
-      {"to-earliest", Takes::kNothing, "To the beginning"},
-      {"to-latest", Takes::kNothing, "To the end"},
-      {"to-current", Takes::kNothing, "To where it is"},
-      {"to-offset", Takes::kValue, "To this offset"},
-      {"shift-by", Takes::kValue, "So many records on, or back (negative)"},
-      {"to-datetime", Takes::kValue, "To the first record since YYYY-MM-DDTHH:mm:SS.sss"},
-      {"by-duration", Takes::kValue, "To the first record of the last PnDTnHnMnS"},
-      {"from-file", Takes::kValue, "To what a CSV file says"},
-      {"validate-regex", Takes::kValue, "Says whether a pattern is valid"},
+      {"list", Takes::kNothing, "List all groups"},
+      {"describe", Takes::kNothing, "Show a group's offsets and lag, or its --members or --state"},
+      {"delete", Takes::kNothing, "Delete empty groups"},
+      {"reset-offsets", Takes::kNothing, "Reset the offsets of an inactive group"},
+      {"delete-offsets", Takes::kNothing, "Delete a group's offsets for the given topics"},
+      {"group", Takes::kValues, "Group ID; repeatable"},
+      {"all-groups", Takes::kNothing, "Apply to all groups"},
+      {"topic", Takes::kValues, "Topic, or topic:0,1 for some partitions"},
+      {"all-topics", Takes::kNothing, "All topics with committed offsets"},
+      {"members", Takes::kNothing, "Show members (with --describe)"},
+      {"offsets", Takes::kNothing, "Show offsets and lag (with --describe; default)"},
+      {"state", Takes::kMaybe, "Show group states; with --list, a value filters by state"},
+      {"type", Takes::kMaybe, "Show group types (with --list)"},
+      {"verbose", Takes::kNothing, "Show more columns"},
+      {"timeout", Takes::kValue, "Timeout in milliseconds (default: 5000)"},
+      {"dry-run", Takes::kNothing, "Only show what --reset-offsets would do (default)"},
+      {"execute", Takes::kNothing, "Commit the new offsets"},
+      {"export", Takes::kNothing, "Print the offsets as CSV"},
+      {"to-earliest", Takes::kNothing, "Reset to the earliest offset"},
+      {"to-latest", Takes::kNothing, "Reset to the latest offset"},
+      {"to-current", Takes::kNothing, "Reset to the current offset"},
+      {"to-offset", Takes::kValue, "Reset to this offset"},
+      {"shift-by", Takes::kValue, "Shift the offset by this number, which may be negative"},
+      {"to-datetime", Takes::kValue, "Reset to the first record since YYYY-MM-DDTHH:mm:SS.sss"},
+      {"by-duration", Takes::kValue, "Reset to the first record of the last PnDTnHnMnS"},
+      {"from-file", Takes::kValue, "Reset to the offsets in a CSV file"},
+      {"validate-regex", Takes::kValue, "Check that a regular expression is valid"},
   });
 }
 
-absl::Status list(wire::Cluster& cluster, const Arguments& arguments, Streams streams) {
+absl::Status list(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   const auto groups = list_groups(cluster);
   if (!groups.ok()) return groups.status();
   const bool states = arguments.has("state"), types = arguments.has("type");
@@ -85,25 +84,19 @@ absl::Status list(wire::Cluster& cluster, const Arguments& arguments, Streams st
   return absl::OkStatus();
 }
 
-absl::Status remove(wire::Cluster& cluster, const Arguments& arguments, Streams streams) {
+absl::Status remove(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   const auto names = meant_groups(cluster, arguments);
   if (!names.ok()) return names.status();
   std::vector<std::string> deleted;
   std::map<std::string, std::string> failed;
   for (const std::string& name : *names) {
-    const auto coordinator = ready_coordinator(cluster, name);
-    if (!coordinator.ok()) return coordinator.status();
-    kafka::DeleteGroupsRequest request;
-    request.groups_names.push_back(name);
-    const auto answer = cluster.ask_broker<kafka::DeleteGroupsResponse>(coordinator->id, request);
-    if (!answer.ok()) return answer.status();
-    for (const auto& result : answer->body.results) {
-      if (result.error_code == 0) {
-        deleted.push_back(absl::StrCat("'", name, "'"));
-      } else {
-        // Kafka's own tool speaks an older version, without the broker's sentence.
-        failed[name] = exception(result.error_code, std::nullopt);
-      }
+    auto codes = cluster.delete_groups({name});
+    if (!codes.ok()) return status_of(codes.problem());
+    if (const auto code = static_cast<int16_t>(codes.value()[name]); code == 0) {
+      deleted.push_back(absl::StrCat("'", name, "'"));
+    } else {
+      // Kafka's own tool speaks an older version, without the broker's sentence.
+      failed[name] = exception(code, std::nullopt);
     }
   }
   if (failed.empty()) {
@@ -188,7 +181,7 @@ std::string contradiction(const Arguments& arguments) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> meant_groups(wire::Cluster& cluster,
+absl::StatusOr<std::vector<std::string>> meant_groups(WireCluster& cluster,
                                                       const Arguments& arguments) {
   std::vector<std::string> out;
   if (!arguments.has("all-groups")) {
@@ -206,7 +199,7 @@ absl::StatusOr<std::vector<std::string>> meant_groups(wire::Cluster& cluster,
 int consumer_groups(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = group_flags();
   const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kPurpose, streams)) return *code;
+  if (const auto code = settle(arguments, flags, kConsumerGroupsPurpose, streams)) return *code;
   if (const auto pattern = arguments->value("validate-regex")) {
     const RE2 compiled(*pattern, RE2::Quiet);
     streams.out << "The regular expression `" << *pattern << "` is "
@@ -221,17 +214,18 @@ int consumer_groups(const std::vector<std::string>& words, Streams streams) {
     return misuse(streams,
                   "Command must include exactly one action: --list, --describe, --delete, "
                   "--reset-offsets, --delete-offsets",
-                  kPurpose, flags);
+                  kConsumerGroupsPurpose, flags);
   }
   if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kPurpose, flags);
+    return misuse(streams, "Missing required argument \"[bootstrap-server]\"",
+                  kConsumerGroupsPurpose, flags);
   }
   if (const std::string wrong = contradiction(*arguments); !wrong.empty()) {
-    return misuse(streams, wrong, kPurpose, flags);
+    return misuse(streams, wrong, kConsumerGroupsPurpose, flags);
   }
   const auto patience = arguments->number_or("timeout", 5000);
   if (!patience.ok()) {
-    return misuse(streams, std::string(patience.status().message()), kPurpose, flags);
+    return misuse(streams, std::string(patience.status().message()), kConsumerGroupsPurpose, flags);
   }
   const auto cluster = find_cluster(*arguments, std::chrono::milliseconds(*patience));
   absl::Status status = cluster.status();

@@ -17,11 +17,11 @@ namespace barnabas::cli::kafka_tools {
 inline absl::Status said_already() { return absl::AbortedError(""); }
 
 // --group, or all for --all-groups.
-absl::StatusOr<std::vector<std::string>> meant_groups(wire::Cluster& cluster,
+absl::StatusOr<std::vector<std::string>> meant_groups(WireCluster& cluster,
                                                       const Arguments& arguments);
 
-absl::Status describe_groups(wire::Cluster& cluster, const Arguments& arguments, Streams streams);
-absl::Status reset_offsets(wire::Cluster& cluster, const Arguments& arguments, Streams streams);
-absl::Status delete_offsets(wire::Cluster& cluster, const Arguments& arguments, Streams streams);
+absl::Status describe_groups(WireCluster& cluster, const Arguments& arguments, Streams streams);
+absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams);
+absl::Status delete_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams);
 
 }  // namespace barnabas::cli::kafka_tools

@@ -1,7 +1,5 @@
 // kafka-delete-records: everything below an offset is let go.
 
-#include "kafka/messages/delete_records.h"
-
 #include <absl/strings/str_cat.h>
 
 #include <map>
@@ -12,9 +10,9 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kPurpose[] = "Deletes the records of partitions below given offsets.";
+constexpr char kDeleteRecordsPurpose[] = "Delete the records before the given offsets.";
 
-absl::Status run(const Arguments& arguments, Streams streams) {
+absl::Status run_delete_records(const Arguments& arguments, Streams streams) {
   const auto named =
       read_partitions(arguments.value_or("offset-json-file", ""), /*with_offsets=*/true);
   if (!named.ok()) return named.status();
@@ -25,7 +23,7 @@ absl::Status run(const Arguments& arguments, Streams streams) {
   const auto leaders = leaders_of(**cluster, ids);
   if (!leaders.ok()) return leaders.status();
   streams.out << "Executing records delete operation\n";
-  std::map<int32_t, kafka::DeleteRecordsRequest> by_leader;
+  std::map<TopicPartition, int64_t> before;
   std::map<TopicPartition, std::string> outcome;
   for (const NamedPartition& each : *named) {
     const auto leader = leaders->find(each.id);
@@ -33,29 +31,18 @@ absl::Status run(const Arguments& arguments, Streams streams) {
       outcome[each.id] = "error: the partition does not exist or has no leader";
       continue;
     }
-    kafka::DeleteRecordsRequest& request = by_leader[leader->second];
-    request.timeout_ms = 30'000;
-    auto& topic = request.topics.emplace_back();
-    topic.name = each.id.first;
-    auto& partition = topic.partitions.emplace_back();
-    partition.partition_index = each.id.second;
-    partition.offset = each.offset;
+    before[each.id] = each.offset;
   }
-  for (const auto& [leader, request] : by_leader) {
-    const auto answer = (*cluster)->ask_broker<kafka::DeleteRecordsResponse>(leader, request);
-    if (!answer.ok()) return answer.status();
-    for (const auto& topic : answer->body.topics) {
-      for (const auto& partition : topic.partitions) {
-        outcome[{std::string(topic.name), partition.partition_index}] =
-            partition.error_code == 0
-                ? absl::StrCat("low_watermark: ", partition.low_watermark)
-                : absl::StrCat("error: ", exception(partition.error_code, std::nullopt));
-      }
-    }
+  const auto deleted = (*cluster)->delete_records(before);
+  if (!deleted.ok()) return status_of(deleted.problem());
+  for (const auto& [id, result] : deleted.value()) {
+    const auto code = static_cast<int16_t>(result.code);
+    outcome[id] = code == 0 ? absl::StrCat("low_watermark: ", result.offset)
+                            : absl::StrCat("error: ", exception(code, std::nullopt));
   }
   streams.out << "Records delete operation completed:\n";
   for (const auto& [id, text] : outcome) {
-    streams.out << "partition: " << id.first << '-' << id.second << '\t' << text << '\n';
+    streams.out << "partition: " << id.topic << '-' << id.partition << '\t' << text << '\n';
   }
   return absl::OkStatus();
 }
@@ -64,17 +51,17 @@ absl::Status run(const Arguments& arguments, Streams streams) {
 
 int delete_records(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = with_common({
-      {"offset-json-file", Takes::kValue, "Which partitions, and below which offsets"},
+      {"offset-json-file", Takes::kValue, "JSON file with partitions and offsets"},
   });
   const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kPurpose, streams)) return *code;
+  if (const auto code = settle(arguments, flags, kDeleteRecordsPurpose, streams)) return *code;
   for (const char* needed : {"bootstrap-server", "offset-json-file"}) {
     if (!arguments->has(needed)) {
-      return misuse(streams, absl::StrCat("Missing required argument \"[", needed, "]\""), kPurpose,
-                    flags);
+      return misuse(streams, absl::StrCat("Missing required argument \"[", needed, "]\""),
+                    kDeleteRecordsPurpose, flags);
     }
   }
-  const absl::Status status = run(*arguments, streams);
+  const absl::Status status = run_delete_records(*arguments, streams);
   if (status.ok()) return 0;
   streams.err << status.message() << '\n';
   return 1;

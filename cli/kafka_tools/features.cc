@@ -10,7 +10,7 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kPurpose[] = "Shows feature levels: describe.";
+constexpr char kFeaturesPurpose[] = "Show feature levels: describe.";
 
 // Kafka's tool names the levels of metadata.version by Kafka's releases; brokers here tell this
 // one.
@@ -25,7 +25,7 @@ absl::Status describe(const Arguments& arguments, Streams streams) {
   kafka::ApiVersionsRequest request;
   request.client_software_name = "barnabas";
   request.client_software_version = "1";
-  const auto answer = (*cluster)->ask<kafka::ApiVersionsResponse>(request);
+  const auto answer = (*cluster)->pool().ask<kafka::ApiVersionsResponse>(request);
   if (!answer.ok()) return answer.status();
   const kafka::ApiVersionsResponse& body = answer->body;
   std::map<std::string_view, int16_t> finalized;
@@ -52,13 +52,14 @@ absl::Status describe(const Arguments& arguments, Streams streams) {
 int features(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = with_common({});
   const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kPurpose, streams, 1)) return *code;
+  if (const auto code = settle(arguments, flags, kFeaturesPurpose, streams, 1)) return *code;
   if (arguments->rest().empty() || arguments->rest()[0] != "describe") {
     return misuse(streams, "Only describe is served: there is one level of metadata.version so far",
-                  kPurpose, flags);
+                  kFeaturesPurpose, flags);
   }
   if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kPurpose, flags);
+    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kFeaturesPurpose,
+                  flags);
   }
   const absl::Status status = describe(*arguments, streams);
   if (status.ok()) return 0;

@@ -13,7 +13,7 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kPurpose[] = "Shows the offsets of partitions.";
+constexpr char kGetOffsetsPurpose[] = "Show partition offsets.";
 
 // "3", "1-4" (without 4), "-4", "2-"; in `end` the first index that is not meant.
 struct Range {
@@ -42,9 +42,9 @@ struct Rule {
   NamePattern topic;
   std::vector<Range> partitions;  // empty: all
   bool matches(const TopicPartition& id) const {
-    if (!topic.matches(id.first)) return false;
+    if (!topic.matches(id.topic)) return false;
     return partitions.empty() || std::any_of(partitions.begin(), partitions.end(),
-                                             [&](const Range& r) { return r.has(id.second); });
+                                             [&](const Range& r) { return r.has(id.partition); });
   }
 };
 
@@ -75,7 +75,7 @@ absl::StatusOr<std::vector<Rule>> rules_of(const Arguments& arguments) {
   return out;
 }
 
-absl::StatusOr<int64_t> time_of(const Arguments& arguments) {
+absl::StatusOr<int64_t> requested_time(const Arguments& arguments) {
   const std::string text = arguments.value_or("time", "latest");
   if (text == "latest") return kLatest;
   if (text == "earliest") return kEarliest;
@@ -91,21 +91,21 @@ absl::StatusOr<int64_t> time_of(const Arguments& arguments) {
       "-5 or latest-tiered / -6 or earliest-pending-upload, or a timestamp in ms"));
 }
 
-absl::Status run(const Arguments& arguments, Streams streams) {
+absl::Status run_get_offsets(const Arguments& arguments, Streams streams) {
   const auto rules = rules_of(arguments);
   if (!rules.ok()) return rules.status();
-  const auto when = time_of(arguments);
+  const auto when = requested_time(arguments);
   if (!when.ok()) return when.status();
   const auto cluster = find_cluster(arguments);
   if (!cluster.ok()) return cluster.status();
-  const auto known = (*cluster)->metadata(std::nullopt);
+  const auto known = (*cluster)->pool().metadata(std::nullopt);
   if (!known.ok()) return known.status();
   std::vector<TopicPartition> meant;
   for (const auto& topic : known->body.topics) {
     const std::string name(topic.name.value_or(""));
     if (arguments.has("exclude-internal-topics") && is_internal_topic(name)) continue;
     for (const auto& partition : topic.partitions) {
-      const TopicPartition id(name, partition.partition_index);
+      const TopicPartition id{name, partition.partition_index};
       const bool wanted = std::any_of(rules->begin(), rules->end(),
                                       [&](const Rule& rule) { return rule.matches(id); });
       if (!wanted) continue;
@@ -124,7 +124,7 @@ absl::Status run(const Arguments& arguments, Streams streams) {
   if (!offsets.ok()) return offsets.status();
   for (const auto& [id, found] : *offsets) {
     if (found.offset < 0) continue;  // nothing is there
-    streams.out << id.first << ':' << id.second << ':' << found.offset << '\n';
+    streams.out << id.topic << ':' << id.partition << ':' << found.offset << '\n';
   }
   return absl::OkStatus();
 }
@@ -134,26 +134,27 @@ absl::Status run(const Arguments& arguments, Streams streams) {
 int get_offsets(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = with_common({
       {"broker-list", Takes::kValue, "", "bootstrap-server"},
-      {"topic", Takes::kValue, "A name or pattern"},
-      {"partitions", Takes::kValue, "Comma separated partition ids"},
-      {"topic-partitions", Takes::kValue, "topic:0,other:1-3,.*:2-"},
+      {"topic", Takes::kValue, "Topic name or regular expression"},
+      {"partitions", Takes::kValue, "Comma-separated partition IDs"},
+      {"topic-partitions", Takes::kValue, "Topics with partition ranges: topic:0,other:1-3,.*:2-"},
       {"time", Takes::kValue,
        "latest, earliest, max-timestamp, earliest-local, latest-tiered, earliest-pending-upload, "
        "or "
        "milliseconds since 1970"},
-      {"exclude-internal-topics", Takes::kNothing, "Leaves the cluster's own topics out"},
+      {"exclude-internal-topics", Takes::kNothing, "Exclude internal topics"},
   });
   const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kPurpose, streams)) return *code;
+  if (const auto code = settle(arguments, flags, kGetOffsetsPurpose, streams)) return *code;
   if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kPurpose, flags);
+    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kGetOffsetsPurpose,
+                  flags);
   }
   if (arguments->has("topic-partitions") &&
       (arguments->has("topic") || arguments->has("partitions"))) {
     return misuse(streams, "--topic-partitions cannot be used with --topic or --partitions",
-                  kPurpose, flags);
+                  kGetOffsetsPurpose, flags);
   }
-  const absl::Status status = run(*arguments, streams);
+  const absl::Status status = run_get_offsets(*arguments, streams);
   if (status.ok()) return 0;
   streams.err << "Error occurred: " << status.message() << '\n';
   return 1;

@@ -7,54 +7,17 @@
 
 #include "cli/kafka_tools/setting.h"
 #include "kafka/errors.h"
-#include "kafka/messages/describe_groups.h"
-#include "kafka/messages/list_groups.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-absl::Status failed(int16_t code, std::optional<std::string_view> message) {
-  return absl::InternalError(exception(code, message));
+absl::Status failed(int code, std::optional<std::string_view> message) {
+  return absl::InternalError(exception(static_cast<int16_t>(code), message));
 }
 
 // No protocol at all: somebody has committed offsets, and nobody has joined.
 bool is_of_consumers(std::string_view protocol_type) {
   return protocol_type.empty() || protocol_type == "consumer";
-}
-
-// Groups that are on their way to another broker, or are being loaded there, will be to be had.
-bool passes(int16_t code) {
-  const auto error = static_cast<kafka::ErrorCode>(code);
-  return error == kafka::ErrorCode::kCoordinatorLoadInProgress ||
-         error == kafka::ErrorCode::kCoordinatorNotAvailable ||
-         error == kafka::ErrorCode::kNotCoordinator;
-}
-
-absl::StatusOr<wire::Received<kafka::ListGroupsResponse>> ask_broker(wire::Cluster& cluster,
-                                                                     int32_t broker) {
-  const wire::Deadline limit = cluster.deadline();
-  for (;;) {
-    auto answer = cluster.ask_broker<kafka::ListGroupsResponse>(broker, kafka::ListGroupsRequest{});
-    const bool again = answer.ok() && passes(answer->body.error_code) && wire::may_try_again(limit);
-    if (!again) return answer;
-  }
-}
-
-// `coordinator`: who has answered.
-absl::StatusOr<wire::Received<kafka::DescribeGroupsResponse>> ask_coordinator(
-    wire::Cluster& cluster, const std::string& name, wire::Node& coordinator) {
-  kafka::DescribeGroupsRequest request;
-  request.groups.push_back(name);
-  const wire::Deadline limit = cluster.deadline();
-  for (;;) {
-    auto found = cluster.coordinator(name);
-    if (!found.ok()) return found.status();
-    coordinator = *std::move(found);
-    auto answer = cluster.ask_broker<kafka::DescribeGroupsResponse>(coordinator.id, request);
-    if (!answer.ok()) return answer;
-    if (answer->body.groups.empty()) return absl::DataLossError("an answer without the group");
-    if (!passes(answer->body.groups[0].error_code) || !wire::may_try_again(limit)) return answer;
-  }
 }
 
 // As Kafka's tool spells it: Classic.
@@ -66,83 +29,69 @@ std::string shown_type(std::string_view type) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<ListedGroup>> list_groups(wire::Cluster& cluster) {
+absl::StatusOr<std::vector<ListedGroup>> list_groups(WireCluster& cluster) {
+  const auto listed = cluster.list_groups();
+  if (!listed.ok()) return status_of(listed.problem());
   std::vector<ListedGroup> out;
-  for (const wire::Node& node : cluster.nodes()) {
-    const auto answer = ask_broker(cluster, node.id);
-    if (!answer.ok()) return answer.status();
-    if (answer->body.error_code != 0) return failed(answer->body.error_code, std::nullopt);
-    for (const auto& group : answer->body.groups) {
-      if (!is_of_consumers(group.protocol_type)) continue;
-      out.push_back({std::string(group.group_id), std::string(group.group_state),
-                     shown_type(group.group_type), std::string(group.protocol_type)});
-    }
+  for (const client::GroupListing& group : listed.value()) {
+    if (!is_of_consumers(group.protocol_type)) continue;
+    out.push_back({group.id, group.state, shown_type(group.type), group.protocol_type});
   }
   std::sort(out.begin(), out.end(),
             [](const ListedGroup& a, const ListedGroup& b) { return a.name < b.name; });
   return out;
 }
 
-absl::StatusOr<wire::Node> ready_coordinator(wire::Cluster& cluster, const std::string& name) {
-  wire::Node out;
-  const auto answer = ask_coordinator(cluster, name, out);
-  if (!answer.ok()) return answer.status();
-  return out;
-}
-
-absl::StatusOr<Group> describe_group(wire::Cluster& cluster, const std::string& name) {
+absl::StatusOr<Group> describe_group(WireCluster& cluster, const std::string& name) {
+  const auto described = cluster.describe_groups({name});
+  if (!described.ok()) return status_of(described.problem());
+  const client::GroupView& in = described.value()[0];
+  if (in.id != name) return absl::DataLossError("an answer without the group");
+  const auto error = static_cast<kafka::ErrorCode>(in.code);
+  if (in.coordinator.id < 0) {
+    return absl::UnavailableError(absl::StrCat("no coordinator for the group ", name, ": ",
+                                               std::string(kafka::error_name(error))));
+  }
   Group out;
   out.name = name;
-  const auto answer = ask_coordinator(cluster, name, out.coordinator);
-  if (!answer.ok()) return answer.status();
-  const auto& in = answer->body.groups[0];
-  const auto error = static_cast<kafka::ErrorCode>(in.error_code);
+  out.coordinator = in.coordinator;
   if (error == kafka::ErrorCode::kGroupIdNotFound) {
     out.state = "Dead";
-    out.missing = exception(in.error_code, in.error_message);
+    out.missing = exception(static_cast<int16_t>(in.code), in.message);
     return out;
   }
-  if (error != kafka::ErrorCode::kNone) return failed(in.error_code, in.error_message);
+  if (error != kafka::ErrorCode::kNone) return failed(in.code, in.message);
   if (!is_of_consumers(in.protocol_type)) {
     return absl::InvalidArgumentError(absl::StrCat("java.lang.IllegalArgumentException: GroupId ",
                                                    name, " is not a consumer group (",
-                                                   std::string(in.protocol_type), ")."));
+                                                   in.protocol_type, ")."));
   }
-  out.state = std::string(in.group_state);
-  out.assignor = std::string(in.protocol_data);
-  for (const auto& member : in.members) {
-    GroupMember& each = out.members.emplace_back();
-    each.id = std::string(member.member_id);
-    each.client_id = std::string(member.client_id);
-    each.host = std::string(member.client_host);
-    if (member.group_instance_id.has_value())
-      each.instance = std::string(*member.group_instance_id);
-    if (in.protocol_type == "consumer")
-      each.assignment = wire::parse_assignment(member.member_assignment);
+  out.state = in.state;
+  out.assignor = in.assignor;
+  for (const client::GroupMember& member : in.members) {
+    out.members.push_back({member.id, member.client_id, member.host, member.instance, {}});
+    for (const TopicPartition& id : member.assigned) {
+      out.members.back().assignment[id.topic].push_back(id.partition);
+    }
   }
   return out;
 }
 
-absl::StatusOr<std::map<TopicPartition, wire::Committed>> committed_offsets(wire::Cluster& cluster,
+absl::StatusOr<std::map<TopicPartition, CommittedOffset>> committed_offsets(WireCluster& cluster,
                                                                             const Group& group) {
-  auto connection = cluster.broker(group.coordinator.id);
-  if (!connection.ok()) return connection.status();
-  const auto answer = wire::fetch_committed(**connection, group.name, cluster.deadline());
-  if (!answer.ok()) return answer.status();
-  if (answer->error != 0) return failed(answer->error, std::nullopt);
-  for (const auto& [partition, committed] : answer->partitions) {
-    if (committed.error != 0) return failed(committed.error, std::nullopt);
+  auto offsets = cluster.committed(group.name);
+  if (!offsets.ok()) return status_of(offsets.problem());
+  for (const auto& [partition, committed] : offsets.value()) {
+    if (committed.code != 0) return failed(committed.code, std::nullopt);
   }
-  return answer->partitions;
+  return std::move(offsets.value());
 }
 
-absl::Status commit_offsets(wire::Cluster& cluster, const Group& group,
+absl::Status commit_offsets(WireCluster& cluster, const Group& group,
                             const std::map<TopicPartition, int64_t>& offsets) {
-  auto connection = cluster.broker(group.coordinator.id);
-  if (!connection.ok()) return connection.status();
-  const auto errors = wire::commit_offsets(**connection, group.name, offsets, cluster.deadline());
-  if (!errors.ok()) return errors.status();
-  for (const auto& [partition, error] : *errors) {
+  const auto errors = cluster.commit(group.name, offsets);
+  if (!errors.ok()) return status_of(errors.problem());
+  for (const auto& [partition, error] : errors.value()) {
     if (error != 0) return failed(error, std::nullopt);
   }
   return absl::OkStatus();

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "cli/kafka_tools/offsets.h"
-#include "cli/wire/cluster.h"
-#include "cli/wire/group_messages.h"
+#include "client/group_messages.h"
+#include "client/wire_cluster.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -29,7 +29,7 @@ struct GroupMember {
 
 struct Group {
   std::string name, state, assignor;
-  wire::Node coordinator;
+  client::Node coordinator;
   std::vector<GroupMember> members;
   std::string missing;  // why there is no such group, in the broker's words
   bool exists() const { return state != "Dead"; }
@@ -37,16 +37,13 @@ struct Group {
 
 // The consumer groups of every broker, without those of other kinds (Kafka Connect's workers, say).
 // A broker that cannot be asked is an error, as groups would be missing.
-absl::StatusOr<std::vector<ListedGroup>> list_groups(wire::Cluster& cluster);
-// The broker that coordinates the group and can be asked about it: while the group moves, or is
-// being loaded there, this waits.
-absl::StatusOr<wire::Node> ready_coordinator(wire::Cluster& cluster, const std::string& name);
+absl::StatusOr<std::vector<ListedGroup>> list_groups(WireCluster& cluster);
 // A group of another kind is an error.
-absl::StatusOr<Group> describe_group(wire::Cluster& cluster, const std::string& name);
+absl::StatusOr<Group> describe_group(WireCluster& cluster, const std::string& name);
 // Committed offsets, all of the group's.
-absl::StatusOr<std::map<TopicPartition, wire::Committed>> committed_offsets(wire::Cluster& cluster,
+absl::StatusOr<std::map<TopicPartition, CommittedOffset>> committed_offsets(WireCluster& cluster,
                                                                             const Group& group);
-absl::Status commit_offsets(wire::Cluster& cluster, const Group& group,
+absl::Status commit_offsets(WireCluster& cluster, const Group& group,
                             const std::map<TopicPartition, int64_t>& offsets);
 
 }  // namespace barnabas::cli::kafka_tools

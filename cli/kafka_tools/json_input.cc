@@ -35,7 +35,7 @@ absl::StatusOr<std::vector<NamedPartition>> read_partitions(const std::string& f
     named.id = {entry["topic"].get<std::string>(), entry["partition"].get<int32_t>()};
     if (with_offsets) named.offset = entry["offset"].get<int64_t>();
     if (!seen.insert(named.id).second) {
-      return wrong(absl::StrCat(named.id.first, "-", named.id.second, " stands there twice"));
+      return wrong(absl::StrCat(named.id.topic, "-", named.id.partition, " stands there twice"));
     }
   }
   return out;

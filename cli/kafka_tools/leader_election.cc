@@ -14,7 +14,7 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kPurpose[] = "Elects leaders of partitions anew.";
+constexpr char kLeaderElectionPurpose[] = "Elect partition leaders.";
 
 absl::StatusOr<std::vector<TopicPartition>> meant(const Arguments& arguments) {
   std::vector<TopicPartition> out;
@@ -30,7 +30,7 @@ absl::StatusOr<std::vector<TopicPartition>> meant(const Arguments& arguments) {
   return out;
 }
 
-absl::Status run(const Arguments& arguments, bool unclean, Streams streams) {
+absl::Status run_leader_election(const Arguments& arguments, bool unclean, Streams streams) {
   const auto partitions = meant(arguments);
   if (!partitions.ok()) return partitions.status();
   const auto cluster = find_cluster(arguments);
@@ -47,7 +47,7 @@ absl::Status run(const Arguments& arguments, bool unclean, Streams streams) {
       each.partitions = {index};
     }
   }
-  const auto answer = (*cluster)->ask<kafka::ElectLeadersResponse>(request);
+  const auto answer = (*cluster)->pool().ask<kafka::ElectLeadersResponse>(request);
   if (!answer.ok()) return answer.status();
   if (answer->body.error_code != 0) {
     return absl::InternalError(exception(answer->body.error_code, std::nullopt));
@@ -90,22 +90,23 @@ int leader_election(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = with_common({
       {"admin.config", Takes::kValue, "", "command-config"},
       {"election-type", Takes::kValue, "preferred or unclean"},
-      {"all-topic-partitions", Takes::kNothing, "Every partition for which it applies"},
-      {"topic", Takes::kValue, "With --partition"},
-      {"partition", Takes::kValue, "With --topic"},
-      {"path-to-json-file", Takes::kValue, "Which partitions"},
+      {"all-topic-partitions", Takes::kNothing, "All eligible partitions"},
+      {"topic", Takes::kValue, "Topic name (with --partition)"},
+      {"partition", Takes::kValue, "Partition ID (with --topic)"},
+      {"path-to-json-file", Takes::kValue, "JSON file with partitions"},
   });
   const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kPurpose, streams)) return *code;
+  if (const auto code = settle(arguments, flags, kLeaderElectionPurpose, streams)) return *code;
   for (const char* needed : {"bootstrap-server", "election-type"}) {
     if (!arguments->has(needed)) {
-      return misuse(streams, absl::StrCat("Missing required option(s): ", needed), kPurpose, flags);
+      return misuse(streams, absl::StrCat("Missing required option(s): ", needed),
+                    kLeaderElectionPurpose, flags);
     }
   }
   const std::string type = absl::AsciiStrToLower(arguments->value_or("election-type", ""));
   if (type != "preferred" && type != "unclean") {
     return misuse(streams, absl::StrCat(type, " is no election type: preferred or unclean"),
-                  kPurpose, flags);
+                  kLeaderElectionPurpose, flags);
   }
   const int scopes = (arguments->has("all-topic-partitions") ? 1 : 0) +
                      (arguments->has("topic") ? 1 : 0) +
@@ -114,9 +115,9 @@ int leader_election(const std::vector<std::string>& words, Streams streams) {
     return misuse(streams,
                   "One and only one of the following options is required: --topic with "
                   "--partition, --all-topic-partitions, --path-to-json-file",
-                  kPurpose, flags);
+                  kLeaderElectionPurpose, flags);
   }
-  const absl::Status status = run(*arguments, type == "unclean", streams);
+  const absl::Status status = run_leader_election(*arguments, type == "unclean", streams);
   if (status.ok()) return 0;
   streams.err << status.message() << '\n';
   return 1;

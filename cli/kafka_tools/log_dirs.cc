@@ -9,14 +9,14 @@
 #include <string>
 #include <vector>
 
-#include "cli/json_text.h"
 #include "cli/kafka_tools/setting.h"
+#include "cli/output/json_text.h"
 #include "kafka/messages/describe_log_dirs.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kPurpose[] = "Shows what lies in the brokers' log directories.";
+constexpr char kLogDirsPurpose[] = "Show the usage of the brokers' log directories.";
 
 std::string partition_json(std::string_view topic,
                            const kafka::DescribeLogDirsResponse::DescribeLogDirsPartition& in) {
@@ -42,11 +42,11 @@ std::string directory_json(const kafka::DescribeLogDirsResponse::DescribeLogDirs
                       ",\"logDir\":", json_string(in.log_dir), "}");
 }
 
-absl::Status run(const Arguments& arguments, Streams streams) {
+absl::Status run_log_dirs(const Arguments& arguments, Streams streams) {
   const auto cluster = find_cluster(arguments);
   if (!cluster.ok()) return cluster.status();
   std::set<int32_t> known, brokers, missing;
-  for (const wire::Node& node : (*cluster)->nodes()) known.insert(node.id);
+  for (const client::Node& node : (*cluster)->pool().nodes()) known.insert(node.id);
   for (const absl::string_view word :
        absl::StrSplit(arguments.value_or("broker-list", ""), ',', absl::SkipEmpty())) {
     int32_t id = 0;
@@ -69,7 +69,8 @@ absl::Status run(const Arguments& arguments, Streams streams) {
   streams.out << "Querying brokers for log directories information\n";
   std::vector<std::string> answers;
   for (const int32_t broker : brokers) {
-    const auto answer = (*cluster)->ask_broker<kafka::DescribeLogDirsResponse>(broker, request);
+    const auto answer =
+        (*cluster)->pool().ask_broker<kafka::DescribeLogDirsResponse>(broker, request);
     if (!answer.ok()) return answer.status();
     std::vector<std::string> directories;
     for (const auto& directory : answer->body.results) {
@@ -87,19 +88,19 @@ absl::Status run(const Arguments& arguments, Streams streams) {
 
 int log_dirs(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = with_common({
-      {"describe", Takes::kNothing, "Shows the directories"},
-      {"topic-list", Takes::kValue, "Comma separated topics; else all"},
-      {"broker-list", Takes::kValue, "Comma separated ids; else all"},
+      {"describe", Takes::kNothing, "Describe the log directories"},
+      {"topic-list", Takes::kValue, "Comma-separated topics (default: all)"},
+      {"broker-list", Takes::kValue, "Comma-separated broker IDs (default: all)"},
   });
   const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kPurpose, streams)) return *code;
+  if (const auto code = settle(arguments, flags, kLogDirsPurpose, streams)) return *code;
   for (const char* needed : {"bootstrap-server", "describe"}) {
     if (!arguments->has(needed)) {
-      return misuse(streams, absl::StrCat("Missing required argument \"[", needed, "]\""), kPurpose,
-                    flags);
+      return misuse(streams, absl::StrCat("Missing required argument \"[", needed, "]\""),
+                    kLogDirsPurpose, flags);
     }
   }
-  const absl::Status status = run(*arguments, streams);
+  const absl::Status status = run_log_dirs(*arguments, streams);
   if (status.ok()) return 0;
   streams.err << status.message() << '\n';
   return 1;

@@ -18,16 +18,17 @@ namespace {
 
 using kafka::DescribeQuorumResponse;
 using Replica = DescribeQuorumResponse::ReplicaState;
-using Partition = DescribeQuorumResponse::PartitionData;
+using QuorumPartition = DescribeQuorumResponse::PartitionData;
 
-constexpr char kPurpose[] = "Shows the quorum of controllers: describe --status | --replication.";
+constexpr char kMetadataQuorumPurpose[] =
+    "Show the controller quorum: describe --status | --replication.";
 
-absl::StatusOr<wire::Received<DescribeQuorumResponse>> ask(wire::Cluster& cluster) {
+absl::StatusOr<client::Received<DescribeQuorumResponse>> ask(WireCluster& cluster) {
   kafka::DescribeQuorumRequest request;
   auto& topic = request.topics.emplace_back();
   topic.topic_name = "__cluster_metadata";
   topic.partitions.emplace_back().partition_index = 0;
-  auto answer = cluster.ask<DescribeQuorumResponse>(request);
+  auto answer = cluster.pool().ask<DescribeQuorumResponse>(request);
   if (!answer.ok()) return answer.status();
   const DescribeQuorumResponse& body = answer->body;
   if (body.error_code != 0) {
@@ -36,14 +37,14 @@ absl::StatusOr<wire::Received<DescribeQuorumResponse>> ask(wire::Cluster& cluste
   if (body.topics.size() != 1 || body.topics[0].partitions.size() != 1) {
     return absl::DataLossError("the answer is not about one partition of one topic");
   }
-  const Partition& quorum = body.topics[0].partitions[0];
+  const QuorumPartition& quorum = body.topics[0].partitions[0];
   if (quorum.error_code != 0) {
     return absl::UnavailableError(exception(quorum.error_code, quorum.error_message));
   }
   return answer;
 }
 
-const Replica* leader_of(const Partition& quorum) {
+const Replica* leader_of(const QuorumPartition& quorum) {
   const auto found =
       std::find_if(quorum.current_voters.begin(), quorum.current_voters.end(),
                    [&](const Replica& voter) { return voter.replica_id == quorum.leader_id; });
@@ -84,9 +85,9 @@ std::map<int32_t, std::string> endpoints_of(const DescribeQuorumResponse& answer
   return out;
 }
 
-absl::Status print_status(wire::Cluster& cluster, const DescribeQuorumResponse& answer,
-                          const Partition& quorum, const Replica& leader, Streams streams) {
-  const auto metadata = cluster.metadata(std::vector<std::string>{});
+absl::Status print_status(WireCluster& cluster, const DescribeQuorumResponse& answer,
+                          const QuorumPartition& quorum, const Replica& leader, Streams streams) {
+  const auto metadata = cluster.pool().metadata(std::vector<std::string>{});
   if (!metadata.ok()) return metadata.status();
   const Replica& last = *std::min_element(
       quorum.current_voters.begin(), quorum.current_voters.end(),
@@ -109,7 +110,7 @@ absl::Status print_status(wire::Cluster& cluster, const DescribeQuorumResponse& 
   return absl::OkStatus();
 }
 
-void print_replication(const Partition& quorum, const Replica& leader, bool human_readable,
+void print_replication(const QuorumPartition& quorum, const Replica& leader, bool human_readable,
                        Streams streams) {
   const int64_t now_ms = std::chrono::duration_cast<std::chrono::milliseconds>(
                              std::chrono::system_clock::now().time_since_epoch())
@@ -143,12 +144,12 @@ void print_replication(const Partition& quorum, const Replica& leader, bool huma
   }
 }
 
-absl::Status describe(const Arguments& arguments, Streams streams) {
+absl::Status print_quorum(const Arguments& arguments, Streams streams) {
   const auto cluster = find_cluster(arguments);
   if (!cluster.ok()) return cluster.status();
   const auto answer = ask(**cluster);
   if (!answer.ok()) return answer.status();
-  const Partition& quorum = answer->body.topics[0].partitions[0];
+  const QuorumPartition& quorum = answer->body.topics[0].partitions[0];
   const Replica* leader = leader_of(quorum);
   if (leader == nullptr) return absl::UnavailableError("The quorum has no leader.");
   if (arguments.has("status")) {
@@ -162,12 +163,12 @@ absl::Status describe(const Arguments& arguments, Streams streams) {
 
 int metadata_quorum(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = with_common({
-      {"status", Takes::kNothing, "A summary"},
-      {"replication", Takes::kNothing, "How far each is"},
+      {"status", Takes::kNothing, "Show a summary"},
+      {"replication", Takes::kNothing, "Show the replication state of each member"},
       {"human-readable", Takes::kNothing, "With --replication: times as \"5 ms ago\""},
   });
   const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kPurpose, streams, 1)) return *code;
+  if (const auto code = settle(arguments, flags, kMetadataQuorumPurpose, streams, 1)) return *code;
   const std::string command = arguments->rest().empty() ? "" : arguments->rest()[0];
   if (command != "describe") {
     return misuse(
@@ -175,10 +176,11 @@ int metadata_quorum(const std::vector<std::string>& words, Streams streams) {
         absl::StrCat(command.empty() ? "A command is missing" : command + " is not served",
                      ". Controllers are added and removed by their ids: barnabas quorum "
                      "add ID, barnabas quorum remove ID"),
-        kPurpose, flags);
+        kMetadataQuorumPurpose, flags);
   }
   if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kPurpose, flags);
+    return misuse(streams, "Missing required argument \"[bootstrap-server]\"",
+                  kMetadataQuorumPurpose, flags);
   }
   if (arguments->has("status") == arguments->has("replication")) {
     return misuse(streams,
@@ -187,9 +189,9 @@ int metadata_quorum(const std::vector<std::string>& words, Streams streams) {
                         "sub-command"
                       : "One of --status or --replication must be specified with describe "
                         "sub-command",
-                  kPurpose, flags);
+                  kMetadataQuorumPurpose, flags);
   }
-  const absl::Status status = describe(*arguments, streams);
+  const absl::Status status = print_quorum(*arguments, streams);
   if (status.ok()) return 0;
   streams.err << status.message() << '\n';
   return 1;

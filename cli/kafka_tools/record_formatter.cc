@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "cli/json_text.h"
+#include "cli/output/json_text.h"
 #include "common/bytes.h"
 #include "kafka/messages/records_group.h"
 

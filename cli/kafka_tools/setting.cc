@@ -17,10 +17,10 @@
 namespace barnabas::cli::kafka_tools {
 
 std::vector<Flag> with_common(std::vector<Flag> flags) {
-  flags.push_back({"bootstrap-server", Takes::kValue, "HOST:PORT,... of any brokers"});
-  flags.push_back({"command-config", Takes::kValue, "A properties file for the client"});
-  flags.push_back({"help", Takes::kNothing, "Says what the flags are"});
-  flags.push_back({"version", Takes::kNothing, "Says which version this is"});
+  flags.push_back({"bootstrap-server", Takes::kValue, "Brokers as HOST:PORT,..."});
+  flags.push_back({"command-config", Takes::kValue, "File with client properties"});
+  flags.push_back({"help", Takes::kNothing, "Show this help"});
+  flags.push_back({"version", Takes::kNothing, "Show the version"});
   return flags;
 }
 
@@ -70,8 +70,8 @@ absl::StatusOr<std::pair<std::string, std::string>> split_setting(std::string_vi
   return std::pair(key, value);
 }
 
-absl::StatusOr<std::unique_ptr<wire::Cluster>> find_cluster(const Arguments& arguments,
-                                                            std::chrono::milliseconds patience) {
+absl::StatusOr<std::unique_ptr<WireCluster>> find_cluster(const Arguments& arguments,
+                                                          std::chrono::milliseconds patience) {
   if (const auto file = arguments.value("command-config")) {
     const auto settings = read_settings(*file);
     if (!settings.ok()) return settings.status();
@@ -81,7 +81,15 @@ absl::StatusOr<std::unique_ptr<wire::Cluster>> find_cluster(const Arguments& arg
                                                    ", which this tool does not speak yet"));
     }
   }
-  return wire::Cluster::find(arguments.value_or("bootstrap-server", ""), patience);
+  const client::ConnectionSettings settings{.bootstrap = arguments.value_or("bootstrap-server", ""),
+                                            .client_id = "barnabas"};
+  const client::Timeouts timeouts{.timeout = patience,
+                                  .failover = std::chrono::seconds(5),  // longer than an election
+                                  .per_address = patience,
+                                  .per_request = true};
+  auto cluster = std::make_unique<WireCluster>(settings, timeouts);
+  if (absl::Status status = cluster->pool().connect(); !status.ok()) return status;
+  return cluster;
 }
 
 std::string sentence(int16_t code, std::optional<std::string_view> message) {
@@ -98,6 +106,11 @@ std::string exception_class(int16_t code) {
 
 std::string exception(int16_t code, std::optional<std::string_view> message) {
   return absl::StrCat(exception_class(code), ": ", sentence(code, message));
+}
+
+absl::Status status_of(const client::Problem& problem) {
+  if (problem.error_code == 0) return absl::UnavailableError(problem.came_back);
+  return absl::InternalError(exception(static_cast<int16_t>(problem.error_code), std::nullopt));
 }
 
 namespace {

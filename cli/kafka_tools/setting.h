@@ -16,9 +16,14 @@
 
 #include "cli/kafka_tools/arguments.h"
 #include "cli/kafka_tools/tools.h"
-#include "cli/wire/cluster.h"
+#include "client/wire_cluster.h"
 
 namespace barnabas::cli::kafka_tools {
+
+using client::CommittedOffset;
+using client::OffsetAnswer;
+using client::TopicPartition;
+using client::WireCluster;
 
 using Settings = std::vector<std::pair<std::string, std::string>>;
 
@@ -37,7 +42,7 @@ int misuse(Streams streams, const std::string& sentence, const std::string& purp
 
 // The cluster named by --bootstrap-server. --command-config is read for settings that this command
 // cannot honour (a security protocol), which are refused with a sentence.
-absl::StatusOr<std::unique_ptr<wire::Cluster>> find_cluster(
+absl::StatusOr<std::unique_ptr<WireCluster>> find_cluster(
     const Arguments& arguments,
     std::chrono::milliseconds patience = std::chrono::milliseconds(60'000));
 
@@ -51,6 +56,9 @@ std::string sentence(int16_t code, std::optional<std::string_view> message);
 std::string exception_class(int16_t code);
 // Both, as its tools print an exception.
 std::string exception(int16_t code, std::optional<std::string_view> message);
+
+// A failure of the client, worded as Kafka's tools word it.
+absl::Status status_of(const client::Problem& problem);
 
 // Names that a pattern with ',' for "or" matches, as Kafka's IncludeList does.
 class NamePattern {

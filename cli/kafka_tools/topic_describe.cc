@@ -31,14 +31,14 @@ struct Topic {
   int64_t min_in_sync = 1;
 };
 
-absl::Status add_pages(wire::Cluster& cluster, const std::vector<std::string>& names,
+absl::Status add_pages(WireCluster& cluster, const std::vector<std::string>& names,
                        int32_t page_size, std::map<std::string, Topic>& topics) {
   kafka::DescribeTopicPartitionsRequest request;
   request.response_partition_limit = page_size;
   for (const std::string& name : names) request.topics.emplace_back().name = name;
   std::string at;  // what the cursor borrows
   for (;;) {
-    const auto answer = cluster.ask<kafka::DescribeTopicPartitionsResponse>(request);
+    const auto answer = cluster.pool().ask<kafka::DescribeTopicPartitionsResponse>(request);
     if (!answer.ok()) return answer.status();
     for (const auto& in : answer->body.topics) {
       if (in.error_code != 0) continue;  // deleted in between
@@ -60,9 +60,9 @@ absl::Status add_pages(wire::Cluster& cluster, const std::vector<std::string>& n
   }
 }
 
-absl::Status add_from_metadata(wire::Cluster& cluster, const std::vector<std::string>& names,
+absl::Status add_from_metadata(WireCluster& cluster, const std::vector<std::string>& names,
                                std::map<std::string, Topic>& topics) {
-  const auto answer = cluster.metadata(names);
+  const auto answer = cluster.pool().metadata(names);
   if (!answer.ok()) return answer.status();
   for (const auto& in : answer->body.topics) {
     if (in.error_code != 0) continue;
@@ -76,7 +76,7 @@ absl::Status add_from_metadata(wire::Cluster& cluster, const std::vector<std::st
   return absl::OkStatus();
 }
 
-absl::Status add_settings(wire::Cluster& cluster, std::map<std::string, Topic>& topics) {
+absl::Status add_settings(WireCluster& cluster, std::map<std::string, Topic>& topics) {
   kafka::DescribeConfigsRequest request;
   for (const auto& [name, topic] : topics) {
     auto& resource = request.resources.emplace_back();
@@ -84,7 +84,7 @@ absl::Status add_settings(wire::Cluster& cluster, std::map<std::string, Topic>& 
     resource.resource_name = name;
     resource.configuration_keys.reset();
   }
-  const auto answer = cluster.ask<kafka::DescribeConfigsResponse>(request);
+  const auto answer = cluster.pool().ask<kafka::DescribeConfigsResponse>(request);
   if (!answer.ok()) return answer.status();
   for (const auto& result : answer->body.results) {
     const auto found = topics.find(std::string(result.resource_name));
@@ -143,12 +143,12 @@ struct Filter {
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> topic_names(wire::Cluster& cluster,
+absl::StatusOr<std::vector<std::string>> topic_names(WireCluster& cluster,
                                                      const Arguments& arguments) {
   const auto pattern = arguments.value("topic");
   absl::StatusOr<NamePattern> compiled = NamePattern::compile(pattern.value_or(".*"));
   if (!compiled.ok()) return compiled.status();
-  const auto answer = cluster.metadata(std::nullopt);
+  const auto answer = cluster.pool().metadata(std::nullopt);
   if (!answer.ok()) return answer.status();
   std::vector<std::string> out;
   for (const auto& topic : answer->body.topics) {
@@ -168,7 +168,7 @@ absl::StatusOr<std::vector<std::string>> topic_names(wire::Cluster& cluster,
   return out;
 }
 
-absl::Status describe_topics(wire::Cluster& cluster, const Arguments& arguments,
+absl::Status describe_topics(WireCluster& cluster, const Arguments& arguments,
                              const std::vector<std::string>& names, Streams streams) {
   if (names.empty()) return absl::OkStatus();
   const auto page = arguments.number_or("partition-size-limit-per-response", 2000);
@@ -187,7 +187,7 @@ absl::Status describe_topics(wire::Cluster& cluster, const Arguments& arguments,
                 arguments.has("under-min-isr-partitions"),
                 arguments.has("at-min-isr-partitions"),
                 {}};
-  for (const wire::Node& node : cluster.nodes()) filter.live.insert(node.id);
+  for (const client::Node& node : cluster.pool().nodes()) filter.live.insert(node.id);
   const bool heads_only = arguments.has("topics-with-overrides");
   for (const auto& [name, topic] : topics) {
     if (heads_only && topic.settings.empty()) continue;

@@ -14,11 +14,11 @@
 namespace barnabas::cli::kafka_tools {
 
 // In alphabetical order; all of them without --topic.
-absl::StatusOr<std::vector<std::string>> topic_names(wire::Cluster& cluster,
+absl::StatusOr<std::vector<std::string>> topic_names(WireCluster& cluster,
                                                      const Arguments& arguments);
 
 // One line a topic and one a partition, as the filters among the flags ask.
-absl::Status describe_topics(wire::Cluster& cluster, const Arguments& arguments,
+absl::Status describe_topics(WireCluster& cluster, const Arguments& arguments,
                              const std::vector<std::string>& names, Streams streams);
 
 }  // namespace barnabas::cli::kafka_tools

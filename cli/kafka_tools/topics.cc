@@ -17,33 +17,33 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kPurpose[] = "Creates, deletes, describes or changes topics.";
+constexpr char kTopicsPurpose[] = "Create, delete, describe or alter topics.";
 constexpr int32_t kTimeout = 60'000;
 
 std::vector<Flag> topic_flags() {
   return with_common({
-      {"create", Takes::kNothing, "Creates a topic"},
-      {"list", Takes::kNothing, "Lists all topics"},
-      {"describe", Takes::kNothing, "Shows topics with their partitions"},
-      {"alter", Takes::kNothing, "Adds partitions"},
-      {"delete", Takes::kNothing, "Deletes topics"},
-      {"topic", Takes::kValue, "A name; a pattern for all actions but create"},
-      {"topic-id", Takes::kValue, "A topic's id (with --describe)"},
-      {"partitions", Takes::kValue, "How many partitions"},
-      {"replication-factor", Takes::kValue, "How many replicas each partition has"},
-      {"replica-assignment", Takes::kValue, "Brokers of each partition: 1:2,2:3"},
-      {"config", Takes::kValues, "key=value, as often as needed (with --create)"},
+      {"create", Takes::kNothing, "Create a topic"},
+      {"list", Takes::kNothing, "List all topics"},
+      {"describe", Takes::kNothing, "Show topics and their partitions"},
+      {"alter", Takes::kNothing, "Add partitions"},
+      {"delete", Takes::kNothing, "Delete topics"},
+      {"topic", Takes::kValue, "Topic name; a regular expression except with --create"},
+      {"topic-id", Takes::kValue, "Topic ID (with --describe)"},
+      {"partitions", Takes::kValue, "Number of partitions"},
+      {"replication-factor", Takes::kValue, "Number of replicas per partition"},
+      {"replica-assignment", Takes::kValue, "Replicas of each partition, such as 1:2,2:3"},
+      {"config", Takes::kValues, "Topic config as key=value; repeatable (with --create)"},
       {"delete-config", Takes::kValue, "Use kafka-configs instead"},
-      {"if-exists", Takes::kNothing, "No error where the topic does not exist"},
-      {"if-not-exists", Takes::kNothing, "No error where the topic exists"},
-      {"exclude-internal", Takes::kNothing, "Leaves the cluster's own topics out"},
-      {"under-replicated-partitions", Takes::kNothing, "Only partitions with replicas missing"},
+      {"if-exists", Takes::kNothing, "Succeed if the topic does not exist"},
+      {"if-not-exists", Takes::kNothing, "Succeed if the topic already exists"},
+      {"exclude-internal", Takes::kNothing, "Exclude internal topics"},
+      {"under-replicated-partitions", Takes::kNothing, "Only under-replicated partitions"},
       {"unavailable-partitions", Takes::kNothing, "Only partitions without a live leader"},
       {"under-min-isr-partitions", Takes::kNothing, "Only partitions below min.insync.replicas"},
       {"at-min-isr-partitions", Takes::kNothing, "Only partitions at min.insync.replicas"},
-      {"topics-with-overrides", Takes::kNothing, "Only topics with settings of their own"},
+      {"topics-with-overrides", Takes::kNothing, "Only topics with config overrides"},
       {"partition-size-limit-per-response", Takes::kValue,
-       "How many partitions to ask for at once"},
+       "Maximum number of partitions per response"},
   });
 }
 
@@ -71,7 +71,7 @@ absl::StatusOr<std::vector<std::vector<int32_t>>> parse_assignment(const std::st
   return out;
 }
 
-absl::Status create(wire::Cluster& cluster, const Arguments& arguments, Streams streams) {
+absl::Status create(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   const std::string name = arguments.value_or("topic", "");
   if (name.find_first_of("._") != std::string::npos) {
     streams.out << "WARNING: Due to limitations in metric names, topics with a period ('.') or "
@@ -106,7 +106,7 @@ absl::Status create(wire::Cluster& cluster, const Arguments& arguments, Streams 
     config.name = settings.back().first;
     config.value = settings.back().second;
   }
-  const auto answer = cluster.ask<kafka::CreateTopicsResponse>(request);
+  const auto answer = cluster.pool().ask<kafka::CreateTopicsResponse>(request);
   if (!answer.ok()) return answer.status();
   for (const auto& created : answer->body.topics) {
     const auto error = static_cast<kafka::ErrorCode>(created.error_code);
@@ -118,7 +118,7 @@ absl::Status create(wire::Cluster& cluster, const Arguments& arguments, Streams 
 }
 
 // The names that --topic means; an error if there are none and --if-exists was not said.
-absl::StatusOr<std::vector<std::string>> meant(wire::Cluster& cluster, const Arguments& arguments,
+absl::StatusOr<std::vector<std::string>> meant(WireCluster& cluster, const Arguments& arguments,
                                                bool must_exist) {
   auto names = topic_names(cluster, arguments);
   if (!names.ok()) return names.status();
@@ -129,19 +129,19 @@ absl::StatusOr<std::vector<std::string>> meant(wire::Cluster& cluster, const Arg
   return names;
 }
 
-absl::Status list(wire::Cluster& cluster, const Arguments& arguments, Streams streams) {
+absl::Status list_topics(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   const auto names = meant(cluster, arguments, /*must_exist=*/false);
   if (!names.ok()) return names.status();
   for (const std::string& name : *names) streams.out << name << '\n';
   return absl::OkStatus();
 }
 
-absl::Status alter(wire::Cluster& cluster, const Arguments& arguments) {
+absl::Status alter_topics(WireCluster& cluster, const Arguments& arguments) {
   const auto names = meant(cluster, arguments, /*must_exist=*/true);
   if (!names.ok()) return names.status();
   const auto count = arguments.number("partitions");
   if (!count.ok()) return count.status();
-  const auto known = cluster.metadata(*names);
+  const auto known = cluster.pool().metadata(*names);
   if (!known.ok()) return known.status();
   kafka::CreatePartitionsRequest request;
   request.timeout_ms = kTimeout;
@@ -160,7 +160,7 @@ absl::Status alter(wire::Cluster& cluster, const Arguments& arguments) {
       topic.assignments->emplace_back().broker_ids = std::move((*assignment)[i]);
     }
   }
-  const auto answer = cluster.ask<kafka::CreatePartitionsResponse>(request);
+  const auto answer = cluster.pool().ask<kafka::CreatePartitionsResponse>(request);
   if (!answer.ok()) return answer.status();
   for (const auto& topic : answer->body.results) {
     if (topic.error_code != 0) return failed(topic.error_code, topic.error_message);
@@ -168,14 +168,14 @@ absl::Status alter(wire::Cluster& cluster, const Arguments& arguments) {
   return absl::OkStatus();
 }
 
-absl::Status remove(wire::Cluster& cluster, const Arguments& arguments) {
+absl::Status remove_topics(WireCluster& cluster, const Arguments& arguments) {
   const auto names = meant(cluster, arguments, /*must_exist=*/true);
   if (!names.ok()) return names.status();
   if (names->empty()) return absl::OkStatus();
   kafka::DeleteTopicsRequest request;
   request.timeout_ms = kTimeout;
   for (const std::string& name : *names) request.topics.emplace_back().name = name;
-  const auto answer = cluster.ask<kafka::DeleteTopicsResponse>(request);
+  const auto answer = cluster.pool().ask<kafka::DeleteTopicsResponse>(request);
   if (!answer.ok()) return answer.status();
   for (const auto& topic : answer->body.responses) {
     if (topic.error_code != 0) return failed(topic.error_code, topic.error_message);
@@ -184,7 +184,7 @@ absl::Status remove(wire::Cluster& cluster, const Arguments& arguments) {
 }
 
 // The first contradiction among the flags; empty: none.
-std::string contradiction(const Arguments& arguments) {
+std::string topic_flags_conflict(const Arguments& arguments) {
   const bool create = arguments.has("create");
   if ((create || arguments.has("alter") || arguments.has("delete")) && !arguments.has("topic")) {
     return "Missing required argument \"[topic]\"";
@@ -219,7 +219,7 @@ std::string contradiction(const Arguments& arguments) {
 int topics(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = topic_flags();
   const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kPurpose, streams)) return *code;
+  if (const auto code = settle(arguments, flags, kTopicsPurpose, streams)) return *code;
   int actions = 0;
   for (const char* action : {"create", "list", "describe", "alter", "delete"}) {
     actions += arguments->has(action) ? 1 : 0;
@@ -228,21 +228,21 @@ int topics(const std::vector<std::string>& words, Streams streams) {
     return misuse(streams,
                   "Command must include exactly one action: --list, --describe, --create, --alter "
                   "or --delete",
-                  kPurpose, flags);
+                  kTopicsPurpose, flags);
   }
   if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "--bootstrap-server must be specified", kPurpose, flags);
+    return misuse(streams, "--bootstrap-server must be specified", kTopicsPurpose, flags);
   }
-  if (const std::string wrong = contradiction(*arguments); !wrong.empty()) {
-    return misuse(streams, wrong, kPurpose, flags);
+  if (const std::string wrong = topic_flags_conflict(*arguments); !wrong.empty()) {
+    return misuse(streams, wrong, kTopicsPurpose, flags);
   }
   const auto cluster = find_cluster(*arguments);
   absl::Status status = cluster.status();
   if (status.ok()) {
     if (arguments->has("create")) status = create(**cluster, *arguments, streams);
-    if (arguments->has("list")) status = list(**cluster, *arguments, streams);
-    if (arguments->has("alter")) status = alter(**cluster, *arguments);
-    if (arguments->has("delete")) status = remove(**cluster, *arguments);
+    if (arguments->has("list")) status = list_topics(**cluster, *arguments, streams);
+    if (arguments->has("alter")) status = alter_topics(**cluster, *arguments);
+    if (arguments->has("delete")) status = remove_topics(**cluster, *arguments);
     if (arguments->has("describe")) {
       const auto names = meant(**cluster, *arguments, !arguments->has("topic-id"));
       status =

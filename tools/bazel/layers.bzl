@@ -39,7 +39,22 @@ _FOLDERS = {
         "server",
         "",
     ],
-    "cli": ["wire", "", "kafka_tools"],
+    "client": [""],
+    "cli": [
+        "output",
+        "framework",
+        "kafka_tools",
+        "commands/config",
+        "commands/quorum",
+        "commands/group",
+        "commands/topic",
+        "commands/node",
+        "commands/records",
+        "commands/dev",
+        "commands/doctor",
+        "commands",
+        "",
+    ],
 }
 
 # The other components that may use a component, or one folder of it.

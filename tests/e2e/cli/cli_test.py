@@ -273,7 +273,7 @@ class Shape(CliTest):
         self.assertEqual(self.run_cli("topic", "list", "--no-headers").splitlines(), rows)
 
     def test_the_json_of_what_changes_and_streams(self):
-        """Word for word, but for what differs from run to run; other verbs have cli/testdata."""
+        """Word for word, but for what differs from run to run; see also cli/commands/testdata."""
         def folded(value, key=""):
             if isinstance(value, dict):
                 return {k: folded(v, k) for k, v in value.items()}

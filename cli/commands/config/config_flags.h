@@ -1,0 +1,18 @@
+// Flags that the `config` subcommands share.
+
+#pragma once
+
+#include <string>
+
+#include "cli/commands/config/config_verbs.h"
+
+namespace barnabas::cli {
+
+// Declares --topic, --node and --cluster, and requires between `min` and `max` of them.
+void target_options(Command& command, ConfigOptions& options, size_t min, size_t max);
+// Declares the positional list of config names.
+void keys_option(Command& command, ConfigOptions& options);
+// Expands the short name "advertised".
+std::string full_key(std::string name);
+
+}  // namespace barnabas::cli

@@ -1,0 +1,42 @@
+// The verbs on settings. Each prints its answer to `output` and returns the exit code.
+
+#pragma once
+
+#include <string>
+
+#include "cli/commands/config/settings.h"
+#include "cli/framework/command.h"
+
+namespace barnabas::cli {
+
+struct ConfigOptions {
+  std::vector<ConfigTarget> targets;
+  std::vector<std::string> keys;
+  std::vector<std::pair<std::string, std::string>> changes;
+  std::vector<std::string> unset;
+  bool validate_only = false;
+};
+
+struct TopicAlterOptions {
+  std::vector<std::string> names;
+  std::vector<std::pair<std::string, std::string>> configs;
+  std::vector<std::string> unset;
+  bool validate_only = false;
+};
+
+int config_get(AdminClient& client, ClusterPort& brokers, const Output& output,
+               const ConfigOptions& options);
+int config_describe(AdminClient& client, ClusterPort& brokers, const Output& output,
+                    const ConfigOptions& options);
+int config_diff(AdminClient& client, ClusterPort& brokers, const Output& output,
+                const ConfigOptions& options);
+int config_set(AdminClient& client, const Output& output, const ConfigOptions& options);
+// The same for several topics at once.
+int topic_alter(AdminClient& client, const Output& output, const TopicAlterOptions& options);
+// All keys there are, without asking anybody.
+int config_list(const Output& output, const ConfigOptions& options);
+int config_explain(const Output& output, const std::string& key);
+// An error of Kafka's, an exit code ("exit:8") or a key.
+int explain(const Output& output, const std::string& what);
+
+}  // namespace barnabas::cli

@@ -1,0 +1,88 @@
+#include "cli/commands/doctor/doctor_talk.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "cli/commands/doctor/doctor_advice.h"
+#include "cli/output/problem_text.h"
+#include "kafka/messages/describe_quorum.h"
+#include "kafka/messages/metadata.h"
+
+namespace barnabas::cli {
+namespace {
+
+// Why the last request got no usable response.
+Answered failure_of(const Connection& broker) {
+  if (broker.reach() == Reach::kOk) return {Reach::kFailed, "the request could not be written"};
+  // Another protocol's greeting can look like the length of a frame that never arrives.
+  if (!speaker_of(broker.wire().first_bytes()).empty()) return {Reach::kNotKafka, ""};
+  return {broker.reach(), broker.decode_error()};
+}
+
+template <class Request>
+absl::StatusOr<int16_t> common_version(const Connection& broker) {
+  return broker.version_of(Request::kApiKey, {Request::kMinVersion, Request::kMaxVersion});
+}
+
+}  // namespace
+
+Answered ask_api_versions(Connection& broker, Deadline deadline) {
+  // Version 0 is answered by everything that ever spoke Kafka.
+  const auto error = broker.learn_versions(0, deadline);
+  if (!error.ok()) return failure_of(broker);
+  if (*error != 0) return {Reach::kOk, code_text(*error)};
+  return {};
+}
+
+Answered ask_metadata(Connection& broker, Deadline deadline, ClusterView& into) {
+  const auto version = common_version<kafka::MetadataRequest>(broker);
+  if (!version.ok()) return {Reach::kOk, "it does not offer Metadata (API 3)"};
+  kafka::MetadataRequest request;
+  if (*version > 0) request.topics = std::nullopt;  // all
+  if (*version >= 4) request.allow_auto_topic_creation = false;
+  const auto received = broker.call_as<kafka::MetadataResponse>(request, *version, deadline);
+  if (!received.ok()) return failure_of(broker);
+  const auto& response = received->body;
+  if (response.error_code != 0) return {Reach::kOk, code_text(response.error_code)};
+  into.cluster_id = std::string(response.cluster_id.value_or(""));
+  into.controller = response.controller_id;
+  for (const auto& node : response.brokers) {
+    into.nodes.push_back(
+        {node.node_id, {std::string(node.host), static_cast<uint16_t>(node.port)}});
+  }
+  into.topics = response.topics.size();
+  for (const auto& topic : response.topics) {
+    into.partitions += topic.partitions.size();
+    for (const auto& partition : topic.partitions) {
+      if (partition.leader_id >= 0) continue;
+      into.leaderless.push_back(
+          absl::StrCat(std::string(topic.name.value_or("?")), "-", partition.partition_index));
+    }
+  }
+  return {};
+}
+
+Answered ask_quorum(Connection& broker, Deadline deadline, bool& offered, int32_t& leader) {
+  const auto version = common_version<kafka::DescribeQuorumRequest>(broker);
+  offered = version.ok();
+  if (!offered) return {};
+  kafka::DescribeQuorumRequest request;
+  auto& topic = request.topics.emplace_back();
+  topic.topic_name = "__cluster_metadata";
+  topic.partitions.emplace_back();
+  const auto received = broker.call_as<kafka::DescribeQuorumResponse>(request, *version, deadline);
+  if (!received.ok()) return failure_of(broker);
+  const auto& response = received->body;
+  if (response.error_code != 0) return {Reach::kOk, code_text(response.error_code)};
+  if (response.topics.empty() || response.topics[0].partitions.empty()) {
+    return {Reach::kOk, "the answer is empty"};
+  }
+  const auto& partition = response.topics[0].partitions[0];
+  if (partition.error_code != 0) return {Reach::kOk, code_text(partition.error_code)};
+  leader = partition.leader_id;
+  return {};
+}
+
+}  // namespace barnabas::cli

@@ -1,0 +1,47 @@
+// The three questions that `barnabas doctor` asks in Kafka's protocol, and their answers as plain
+// values.
+
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "client/connection.h"
+
+namespace barnabas::cli {
+
+using client::Connection;
+using client::Deadline;
+using client::Reach;
+using client::Wire;
+
+struct AdvertisedNode {
+  int32_t id = 0;
+  Endpoint at;
+};
+
+struct ClusterView {
+  std::string cluster_id;
+  int32_t controller = -1;
+  std::vector<AdvertisedNode> nodes;
+  size_t topics = 0;
+  size_t partitions = 0;
+  std::vector<std::string> leaderless;  // "topic-0"
+};
+
+// Why an answer is not there, besides the wire: the broker's own error, or bytes that do not
+// decode.
+struct Answered {
+  Reach reach = Reach::kOk;
+  std::string error;  // set: it came, but says this
+  bool ok() const { return reach == Reach::kOk && error.empty(); }
+};
+
+Answered ask_api_versions(Connection& broker, Deadline deadline);
+Answered ask_metadata(Connection& broker, Deadline deadline, ClusterView& into);
+// The leader of the controllers' quorum; where the broker does not offer that question, `offered`
+// is false.
+Answered ask_quorum(Connection& broker, Deadline deadline, bool& offered, int32_t& leader);
+
+}  // namespace barnabas::cli

@@ -1,0 +1,40 @@
+// The verbs on consumer groups, which ask brokers. Each prints its answer to `output` and returns
+// the exit code. `now_ms`: since 1970, what ages are counted from.
+
+#pragma once
+
+#include "cli/framework/command.h"
+
+namespace barnabas::cli {
+
+struct GroupListOptions {
+  std::vector<std::string> states;  // empty: any
+};
+
+struct GroupNames {
+  std::vector<std::string> names;  // empty, where that is allowed: all
+};
+
+struct GroupSeekOptions {
+  std::string group;
+  std::vector<TopicChoice> topics;  // empty: all that the group has committed
+  Position to;
+  bool execute = false;
+};
+
+struct OffsetDeleteOptions {
+  std::string group;
+  std::vector<TopicChoice> topics;
+};
+
+int group_list(ClusterPort& brokers, const Output& output, const GroupListOptions& options);
+int group_describe(ClusterPort& brokers, const Output& output, const GroupNames& options,
+                   int64_t now_ms);
+int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& options,
+              int64_t now_ms);
+int group_seek(ClusterPort& brokers, const Output& output, const GroupSeekOptions& options);
+int group_delete(ClusterPort& brokers, const Output& output, const GroupNames& options);
+int group_offset_delete(ClusterPort& brokers, const Output& output,
+                        const OffsetDeleteOptions& options);
+
+}  // namespace barnabas::cli

@@ -1,0 +1,35 @@
+// The verbs that change the controllers' quorum. Each asks the active controller for one step and
+// waits until it is done; whoever interrupts one can run it again: it joins what is under way, or
+// finds it done.
+
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "cli/framework/command.h"
+
+namespace barnabas::cli {
+
+struct QuorumOptions {
+  int32_t id = -1;
+  std::string directory;      // 16 bytes; empty: the only one of that id
+  std::optional<int32_t> to;  // transfer; absent: whoever lacks the least
+};
+
+int quorum_status(AdminClient& client, const Output& output);
+// The best view of the quorum that can be had: the leader's own, else anybody's.
+Result<proto::DescribeQuorumAnswer> describe_quorum(AdminClient& client);
+
+int quorum_add(AdminClient& client, const Output& output, const QuorumOptions& options,
+               const Patience& patience, Milliseconds timeout);
+int quorum_remove(AdminClient& client, const Output& output, const QuorumOptions& options,
+                  const Patience& patience, Milliseconds timeout);
+int quorum_transfer(AdminClient& client, const Output& output, const QuorumOptions& options,
+                    const Patience& patience, Milliseconds timeout);
+// A controller whose disk was wiped has come back under its id: adds the new one, then removes the
+// old one.
+int quorum_replace(AdminClient& client, const Output& output, const QuorumOptions& options,
+                   const Patience& patience, Milliseconds timeout);
+
+}  // namespace barnabas::cli

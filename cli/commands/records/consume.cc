@@ -1,0 +1,310 @@
+// barnabas consume.
+
+#include <absl/strings/str_cat.h>
+#include <librdkafka/rdkafka.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cli/commands/records/streams.h"
+#include "cli/commands/table.h"
+#include "cli/framework/interrupts.h"
+#include "cli/output/record_layout.h"
+#include "client/kafka_client.h"
+
+namespace barnabas::cli {
+namespace {
+
+using SteadyClock = std::chrono::steady_clock;
+constexpr auto kSilenceBeforeAWord = std::chrono::seconds(2);
+
+// Reads partitions of one topic into one queue, without a group.
+class Reader {
+ public:
+  Reader(rd_kafka_t* handle, const ConsumeOptions& options, std::vector<int32_t> partitions)
+      : handle_(handle), options_(options), partitions_(std::move(partitions)) {
+    topic_ = rd_kafka_topic_new(handle, options.stream.topic.c_str(), nullptr);
+    queue_ = rd_kafka_queue_new(handle);
+  }
+  ~Reader() {
+    for (const int32_t partition : started_) rd_kafka_consume_stop(topic_, partition);
+    rd_kafka_queue_destroy(queue_);
+    rd_kafka_topic_destroy(topic_);
+  }
+  Reader(const Reader&) = delete;
+  Reader& operator=(const Reader&) = delete;
+
+  rd_kafka_resp_err_t start(std::chrono::milliseconds timeout) {
+    Offsets first;
+    rd_kafka_resp_err_t error = find_first(timeout, first);
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR && options_.exit_at_end) {
+      error = offsets_at(RD_KAFKA_OFFSET_END, timeout, ends_);
+    }
+    if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return error;
+    for (const int32_t partition : partitions_) {
+      if (rd_kafka_consume_start_queue(topic_, partition, first[partition], queue_) != 0) {
+        return rd_kafka_last_error();
+      }
+      started_.push_back(partition);
+    }
+    return RD_KAFKA_RESP_ERR_NO_ERROR;
+  }
+
+  // Null if nothing came in time. The caller destroys it.
+  rd_kafka_message_t* next(int timeout_ms) { return rd_kafka_consume_queue(queue_, timeout_ms); }
+
+  // Where the topic ended at the start; only asked for with exit_at_end.
+  int64_t end(int32_t partition) const { return ends_.at(partition); }
+
+  // What `consume` says instead of printing nothing.
+  std::string why_nothing(size_t at_end, std::chrono::milliseconds timeout) const {
+    int64_t before = 0;
+    for (const int32_t partition : partitions_) {
+      int64_t low = 0, high = 0;
+      if (rd_kafka_query_watermark_offsets(handle_, options_.stream.topic.c_str(), partition, &low,
+                                           &high, static_cast<int>(timeout.count())) ==
+          RD_KAFKA_RESP_ERR_NO_ERROR) {
+        before += high - low;
+      }
+    }
+    std::string out = absl::StrCat("at end of ", at_end, "/", partitions_.size(), " partitions; ");
+    if (before == 0) return out + "the topic is empty";
+    absl::StrAppend(&out, before, before == 1 ? " record exists" : " records exist", " before");
+    if (options_.from.kind != Position::Kind::kStart) absl::StrAppend(&out, "; use -o start");
+    return out;
+  }
+
+ private:
+  using Offsets = std::map<int32_t, int64_t>;  // by partition
+
+  // Of each partition the first record at `when` (ms since 1970) or later, RD_KAFKA_OFFSET_END
+  // without one; or its RD_KAFKA_OFFSET_BEGINNING or RD_KAFKA_OFFSET_END as a number.
+  rd_kafka_resp_err_t offsets_at(int64_t when, std::chrono::milliseconds timeout, Offsets& out) {
+    const auto deadline = SteadyClock::now() + timeout;
+    for (;;) {
+      const rd_kafka_resp_err_t error = ask_offsets(when, timeout, out);
+      // Another leader answers in a moment; the library has noticed by then.
+      const bool passes = error == RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION ||
+                          error == RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE ||
+                          error == RD_KAFKA_RESP_ERR_REPLICA_NOT_AVAILABLE ||
+                          error == RD_KAFKA_RESP_ERR_OFFSET_NOT_AVAILABLE ||
+                          error == RD_KAFKA_RESP_ERR_KAFKA_STORAGE_ERROR;
+      if (!passes || interrupted() || SteadyClock::now() >= deadline) return error;
+      rd_kafka_poll(handle_, 30);
+    }
+  }
+
+  rd_kafka_resp_err_t ask_offsets(int64_t when, std::chrono::milliseconds timeout, Offsets& out) {
+    rd_kafka_topic_partition_list_t* list =
+        rd_kafka_topic_partition_list_new(static_cast<int>(partitions_.size()));
+    for (const int32_t partition : partitions_) {
+      rd_kafka_topic_partition_list_add(list, options_.stream.topic.c_str(), partition)->offset =
+          when;
+    }
+    rd_kafka_resp_err_t error =
+        rd_kafka_offsets_for_times(handle_, list, static_cast<int>(timeout.count()));
+    for (int i = 0; i < list->cnt; ++i) {
+      const rd_kafka_topic_partition_t& one = list->elems[i];
+      if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = one.err;
+      out[one.partition] = one.offset;
+    }
+    rd_kafka_topic_partition_list_destroy(list);
+    return error;
+  }
+
+  rd_kafka_resp_err_t find_first(std::chrono::milliseconds timeout, Offsets& out) {
+    const Position& from = options_.from;
+    if (from.kind == Position::Kind::kTime) return offsets_at(from.value, timeout, out);
+    const bool by_number =
+        from.kind == Position::Kind::kLast || from.kind == Position::Kind::kOffset;
+    if (!by_number) {
+      const bool start = from.kind == Position::Kind::kStart;
+      for (const int32_t partition : partitions_) {
+        out[partition] = start ? RD_KAFKA_OFFSET_BEGINNING : RD_KAFKA_OFFSET_END;
+      }
+      return RD_KAFKA_RESP_ERR_NO_ERROR;
+    }
+    Offsets starts;
+    Offsets ends;
+    rd_kafka_resp_err_t error = offsets_at(RD_KAFKA_OFFSET_BEGINNING, timeout, starts);
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = offsets_at(RD_KAFKA_OFFSET_END, timeout, ends);
+    // Not every partition reaches as far as what was asked for.
+    for (const int32_t partition : partitions_) {
+      const int64_t wanted =
+          from.kind == Position::Kind::kLast ? ends[partition] - from.value : from.value;
+      out[partition] = std::max(starts[partition], std::min(wanted, ends[partition]));
+    }
+    return error;
+  }
+
+  rd_kafka_t* handle_;
+  const ConsumeOptions& options_;
+  std::vector<int32_t> partitions_;
+  std::vector<int32_t> started_;
+  Offsets ends_;
+  rd_kafka_topic_t* topic_;
+  rd_kafka_queue_t* queue_;
+};
+
+std::vector<std::pair<std::string_view, std::optional<std::string_view>>> headers_of(
+    const rd_kafka_message_t& message) {
+  std::vector<std::pair<std::string_view, std::optional<std::string_view>>> out;
+  rd_kafka_headers_t* headers = nullptr;
+  if (rd_kafka_message_headers(&message, &headers) != RD_KAFKA_RESP_ERR_NO_ERROR) return out;
+  const char* name = nullptr;
+  const void* value = nullptr;
+  size_t size = 0;
+  for (size_t i = 0;
+       rd_kafka_header_get_all(headers, i, &name, &value, &size) == RD_KAFKA_RESP_ERR_NO_ERROR;
+       ++i) {
+    std::optional<std::string_view> text;
+    if (value != nullptr) text = std::string_view(static_cast<const char*>(value), size);
+    out.emplace_back(name, text);
+  }
+  return out;
+}
+
+void print(const Output& output, const ConsumeOptions& options, const rd_kafka_message_t& message) {
+  RecordView record{options.stream.topic,
+                    message.partition,
+                    message.offset,
+                    rd_kafka_message_timestamp(&message, nullptr),
+                    {},
+                    {},
+                    headers_of(message)};
+  if (message.key != nullptr) {
+    record.key = std::string_view(static_cast<const char*>(message.key), message.key_len);
+  }
+  if (message.payload != nullptr) {
+    record.value = std::string_view(static_cast<const char*>(message.payload), message.len);
+  }
+  if (output.data()) {
+    if (output.format == Format::kYaml) output.out << "---\n";  // a stream of documents
+    output.print_data(record_json(record));
+  } else {
+    output.out << laid_out(options.layout, record);
+  }
+}
+
+// Until there is enough, the end, or an interrupt. The error that ended it, if one did.
+rd_kafka_resp_err_t read_all(Reader& reader, const Output& output, const ConsumeOptions& options,
+                             size_t partitions, std::chrono::milliseconds timeout) {
+  int64_t printed = 0;
+  std::map<int32_t, bool> at_end;
+  bool said = false;
+  const auto start = SteadyClock::now();
+  auto heard = start;
+  const auto ended = [&] {
+    return static_cast<size_t>(std::count_if(at_end.begin(), at_end.end(),
+                                             [](const auto& entry) { return entry.second; }));
+  };
+  // Whoever reads our output may be gone, or its disk full.
+  while (!interrupted() && output.out.good() && (options.count < 0 || printed < options.count)) {
+    rd_kafka_message_t* message = reader.next(100);
+    // Who waits for the end must hear of it at some time.
+    if (options.exit_at_end && SteadyClock::now() - heard > timeout) {
+      if (message != nullptr) rd_kafka_message_destroy(message);
+      return RD_KAFKA_RESP_ERR__TIMED_OUT;
+    }
+    if (message == nullptr) {
+      output.out.flush();
+      if (printed == 0 && !said && ended() == partitions &&
+          SteadyClock::now() - start >= kSilenceBeforeAWord) {
+        said = true;
+        output.note(reader.why_nothing(ended(), timeout) + "; waiting for new ones (^C ends)");
+      }
+      continue;
+    }
+    const rd_kafka_resp_err_t error = message->err;
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
+      // The topic may grow faster than it is read: what came after the start is not waited for.
+      const int64_t left =
+          options.exit_at_end ? reader.end(message->partition) - message->offset : INT64_MAX;
+      at_end[message->partition] = left <= 1;
+      if (left >= 1) {
+        print(output, options, *message);
+        ++printed;
+        heard = SteadyClock::now();
+      }
+    } else if (error == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
+      at_end[message->partition] = true;
+    }
+    rd_kafka_message_destroy(message);
+    const bool passing = error == RD_KAFKA_RESP_ERR_NO_ERROR ||
+                         error == RD_KAFKA_RESP_ERR__PARTITION_EOF ||
+                         error == RD_KAFKA_RESP_ERR__TRANSPORT;
+    if (!passing) return error;
+    if (options.exit_at_end && ended() == partitions) break;
+  }
+  output.out.flush();
+  if (printed == 0 && !interrupted() && options.count != 0) {
+    output.note(reader.why_nothing(ended(), timeout));
+  }
+  return RD_KAFKA_RESP_ERR_NO_ERROR;
+}
+
+}  // namespace
+
+int consume(const Output& output, const ConsumeOptions& options,
+            std::chrono::milliseconds timeout) {
+  watch_interrupts();
+  const std::string tried = absl::StrCat("consume from ", options.stream.topic);
+  auto opened = client::open_kafka(RD_KAFKA_CONSUMER, options.stream,
+                                   {{"enable.partition.eof", "true"},
+                                    {"fetch.error.backoff.ms", "20"},
+                                    // How soon the end of a partition is news.
+                                    {"fetch.wait.max.ms", options.exit_at_end ? "50" : "500"},
+                                    {"allow.auto.create.topics", "false"},
+                                    {"auto.offset.reset", "error"}},
+                                   nullptr, nullptr);
+  if (!opened.ok()) return output.fail(opened.problem());
+  rd_kafka_t* handle = opened.value().get();
+  auto partitions = partitions_of(handle, options.stream, timeout, tried, interrupted);
+  if (!partitions.ok()) return output.fail(partitions.problem());
+  std::vector<int32_t>& wanted = partitions.value();
+  if (options.stream.partition >= 0) {
+    wanted = {options.stream.partition};
+  }
+  const size_t count = wanted.size();
+  Reader reader(handle, options, std::move(wanted));
+  rd_kafka_resp_err_t error = reader.start(timeout);
+  if (error == RD_KAFKA_RESP_ERR_NO_ERROR)
+    error = read_all(reader, output, options, count, timeout);
+  return error == RD_KAFKA_RESP_ERR_NO_ERROR
+             ? 0
+             : output.fail(kafka_problem(error, tried, options.stream));
+}
+
+void define_consume(Command& command) {
+  auto& options = command.store<ConsumeOptions>();
+  auto& from = command.store<std::string>() = "end";
+  stream_options(command, options.stream);
+  command.option(
+      "-o,--offset", from,
+      "Start at: start, end (default), -10 (the last ten), 1200, @2026-11-20T14:00, @-5m");
+  command.option("-n,--count", options.count, "Exit after this many records")
+      .range<int64_t>(0, INT64_MAX);
+  command.option("-e,--exit-at-end", options.exit_at_end, "Exit at the current end of the topic");
+  command.option("-f,--layout", options.layout,
+                 "Output format: %t topic %p partition %o offset %k key %v value %h headers %T "
+                 "timestamp in ms %d date %K key size %V value size \\n \\t");
+  command.validate([&](const Input& input) -> std::optional<Problem> {
+    if (auto problem = parse_place("-o", from, input.now_ms, false, options.from)) return problem;
+    const std::string mistake = check_layout(options.layout);
+    if (mistake.empty()) return std::nullopt;
+    return usage_problem(absl::StrCat("-f ", options.layout, ": ", mistake),
+                         "% and \\ begin a field or a sign; %% and \\\\ are these themselves",
+                         "-f '%p %o %k %v\\n'");
+  });
+  command.run = [&](const Context& context) {
+    if (const auto problem = find_bootstrap(context.client, options.stream)) {
+      return context.output.fail(*problem);
+    }
+    return consume(context.output, options, context.common.timeout);
+  };
+}
+
+}  // namespace barnabas::cli

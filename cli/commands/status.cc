@@ -1,0 +1,193 @@
+// barnabas status: one screen on the whole cluster, and an exit code for monitoring.
+
+#include "cli/commands/status.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+
+#include "cli/commands/health.h"
+#include "cli/commands/quorum/quorum_verbs.h"
+#include "cli/commands/table.h"
+#include "cli/output/duration.h"
+#include "cli/output/json_text.h"
+#include "cli/output/message_json.h"
+#include "cli/output/table.h"
+#include "client/find_brokers.h"
+
+namespace barnabas::cli {
+namespace {
+
+using client::address_of;
+using client::without_name;
+
+void print_json(const Output& output, const Health& health,
+                const proto::DescribeClusterAnswer* cluster,
+                const proto::DescribeQuorumAnswer* quorum) {
+  output.print_data(JsonObject()
+                        .add("verdict", health.word())
+                        .add_json("reasons", json_strings(health.reasons))
+                        .add_json("cluster", cluster == nullptr ? "null" : message_json(*cluster))
+                        .add_json("quorum", quorum == nullptr ? "null" : message_json(*quorum))
+                        .text());
+}
+
+// How much of the disk is taken, by whomever.
+std::string disk_text(const proto::BrokerView& broker) {
+  const int64_t total = broker.disk_total_bytes();
+  if (total <= 0) return "";
+  return absl::StrCat((total - broker.disk_free_bytes()) * 100 / total, "%");
+}
+
+std::string verdict(const Output& output, const Health& health) {
+  return output.painted(health.word(), health.level == 0   ? kGreen
+                                       : health.level == 1 ? kYellow
+                                                           : kRed);
+}
+
+void print_nodes(const Output& output, const proto::DescribeClusterAnswer& cluster,
+                 const proto::DescribeQuorumAnswer* quorum) {
+  Table table({{"node"},
+               {"state"},
+               {"address"},
+               {"leaders", Align::kRight},
+               {"replicas", Align::kRight},
+               {"lag", Align::kRight},
+               {"last heard of", Align::kRight},
+               {"uptime", Align::kRight},
+               {"disk", Align::kRight},
+               {"rack"},
+               {"version"}});
+  if (quorum != nullptr) {
+    for (const proto::VoterView& voter : quorum->voters()) {
+      const bool leads = voter.id() == quorum->leader();
+      const bool known = quorum->answered_by() == quorum->leader();
+      const bool heard = voter.since_contact_ms() >= 0;
+      table.add({absl::StrCat("controller ", voter.id()), leads ? "active" : "standby",
+                 voter.endpoint(), "", "", known && !leads ? absl::StrCat(voter.lag()) : "",
+                 leads || !known ? ""
+                 : heard         ? text_of(Milliseconds(voter.since_contact_ms()))
+                                 : "never",
+                 "", "", "", ""});
+    }
+    for (const auto* members : {&quorum->learners(), &quorum->observers()}) {
+      for (const proto::VoterView& member : *members) {
+        const bool learns = member.kind() == "learner";
+        table.add({absl::StrCat("controller ", member.id()), member.kind(), member.endpoint(), "",
+                   "", learns ? absl::StrCat(member.lag()) : "",
+                   text_of(Milliseconds(member.since_contact_ms())), "", "", "", ""});
+      }
+    }
+  }
+  for (const proto::BrokerView& broker : cluster.brokers()) {
+    table.add(
+        {absl::StrCat("broker ", broker.id()), broker.state(), address_of(broker),
+         absl::StrCat(broker.leaders()), absl::StrCat(broker.replicas()),
+         absl::StrCat(std::max<int64_t>(0, cluster.index() - broker.metadata_index())),
+         broker.since_heartbeat_ms() < 0 ? "-" : text_of(Milliseconds(broker.since_heartbeat_ms())),
+         broker.uptime_ms() > 0 ? text_of(Milliseconds(broker.uptime_ms())) : "", disk_text(broker),
+         broker.rack(), broker.software()});
+  }
+  output.print(table);
+}
+
+// What clients are told of where each broker is, and why: a wrong guess is seen here first.
+void print_told(const Output& output, const proto::DescribeClusterAnswer& cluster) {
+  bool any = false;
+  Table table({{"node"}, {"listener"}, {"clients from"}, {"are told"}, {"because"}});
+  for (const proto::BrokerView& broker : cluster.brokers()) {
+    const std::string node = absl::StrCat("broker ", broker.id());
+    any = any || !broker.advertised().empty() || !broker.told().empty();
+    std::set<std::string> set;
+    for (const std::string& one : broker.advertised()) {
+      const std::string listener = one.substr(0, one.find("://"));
+      set.insert(listener);
+      table.add({node, listener, "everywhere", without_name(one), "config set while it ran"});
+    }
+    for (const proto::ToldAddress& told : broker.told()) {
+      if (set.contains(told.listener())) continue;
+      table.add({node, told.listener(), told.network(), told.address(), told.reason()});
+    }
+  }
+  if (!any) return;
+  output.out << '\n';
+  output.print(table);
+}
+
+// Their own error messages name every cause but this one.
+void print_unreached(const Output& output, const proto::DescribeClusterAnswer& cluster) {
+  for (const proto::BrokerView& broker : cluster.brokers()) {
+    if (broker.unreached().empty()) continue;
+    output.out << "  - "
+               << output.painted(
+                      absl::StrCat("clients at ", absl::StrJoin(broker.unreached(), ", "),
+                                   " keep asking broker ", broker.id(),
+                                   " where the brokers are and never connect to what "
+                                   "they are told"),
+                      kYellow)
+               << ": run barnabas doctor HOST:PORT there, with the address that they use\n";
+  }
+}
+
+// Without an active controller records still flow, and nobody can say how the partitions are.
+int without_cluster(const Output& output, const Problem& problem,
+                    const Result<proto::DescribeQuorumAnswer>& quorum) {
+  Health health;
+  const bool silent = !quorum.ok();
+  health.level = silent ? kStatusDown : kStatusDegraded;
+  health.reasons.emplace_back(silent ? "no controller answers" : "no controller is active");
+  if (output.data()) {
+    print_json(output, health, nullptr, quorum.ok() ? &quorum.value() : nullptr);
+  } else if (!output.quiet) {
+    output.out << "cluster " << verdict(output, health) << ": "
+               << absl::StrJoin(health.reasons, "; ") << '\n';
+  }
+  if (!output.data()) output.fail(silent ? quorum.problem() : problem);
+  return health.level;
+}
+
+}  // namespace
+
+int status(AdminClient& client, const Output& output) {
+  const auto quorum = describe_quorum(client);
+  if (!quorum.ok()) return without_cluster(output, quorum.problem(), quorum);
+  proto::AdminRequest request;
+  request.mutable_describe_cluster();
+  const auto answer = client.call(std::move(request), "ask for the state of the cluster");
+  if (!answer.ok()) return without_cluster(output, answer.problem(), quorum);
+  proto::DescribeClusterAnswer cluster = answer.value().describe_cluster();
+  std::sort(cluster.mutable_brokers()->begin(), cluster.mutable_brokers()->end(),
+            [](const auto& a, const auto& b) { return a.id() < b.id(); });
+  const Health health = judge(cluster, &quorum.value());
+  if (output.data()) {
+    print_json(output, health, &cluster, &quorum.value());
+    return health.level;
+  }
+  if (output.quiet) {
+    output.out << health.word() << '\n';
+    return health.level;
+  }
+  output.out << "cluster " << cluster.cluster_id() << "   " << verdict(output, health) << "   "
+             << counted(cluster.topics(), "topic", "topics") << ", "
+             << counted(cluster.partitions(), "partition", "partitions") << ": "
+             << cluster.leaderless() << " leaderless, " << cluster.under_replicated()
+             << " under-replicated, " << cluster.under_min_in_sync() << " under min ISR\n"
+             << "quorum  leader " << cluster.controller() << "   term " << quorum.value().term()
+             << "   committed " << quorum.value().commit() << '\n';
+  for (const std::string& reason : health.reasons) output.out << "  - " << reason << '\n';
+  print_unreached(output, cluster);
+  print_nodes(output, cluster, &quorum.value());
+  if (output.wide()) print_told(output, cluster);
+  return health.level;
+}
+
+void define_status(Command& command) {
+  command.watchable = true;
+  command.default_timeout = std::chrono::seconds(3);
+  command.run = [](const Context& context) { return status(context.client, context.output); };
+}
+
+}  // namespace barnabas::cli

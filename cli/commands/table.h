@@ -1,0 +1,98 @@
+// Every subcommand of `barnabas`. Parsing, --help and shell completion all read this table.
+
+#pragma once
+
+#include "cli/framework/command.h"
+
+namespace barnabas::cli {
+
+void define_status(Command& command);
+void define_topic_create(Command& command);
+void define_topic_list(Command& command);
+void define_topic_describe(Command& command);
+void define_topic_alter(Command& command);
+void define_topic_add_partitions(Command& command);
+void define_topic_trim(Command& command);
+void define_topic_delete(Command& command);
+void define_quorum_status(Command& command);
+void define_quorum_add(Command& command);
+void define_quorum_remove(Command& command);
+void define_quorum_transfer(Command& command);
+void define_quorum_replace(Command& command);
+void define_group_list(Command& command);
+void define_group_describe(Command& command);
+void define_group_lag(Command& command);
+void define_group_seek(Command& command);
+void define_group_delete(Command& command);
+void define_group_offset_delete(Command& command);
+void define_node_list(Command& command);
+void define_node_drain(Command& command);
+void define_node_undrain(Command& command);
+void define_config_get(Command& command);
+void define_config_describe(Command& command);
+void define_config_set(Command& command);
+void define_config_diff(Command& command);
+void define_config_list(Command& command);
+void define_config_check(Command& command);
+void define_config_explain(Command& command);
+void define_produce(Command& command);
+void define_consume(Command& command);
+void define_dev(Command& command);
+void define_doctor(Command& command);
+void define_explain(Command& command);
+void define_completion(Command& command);
+void define_version(Command& command);
+void define_complete(Command& command);
+
+// In the order of --help. A group comes before its subcommands.
+inline constexpr CommandEntry kCommands[] = {
+    {"status", "Show the health of the cluster", define_status},
+    {"topic", "Manage topics"},
+    {"topic create", "Create topics", define_topic_create},
+    {"topic list", "List topics", define_topic_list},
+    {"topic describe", "Show configs, partitions, leaders, offsets, sizes and replica lag",
+     define_topic_describe},
+    {"topic alter", "Change topic configs", define_topic_alter},
+    {"topic add-partitions", "Add partitions to a topic", define_topic_add_partitions},
+    {"topic trim", "Delete the oldest records of a topic", define_topic_trim},
+    {"topic delete", "Delete topics and their records", define_topic_delete},
+    {"quorum", "Manage the controller quorum"},
+    {"quorum status", "Show the leader, the term and each controller's lag", define_quorum_status},
+    {"quorum add", "Add a running controller as a voter once it has caught up", define_quorum_add},
+    {"quorum remove", "Remove a voter", define_quorum_remove},
+    {"quorum transfer", "Transfer leadership to another voter", define_quorum_transfer},
+    {"quorum replace", "Restore the vote of a controller that restarted with an empty disk",
+     define_quorum_replace},
+    {"group", "Manage consumer groups"},
+    {"group list", "List consumer groups", define_group_list},
+    {"group describe", "Show state, members, assignments, offsets and lag", define_group_describe},
+    {"group lag", "Show consumer lag in records and in seconds", define_group_lag},
+    {"group seek", "Reset a group's committed offsets", define_group_seek},
+    {"group delete", "Delete groups and their offsets", define_group_delete},
+    {"group offset-delete", "Delete a group's offsets for some topics", define_group_offset_delete},
+    {"node", "List and drain brokers"},
+    {"node list", "List brokers", define_node_list},
+    {"node drain", "Move partition leadership off a broker until it is undrained",
+     define_node_drain},
+    {"node undrain", "Let a drained broker lead partitions again", define_node_undrain},
+    {"config", "Show and change topic, broker and cluster configs"},
+    {"config get", "Show current values and their sources", define_config_get},
+    {"config describe", "Show values with their types, defaults and descriptions",
+     define_config_describe},
+    {"config set", "Change configs without a restart", define_config_set},
+    {"config diff", "Show non-default values, or compare two topics or brokers",
+     define_config_diff},
+    {"config list", "List all config names", define_config_list},
+    {"config check", "Validate a broker's or controller's properties file", define_config_check},
+    {"config explain", "Explain a config", define_config_explain},
+    {"produce", "Produce one record per line of stdin", define_produce},
+    {"consume", "Consume records and print them", define_consume},
+    {"dev", "Run a local cluster in this process until Ctrl-C", define_dev},
+    {"doctor", "Diagnose why clients cannot connect to a cluster", define_doctor},
+    {"explain", "Explain a Kafka error code, a config or an exit code", define_explain},
+    {"completion", "Print a shell completion script", define_completion},
+    {"version", "Show the version", define_version},
+    {"__complete", nullptr, define_complete},
+};
+
+}  // namespace barnabas::cli

@@ -1,0 +1,169 @@
+// barnabas topic create, barnabas topic delete.
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+
+#include <string>
+#include <vector>
+
+#include "cli/commands/table.h"
+#include "cli/commands/topic/topic_verbs.h"
+#include "cli/output/message_json.h"
+#include "cli/output/tally.h"
+
+namespace barnabas::cli {
+namespace {
+
+constexpr int kUnknownTopic = 3;
+constexpr int kAlreadyExists = 36;
+
+proto::AdminRequest request_of(const TopicCreateOptions& options) {
+  proto::AdminRequest request;
+  auto& create = *request.mutable_create_topics();
+  create.set_validate_only(options.validate_only);
+  for (const std::string& name : options.names) {
+    proto::NewTopic& topic = *create.add_topics();
+    topic.set_name(name);
+    topic.set_partitions(options.partitions);
+    topic.set_replication_factor(options.replicas);
+    for (size_t i = 0; i < options.assignment.size(); ++i) {
+      proto::ReplicaAssignment& assignment = *topic.add_assignments();
+      assignment.set_partition(static_cast<int32_t>(i));
+      for (const int32_t broker : options.assignment[i]) assignment.add_brokers(broker);
+    }
+    for (const auto& [key, value] : options.configs) {
+      proto::ConfigEntry& entry = *topic.add_configs();
+      entry.set_key(key);
+      entry.set_value(value);
+    }
+  }
+  return request;
+}
+
+std::string named(const char* what, const std::vector<std::string>& names) {
+  return absl::StrCat(what, names.size() == 1 ? " topic " : " topics ", absl::StrJoin(names, ", "));
+}
+
+// "0=1,2" "1=2,3": the brokers of each partition, which are to be named once each, from 0.
+std::optional<std::vector<std::vector<int32_t>>> assignment_of(
+    const std::vector<std::string>& words) {
+  std::vector<std::vector<int32_t>> assignment(words.size());
+  for (const std::string& word : words) {
+    const auto pair = key_value(word);
+    int32_t partition = 0;
+    if (!pair || !absl::SimpleAtoi(pair->first, &partition) || partition < 0 ||
+        partition >= static_cast<int32_t>(words.size()) ||
+        !assignment[static_cast<size_t>(partition)].empty()) {
+      return std::nullopt;
+    }
+    for (const auto& text : absl::StrSplit(pair->second, ',')) {
+      int32_t broker = 0;
+      if (!absl::SimpleAtoi(text, &broker)) return std::nullopt;
+      assignment[static_cast<size_t>(partition)].push_back(broker);
+    }
+  }
+  return assignment;
+}
+
+}  // namespace
+
+int topic_create(AdminClient& client, const Output& output, const TopicCreateOptions& options) {
+  const auto answer = client.call(request_of(options), named("create", options.names));
+  if (!answer.ok()) return output.fail(answer.problem());
+  if (output.data()) output.print_data(message_json(answer.value().create_topics()), "topics");
+  Tally tally(output);
+  for (const proto::CreatedTopic& topic : answer.value().create_topics().topics()) {
+    const int code = topic.error().code();
+    if (code == 0) {
+      tally.done();
+      if (output.data() || output.quiet) continue;
+      output.out << (options.validate_only ? "could create topic " : "created topic ")
+                 << topic.name() << "  " << counted(topic.partitions(), "partition", "partitions")
+                 << ", " << counted(topic.replication_factor(), "replica", "replicas") << " each\n";
+    } else if (code == kAlreadyExists && options.if_not_exists) {
+      tally.done();
+      if (!output.data()) output.note(absl::StrCat("topic ", topic.name(), " exists already"));
+    } else {
+      tally.failed(problem_of(code, topic.error().message(),
+                              absl::StrCat("create topic ", topic.name()), topic.name()));
+    }
+  }
+  return tally.exit();
+}
+
+int topic_delete(AdminClient& client, const Output& output, const TopicDeleteOptions& options) {
+  proto::AdminRequest request;
+  for (const std::string& name : options.names) {
+    request.mutable_delete_topics()->add_topics()->set_name(name);
+  }
+  const auto answer = client.call(std::move(request), named("delete", options.names));
+  if (!answer.ok()) return output.fail(answer.problem());
+  if (output.data()) output.print_data(message_json(answer.value().delete_topics()), "topics");
+  Tally tally(output);
+  for (const proto::DeletedTopic& topic : answer.value().delete_topics().topics()) {
+    const int code = topic.error().code();
+    if (code == 0) {
+      tally.done();
+      if (!output.data() && !output.quiet) output.out << "deleted topic " << topic.name() << '\n';
+    } else if (code == kUnknownTopic && options.if_exists) {
+      tally.done();
+      if (!output.data()) output.note(absl::StrCat("there is no topic ", topic.name()));
+    } else {
+      tally.failed(problem_of(code, topic.error().message(),
+                              absl::StrCat("delete topic ", topic.name()), topic.name()));
+    }
+  }
+  return tally.exit();
+}
+
+void define_topic_create(Command& command) {
+  auto& options = command.store<TopicCreateOptions>();
+  auto& assign = command.store<std::vector<std::string>>();
+  command.option("names", options.names, "Topic names").required();
+  command
+      .option("-p,--partitions", options.partitions,
+              "Number of partitions (default: the cluster's)")
+      .range(1, INT32_MAX);
+  command
+      .option("-r,--replicas,--replication-factor", options.replicas,
+              "Replication factor (default: the cluster's)")
+      .range(1, INT32_MAX);
+  command.pairs("-c,--config", "--config", options.configs,
+                "Topic config as key=value; repeatable");
+  command.option("--assign", assign,
+                 "Replicas of one partition, such as 0=1,2,3; repeat for each partition");
+  command.option("--if-not-exists", options.if_not_exists, "Succeed if the topic already exists");
+  command.option("--validate-only", options.validate_only,
+                 "Validate the request without applying it");
+  command.validate([&](const Input&) -> std::optional<Problem> {
+    const auto assignment = assignment_of(assign);
+    if (!assignment.has_value()) {
+      return usage_problem(
+          "--assign is not PARTITION=BROKER,BROKER,...",
+          "each partition from 0 on is named once, its first broker is the preferred leader",
+          "--assign 0=1,2,3 --assign 1=2,3,1");
+    }
+    options.assignment = *assignment;
+    if (!assignment->empty() && (options.partitions != -1 || options.replicas != -1)) {
+      return usage_problem("--assign together with --partitions or --replicas",
+                           "an assignment says both already", "one of the two");
+    }
+    return std::nullopt;
+  });
+  command.run = [&](const Context& context) {
+    return topic_create(context.client, context.output, options);
+  };
+}
+
+void define_topic_delete(Command& command) {
+  auto& options = command.store<TopicDeleteOptions>();
+  command.option("topics", options.names, "Topic names").required();
+  command.option("--if-exists", options.if_exists, "Succeed if the topic does not exist");
+  command.run = [&](const Context& context) {
+    return topic_delete(context.client, context.output, options);
+  };
+}
+
+}  // namespace barnabas::cli

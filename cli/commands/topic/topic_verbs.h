@@ -1,0 +1,58 @@
+// The `topic` subcommands. Each prints its answer to `output` and returns the exit code.
+
+#pragma once
+
+#include "cli/framework/command.h"
+
+namespace barnabas::cli {
+
+struct TopicCreateOptions {
+  std::vector<std::string> names;
+  int32_t partitions = -1;  // -1: the cluster's default
+  int32_t replicas = -1;
+  std::vector<std::pair<std::string, std::string>> configs;
+  std::vector<std::vector<int32_t>> assignment;  // brokers of partition 0, 1, ...; empty: placed
+  bool if_not_exists = false;
+  bool validate_only = false;
+};
+
+struct TopicDeleteOptions {
+  std::vector<std::string> names;
+  bool if_exists = false;
+};
+
+struct TopicListOptions {
+  bool internal = false;  // also what the cluster keeps for itself
+};
+
+struct TopicDescribeOptions {
+  std::vector<std::string> names;  // empty: all
+};
+
+struct AddPartitionsOptions {
+  std::string name;
+  int32_t total = -1;  // one of the two
+  int32_t more = -1;
+  bool validate_only = false;
+};
+
+struct TopicTrimOptions {
+  TopicChoice topic;
+  Position before;
+  bool dry_run = false;
+};
+
+int topic_create(AdminClient& client, const Output& output, const TopicCreateOptions& options);
+int topic_delete(AdminClient& client, const Output& output, const TopicDeleteOptions& options);
+int topic_list(AdminClient& client, const Output& output, const TopicListOptions& options);
+// `brokers` are asked for offsets and sizes; nullptr, or none that answers: without those.
+int topic_describe(AdminClient& client, ClusterPort* brokers, const Output& output,
+                   const TopicDescribeOptions& options);
+int topic_add_partitions(AdminClient& client, const Output& output,
+                         const AddPartitionsOptions& options);
+int topic_trim(ClusterPort& brokers, const Output& output, const TopicTrimOptions& options);
+
+// A topic ID as text, or "-".
+std::string id_text(const std::string& bytes);
+
+}  // namespace barnabas::cli

@@ -1,0 +1,84 @@
+#include "cli/framework/run_verb.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "cli/framework/watch.h"
+#include "cli/output/nearest.h"
+#include "cli/output/still_trying.h"
+#include "client/admin_grpc.h"
+#include "client/find_brokers.h"
+#include "client/wire_cluster.h"
+
+namespace barnabas::cli {
+
+namespace {
+
+constexpr Milliseconds kFailover{4000};
+constexpr Milliseconds kGlance{1000};  // for what is nice to have beside an error
+
+client::Timeouts broker_timeouts(const CommandLine& line) {
+  const auto limit = line.command->broker_timeout;
+  if (limit.has_value()) return {.timeout = std::min(line.common.timeout, *limit)};
+  return {.timeout = line.common.timeout, .failover = kFailover};
+}
+
+// librdkafka's properties mean something to produce and consume only.
+std::optional<Problem> check_properties(const CommandLine& line) {
+  if (line.command->takes_properties) return std::nullopt;
+  for (const auto& [key, value] : line.common.properties) {
+    if (key == "client.id") continue;
+    return Problem{
+        ExitCode::kUsage, absl::StrCat("set ", key, "=", value), "this verb does not move records",
+        "only produce and consume take librdkafka's properties; all others take client.id",
+        "the same without -X"};
+  }
+  return std::nullopt;
+}
+
+int run_once(const CommandLine& line, AdminClient& client, const Patience& patience, Output output,
+             int64_t now_ms) {
+  output.nearest_topic = [&client](const std::string& name) { return nearest_topic(client, name); };
+  if (const auto problem = check_properties(line)) return output.fail(*problem);
+  std::optional<StillTrying> still_trying;
+  if (!line.command->reports_progress && !line.common.watch && !output.quiet)
+    still_trying.emplace();
+  client::WireCluster brokers(line.common.connection, broker_timeouts(line),
+                              [&client] { return find_brokers(client); });
+  return line.command->run({client, brokers, output, line.common, patience, now_ms});
+}
+
+}  // namespace
+
+std::string nearest_topic(AdminClient& client, const std::string& name) {
+  proto::AdminRequest request;
+  request.mutable_describe_topics()->set_partitions(false);
+  const auto answer = client.call(std::move(request), "list topics", kGlance);
+  if (!answer.ok()) return "";
+  std::vector<std::string> names;
+  for (const proto::TopicView& topic : answer.value().describe_topics().topics()) {
+    if (topic.name() == name) return "";  // it is there: a partition is not
+    names.push_back(topic.name());
+  }
+  return nearest(name, names);
+}
+
+int64_t wall_ms() {
+  return std::chrono::duration_cast<Milliseconds>(
+             std::chrono::system_clock::now().time_since_epoch())
+      .count();
+}
+
+int run_verb(const CommandLine& line, int64_t now_ms) {
+  const Output output = terminal_output(line.common.format, line.common.quiet, line.common.headers);
+  if (line.command->run_local) return line.command->run_local(output);
+  const Patience patience = client::real_patience();
+  AdminClient client = connect_controllers(line.common.connection, line.common.timeout);
+  if (!line.common.watch) return run_once(line, client, patience, output, now_ms);
+  return watch(output, patience, [&](const Output& picture) {
+    return run_once(line, client, patience, picture, wall_ms());
+  });
+}
+
+}  // namespace barnabas::cli

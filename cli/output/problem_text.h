@@ -1,0 +1,25 @@
+// Formats a Problem for stderr, as text or as one JSON object.
+
+#pragma once
+
+#include <string>
+
+#include "client/problem.h"
+
+namespace barnabas::cli {
+
+using client::code_text;
+using client::exit_of;
+using client::ExitCode;
+using client::kStatusDegraded;
+using client::kStatusDown;
+using client::kStatusHealthy;
+using client::kStatusUsage;
+using client::Problem;
+using client::problem_of;
+using client::Result;
+
+std::string to_text(const Problem& problem);
+std::string to_json(const Problem& problem);  // one line, no line break
+
+}  // namespace barnabas::cli

@@ -1,0 +1,39 @@
+#include "client/find_brokers.h"
+
+#include <absl/strings/str_cat.h>
+
+namespace barnabas::client {
+
+std::string without_name(const std::string& listener) {
+  const size_t scheme = listener.find("://");
+  return scheme == std::string::npos ? listener : listener.substr(scheme + 3);
+}
+
+std::string address_of(const proto::BrokerView& broker) {
+  return broker.listeners().empty() ? "-" : without_name(broker.listeners(0));
+}
+
+Result<std::string> find_brokers(AdminClient& client) {
+  proto::AdminRequest request;
+  request.mutable_describe_cluster();
+  const std::string tried = "ask the controllers where the brokers are";
+  const auto answer = client.call(std::move(request), tried);
+  if (!answer.ok()) return answer.problem();
+  std::string found;
+  for (const proto::BrokerView& broker : answer.value().describe_cluster().brokers()) {
+    if (broker.state() != "running" || broker.listeners().empty()) continue;
+    const std::string address = address_of(broker);
+    // A broker that listens everywhere registers no host: it is where its controller is.
+    absl::StrAppend(&found, found.empty() ? "" : ",", address.front() == ':' ? "localhost" : "",
+                    address);
+    // Where the one that it registered leads nowhere, this is how it is mended.
+    for (const std::string& told : broker.advertised()) {
+      absl::StrAppend(&found, ",", without_name(told));
+    }
+  }
+  if (!found.empty()) return found;
+  return Problem{ExitCode::kPrecondition, tried, "no broker is running",
+                 "brokers have not been started, or are still starting", "barnabas status"};
+}
+
+}  // namespace barnabas::client
