@@ -168,7 +168,6 @@ void define_group_seek(Command& command) {
   command.option("--dry-run", command.store<bool>(), "Only show the new offsets (default)")
       .excludes("--execute");
   command.validate([&](const Input& input) -> std::optional<Problem> {
-    if (to.empty()) return std::nullopt;
     return parse_place("--to", to, input.now_ms, true, options.to);
   });
   command.run = [&](const Context& context) {

@@ -83,7 +83,6 @@ void define_topic_trim(Command& command) {
     if (!topic.empty()) {
       if (auto problem = parse_choice(topic, options.topic)) return problem;
     }
-    if (before.empty()) return std::nullopt;
     return parse_place("--before", before, input.now_ms, false, options.before);
   });
   command.run = [&](const Context& context) {
