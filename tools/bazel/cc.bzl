@@ -65,6 +65,6 @@ def folder_library(name, exclude = [], **kwargs):
         **kwargs
     )
 
-def folder_test(name, exclude = [], **kwargs):
-    """All tests of the folder in one binary, except `exclude`."""
-    cc_test(name = name, srcs = native.glob(["*_test.cc"], exclude = exclude), **kwargs)
+def folder_test(name, srcs = [], exclude = [], **kwargs):
+    """All tests of the folder, except `exclude`, in one binary with `srcs`."""
+    cc_test(name = name, srcs = srcs + native.glob(["*_test.cc"], exclude = exclude), **kwargs)
