@@ -18,7 +18,7 @@
 namespace barnabas::storage {
 namespace {
 
-constexpr char kDirectory[] = "/data/topic-0";
+constexpr char kLogDirectory[] = "/data/topic-0";
 
 struct TwinBatch {
   int64_t base;
@@ -94,7 +94,7 @@ class LogHistory {
   void open(bool fresh, bool clean = false) {
     RecoveryHints hints{.clean = clean, .recovery_point = Offset{hint_}, .log_start = std::nullopt};
     if (start_hint_ > 0) hints.log_start = Offset{start_hint_};
-    auto opened = Log::open(disk_, kDirectory, options_, hints);
+    auto opened = Log::open(disk_, kLogDirectory, options_, hints);
     ASSERT_TRUE(opened.ok()) << opened.status();
     log_ = *std::move(opened);
     if (fresh) return;
@@ -321,7 +321,7 @@ TEST(LogProperty, S18_EveryPrefixOfTheChangesOfAShortHistoryRecovers) {
     if (!disk.make_directories("/data").ok()) return durable;
     if (!disk.sync_and_wait({.files = {}, .directories = {"/"}}).ok()) return durable;
     disk.power_off_after(power);
-    auto log = Log::open(disk, kDirectory, options, {});
+    auto log = Log::open(disk, kLogDirectory, options, {});
     if (!log.ok()) return durable;
     for (int i = 0; i < 12; ++i) {
       const int64_t end = (*log)->end().value();
@@ -349,7 +349,7 @@ TEST(LogProperty, S18_EveryPrefixOfTheChangesOfAShortHistoryRecovers) {
       std::vector<std::string> written;
       const int64_t durable = run(disk, power, written);
       disk.crash(*seeded_random(seed));
-      const auto log = Log::open(disk, kDirectory, {}, {});
+      const auto log = Log::open(disk, kLogDirectory, {}, {});
       ASSERT_TRUE(log.ok()) << log.status();
       ASSERT_GE((*log)->end().value(), durable);
       std::string found;

@@ -1,4 +1,5 @@
-// One member of a consumer group with kafkajs, as tests/harness/member.py is one with other clients:
+// One member of a consumer group with kafkajs, as tests/harness/member.py is one with other
+// clients:
 //
 //   node member.js BOOTSTRAP GROUP TOPIC SESSION_MS
 //

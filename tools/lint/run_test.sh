@@ -77,4 +77,12 @@ verdict bad moved.cc tidy bugprone-use-after-move
 printf '#include "%s"\n' formatted.cc moved.cc unguarded.cc >"$scratch/chunk.cc"
 verdict bad chunk.cc tidy moved.cc:6:
 verdict bad chunk.cc tidy unguarded.cc:6:
+# One file of a chunk must not hide a header's name from the next.
+echo 'inline constexpr int kSize = 1;' >"$scratch/size.h"
+echo 'namespace n { namespace { constexpr int kSize = 2; } int two() { return kSize; } }' >"$scratch/hides.cc"
+printf '#include "size.h"\nnamespace n { int one() { return kSize; } }\n' >"$scratch/uses.cc"
+printf '#include "%s"\n' uses.cc hides.cc >"$scratch/apart.cc"
+printf '#include "%s"\n' hides.cc uses.cc >"$scratch/hidden.cc"
+verdict good apart.cc tidy
+verdict bad hidden.cc tidy "same unity chunk"
 exit "$failures"
