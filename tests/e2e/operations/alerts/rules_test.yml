@@ -1,6 +1,6 @@
 # When each alert fires and when it does not, for Prometheus' own checker:
 #   promtool test rules tests/e2e/operations/alerts/rules_test.yml
-rule_files: [../../../deploy/prometheus/barnabas.rules.yml]
+rule_files: [../../../../deploy/prometheus/barnabas.rules.yml]
 evaluation_interval: 1m
 tests:
   - name: a broker is down for ten minutes
