@@ -135,16 +135,15 @@ Result<std::vector<GroupView>> WireCluster::describe_groups(const std::vector<st
         if (!answer.ok()) return answer.status();
         std::set<std::string> again;
         for (const auto& group : answer->body.groups) {
-          if (passes(group.error_code)) {
-            again.emplace(group.group_id);
-          } else {
-            found[std::string(group.group_id)] = view_of(group, node);
-          }
+          if (passes(group.error_code)) again.emplace(group.group_id);
+          found[std::string(group.group_id)] = view_of(group, node);
         }
         return again;
       },
       [&](const std::string& group, int code, const std::string& message) {
-        GroupView& view = found[group];
+        // At the deadline, the coordinator's last response is the more exact error.
+        if (passes(code) && found.contains(group)) return;
+        GroupView& view = found[group] = {};
         view.id = group;
         view.code = code;
         view.message = message;
