@@ -28,7 +28,9 @@ class OpenFilesTest(harness.ClusterTest):
 
     def test_more_partitions_than_a_shell_allows_files(self):
         self.cluster.create("many", partitions=PARTITIONS, replicas=1)
-        producer = confluent.Producer({"bootstrap.servers": self.cluster.bootstrap, "acks": "all"})
+        # On a busy machine, creating this many logs can outlast the broker's session. The leader epoch
+        # then changes under waiting requests, and only an idempotent producer retries without duplicates.
+        producer = confluent.Producer({"bootstrap.servers": self.cluster.bootstrap, "enable.idempotence": True})
         told = []
         for partition in range(PARTITIONS):
             producer.produce("many", str(partition), partition=partition,
