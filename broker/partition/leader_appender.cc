@@ -89,6 +89,10 @@ std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
       return failed_produce(error, "an earlier batch of this producer was refused: it comes first");
     }
   }
+  if (may_have_overtaken(sequence)) {
+    return failed_produce(ErrorCode::kNotLeaderOrFollower,
+                          "this leader has not received an earlier batch of this producer yet");
+  }
   if (sequence.error != ErrorCode::kNone) {
     reached("partition: a sequence was refused");
     return failed_produce(sequence.error, std::move(sequence.message));
@@ -138,6 +142,13 @@ std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
 
 // ---- Parked requests ----
 
+// A producer's first batch at a new leader can overtake one that another broker refused or lost.
+// Reporting that gap ends librdkafka before 2.3, so it is retriable while the leader is new.
+bool LeaderAppender::may_have_overtaken(const SequenceCheck& sequence) const {
+  return sequence.gap_after.has_value() && *sequence.gap_after < core_.epoch_start() &&
+         replica_.clock().now() - led_since_ < RefusedSequences::kNewLog;
+}
+
 void LeaderAppender::park(ParkedProduces::Parked parked, Outcome& outcome) {
   CHECK_GT(parked.end, core_.high_watermark()) << "already committed";
   if (!timer_at_.has_value() || parked.deadline < *timer_at_) {
@@ -150,6 +161,10 @@ void LeaderAppender::park(ParkedProduces::Parked parked, Outcome& outcome) {
 
 void LeaderAppender::settle(Outcome& outcome) {
   Effects& effects = outcome.effects;
+  if (core_.leading() && core_.leader_epoch() != led_epoch_) {
+    led_epoch_ = core_.leader_epoch();
+    led_since_ = replica_.clock().now();
+  }
   if (effects.leadership_ended && !planted("partition: a parked produce outlives its epoch")) {
     effects.leadership_ended = false;
     parked_.fail_all(failed_produce(kafka::ErrorCode::kNotLeaderOrFollower,

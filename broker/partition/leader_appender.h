@@ -44,6 +44,7 @@ class LeaderAppender {
   storage::Log& log() const { return replica_.log(); }
   kafka::ErrorCode refusal(int16_t acks, std::string& message) const;
   ProduceAnswer failed_produce(kafka::ErrorCode error, std::string message) const;
+  bool may_have_overtaken(const SequenceCheck& sequence) const;
   ProduceAnswer timed_out() const;
   void park(ParkedProduces::Parked parked, Outcome& outcome);
 
@@ -55,6 +56,8 @@ class LeaderAppender {
   Traffic& traffic_;
 
   RefusedSequences refused_;
+  LeaderEpoch led_epoch_ = kNoLeaderEpoch;
+  Instant led_since_{};
   ParkedProduces parked_;
   std::optional<Instant> timer_at_;  // of the earliest timer that is set
 };

@@ -275,6 +275,21 @@ TEST_F(PartitionProduce, ABatchBehindOneThatWasRefusedComesAfterItAlsoWithANewLe
   EXPECT_EQ(a.partition->view().log_end, Offset{2});
 }
 
+// The batch before it was lost with the previous leader.
+TEST_F(PartitionProduce, AGapIsRetriableUntilTheProducerHasWrittenToANewLeaderOrTheLeaderIsOld) {
+  lead_alone();
+  a.produce({.producer = 5, .sequence = 0});
+  a.produce({.producer = 6, .sequence = 0});
+  run(RefusedSequences::kNewLog);
+  lead_alone();
+  EXPECT_EQ(a.produce({.producer = 5, .sequence = 2})->error, ErrorCode::kNotLeaderOrFollower);
+  a.produce({.producer = 5, .sequence = 1});
+  EXPECT_EQ(a.produce({.producer = 5, .sequence = 3})->error, ErrorCode::kOutOfOrderSequenceNumber);
+  run(RefusedSequences::kNewLog);
+  EXPECT_EQ(a.produce({.producer = 6, .sequence = 2})->error, ErrorCode::kOutOfOrderSequenceNumber);
+  EXPECT_EQ(a.partition->view().log_end, Offset{3});
+}
+
 // Its first batch came before this broker had heard of the topic, and was refused elsewhere.
 TEST_F(PartitionProduce, InANewLogAProducersSecondBatchWaitsForItsFirst) {
   lead_alone();
@@ -339,6 +354,7 @@ TEST_F(PartitionProduce, ANewLeaderRecognisesWhatWasProducedToTheOldOne) {
     ASSERT_TRUE(answer.has_value());
     EXPECT_EQ(answer->base_offset, Offset{i});
   }
+  run(RefusedSequences::kNewLog);
   EXPECT_EQ(b.produce({.producer = 5, .sequence = 8}, 1)->error,
             ErrorCode::kOutOfOrderSequenceNumber);
   EXPECT_EQ(b.produce({.producer = 5, .sequence = 7}, 1)->base_offset, Offset{7});
@@ -364,6 +380,7 @@ TEST_F(PartitionProduce, ARestartedReplicaRecognisesWhatItHadBefore) {
     const auto duplicate = a.produce({.producer = 2, .sequence = 9}, 1);
     ASSERT_TRUE(duplicate.has_value());
     EXPECT_EQ(duplicate->base_offset, Offset{29}) << "clean " << clean;
+    run(RefusedSequences::kNewLog);
     EXPECT_EQ(a.produce({.producer = 2, .sequence = 11}, 1)->error,
               ErrorCode::kOutOfOrderSequenceNumber);
   }

@@ -352,6 +352,7 @@ TEST_F(PartitionStart, ProducersAreKnownAlsoWhenTheirRecordsAreDeletedAndTheBrok
   a.reopen();
   lead(kSelf);
   EXPECT_EQ(a.produce({.producer = 5, .sequence = 9}, 1)->base_offset, Offset{9});
+  run(RefusedSequences::kNewLog);
   EXPECT_EQ(a.produce({.producer = 5, .sequence = 11}, 1)->error,
             ErrorCode::kOutOfOrderSequenceNumber);
   EXPECT_EQ(a.produce({.producer = 5, .sequence = 10}, 1)->base_offset, Offset{10});

@@ -65,6 +65,7 @@ SequenceCheck ProducerState::check(const kafka::BatchView& batch) const {
   if (producer.history.empty()) return out;
   const int32_t expected = sequence_after(producer.history.back().last_sequence);
   if (batch.base_sequence() == expected) return out;
+  if (batch.base_sequence() > expected) out.gap_after = producer.history.back().last_offset;
   out.error = kafka::ErrorCode::kOutOfOrderSequenceNumber;
   out.message = absl::StrCat("producer ", batch.producer_id().value(), " sent sequence ",
                              batch.base_sequence(), " where ", expected, " is next");

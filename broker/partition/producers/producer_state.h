@@ -46,6 +46,8 @@ struct SequenceCheck {
   std::string message;
   // The batch is one of those remembered; nothing is to be appended.
   std::optional<ProducedBatch> duplicate;
+  // If the batch skips sequences: the offset of its producer's last record.
+  std::optional<Offset> gap_after;
 };
 
 class ProducerState {
