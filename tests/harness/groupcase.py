@@ -146,11 +146,13 @@ class GroupTest(harness.ClusterTest):
 
     def finish(self, members):
         """All leave; what the coordinator wrote down must tell a sound story."""
+        def judged():
+            return grouplog.judge(grouplog.read(self.cluster, self.group, self.topic))
+
+        ends = {p: (self.sent - p + PARTITIONS - 1) // PARTITIONS for p in range(PARTITIONS)}
         self.wait_processed()
+        # A member reports a record before it commits, and a rebalance can put that commit off.
+        wait_until("all that was processed is committed", lambda: judged()[1] == ends)
         for member in members:
             member.leave()
-        wrong, committed = grouplog.judge(
-            grouplog.read(self.cluster, self.group, self.topic))
-        self.assertEqual(wrong, [])
-        self.assertEqual(committed, {p: (self.sent - p + PARTITIONS - 1) // PARTITIONS
-                                     for p in range(PARTITIONS)})
+        self.assertEqual(judged(), ([], ends))

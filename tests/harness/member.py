@@ -5,8 +5,8 @@
 
 It prints what happens to it, a line each: `record PARTITION OFFSET` once it has processed a record,
 `assigned P...`, `revoked P...`, `committed`. Records are printed before they are committed, so what
-a killed member has not committed is processed again by another, and nothing is skipped. SIGTERM
-makes it commit, leave and end.
+a killed member has not committed is processed again by another, and nothing is skipped. A commit that
+a rebalance refuses is made again. SIGTERM makes it leave and end.
 """
 
 import argparse
@@ -48,15 +48,18 @@ def run_confluent(args):
 
     consumer.subscribe([args.topic], on_assign=told("assigned"), on_revoke=told("revoked"),
                        on_lost=told("lost"))
+    owed = False
     while not stopping:
         records = [r for r in consumer.consume(100, 0.1) if r.error() is None]
         for record in records:
             say("record", record.partition(), record.offset())
-        if records:
+        if records or owed:
             try:
                 consumer.commit(asynchronous=False)
+                owed = False
                 say("committed")
             except ck.KafkaException as error:
+                owed = error.args[0].code() != ck.KafkaError._NO_OFFSET
                 say("refused", error.args[0].name())
     consumer.close()
 
@@ -83,6 +86,7 @@ def run_kafka_python(args):
         heartbeat_interval_ms=args.session_ms // 10, max_poll_interval_ms=30000,
         partition_assignment_strategy=[assignor], fetch_max_wait_ms=100, metadata_max_age_ms=2000)
     consumer.subscribe([args.topic], listener=Listener())
+    owed = False
     while not stopping:
         # While no broker at all can be reached this client raises what it came upon; so whoever uses
         # it asks again.
@@ -91,8 +95,10 @@ def run_kafka_python(args):
             for records in found.values():
                 for record in records:
                     say("record", record.partition, record.offset)
-            if found:
+            if found or owed:
+                owed = True
                 consumer.commit()
+                owed = False
                 say("committed")
         except (KafkaError, OSError) as error:
             say("refused", type(error).__name__)
@@ -122,16 +128,19 @@ def run_aiokafka(args):
             partition_assignment_strategy=[RangePartitionAssignor])
         consumer.subscribe([args.topic], listener=Listener())
         await consumer.start()
+        owed = False
         while not stopping:
             found = await consumer.getmany(timeout_ms=100, max_records=100)
             for records in found.values():
                 for record in records:
                     say("record", record.partition, record.offset)
-            if found:
+            if found or owed:
                 try:
                     await consumer.commit()
+                    owed = False
                     say("committed")
                 except KafkaError as error:
+                    owed = True
                     say("refused", type(error).__name__)
         await consumer.stop()
 
