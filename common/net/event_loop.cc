@@ -58,6 +58,8 @@ EventLoop::~EventLoop() {
     stopped_ = true;
   }
   discard_everything();
+  // The task that another thread has just posted may be what led to this destructor.
+  while (waking_.load(std::memory_order_acquire) > 0) std::this_thread::yield();
   ::close(alarm_);
   ::close(wake_);
   ::close(epoll_);
@@ -88,8 +90,11 @@ void EventLoop::post(Task task) {
     posted_.push_back(std::move(task));
     wake_it = asleep_;
     asleep_ = false;
+    if (wake_it) waking_.fetch_add(1, std::memory_order_relaxed);
   }
-  if (wake_it) wake();
+  if (!wake_it) return;
+  wake();
+  waking_.fetch_sub(1, std::memory_order_release);
 }
 
 void EventLoop::stop() {

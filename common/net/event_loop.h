@@ -17,6 +17,7 @@
 #include <absl/functional/function_ref.h>
 #include <sys/epoll.h>
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -113,6 +114,7 @@ class EventLoop final : public Executor {
   Mutex mutex_;
   std::vector<Task> posted_ GUARDED_BY(mutex_);
   bool asleep_ GUARDED_BY(mutex_) = false;
+  std::atomic<int> waking_ = 0;  // post() calls that still use wake_ after unlocking
   bool stopped_ GUARDED_BY(mutex_) = false;
 
   // Only touched on the loop's thread.
