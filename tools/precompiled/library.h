@@ -10,6 +10,10 @@
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 #include <glog/logging.h>
+
+// Under TSan, protobuf adds members to its map fields that Debian's library does not have.
+#pragma push_macro("__SANITIZE_THREAD__")
+#undef __SANITIZE_THREAD__
 #include <google/protobuf/arena.h>
 #include <google/protobuf/arenastring.h>
 #include <google/protobuf/extension_set.h>
@@ -25,6 +29,7 @@
 #include <google/protobuf/metadata_lite.h>
 #include <google/protobuf/repeated_field.h>
 #include <google/protobuf/unknown_field_set.h>
+#pragma pop_macro("__SANITIZE_THREAD__")
 
 #include <algorithm>
 #include <array>
