@@ -13,6 +13,7 @@ file-local name.
 with -Og, which takes a third less time. Test files are compiled with -O0.
 """
 
+load("//tools/precompiled:precompiled.bzl", "include_options")
 load(":layers.bzl", "users_of_this_folder")
 load(":link_order.bzl", "optimized_first")
 load(":unity.bzl", "CHUNK_SIZE", "unity_chunks")
@@ -23,7 +24,7 @@ _QUICK = {"library": ["-Og"], "test": ["-O0"]}
 def _library(name, srcs, deps, optimize, chunk_size, headers, **kwargs):
     copts = []
     if [src for src in srcs if src.endswith(".cc")]:
-        copts = ["-include", headers + "_headers.h"] + ([] if optimize else _QUICK[headers])
+        copts = include_options(headers) + ([] if optimize else _QUICK[headers])
         deps = deps + ["//tools/precompiled:" + headers]
     native.cc_library(
         name = name,

@@ -2,6 +2,14 @@
 
 load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
 
+def include_options(name):
+    """The compiler options that use the precompiled headers `name`.
+
+    GCC leaves a precompiled header out of a file's dependencies, so Bazel would not recompile the
+    file after a change to it. The checksum header is listed, and changes with it.
+    """
+    return ["-include", name + "_headers.h", "-include", name + "_checksum.h"]
+
 def _impl(ctx):
     toolchain = find_cpp_toolchain(ctx)
     features = cc_common.configure_features(
@@ -15,6 +23,7 @@ def _impl(ctx):
     # the time that it took without.
     name = ctx.label.name + "_headers.h"
     header = ctx.actions.declare_file("_gcc/" + name)
+    checksum = ctx.actions.declare_file("_gcc/%s_checksum.h" % ctx.label.name)
     compiled = ctx.actions.declare_file("_gcc/%s.gch" % name)
     variables = cc_common.create_compile_variables(
         cc_toolchain = toolchain,
@@ -26,10 +35,10 @@ def _impl(ctx):
                              ctx.attr.copts + ["-x", "c++-header"],
     )
     ctx.actions.run_shell(
-        command = 'cat "${@:2}" > "$1"',
-        arguments = [header.path] + [file.path for file in ctx.files.srcs],
+        command = 'cat "${@:3}" > "$1" && echo "// $(cksum < "$1")" > "$2"',
+        arguments = [header.path, checksum.path] + [file.path for file in ctx.files.srcs],
         inputs = ctx.files.srcs,
-        outputs = [header],
+        outputs = [header, checksum],
     )
     ctx.actions.run(
         executable = cc_common.get_tool_for_action(
@@ -52,7 +61,7 @@ def _impl(ctx):
         progress_message = "Precompiling the headers of " + str(ctx.label),
     )
     return [CcInfo(compilation_context = cc_common.create_compilation_context(
-        headers = depset([header, compiled]),
+        headers = depset([header, checksum, compiled]),
         system_includes = depset([header.dirname]),
     ))]
 
