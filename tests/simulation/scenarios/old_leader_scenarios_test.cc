@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/partition/refused_sequences.h"
 #include "tests/simulation/clients/group_member.h"
 #include "tests/simulation/clients/producer.h"
 #include "tests/simulation/scenarios/scenario.h"
@@ -97,6 +98,7 @@ class OldLeaderOfAProducer : public OldLeader {
     ASSERT_TRUE(is_acknowledged(1, seconds(5)));
     to_the_second();
     back_to_the_first();
+    pass(partition::RefusedSequences::kNewLog);  // until then, a gap is retriable
     send();
     ASSERT_TRUE(is_acknowledged(2, seconds(2))) << producer_->trouble();
     client_->refresh();
