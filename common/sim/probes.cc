@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/mutex.h"
 #include "common/probe.h"
 
 namespace barnabas {
@@ -39,6 +40,9 @@ bool planted(std::string_view mistake) {
 }
 
 void reached(std::string_view branch) {
+  // Tests with real threads share a binary with simulated ones.
+  static Mutex mutex;
+  const MutexLock lock(mutex);
   auto& branches = probes().branches;
   const auto found = branches.find(branch);
   if (found != branches.end()) {
