@@ -77,7 +77,8 @@ struct TopicImage {
   friend bool operator==(const TopicImage&, const TopicImage&) = default;
 };
 
-enum class ResourceType { kTopic = 2, kBroker = 4 };  // as in Kafka's config resources
+// The first two are numbered as Kafka's config resources. See proto::ResourceType.
+enum class ResourceType { kTopic = 2, kBroker = 4, kBrokerFile = 100 };
 using ConfigMap = std::map<std::string, std::string>;
 
 struct TopicPartition {

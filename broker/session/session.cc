@@ -10,6 +10,7 @@
 
 #include "broker/session/session_errors.h"
 #include "common/utf8.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::broker {
 namespace {
@@ -211,9 +212,9 @@ proto::BrokerMessage Session::introduction() const {
   registration.set_clean_stop(options_.clean_stop);
   registration.set_software(options_.software);
   proto::FeatureRange range;
-  range.set_min(1);
-  range.set_max(1);
-  (*registration.mutable_features())["metadata.version"] = range;
+  range.set_min(metadata::kOldestMetadataVersion);
+  range.set_max(metadata::kNewestMetadataVersion);
+  (*registration.mutable_features())[metadata::kMetadataVersion] = range;
   return message;
 }
 

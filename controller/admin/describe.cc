@@ -183,6 +183,8 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
       view->set_disk_free_bytes(about.disk_free_bytes);
       view->set_disk_total_bytes(about.disk_total_bytes);
       view->set_disk_full(about.disk_full);
+      view->set_disk_wait_ms(about.disk_wait_ms);
+      view->mutable_damaged()->Add(about.damaged.begin(), about.damaged.end());
       view->mutable_told()->Add(about.told.begin(), about.told.end());
       for (const std::string& host : about.unreached) view->add_unreached(host);
     }

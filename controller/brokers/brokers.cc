@@ -204,7 +204,9 @@ proto::HeartbeatAnswer Brokers::heartbeat(Incarnation who, const proto::Heartbea
                  heartbeat.disk_total_bytes(),
                  heartbeat.disk_full(),
                  {heartbeat.told().begin(), heartbeat.told().end()},
-                 {heartbeat.unreached().begin(), heartbeat.unreached().end()}};
+                 {heartbeat.unreached().begin(), heartbeat.unreached().end()},
+                 heartbeat.disk_wait_ms(),
+                 {heartbeat.damaged().begin(), heartbeat.damaged().end()}};
   if (broker->returning && !heartbeat.ready() &&
       now() - returning_since_.try_emplace(who, now()).first->second > options_.return_limit) {
     fence({who}, "it has not become ready in time");

@@ -69,6 +69,8 @@ class Brokers {
     bool disk_full = false;
     std::vector<proto::ToldAddress> told;
     std::vector<std::string> unreached;
+    int64_t disk_wait_ms = 0;
+    std::vector<proto::DamagedRange> damaged;
   };
   struct View {
     Duration since_heartbeat;

@@ -7,14 +7,15 @@
 #include <string>
 
 #include "controller/decide/decided.h"
+#include "metadata/feature_levels.h"
 #include "metadata/image.h"
 #include "proto/session.pb.h"
 
 namespace barnabas::controller {
 
-inline constexpr char kMetadataVersion[] = "metadata.version";
-inline constexpr int32_t kOldestMetadataVersion = 1;
-inline constexpr int32_t kNewestMetadataVersion = 1;
+using metadata::kMetadataVersion;
+using metadata::kNewestMetadataVersion;
+using metadata::kOldestMetadataVersion;
 
 // A broker must understand every finalized level. A feature that it does not name it knows up to
 // level 1, the first.

@@ -71,7 +71,7 @@ void handle_api_versions(Services& services, Request request, Responder responde
     if (image.features().empty()) return responder.send(response);
     response.finalized_features_epoch = image.index().value();
     for (const auto& [name, level] : image.features()) {
-      const bool is_metadata = name == "metadata.version" && level == 1;
+      const bool is_metadata = name == "metadata.version";
       const int16_t told = is_metadata ? kKafkasMetadataVersion : static_cast<int16_t>(level);
       auto& finalized = response.finalized_features.emplace_back();
       finalized.name = name;

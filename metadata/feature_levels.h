@@ -1,0 +1,27 @@
+// The levels of `metadata.version`. Anything new on disk or between nodes is used only after its
+// level is finalized, so a cluster can return to the previous release until then.
+
+#pragma once
+
+#include <cstdint>
+
+#include "metadata/image.h"
+
+namespace barnabas::metadata {
+
+inline constexpr char kMetadataVersion[] = "metadata.version";
+
+enum class Level : int32_t {
+  kInitial = 1,
+  // Brokers publish their file settings, and report damage and slow disks in heartbeats.
+  kBrokerReports = 2,
+};
+
+inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);
+inline constexpr int32_t kNewestMetadataVersion = static_cast<int32_t>(Level::kBrokerReports);
+
+inline bool is_finalized(const Image& image, Level level) {
+  return image.feature_level(kMetadataVersion) >= static_cast<int32_t>(level);
+}
+
+}  // namespace barnabas::metadata
