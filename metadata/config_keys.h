@@ -96,7 +96,7 @@ struct TopicSettings {
   std::optional<int32_t> compression_level;  // of a codec that has levels
   bool unclean_leader_election = false;
   Durability durability = Durability::kDurable;  // acks.durability
-  bool strict_validation = false;                // produce.validation
+  bool strict_validation = true;                 // produce.validation
   int32_t index_interval_bytes = 4096;
 
   bool operator==(const TopicSettings&) const = default;

@@ -169,7 +169,7 @@ TEST(TopicSettings, EachComesFromTheKeyOfItsName) {
                                              {"compression.zstd.level", "14"},
                                              {"unclean.leader.election.enable", "TRUE"},
                                              {"acks.durability", "replicated"},
-                                             {"produce.validation", "strict"},
+                                             {"produce.validation", "relaxed"},
                                              {"index.interval.bytes", "13"}},
                                             ConfigMap());
   EXPECT_EQ(read.min_in_sync_replicas, 3);
@@ -189,7 +189,7 @@ TEST(TopicSettings, EachComesFromTheKeyOfItsName) {
   EXPECT_EQ(read.compression_level, 14);
   EXPECT_TRUE(read.unclean_leader_election);
   EXPECT_EQ(read.durability, Durability::kReplicated);
-  EXPECT_TRUE(read.strict_validation);
+  EXPECT_FALSE(read.strict_validation);
   EXPECT_EQ(read.index_interval_bytes, 13);
   const TopicSettings both = topic_settings({{"cleanup.policy", "compact, delete"}}, ConfigMap());
   EXPECT_TRUE(both.compacted);

@@ -80,9 +80,9 @@ constexpr ConfigKey kTopicKeys[] = {
      "min.insync.replicas", 1},
     {"preallocate", KeyType::kBool, "false", "Whether segment files are preallocated. No effect.",
      "log.preallocate", INT64_MIN, INT64_MAX, "", kNoEffect},
-    {"produce.validation", KeyType::kString, "relaxed",
-     "Batch validation: relaxed checks the header, the checksum and uncompressed records; strict "
-     "also decompresses and checks every record.",
+    {"produce.validation", KeyType::kString, "strict",
+     "Batch validation: strict checks every record, as Kafka does; relaxed does not decompress, "
+     "and trusts the header of a compressed batch.",
      "produce.validation", INT64_MIN, INT64_MAX, "relaxed,strict"},
     {"remote.log.copy.disable", KeyType::kBool, "false",
      "For tiered storage, which is not supported.", "", INT64_MIN, INT64_MAX, "", kNoEffect},
