@@ -94,7 +94,10 @@ constexpr ConfigKey kStaticKeys[] = {
         "has a reserve beyond this limit.",
         1, kStaticIntMax),
     key("max.connections.per.ip", KeyType::kInt, "2147483647",
-        "Maximum number of connections from one address.", 1, kStaticIntMax),
+        "Maximum number of connections from one address.", 0, kStaticIntMax),
+    key("max.connections.per.ip.overrides", KeyType::kString, "",
+        "HOST:COUNT pairs that replace max.connections.per.ip for those hosts. Names are resolved "
+        "at startup."),
     key("max.incremental.fetch.session.cache.slots", KeyType::kInt, "1000",
         "How many incremental fetch sessions are kept.", 0, kStaticIntMax),
     key("metrics.address", KeyType::kString, kNone,
@@ -103,7 +106,9 @@ constexpr ConfigKey kStaticKeys[] = {
     key("node.id", KeyType::kInt, "-1", "Id of this broker, unique in the cluster.", -1,
         kStaticIntMax),
     key("num.network.threads", KeyType::kInt, "1",
-        "Number of network threads; if unset, half the number of cores, at most 8.", 1, 64),
+        "Number of network threads; if unset, half the usable cores (CPU affinity and cgroup "
+        "quota), at most 8.",
+        1, 64),
     key("offset.metadata.max.bytes", KeyType::kInt, "4096",
         "Maximum size of the metadata in an offset commit.", 0, kStaticIntMax),
     key("offsets.commit.timeout.ms", KeyType::kInt, "5000",
@@ -126,6 +131,8 @@ constexpr ConfigKey kStaticKeys[] = {
         "Memory for partly received large requests, over all connections; further requests wait. "
         "-1: no limit.",
         -1),
+    key("queued.max.request.bytes.per.ip", KeyType::kLong, "-1",
+        "The share of queued.max.request.bytes that one address may hold; -1: half.", -1),
     key("replica.fetch.max.bytes", KeyType::kInt, "1048576",
         "Maximum bytes per partition in a follower's fetch.", 1024, kStaticIntMax),
     key("replica.fetch.response.max.bytes", KeyType::kInt, "10485760",
@@ -141,6 +148,13 @@ constexpr ConfigKey kStaticKeys[] = {
         "Security protocol between brokers.", INT64_MIN, INT64_MAX, "PLAINTEXT"),
     key("socket.request.max.bytes", KeyType::kInt, "104857600",
         "Maximum request size; a larger request closes its connection.", 1024, kStaticIntMax),
+    key("socket.request.receive.timeout.ms", KeyType::kInt, "60000",
+        "Closes a connection that takes longer to send one request; 0 or -1: never.", -1,
+        kStaticIntMax),
+    key("socket.response.send.timeout.ms", KeyType::kInt, "120000",
+        "Closes a connection that reads none of its queued responses for this long; 0 or -1: "
+        "never.",
+        -1, kStaticIntMax),
     key("unflushed.bytes.max", KeyType::kLong, "268435456",
         "Unflushed bytes above which produce requests are rejected.", 1 << 20, int64_t{1} << 40),
 };

@@ -337,7 +337,8 @@ void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
       reader.number("queued.max.request.bytes", out.queued_request_bytes, -1, INT64_MAX);
   out.max_connections = size("max.connections", out.max_connections, 1, INT32_MAX);
   out.max_connections_per_ip =
-      size("max.connections.per.ip", out.max_connections_per_ip, 1, INT32_MAX);
+      size("max.connections.per.ip", out.max_connections_per_ip, 0, INT32_MAX);
+  out.client_limits = read_client_limits(reader, out.max_connections_per_ip);
   out.connections_idle =
       time("connections.max.idle.ms", out.connections_idle, -1, kMillisecondsMax);
   out.fetch_max_bytes = size("fetch.max.bytes", out.fetch_max_bytes, 1024, INT32_MAX);

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "broker/config/advertised_map.h"
+#include "broker/config/client_limits.h"
 #include "broker/config/host_facts.h"
 #include "common/clock.h"
 #include "common/config/properties.h"
@@ -49,6 +50,7 @@ struct BrokerConfig {
   int64_t queued_request_bytes = int64_t{1} << 30;  // 0 or less: no limit, as in Kafka
   size_t max_connections = INT32_MAX;               // and never all files that may be open
   size_t max_connections_per_ip = INT32_MAX;
+  ClientLimits client_limits;
   Duration connections_idle{std::chrono::minutes(10)};
   size_t fetch_max_bytes = 57'671'680;
   size_t fetch_session_slots = 1'000;

@@ -43,6 +43,7 @@ constexpr std::string_view kEffective[] = {
     "log.retention.check.interval.ms",
     "max.connections",
     "max.connections.per.ip",
+    "max.connections.per.ip.overrides",
     "max.incremental.fetch.session.cache.slots",
     "metrics.address",
     "node.id",
@@ -57,6 +58,7 @@ constexpr std::string_view kEffective[] = {
     "process.roles",
     "producer.id.expiration.ms",
     "queued.max.request.bytes",
+    "queued.max.request.bytes.per.ip",
     "replica.fetch.max.bytes",
     "replica.fetch.response.max.bytes",
     "replica.fetch.wait.max.ms",
@@ -64,6 +66,8 @@ constexpr std::string_view kEffective[] = {
     "replica.selector.class",
     "security.inter.broker.protocol",
     "socket.request.max.bytes",
+    "socket.request.receive.timeout.ms",
+    "socket.response.send.timeout.ms",
     "unflushed.bytes.max",
 };
 

@@ -270,8 +270,7 @@ TEST(BrokerConfig, SecurityThatIsNotHereIsRefusedAndItsSecretsAreNotShown) {
 }
 
 TEST(BrokerConfig, ALimitThatIsNotHereIsRefusedAsWhatItIs) {
-  for (const char* line :
-       {"max.connections.per.ip.overrides=10.0.0.1:5\n", "max.connection.creation.rate=100\n"}) {
+  for (const char* line : {"max.connection.creation.rate=100\n"}) {
     const std::string message(with(line).status().message());
     EXPECT_NE(message.find("asks for a limit on connections"), std::string::npos) << message;
     EXPECT_EQ(message.find("security"), std::string::npos) << message;

@@ -184,8 +184,8 @@ ForeignKey foreign_key(std::string_view key) {
 std::string_view refusal_of(std::string_view key) {
   if (begins_with_one_of(kLimitPrefixes, key)) {
     return "asks for a limit on connections that this version does not have; it will not be "
-           "ignored. Remove the line: a broker's max.connections and max.connections.per.ip hold "
-           "for all addresses alike";
+           "ignored. Remove the line: a broker's file takes max.connections, "
+           "max.connections.per.ip and max.connections.per.ip.overrides";
   }
   return "asks for security that this version does not have (TLS, SASL, ACLs); it will not be "
          "ignored. Remove the line, and keep brokers and controllers where only friends reach them";
