@@ -8,6 +8,8 @@
 
 #include "common/process/process.h"
 #include "common/status.h"
+#include "metadata/feature_levels.h"
+#include "storage/format/newer_formats.h"
 
 namespace barnabas::broker {
 namespace {
@@ -51,7 +53,10 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
       rings_.push_back(std::move(ring));
     }));
   }
-  if (absl::Status status = open_port(config); !status.ok()) {
+  absl::Status status =
+      storage::check_formats(disk_, config.directory, metadata::kNewestMetadataVersion);
+  if (status.ok()) status = open_port(config);
+  if (!status.ok()) {
     metadata_.loop().post([this, status] { events_.ended(status); });
     return;
   }

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "common/status.h"
+#include "metadata/newer_records.h"
 #include "proto/session.pb.h"
 
 namespace barnabas::broker {
@@ -47,6 +49,7 @@ absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::take(
   if (!parsed || message.index() != index.value()) {
     return absl::InvalidArgumentError("a metadata snapshot does not decode");
   }
+  RETURN_IF_ERROR(metadata::check_supported(message.records()));
   metadata::Image fresh = metadata::Image::from_proto(message);
   {
     const WriterLock lock(mutex_);
@@ -69,6 +72,7 @@ absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::take(
   }
   // Sent twice around a change of streams: known already.
   if (index <= applied()) return std::optional<metadata::Delta>();
+  RETURN_IF_ERROR(metadata::check_supported(committed.decision().records()));
   metadata::Delta delta;
   delta.index = index;
   const WriterLock lock(mutex_);

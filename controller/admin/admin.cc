@@ -9,6 +9,7 @@
 #include "common/probe.h"
 #include "controller/admin/describe.h"
 #include "controller/admin/operations.h"
+#include "controller/admin/upgrade.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -20,10 +21,11 @@ namespace {
 
 // Decides and sets the answer's own part; `index` is where the decision will stand.
 proto::Decision decide(const metadata::Image& image, const AdminRequest& request, Random& random,
-                       const Limits& limits, LogIndex next, AdminAnswer& answer) {
+                       const Limits& limits, LogIndex next, const raft::Node& quorum,
+                       AdminAnswer& answer) {
   const Operation* operation = find_operation(request);
   CHECK(operation != nullptr && operation->change != nullptr);
-  return operation->change({image, random, limits, next}, request, answer);
+  return operation->change({image, random, limits, next, quorum}, request, answer);
 }
 
 // What is left of a request to create topics.
@@ -129,6 +131,11 @@ void Admin::call(const AdminRequest& request, Answered answered) {
 }
 
 void Admin::change_quorum(const AdminRequest& request, Answered answered) {
+  if (request.has_add_voter()) {
+    const Failure failure = check_new_voter(ledger_.working(), node_->status().members,
+                                            ControllerId{request.add_voter().id()});
+    if (failure.failed()) return answered(failed(failure));
+  }
   quorum_.call(request, [this, answered = std::move(answered)](AdminAnswer answer) mutable {
     if (answer.error().code() == static_cast<int32_t>(ErrorCode::kNotController)) {
       answer = without(Fate::kNotActive);
@@ -148,7 +155,7 @@ void Admin::question(const AdminRequest& request, Answered answered) {
           failed({ErrorCode::kInvalidRequest, "This controller does not know such a request."}));
     }
     AdminAnswer answer;
-    operation->query({ledger_.committed(), brokers_, self_}, request, answer);
+    operation->query({ledger_.committed(), brokers_, self_, *node_}, request, answer);
     answered(std::move(answer));
   });
 }
@@ -178,7 +185,7 @@ Failure Admin::repeated(const AdminRequest& request, const std::string** outcome
 void Admin::create_topics(AdminRequest request, AdminAnswer answer, Answered answered) {
   AdminAnswer next;
   proto::Decision decision = decide(ledger_.working(), without_answered(request, answer), random_,
-                                    limits_, ledger_.next_index(), next);
+                                    limits_, ledger_.next_index(), *node_, next);
   answer.mutable_create_topics()->MergeFrom(next.create_topics());
   remember(request, answer, decision);
   const bool complete = without_answered(request, answer).create_topics().topics().empty();
@@ -207,7 +214,8 @@ void Admin::change(const AdminRequest& request, Answered answered) {
       return create_topics(request, std::move(answer), std::move(answered));
     }
     if (outcome == nullptr) {
-      decision = decide(ledger_.working(), request, random_, limits_, ledger_.next_index(), answer);
+      decision = decide(ledger_.working(), request, random_, limits_, ledger_.next_index(), *node_,
+                        answer);
       remember(request, answer, decision);
     }
   }

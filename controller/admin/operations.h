@@ -10,6 +10,7 @@
 #include "controller/decide/decided.h"
 #include "metadata/image.h"
 #include "proto/admin.pb.h"
+#include "raft/node/node.h"
 
 namespace barnabas::controller {
 
@@ -18,6 +19,7 @@ struct ChangeContext {
   Random& random;
   const Limits& limits;
   LogIndex next;  // the log index that this decision will get
+  const raft::Node& quorum;
 
   // Moves the response into `field`, sets its `index`, and returns the records to commit.
   template <class Answer>
@@ -41,6 +43,7 @@ struct QueryContext {
   const metadata::Image& image;  // committed state
   const Brokers& brokers;
   ControllerId self;
+  const raft::Node& quorum;
 };
 
 // Fills the response and returns the records to commit. It must change no state itself. The
@@ -64,6 +67,8 @@ ChangeHandler handle_create_partitions;
 ChangeHandler handle_elect_leaders;
 ChangeHandler handle_unregister_broker;
 ChangeHandler handle_drain_broker;
+ChangeHandler handle_finalize_upgrade;
+QueryHandler handle_describe_upgrade;
 QueryHandler handle_describe_topics;
 QueryHandler handle_describe_cluster;
 QueryHandler handle_describe_configs;
@@ -76,6 +81,8 @@ inline constexpr Operation kOperations[] = {
     {.kind = proto::AdminRequest::kElectLeaders, .change = handle_elect_leaders},
     {.kind = proto::AdminRequest::kUnregisterBroker, .change = handle_unregister_broker},
     {.kind = proto::AdminRequest::kDrainBroker, .change = handle_drain_broker},
+    {.kind = proto::AdminRequest::kFinalizeUpgrade, .change = handle_finalize_upgrade},
+    {.kind = proto::AdminRequest::kDescribeUpgrade, .query = handle_describe_upgrade},
     {.kind = proto::AdminRequest::kDescribeTopics, .query = handle_describe_topics},
     {.kind = proto::AdminRequest::kDescribeCluster, .query = handle_describe_cluster},
     {.kind = proto::AdminRequest::kDescribeConfigs, .query = handle_describe_configs},

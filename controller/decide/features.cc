@@ -21,12 +21,13 @@ Failure check_features(const metadata::Image& image, const proto::Register& comm
 }
 
 proto::Decision decide_bootstrap(const metadata::Image& image,
-                                 const std::map<std::string, std::string>& broker_defaults) {
+                                 const std::map<std::string, std::string>& broker_defaults,
+                                 int32_t initial) {
   proto::Decision decision;
   if (image.feature_level(kMetadataVersion) != 0) return decision;
   proto::FeatureLevel* level = decision.add_records()->mutable_feature_level();
   level->set_name(kMetadataVersion);
-  level->set_level(kNewestMetadataVersion);
+  level->set_level(initial);
   for (const auto& [key, value] : broker_defaults) {
     proto::Config* config = decision.add_records()->mutable_config();
     config->set_type(proto::RESOURCE_BROKER);

@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include "controller/admin/upgrade.h"
 #include "controller/decide/features.h"
 #include "controller/decide/partition_sweep.h"
 
@@ -23,7 +24,7 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
 
 absl::Status Controller::load() {
   const absl::Status status = ledger_.load();
-  feed_.restart(ledger_.committed().index());
+  replaced();
   return status;
 }
 
@@ -36,6 +37,7 @@ void Controller::attach(raft::Node& node) {
 void Controller::committed(LogIndex index, Term term, std::string_view payload,
                            const metadata::Delta& delta) {
   feed_.add(index, term, payload);
+  if (delta.features) report_level();
   if (is_active() && options_.balance_leaders) balance_.committed(delta);
 }
 
@@ -53,11 +55,20 @@ std::optional<Duration> Controller::silence(BrokerId broker) const {
   return seen.has_value() ? std::optional(seen->since_heartbeat) : std::nullopt;
 }
 
-void Controller::replaced() { feed_.restart(ledger_.committed().index()); }
+void Controller::replaced() {
+  feed_.restart(ledger_.committed().index());
+  report_level();
+}
+
+void Controller::report_level() const {
+  if (!options_.level_finalized) return;
+  options_.level_finalized(ledger_.committed().feature_level(kMetadataVersion));
+}
 
 void Controller::active(Term) {
   brokers_.active(node_->status().cluster_id);
-  const proto::Decision first = decide_bootstrap(ledger_.working(), options_.broker_defaults);
+  const proto::Decision first = decide_bootstrap(ledger_.working(), options_.broker_defaults,
+                                                 initial_level(node_->status().members));
   if (!first.records().empty()) ledger_.commit(first, [](Fate) {});
   // Whatever an earlier active controller left unfinished (S1).
   ledger_.suspect_unfinished();

@@ -11,6 +11,7 @@
 
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -39,6 +40,8 @@ struct Options {
   Duration balance_delay = std::chrono::seconds(1);
   // Defaults of all brokers that a new cluster begins with.
   std::map<std::string, std::string> broker_defaults;
+  // Gets the finalized `metadata.version` at the start and after each change.
+  std::function<void(int32_t)> level_finalized = {};
 };
 
 class Controller final : private Ledger::Watcher {
@@ -75,6 +78,7 @@ class Controller final : private Ledger::Watcher {
   void active(Term term) override;
   void passive() override;
 
+  void report_level() const;
   void repair_what_is_unfinished();
   void repair_next();
   void repair_later();

@@ -9,15 +9,19 @@
 #include "common/status.h"
 #include "controller/server/grpc_tools.h"
 #include "controller/server/hand_over.h"
+#include "metadata/feature_levels.h"
+#include "metadata/newer_records.h"
 #include "proto/admin.pb.h"
+#include "raft/store/newer_files.h"
 #include "storage/disk/error_policy.h"
+#include "storage/format/newer_formats.h"
 
 namespace barnabas::controller {
 namespace {
 
 constexpr char kAdminService[] = "barnabas.AdminService";
 
-Options controller_options(const ControllerConfig& config) {
+Options controller_options(const ControllerConfig& config, storage::DataDirectory& directory) {
   Options options;
   options.self = config.node;
   options.endpoints = config.voters;
@@ -25,6 +29,11 @@ Options controller_options(const ControllerConfig& config) {
   options.balance_leaders = config.balance_leaders;
   options.balance_delay = config.balance_delay;
   options.broker_defaults = config.broker_defaults;
+  options.level_finalized = [&directory](int32_t level) {
+    const absl::Status status = directory.record_metadata_version(level);
+    LOG_IF(WARNING, !status.ok()) << "metadata.version " << level
+                                  << " is recorded at the next start: " << status;
+  };
   return options;
 }
 
@@ -40,7 +49,20 @@ raft::Options raft_options(const ControllerConfig& config, storage::DataDirector
   options.election_timeout_min = config.election_timeout_min;
   options.election_timeout_max = config.election_timeout_max;
   options.snapshot_after_bytes = config.snapshot_after_bytes;
+  options.min_level = metadata::kOldestMetadataVersion;
+  options.max_level = metadata::kNewestMetadataVersion;
   return options;
+}
+
+absl::Status refuse_newer_files(storage::Disk& disk, const std::string& directory) {
+  RETURN_IF_ERROR(storage::check_formats(disk, directory, metadata::kNewestMetadataVersion));
+  return raft::check_files(disk, directory, [](std::string_view payload) {
+    proto::Decision decision;
+    if (!decision.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
+      return absl::FailedPreconditionError("the metadata has an entry of an unknown format");
+    }
+    return metadata::check_supported(decision.records());
+  });
 }
 
 }  // namespace
@@ -51,7 +73,8 @@ ControllerProcess::ControllerProcess(ControllerConfig config, Events events)
       thread_("controller"),
       random_(system_random()) {
   raise_file_limit();
-  const absl::Status port = open_port();
+  absl::Status port = refuse_newer_files(disk_, config_.directory);
+  if (port.ok()) port = open_port();
   thread_.loop().post([this, port] {
     if (!port.ok()) return events_.ended(port);
     begin();
@@ -130,8 +153,8 @@ absl::Status ControllerProcess::load_store() {
     absl::Status status = store.status();
     if (status.ok()) {
       store_ = *std::move(store);
-      controller_ = std::make_unique<Controller>(controller_options(config_), thread_.loop(),
-                                                 transport_, *random_, *store_);
+      controller_ = std::make_unique<Controller>(controller_options(config_, *directory_),
+                                                 thread_.loop(), transport_, *random_, *store_);
       status = controller_->load();
     }
     if (anew || !absl::IsDataLoss(status)) return status;

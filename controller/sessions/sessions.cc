@@ -93,7 +93,8 @@ void Sessions::refuse(Session& session, const Failure& failure, bool final) {
   LOG(WARNING) << "a broker at " << session.link->peer() << " is refused: " << failure.message;
   ControllerMessage message;
   set_error(message.mutable_refused()->mutable_error(), failure);
-  message.mutable_refused()->set_final(final);
+  // A finalized level is never lowered, so a broker that lacks it has nothing to wait for.
+  message.mutable_refused()->set_final(final || failure.code == ErrorCode::kUnsupportedVersion);
   send(session, message);
   session.closing = true;
   session.link->close();

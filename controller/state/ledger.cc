@@ -8,6 +8,7 @@
 
 #include "common/probe.h"
 #include "common/status.h"
+#include "metadata/newer_records.h"
 #include "metadata/records.h"
 #include "storage/disk/error_policy.h"
 
@@ -105,8 +106,9 @@ void Ledger::release_waiting() {
 }
 
 void Ledger::apply(LogIndex index, Term term, std::string_view payload) {
-  committed_term_ = term;
+  if (met_newer_) return;
   if (payload.empty()) {
+    committed_term_ = term;
     committed_.advance_to(index);
     watcher_.committed(index, term, payload, {});
     return;
@@ -114,6 +116,12 @@ void Ledger::apply(LogIndex index, Term term, std::string_view payload) {
   google::protobuf::Arena arena;
   const proto::Decision* decision = metadata::parse_decision(payload, arena);
   CHECK(decision != nullptr) << "entry " << index << " is no decision";
+  if (const absl::Status newer = metadata::check_supported(decision->records()); !newer.ok()) {
+    met_newer_ = true;
+    CHECK(fatal_) << newer;
+    return fatal_(newer);
+  }
+  committed_term_ = term;
   rows_.before(committed_, *decision);
   const metadata::Delta delta = committed_.apply(index, *decision);
   rows_.after(committed_, *decision, delta);
@@ -175,6 +183,7 @@ absl::Status Ledger::flush() {
 }
 
 void Ledger::leading(Term term) {
+  if (met_newer_) return;
   working_ = committed_;
   LOG(INFO) << "active controller of term " << term << ", metadata index " << committed_.index();
   watcher_.active(term);
@@ -196,6 +205,7 @@ absl::Status Ledger::restore(LogIndex index, Term term, std::string_view snapsho
   if (!image.ParseFromArray(snapshot.data(), static_cast<int>(snapshot.size()))) {
     return absl::DataLossError("a metadata snapshot cannot be read");
   }
+  RETURN_IF_ERROR(metadata::check_supported(image.records()));
   image.set_index(index.value());
   metadata::Image restored = metadata::Image::from_proto(image);
   RETURN_IF_ERROR(store_.replace(rows_of(restored), index, term));

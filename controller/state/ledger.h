@@ -120,8 +120,9 @@ class Ledger final : public raft::StateMachine {
   Term committed_term_{0};
   std::optional<metadata::Image> working_;
   bool unfinished_ = false;
-  StoreRows rows_;        // of what is applied and not in the store yet
-  bool storing_ = false;  // soon
+  bool met_newer_ = false;  // an entry of a newer release: nothing is applied from there on
+  StoreRows rows_;          // of what is applied and not in the store yet
+  bool storing_ = false;    // soon
   std::string trouble_;
   std::deque<Waiting> waiting_;  // by index, ascending
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -4,6 +4,7 @@
 
 #include "common/bytes.h"
 #include "common/status.h"
+#include "metadata/newer_records.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -206,6 +207,8 @@ absl::StatusOr<Image> load_image(const storage::MetadataStore& store) {
                        "'). Remove the store's directory: it is rebuilt from snapshot and log."));
       return;
     }
+    bad = metadata::check_supported(piece.records());
+    if (!bad.ok()) return;
     for (const proto::Record& record : piece.records()) reader.add(record);
   }));
   RETURN_IF_ERROR(bad);

@@ -20,6 +20,7 @@
 #include "controller/decide/testing/cluster.h"
 #include "controller/server/controller.h"
 #include "controller/testing/fake_broker.h"
+#include "metadata/feature_levels.h"
 #include "raft/node/node.h"
 #include "storage/testing/memory_disk.h"
 #include "storage/testing/memory_store.h"
@@ -79,6 +80,7 @@ class Quorum {
     raft.self = ControllerId{id};
     raft.directory = "/data";
     raft.directory_id = member.directory;
+    raft.max_level = max_level_;
     std::set<int> named = {1, 2, 3};
     named.insert(id);
     for (int peer : named) {
@@ -286,7 +288,8 @@ class Quorum {
   }
   static Endpoint endpoint(int id) { return {absl::StrCat("controller", id), 9640}; }
 
-  Limits limits_;  // of controllers that start from now on
+  Limits limits_;                                         // of controllers that start from now on
+  int32_t max_level_ = metadata::kNewestMetadataVersion;  // that those controllers register
   Simulation simulation_;
   SimNetwork network_;
   std::unique_ptr<Random> random_;

@@ -25,6 +25,9 @@ struct Introduction {
   FoundingConfiguration founding;      // empty while blank
   Endpoint endpoint = {};              // where the sender can be reached
   ConfigurationAt configuration = {};  // the newest that the sender knows; no voters: none
+  // The sender's Options::min_level and max_level.
+  int32_t min_level = 1;
+  int32_t max_level = 1;
 };
 struct FormationPrepare {
   FoundingConfiguration founding;

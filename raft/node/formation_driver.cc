@@ -114,6 +114,8 @@ std::string FormationDriver::introduction_to(ControllerId peer, Introduction int
     if (self.id == options_.self) introduction.endpoint = self.endpoint;
   }
   introduction.configuration = directory_.configuration();
+  introduction.min_level = options_.min_level;
+  introduction.max_level = options_.max_level;
   return encode(connections_.head_to({peer, Uuid()}, Term{0}),
                 FormationBody(std::move(introduction)));
 }

@@ -63,6 +63,9 @@ struct Options {
   size_t max_inflight_messages = 1024;        // per follower; those of one turn travel together
   size_t snapshot_chunk_bytes = size_t{1} << 20;
   uint64_t snapshot_after_bytes = uint64_t{20} << 20;  // of log behind the last snapshot
+  // The feature levels that this node's state machine supports. Raft only passes them on.
+  int32_t min_level = 1;
+  int32_t max_level = 1;
 };
 
 // What the quorum drives. apply() must not fail: what could be wrong was refused when deciding.
@@ -112,6 +115,9 @@ struct ProgressView {  // for `barnabas quorum status`
   MemberKind kind = MemberKind::kVoter;
   Endpoint endpoint = {};  // none: not known
   bool caught_up = false;  // a learner: it has what there was when its last round began
+  // From the member's latest introduction. Both 0: none was received.
+  int32_t min_level = 0;
+  int32_t max_level = 0;
 };
 
 // What this node has counted since its start.

@@ -27,7 +27,8 @@ bool PeerDirectory::introduced(const VoterId& node, const Introduction& introduc
     if (introduced_.size() >= kIntroducedLimit) return false;
   }
   const bool moved = known == introduced_.end() || known->second.endpoint != introduction.endpoint;
-  introduced_[node.id] = {node, introduction.endpoint, here, clock_.now()};
+  introduced_[node.id] = {node,         introduction.endpoint,  here,
+                          clock_.now(), introduction.min_level, introduction.max_level};
   const bool tells_more = introduction.configuration.index > heard_configuration_.index ||
                           (heard_configuration_.configuration.voters.empty() &&
                            !introduction.configuration.configuration.voters.empty());
@@ -161,8 +162,14 @@ ProgressView PeerDirectory::view_of(const VoterId& node, const Endpoint& endpoin
   const auto said = introduced_.find(node.id);
   const bool told = said != introduced_.end() && said->second.who == node;
   view.endpoint = told ? said->second.endpoint : endpoint;
+  if (told) {
+    view.min_level = said->second.min_level;
+    view.max_level = said->second.max_level;
+  }
   const auto known = driver_.core().progress().find(node);
   if (node == driver_.core().options().self) {
+    view.min_level = options_.min_level;
+    view.max_level = options_.max_level;
     view.match = driver_.core().log().durable();
   } else if (known != driver_.core().progress().end()) {
     view.match = known->second.match();

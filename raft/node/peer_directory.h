@@ -55,6 +55,8 @@ class PeerDirectory {
     Endpoint endpoint;
     bool of_this_cluster = false;
     Instant heard;
+    int32_t min_level = 0;
+    int32_t max_level = 0;
   };
   std::map<ControllerId, Introduced> introduced_;
   // To be reached whatever the configuration says, until it changes.

@@ -147,6 +147,8 @@ struct PutBody {
     said->set_state(static_cast<pb::Introduction::State>(introduction.state));
     said->set_host(introduction.endpoint.host);
     said->set_port(introduction.endpoint.port);
+    said->set_min_level(introduction.min_level);
+    said->set_max_level(introduction.max_level);
     said->set_configuration_index(introduction.configuration.index.value());
     if (!introduction.configuration.configuration.voters.empty()) {
       said->set_configuration(encode_configuration(introduction.configuration.configuration));
@@ -259,6 +261,10 @@ absl::StatusOr<SnapshotOffer> offer_of(const pb::SnapshotOffer& said) {
 absl::StatusOr<FormationBody> introduction_of(const pb::Introduction& said) {
   Introduction introduction;
   introduction.endpoint = {said.host(), static_cast<uint16_t>(said.port())};
+  if (said.max_level() > 0) {
+    introduction.min_level = said.min_level();
+    introduction.max_level = said.max_level();
+  }
   if (!said.configuration().empty()) {
     ASSIGN_OR_RETURN(introduction.configuration.index, index_of(said.configuration_index()));
     ASSIGN_OR_RETURN(introduction.configuration.configuration,

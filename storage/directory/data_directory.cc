@@ -73,6 +73,15 @@ class RealDataDirectory final : public DataDirectory {
     return absl::OkStatus();
   }
 
+  absl::Status record_metadata_version(int32_t level) override {
+    if (level <= identity_.metadata_version) return absl::OkStatus();
+    DirectoryIdentity raised = identity_;
+    raised.metadata_version = level;
+    RETURN_IF_ERROR(write_identity(raised));
+    identity_.metadata_version = level;
+    return absl::OkStatus();
+  }
+
   bool was_clean() const override { return was_clean_; }
   BrokerEpoch last_broker_epoch() const override { return broker_epoch_; }
   absl::Status set_broker_epoch(BrokerEpoch epoch) override {
@@ -237,7 +246,11 @@ class RealDataDirectory final : public DataDirectory {
       return found == properties.end() ? std::string() : found->second;
     };
     const absl::StatusOr<Uuid> directory_id = Uuid::parse(value("directory.id"));
-    if (value("version") != "1" || !absl::SimpleAtoi(value("node.id"), &identity_.node_id) ||
+    const bool known_version =
+        value("version") == "1" ||
+        (value("version") == absl::StrCat(kIdentityWithLevel) &&
+         absl::SimpleAtoi(value("metadata.version"), &identity_.metadata_version));
+    if (!known_version || !absl::SimpleAtoi(value("node.id"), &identity_.node_id) ||
         !directory_id.ok()) {
       return absl::DataLossError(absl::StrCat(
           "read ", file(kIdentityName), ": it must hold version=1, node.id and directory.id"));
@@ -259,6 +272,10 @@ class RealDataDirectory final : public DataDirectory {
                              {"node.id", absl::StrCat(identity.node_id)},
                              {"directory.id", identity.directory_id.text()}};
     if (!identity.cluster_id.empty()) properties["cluster.id"] = identity.cluster_id;
+    if (identity.metadata_version > 1) {
+      properties["version"] = absl::StrCat(kIdentityWithLevel);
+      properties["metadata.version"] = absl::StrCat(identity.metadata_version);
+    }
     return replace(kIdentityName, properties_text(properties));
   }
 

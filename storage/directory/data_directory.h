@@ -32,7 +32,12 @@ struct DirectoryIdentity {
   std::string cluster_id;  // empty until the node has joined a cluster
   int32_t node_id = -1;
   Uuid directory_id;
+  int32_t metadata_version = 1;  // the highest finalized level that was recorded here
 };
+
+// The `version` of a meta.properties that holds `metadata.version`. The first release accepts only
+// version 1, so it refuses such a directory.
+inline constexpr int32_t kIdentityWithLevel = 2;
 
 // "topic partition" -> offset, as checkpoint files hold it.
 using OffsetCheckpoint = std::map<std::pair<std::string, int32_t>, Offset>;
@@ -50,6 +55,8 @@ class DataDirectory {
   virtual const DirectoryIdentity& identity() const = 0;
   // Durable before it returns. Refuses to change an id that is set already.
   virtual absl::Status join_cluster(const std::string& cluster_id) = 0;
+  // Durable before it returns. Afterwards a release without this level refuses the directory.
+  virtual absl::Status record_metadata_version(int32_t level) = 0;
 
   // Was the last stop clean, and which incarnation made it? (S10)
   virtual bool was_clean() const = 0;
