@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "broker/api/kafka_features.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
 
@@ -25,10 +26,6 @@ bool is_software_name(std::string_view text) {
   }
   return true;
 }
-
-// Our levels of metadata.version count formats of our own. Under that name tools and user
-// interfaces expect Kafka's and read a release from it: 4.0-IV3 (MetadataVersion.java).
-constexpr int16_t kKafkasMetadataVersion = 25;
 
 void add(kafka::ApiVersionsResponse& response, const Api& api) {
   auto& out = response.api_keys.emplace_back();
@@ -72,7 +69,7 @@ void handle_api_versions(Services& services, Request request, Responder responde
     response.finalized_features_epoch = image.index().value();
     for (const auto& [name, level] : image.features()) {
       const bool is_metadata = name == "metadata.version";
-      const int16_t told = is_metadata ? kKafkasMetadataVersion : static_cast<int16_t>(level);
+      const int16_t told = kafka_feature_level(image, name);
       auto& finalized = response.finalized_features.emplace_back();
       finalized.name = name;
       finalized.max_version_level = told;

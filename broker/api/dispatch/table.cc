@@ -39,6 +39,7 @@ constexpr Api kApis[] = {
     {44, "IncrementalAlterConfigs", 0, 1, 0, true, handle_incremental_alter_configs},
     {47, "OffsetDelete", 0, 0, 0, true, handle_offset_delete},
     {55, "DescribeQuorum", 0, 2, 0, true, handle_describe_quorum},
+    {57, "UpdateFeatures", 0, 2, 0, true, handle_update_features},
     {60, "DescribeCluster", 0, 2, 0, true, handle_describe_cluster},
     {64, "UnregisterBroker", 0, 0, 0, true, handle_unregister_broker},
     {69, "ConsumerGroupDescribe", 0, 1, 0, true, handle_consumer_group_describe},

@@ -1,0 +1,22 @@
+// The feature levels that Kafka clients see (decision 0016).
+
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "metadata/feature_levels.h"
+
+namespace barnabas::api {
+
+// Our levels of metadata.version count formats of our own. Under that name tools and user
+// interfaces expect Kafka's and read a release from it: 4.0-IV3 (MetadataVersion.java).
+inline constexpr int16_t kKafkasMetadataVersion = 25;
+
+// 0: the feature is off.
+inline int16_t kafka_feature_level(const metadata::Image& image, std::string_view name) {
+  if (name == metadata::kMetadataVersion) return kKafkasMetadataVersion;
+  return static_cast<int16_t>(image.feature_level(name));
+}
+
+}  // namespace barnabas::api
