@@ -105,6 +105,13 @@ struct ConfigValue {
   std::string documentation;
 };
 
+struct ReplicaRecords {
+  int code = 0;
+  int64_t log_start = -1;
+  int64_t high_watermark = -1;  // as this replica knows it
+  std::string batches;          // the last one may be cut off
+};
+
 class ClusterPort {
  public:
   virtual ~ClusterPort() = default;
@@ -134,6 +141,9 @@ class ClusterPort {
   // Deletes what is before an offset; -1: all. The answer is where each begins now.
   virtual Result<std::map<TopicPartition, OffsetAnswer>> delete_records(
       const std::map<TopicPartition, int64_t>& before) = 0;
+  // Committed batches from `offset` on, from the replica on `node`, leader or follower.
+  virtual Result<ReplicaRecords> read_replica(int32_t node, const TopicPartition& partition,
+                                              int64_t offset) = 0;
   // What lies on the brokers' disks of `topics`; none named: of all.
   virtual Result<LogDirs> log_dirs(const std::set<std::string>& topics) = 0;
   // Of one broker, from its own mouth.

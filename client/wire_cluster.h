@@ -35,6 +35,8 @@ class WireCluster final : public ClusterPort {
       const std::map<TopicPartition, int64_t>& at) override;
   Result<std::map<TopicPartition, OffsetAnswer>> delete_records(
       const std::map<TopicPartition, int64_t>& before) override;
+  Result<ReplicaRecords> read_replica(int32_t node, const TopicPartition& partition,
+                                      int64_t offset) override;
   Result<LogDirs> log_dirs(const std::set<std::string>& topics) override;
   Result<std::vector<ConfigValue>> node_config(int32_t node) override;
 

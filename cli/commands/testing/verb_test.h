@@ -146,6 +146,11 @@ class FakeBrokers final : public ClusterPort {
     }
     return out;
   }
+  Result<client::ReplicaRecords> read_replica(int32_t node, const TopicPartition& /*partition*/,
+                                              int64_t offset) override {
+    if (problem) return *problem;
+    return replica(node, offset);
+  }
   Result<LogDirs> log_dirs(const std::set<std::string>& /*topics*/) override {
     if (problem) return *problem;
     return disks;
@@ -159,6 +164,7 @@ class FakeBrokers final : public ClusterPort {
   std::map<std::string, std::map<TopicPartition, CommittedOffset>> offsets_of;
   std::map<TopicPartition, Log> logs;
   LogDirs disks;
+  std::function<client::ReplicaRecords(int32_t node, int64_t offset)> replica;
   std::vector<ConfigValue> node_values;
   std::optional<Problem> problem;  // of everything
   int write_code = 0;
