@@ -30,6 +30,7 @@ namespace barnabas::api {
 class AutoCreation;
 class FetchSessions;
 class ProducerIds;
+class ReaderPool;
 
 struct Options {
   BrokerId self;
@@ -61,6 +62,7 @@ struct DiskState {
   std::atomic<uint64_t> free_bytes{0};
   std::atomic<uint64_t> total_bytes{0};
   std::atomic<uint64_t> free_min_bytes{0};
+  std::atomic<int64_t> wait_ms{0};  // the slowest recent sync if the disk is slow, else 0
 };
 
 struct Services {
@@ -75,6 +77,7 @@ struct Services {
   RequestMetrics& metrics;
   replication::LostLeaders& lost_leaders;
   group::Coordinator& groups;
+  ReaderPool* readers = nullptr;  // nullptr: handlers wait for uncached reads themselves
 };
 
 }  // namespace barnabas::api

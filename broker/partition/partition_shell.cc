@@ -252,8 +252,8 @@ void PartitionShell::deadline_passed(Executor& loop, Instant at) {
 // ---- Reads ----
 
 FetchAnswer PartitionShell::fetch(const FetchArgs& args) {
-  FetchAnswer answer =
-      storage::read_around_lock([&](storage::ColdBytes* cold) { return look_up(args, cold); });
+  const auto read = [&](storage::ColdBytes* cold) { return look_up(args, cold); };
+  FetchAnswer answer = args.cold != nullptr ? read(args.cold) : storage::read_around_lock(read);
   traffic_.bytes_read.add(static_cast<int64_t>(answer.records.size()));
   return answer;
 }

@@ -387,11 +387,12 @@ void Session::take(absl::StatusOr<std::optional<metadata::Delta>> changed) {
     return (*changed)->removed_topics.contains(replica.first.topic);
   });
   events_.image_changed(follower_.image(), **changed, own);
-  waiters_.applied(applied);
-  if (own && !caught_up_) {
-    caught_up_ = true;
-    events_.caught_up();
-  }
+  // A client that has created a topic through this broker can write to it at once.
+  events_.when_replicas_open([this, applied, own] {
+    served_ = applied;
+    waiters_.applied(applied);
+    if (own && !std::exchange(caught_up_, true)) events_.caught_up();
+  });
 }
 
 // ---- Producer ids ----
@@ -485,7 +486,7 @@ void Session::allocate_producer_ids(BlockDone done) {
 
 void Session::when_applied(LogIndex index, Duration deadline, Task then) {
   post([this, index, deadline, then = std::move(then)]() mutable {
-    waiters_.add(follower_.applied(), index, deadline, std::move(then));
+    waiters_.add(served_, index, deadline, std::move(then));
   });
 }
 

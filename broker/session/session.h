@@ -84,6 +84,8 @@ class SessionEvents {
   // `own`: the image has reached this broker's own registration (S8).
   virtual void image_changed(const metadata::Image& image, const metadata::Delta& delta,
                              bool own) = 0;
+  // Runs `then` once the replicas that the image names so far are open. Calls complete in order.
+  virtual void when_replicas_open(Task then) { then(); }
   // Once: the image has reached the registration.
   virtual void caught_up() = 0;
   virtual void fenced(bool fenced) = 0;  // by each heartbeat's answer that changes it
@@ -171,6 +173,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   Executor& loop_;
   SessionEvents& events_;
   std::unique_ptr<Random> random_;
+  LogIndex served_{0};  // the image is applied, and its replicas are open, up to here
   std::shared_ptr<char> alive_ = std::make_shared<char>();
 
   bool stopped_ = false;
