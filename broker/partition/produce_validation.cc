@@ -63,7 +63,8 @@ std::optional<ProduceAnswer> validate_produce(std::string_view records,
       kafka::validate_append(records, rules, now.time_since_epoch().count());
   if (!verdict.ok()) return refused(std::move(verdict));
   if (verdict.recompress) {
-    checked.rewritten = recompress(verdict, *rules.codec, settings.compression_level);
+    checked.rewritten = recompress(verdict, rules.codec.value_or(verdict.batch->codec()),
+                                   settings.compression_level);
   } else if (verdict.restamp_timestamps) {
     checked.rewritten = kafka::stamped_copy(verdict, Offset{0}, kNoLeaderEpoch);
   }

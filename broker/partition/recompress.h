@@ -1,4 +1,4 @@
-// A batch in the codec that its topic demands (compression.type), where that is not the producer's.
+// Rebuilds a batch, to repair it or to give it the codec that its topic demands (compression.type).
 
 #pragma once
 

@@ -62,7 +62,9 @@ void BatchBuilder::append_at(int32_t offset_delta, int64_t timestamp_ms,
     max_timestamp_ = timestamp_ms;
   }
   max_timestamp_ = std::max(max_timestamp_, timestamp_ms);
-  const int64_t timestamp_delta = timestamp_ms - base_timestamp_;
+  // Unsigned, because a client's timestamps may be any two numbers.
+  const auto timestamp_delta = static_cast<int64_t>(static_cast<uint64_t>(timestamp_ms) -
+                                                    static_cast<uint64_t>(base_timestamp_));
 
   size_t size = 1 + varlong_size(timestamp_delta) + varint_size(offset_delta) + nullable_size(key) +
                 nullable_size(value) + varint_size(static_cast<int32_t>(headers.size()));

@@ -10,6 +10,7 @@ namespace {
 // The largest window, with a gzip header instead of a zlib one.
 constexpr int kGzipWindow = MAX_WBITS + 16;
 constexpr std::string_view kGzipName = "gzip";
+constexpr std::string_view kGzipMagic = "\x1f\x8b";
 
 // zlib takes a pointer to non-const and only reads.
 Bytef* input_of(std::string_view bytes) {
@@ -37,7 +38,8 @@ struct Deflater {
 
 }  // namespace
 
-absl::StatusOr<std::string> gzip_decompress(std::string_view input, size_t bound) {
+absl::StatusOr<std::string> gzip_decompress(std::string_view input, size_t bound,
+                                            bool* unportable) {
   if (input.size() > std::numeric_limits<uInt>::max()) return too_large(kGzipName, bound);
   Inflater inflater;
   if (!inflater.ready) return absl::InternalError("zlib cannot be set up");
@@ -53,6 +55,11 @@ absl::StatusOr<std::string> gzip_decompress(std::string_view input, size_t bound
     out.produced(space - stream.avail_out);
     if (result == Z_STREAM_END) {
       if (stream.avail_in == 0) return out.take();
+      if (unportable != nullptr) {
+        *unportable = true;
+        const std::string_view rest = input.substr(input.size() - stream.avail_in);
+        if (!rest.starts_with(kGzipMagic)) return out.take();
+      }
       // Another member follows directly.
       if (inflateReset(&stream) != Z_OK) return absl::InternalError("zlib cannot be reset");
       if (!out.grow()) return too_large(kGzipName, bound);

@@ -8,6 +8,8 @@ namespace barnabas::kafka {
 namespace {
 
 constexpr std::string_view kLz4Name = "lz4";
+constexpr std::string_view kLz4Magic = "\x04\x22\x4d\x18";
+constexpr char kIndependentBlocks = 0x20;  // in the byte after the magic
 // Kafka's default means the fast mode, and not the ninth of the slower ones.
 constexpr int kFastLevel = 9;
 
@@ -17,7 +19,11 @@ struct FreeContext {
 
 }  // namespace
 
-absl::StatusOr<std::string> lz4_decompress(std::string_view input, size_t bound) {
+absl::StatusOr<std::string> lz4_decompress(std::string_view input, size_t bound, bool* unportable) {
+  if (unportable != nullptr && input.size() > kLz4Magic.size() &&
+      (input[kLz4Magic.size()] & kIndependentBlocks) == 0) {
+    *unportable = true;
+  }
   LZ4F_dctx* raw = nullptr;
   if (LZ4F_isError(LZ4F_createDecompressionContext(&raw, LZ4F_VERSION)) != 0) {
     return absl::InternalError("lz4 cannot be set up");
@@ -36,6 +42,10 @@ absl::StatusOr<std::string> lz4_decompress(std::string_view input, size_t bound)
     out.produced(produced);
     input.remove_prefix(consumed);
     if (input.empty() && result == 0) break;
+    if (result == 0 && unportable != nullptr) {
+      *unportable = true;
+      if (!input.starts_with(kLz4Magic)) break;
+    }
     if (out.space_size() == 0) {
       if (!out.grow()) return too_large(kLz4Name, bound);
     } else if (input.empty()) {

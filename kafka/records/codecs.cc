@@ -15,7 +15,7 @@ absl::string_view text(std::string_view view) { return {view.data(), view.size()
 absl::Status too_large(std::string_view codec, size_t bound) {
   return absl::ResourceExhaustedError(absl::StrCat("the ", text(codec),
                                                    " data would decompress to more than ", bound,
-                                                   " bytes, the limit for data of its size"));
+                                                   " bytes, the limit for one batch"));
 }
 
 absl::Status damaged(std::string_view codec, std::string_view reason) {

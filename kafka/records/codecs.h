@@ -11,11 +11,11 @@
 
 namespace barnabas::kafka {
 
-absl::StatusOr<std::string> gzip_decompress(std::string_view input, size_t bound);
+absl::StatusOr<std::string> gzip_decompress(std::string_view input, size_t bound, bool* unportable);
 absl::StatusOr<std::string> gzip_compress(std::string_view input, int level);
 absl::StatusOr<std::string> snappy_decompress(std::string_view input, size_t bound);
 absl::StatusOr<std::string> snappy_compress(std::string_view input);
-absl::StatusOr<std::string> lz4_decompress(std::string_view input, size_t bound);
+absl::StatusOr<std::string> lz4_decompress(std::string_view input, size_t bound, bool* unportable);
 absl::StatusOr<std::string> lz4_compress(std::string_view input, int level);
 absl::StatusOr<std::string> zstd_decompress(std::string_view input, size_t bound);
 absl::StatusOr<std::string> zstd_compress(std::string_view input, int level);

@@ -2,30 +2,22 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <algorithm>
-
 #include "kafka/records/codecs.h"
 
 namespace barnabas::kafka {
 
-size_t DecompressionLimits::bound(size_t input) const {
-  const size_t by_ratio =
-      input > max_output / max_ratio ? max_output : std::max(ratio_floor, input * max_ratio);
-  return std::min(max_output, by_ratio);
-}
-
 absl::StatusOr<std::string> decompress(Codec codec, std::string_view input,
-                                       const DecompressionLimits& limits) {
-  const size_t bound = limits.bound(input.size());
+                                       const DecompressionLimits& limits, bool* unportable) {
+  const size_t bound = limits.max_output;
   switch (codec) {
     case Codec::kNone:
       return std::string(input);
     case Codec::kGzip:
-      return gzip_decompress(input, bound);
+      return gzip_decompress(input, bound, unportable);
     case Codec::kSnappy:
       return snappy_decompress(input, bound);
     case Codec::kLz4:
-      return lz4_decompress(input, bound);
+      return lz4_decompress(input, bound, unportable);
     case Codec::kZstd:
       return zstd_decompress(input, bound);
   }

@@ -21,21 +21,19 @@
 namespace barnabas::kafka {
 
 struct DecompressionLimits {
-  // No output larger than this.
+  // The ratio is not limited: zstd shrinks legitimate repetitive values by 10,000 times and more.
   size_t max_output = size_t{128} << 20;
-  // Beyond `ratio_floor` bytes, no output larger than this many times the input. Sound data
-  // rarely passes 100; gzip cannot pass 1032, so small repetitive batches must stay below the
-  // floor.
-  size_t max_ratio = 1100;
-  size_t ratio_floor = size_t{4} << 20;
-
-  size_t bound(size_t input) const;
 };
 
 // DATA_LOSS: damaged, cut off, or followed by bytes of another kind. RESOURCE_EXHAUSTED: beyond
 // the limits. UNIMPLEMENTED: no such codec. With kNone, a copy.
+//
+// With `unportable`, bytes after a gzip or lz4 stream are ignored, as Apache Kafka ignores them. It
+// is set to true if some clients cannot read the input: such bytes, several gzip members or lz4
+// frames, or linked lz4 blocks.
 absl::StatusOr<std::string> decompress(Codec codec, std::string_view input,
-                                       const DecompressionLimits& limits = {});
+                                       const DecompressionLimits& limits = {},
+                                       bool* unportable = nullptr);
 
 // `level`: as Kafka numbers them (compression.gzip.level and its like); nothing: Kafka's default.
 // Snappy has none. INTERNAL if the library fails.

@@ -73,11 +73,6 @@ TEST_P(Compression, ABombIsResourceExhaustedAndNeverAllocated) {
   limits.max_output = 1 << 20;
   EXPECT_EQ(decompress(GetParam(), bomb, limits).status().code(),
             absl::StatusCode::kResourceExhausted);
-  limits = {};
-  limits.max_ratio = 4;
-  limits.ratio_floor = 1 << 16;
-  EXPECT_EQ(decompress(GetParam(), bomb, limits).status().code(),
-            absl::StatusCode::kResourceExhausted);
 }
 
 TEST_P(Compression, DamageNeverCrashesAndStaysWithinTheBound) {
@@ -134,7 +129,6 @@ TEST(Compression, ASnappyBlockThatClaimsMoreThanItCanHoldIsRefusedBeforeAllocati
   const std::string liar("\xff\xff\xff\xff\x07zz", 7);
   DecompressionLimits unlimited;
   unlimited.max_output = size_t{1} << 40;
-  unlimited.ratio_floor = size_t{1} << 40;
   EXPECT_EQ(decompress(Codec::kSnappy, liar, unlimited).status().code(),
             absl::StatusCode::kDataLoss);
 }
@@ -146,13 +140,18 @@ TEST(Compression, AnUnknownCodecIsUnimplemented) {
   }
 }
 
-TEST(DecompressionLimits, TheFloorHoldsForSmallInputTheRatioBeyondAndTheMaximumAlways) {
-  const DecompressionLimits limits{.max_output = 1000, .max_ratio = 10, .ratio_floor = 50};
-  EXPECT_EQ(limits.bound(0), 50u);
-  EXPECT_EQ(limits.bound(4), 50u);
-  EXPECT_EQ(limits.bound(6), 60u);
-  EXPECT_EQ(limits.bound(99), 990u);
-  EXPECT_EQ(limits.bound(SIZE_MAX), 1000u);
+TEST(Compression, StreamsThatSomeClientsCannotReadAreReportedAsUnportable) {
+  for (const Codec codec : {Codec::kGzip, Codec::kLz4}) {
+    const std::string one = *compress(codec, "one");
+    bool unportable = false;
+    EXPECT_EQ(*decompress(codec, one, {}, &unportable), "one");
+    EXPECT_FALSE(unportable);
+    EXPECT_EQ(*decompress(codec, one + "padding", {}, &unportable), "one");
+    EXPECT_TRUE(unportable);
+    unportable = false;
+    EXPECT_EQ(*decompress(codec, one + one, {}, &unportable), "oneone");
+    EXPECT_TRUE(unportable);
+  }
 }
 
 }  // namespace

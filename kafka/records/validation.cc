@@ -115,11 +115,10 @@ bool Validator::check_header() {
                              " records and ends at offset delta ", batch().last_offset_delta()));
   }
   // Also where nobody looks inside: the log's offsets move by this number.
-  if (batch().compressed() &&
-      static_cast<size_t>(batch().record_count()) >
-          rules_.decompression.bound(batch().payload().size()) / kSmallestRecord) {
+  if (batch().compressed() && static_cast<size_t>(batch().record_count()) >
+                                  rules_.decompression.max_output / kSmallestRecord) {
     return stop(ErrorCode::kInvalidRecord, absl::StrCat("the batch counts ", batch().record_count(),
-                                                        " records, more than its bytes can hold"));
+                                                        " records, more than a batch can hold"));
   }
   return true;
 }
@@ -145,7 +144,7 @@ bool Validator::check_records() {
     return check_header_timestamps();
   }
   absl::StatusOr<std::string> records =
-      decompress(batch().codec(), batch().payload(), rules_.decompression);
+      decompress(batch().codec(), batch().payload(), rules_.decompression, &verdict_.recompress);
   if (!records.ok()) {
     return stop(ErrorCode::kInvalidRecord, std::string(records.status().message()));
   }
@@ -158,10 +157,7 @@ bool Validator::walk(std::string_view records) {
   RecordReader reader(batch(), records);
   int32_t index = 0;
   while (const std::optional<RecordView> record = reader.next()) {
-    if (record->offset_delta != index) {
-      return stop(ErrorCode::kInvalidRecord,
-                  absl::StrCat("record ", index, " has offset delta ", record->offset_delta));
-    }
+    if (record->offset_delta != index) verdict_.recompress = true;
     check_record(index, *record);
     ++index;
   }
@@ -177,7 +173,7 @@ bool Validator::walk(std::string_view records) {
 }
 
 void Validator::check_record(int32_t index, const RecordView& record) {
-  largest_timestamp_ = std::max(largest_timestamp_, record.timestamp);
+  largest_timestamp_ = std::max(largest_timestamp_, record.create_timestamp);
   std::optional<std::string> problem;
   if (rules_.compacted && !record.key.has_value()) {
     problem = "a compacted topic needs records with a key";

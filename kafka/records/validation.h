@@ -1,18 +1,11 @@
 // What a leader checks before it appends what a client sent.
 //
-// Two depths. Relaxed checks all that can be checked without decompressing: framing, checksum,
-// counts, sizes, timestamps and producer fields of the header, and the records themselves where
-// they are not compressed. Strict also decompresses, within limits, and looks at every record, as
-// the reference broker does. A compacted topic demands the keys, and a batch that will be written
-// anew must hold what its header says, so these are always strict.
+// Strict validation checks the header and every record, as Apache Kafka does, and derives the max
+// timestamp from the records. Relaxed validation trusts the header of a compressed batch, unless
+// the topic is compacted or has its own codec.
 //
-// The bytes are never changed here. The verdict says what the leader has to stamp: offset and
-// epoch always (outside the checksum), timestamps where the topic's rules or the header's own
-// mistakes demand it.
-//
-// Where the reference is careless we refuse: offset deltas must count 0, 1, 2, ..., because the
-// log's order of offsets rests on them. (The reference stores others as they are, and counts them
-// anew in compressed batches, for the sake of clients older than this format.)
+// The bytes are never changed here. The verdict says what the leader has to do: stamp offset and
+// epoch (outside the checksum), correct the timestamps, or rebuild the batch.
 
 #pragma once
 
@@ -33,7 +26,7 @@ namespace barnabas::kafka {
 enum class Validation { kRelaxed, kStrict };
 
 struct AppendRules {
-  Validation validation = Validation::kRelaxed;
+  Validation validation = Validation::kStrict;
   TimestampType timestamp_type = TimestampType::kCreateTime;
   bool compacted = false;
   // What compression.type demands, unless that is "producer".
@@ -64,7 +57,8 @@ struct AppendVerdict {
   int64_t max_timestamp = -1;
   // Attributes or max timestamp must change, and with them the checksum.
   bool restamp_timestamps = false;
-  // The rules demand another codec. `opened` holds the records then, if the batch was compressed.
+  // The batch must be rebuilt: the rules demand another codec, the offset deltas are not 0, 1, 2...
+  // or some clients cannot decompress it. `opened` holds the records then, if it was compressed.
   bool recompress = false;
   std::string opened;
 

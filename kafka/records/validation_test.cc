@@ -188,11 +188,13 @@ TEST_P(BothDepths, DamagedUncompressedRecordsAreSeenBehindAValidChecksum) {
             ErrorCode::kInvalidRecord);
 }
 
-TEST_P(BothDepths, RepeatedOffsetDeltasAreRefused) {
+TEST_P(BothDepths, RepeatedOffsetDeltasAreRepaired) {
   BatchBuilder builder({.last_offset_delta = 1});
   builder.append_at(0, kNow, "k", "v");
   builder.append_at(0, kNow, "k", "v");
-  EXPECT_EQ(judge(builder.finish()).error, ErrorCode::kInvalidRecord);
+  const AppendVerdict verdict = judge(builder.finish());
+  EXPECT_TRUE(verdict.ok());
+  EXPECT_TRUE(verdict.recompress);
 }
 
 TEST_P(BothDepths, ACompactedTopicNeedsKeysAlsoInsideCompressedBatches) {
@@ -241,7 +243,7 @@ TEST_P(BothDepths, ClientsMayNotSayThatALogGaveTheTimestamps) {
 // The log's offsets move by the count, also where nobody has looked inside.
 TEST_P(BothDepths, ACountThatCompressedBytesCannotHoldIsRefused) {
   const std::string small = batch_of({.codec = Codec::kGzip});
-  for (const int32_t count : {INT32_MAX, 1'000'000}) {
+  for (const int32_t count : {INT32_MAX, 20'000'000}) {
     const std::string liar = with<int32_t>(with<int32_t>(small, 57, count), 23, count - 1);
     EXPECT_EQ(judge(liar).error, ErrorCode::kInvalidRecord) << count;
   }
@@ -275,17 +277,25 @@ TEST(Validation, WhatWillBeWrittenAnewIsLookedIntoAlsoWhenRelaxed) {
   EXPECT_FALSE(validate_append(batch, rules, kNow).recompress);
 }
 
-TEST(Validation, StrictRefusesABombAtItsNamedBound) {
+TEST(Validation, TheMaxTimestampOfACompressedBatchComesFromItsRecords) {
+  BatchBuilder builder({.codec = Codec::kGzip, .max_timestamp_ms = kNow - 8});
+  for (const int64_t age : {9, 0, 8}) builder.append(kNow - age, "k", "v");
+  const AppendVerdict verdict = validate_append(builder.finish(), {}, kNow);
+  EXPECT_TRUE(verdict.restamp_timestamps);
+  EXPECT_EQ(verdict.max_timestamp, kNow);
+}
+
+TEST(Validation, TheDecompressedSizeIsLimitedAndTheRatioIsNot) {
   BatchBuilder builder({.codec = Codec::kZstd});
   builder.append(kNow, "k", std::string(8 << 20, 'x'));
   const std::string bomb = builder.finish();
   ASSERT_LT(bomb.size(), 10000u);
   AppendRules rules = depth(Validation::kStrict);
+  EXPECT_TRUE(validate_append(bomb, rules, kNow).ok());
+  rules.decompression.max_output = 8 << 20;
   const AppendVerdict verdict = validate_append(bomb, rules, kNow);
   EXPECT_EQ(verdict.error, ErrorCode::kInvalidRecord);
   EXPECT_NE(verdict.message.find("limit"), std::string::npos) << verdict.message;
-  rules.decompression.ratio_floor = 16 << 20;
-  EXPECT_TRUE(validate_append(bomb, rules, kNow).ok());
 }
 
 }  // namespace

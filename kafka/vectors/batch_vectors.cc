@@ -203,11 +203,12 @@ absl::Status compare_verdict(const AppendVerdict& verdict, const Json& expected,
     return absl::DataLossError(absl::StrCat("refused with code ", static_cast<int>(verdict.error),
                                             " instead of ", name, ": ", verdict.message));
   }
-  if (odd_offsets) {
-    if (verdict.error == ErrorCode::kInvalidRecord) return absl::OkStatus();
-    return absl::DataLossError("offset deltas that do not count 0, 1, 2 are not refused");
-  }
   if (!verdict.ok()) return absl::DataLossError(absl::StrCat("refused: ", verdict.message));
+  // Apache Kafka renumbers only compressed batches, and its compressors give other bytes.
+  if (odd_offsets) {
+    if (verdict.recompress) return absl::OkStatus();
+    return absl::DataLossError("offset deltas that do not count 0, 1, 2 are not repaired");
+  }
   const std::string appended = stamped_copy(verdict, kNextOffset, kLeaderEpoch);
   // A cut-off rest behind the batch is still in the reference's buffer at this point; its log
   // drops it before writing, as the verdict does.
@@ -225,7 +226,7 @@ absl::Status check_produce(const Json& line, std::string_view bytes, const char*
       compare_verdict(validate_append(bytes, rules, kClockMs), line.at(field), odd_offsets),
       field));
   // Relaxed sees less, so it accepts whatever strict accepts, with the same result.
-  if (!line.at(field).contains("appended")) return absl::OkStatus();
+  if (!line.at(field).contains("appended") || odd_offsets) return absl::OkStatus();
   rules.validation = Validation::kRelaxed;
   return annotate(
       compare_verdict(validate_append(bytes, rules, kClockMs), line.at(field), odd_offsets),
@@ -244,11 +245,7 @@ absl::Status check_batches(const Json& line) {
   RETURN_IF_ERROR(check_produce(line, bytes, "produceLogAppendTime", log_append));
   AppendRules compacted;
   compacted.compacted = true;
-  RETURN_IF_ERROR(check_produce(line, bytes, "produceCompacted", compacted));
-  const bool appended = line.contains("produce") && line.at("produce").contains("appended");
-  if (!appended || !has_odd_offsets(line)) return absl::OkStatus();
-  return absl::CancelledError(
-      "refused that the reference appends: their offset deltas do not count 0, 1, 2");
+  return check_produce(line, bytes, "produceCompacted", compacted);
 }
 
 }  // namespace barnabas::kafka

@@ -1,5 +1,5 @@
 // Checks of vectors that show record batches: what they decode to, what building them gives, and
-// what becomes of them when a client sends them. CANCELLED: see checker.h.
+// what becomes of them when a client sends them.
 
 #pragma once
 

@@ -34,7 +34,6 @@ absl::StatusOr<std::string> read_vector_file(const std::string& path) {
   if (file.bad()) return absl::DataLossError(absl::StrCat("cannot read ", path));
   DecompressionLimits limits;
   limits.max_output = kLargestText;
-  limits.ratio_floor = kLargestText;
   absl::StatusOr<std::string> text = decompress(codec_of(content), content, limits);
   if (!text.ok()) return annotate(text.status(), path);
   return text;
