@@ -44,6 +44,7 @@ void FlushProgress::flushed(const storage::FlushTicket& ticket, const absl::Stat
   if (!status.ok()) return replica_.flush_failed(status, outcome);
   CHECK_LE(flushing_bytes_, appended_bytes_);
   flushed_bytes_ = std::max(flushed_bytes_, flushing_bytes_);
+  if (replica_.log().has_staged_segments()) outcome.dirty = true;
   if (moved) {
     replica_.core().flushed(replica_.log_view(), replica_.clock().now(), outcome.effects);
     if (replica_.core().role() == Role::kFollowing) outcome.follower_news = true;

@@ -5,6 +5,9 @@
 #include "common/probe.h"
 #include "common/status.h"
 #include "kafka/records/batch.h"
+#include "kafka/records/builder.h"
+#include "kafka/records/compression.h"
+#include "kafka/records/record.h"
 
 namespace barnabas::partition {
 
@@ -45,15 +48,30 @@ bool is_emptied(const Replica& replica, Offset end, Offset log_start) {
   return end == log_start && end <= replica.log().end() && replica.core().lineage() == Lineage{0};
 }
 
-// The batches with records; copied only where others lie between them.
-Buffer with_records(const Buffer& bytes) {
+// Compaction keeps a batch's last offset even if it removes the last records. A client that fetches
+// from there gets nothing new from the batch, and kafka-go then repeats the fetch forever.
+bool has_record_from(const kafka::BatchView& batch, Offset from) {
+  if (batch.record_count() <= 0) return false;
+  const bool complete = batch.record_count() > batch.last_offset_delta();
+  if (complete || from <= batch.base_offset()) return true;
+  const absl::StatusOr<std::string> records = kafka::decompress(batch.codec(), batch.payload());
+  if (!records.ok()) return true;
+  kafka::RecordReader reader(batch, *records);
+  while (const auto record = reader.next()) {
+    if (record->offset >= from) return true;
+  }
+  return !reader.status().ok();
+}
+
+// The batches with records at or after `from`; copied only where others lie between them.
+Buffer with_records(const Buffer& bytes, Offset from) {
   BufferChain runs;
   size_t at = 0;
   size_t run = 0;  // where the last of them ends
   kafka::BatchStream batches(bytes.view());
   while (const auto batch = batches.next()) {
     const size_t size = batch->size();
-    if (batch->record_count() > 0) {
+    if (has_record_from(*batch, from)) {
       if (runs.empty() || run != at) {
         runs.push_back(bytes.slice(at, size));
       } else {
@@ -78,10 +96,13 @@ absl::StatusOr<Buffer> read_filled(const storage::Log& log, Offset from, size_t 
     if (const Offset next = log.skip_emptied(from); next < below) from = next;
     ASSIGN_OR_RETURN(const Buffer bytes, log.read(from, max_bytes, below, at_least_one, cold));
     if (bytes.empty()) break;
-    if (Buffer filled = with_records(bytes); !filled.empty()) return filled;
+    if (Buffer filled = with_records(bytes, from); !filled.empty()) return filled;
     kafka::BatchStream batches(bytes.view());
     while (const auto batch = batches.next()) {
-      last = Buffer(bytes.owner(), batch->bytes());
+      last =
+          batch->record_count() == 0
+              ? Buffer(bytes.owner(), batch->bytes())
+              : Buffer::own(kafka::empty_batch(from, batch->next_offset(), batch->leader_epoch()));
       from = batch->next_offset();
     }
   }
@@ -209,9 +230,8 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ListOffsetsArgs& ar
     case ListOffsetsKind::kEarliest:
     case ListOffsetsKind::kEarliestLocal:
       answer.offset = log.start();
-      if (log.start() < log.end()) {
-        answer.leader_epoch = log.epoch_before(log.start().next());
-      }
+      answer.leader_epoch =
+          log.start() < log.end() ? log.epoch_before(log.start().next()) : log.last_epoch();
       return answer;
     case ListOffsetsKind::kMaxTimestamp:
       // The newest of all may lie there.

@@ -16,6 +16,8 @@ inline constexpr std::string_view kTimeIndexSuffix = ".timeindex";
 inline constexpr std::string_view kSnapshotSuffix = ".snapshot";
 inline constexpr std::string_view kDeletedSuffix = ".deleted";
 inline constexpr std::string_view kTemporarySuffix = ".tmp";
+// In place of kLogSuffix while the name of the log's first segment is not durable.
+inline constexpr std::string_view kStagedSuffix = ".staged.tmp";
 inline constexpr std::string_view kEpochCheckpointName = "leader-epoch-checkpoint";
 
 // "<directory>/00000000000000001234.log"

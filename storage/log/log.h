@@ -46,8 +46,8 @@ namespace barnabas::storage {
 class LogResources;  // storage/log/resources.h: descriptors and tail caches under common limits
 
 struct LogOptions {
-  // A segment grows beyond this while nothing of it has been flushed yet: names reach the disk one
-  // after the other.
+  // A segment grows beyond this only while very many others wait for a flush or, with
+  // segments_go_in_order, while nothing of it has been flushed.
   int64_t segment_bytes = int64_t{1} << 30;
   // segment.ms: a segment ends where the next record is so much newer than its first. Where there
   // is no next one, or no timestamp, the clock counts.
@@ -234,6 +234,9 @@ class Log {
   // True if durable_end() moved. Drops tickets of another incarnation or generation (S17). A failed
   // status makes the log failed.
   virtual bool complete_flush(const FlushTicket& ticket, const absl::Status& status) = 0;
+  // True if the last round could not cover all records, so that another one is due without a new
+  // append.
+  virtual bool has_staged_segments() const = 0;
 
   // ---- Producer state (bytes are the partition's business), `%020d.snapshot` ----
   virtual absl::Status write_snapshot(Offset at, std::string_view bytes, Offset committed) = 0;

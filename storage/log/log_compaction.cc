@@ -35,7 +35,7 @@ absl::StatusOr<std::optional<CompactionPlan>> SegmentedLog::compaction_plan(
   for (size_t i = 0; i + 1 < segments_.size(); ++i) {
     Segment& segment = *segments_[i];
     const Offset end = segments_[i + 1]->base();
-    if (end > limit) break;
+    if (end > limit || segment.staged()) break;
     if (end > compacted_to_) {
       if (rules.lag_min_ms > 0) {
         ASSIGN_OR_RETURN(const int64_t newest_ms, newest_record_ms(segment));

@@ -18,32 +18,50 @@ struct RecordAt {
   int64_t timestamp;
 };
 
-// What clients compress is stored unopened, and may hold anything. It is no damage as long as the
-// checksum holds: where the records do not answer, the header does.
+// Under relaxed validation a compressed batch may hold anything. That is no damage as long as the
+// checksum matches: the header stands in for records that cannot be read.
 RecordAt by_header(const kafka::BatchView& batch, Offset from) {
   return {std::max(batch.base_offset(), from), batch.max_timestamp()};
 }
 
-// The first record of `batch` at or after both bounds.
-std::optional<RecordAt> find_record(const kafka::BatchView& batch, int64_t timestamp, Offset from) {
+// Calls `visit` for each record at or after `from`, until it returns false.
+template <class Visit>
+void visit_records(const kafka::BatchView& batch, Offset from, Visit visit) {
   absl::StatusOr<std::string> opened;
   std::string_view records = batch.payload();
   if (batch.compressed()) {
     opened = kafka::decompress(batch.codec(), records);
-    if (!opened.ok()) return by_header(batch, from);
+    if (!opened.ok()) return void(visit(by_header(batch, from)));
     records = *opened;
   }
   kafka::RecordReader reader(batch, records);
   while (const std::optional<kafka::RecordView> record = reader.next()) {
     if (record->offset < batch.base_offset() || record->offset > batch.last_offset()) {
-      return by_header(batch, from);
+      return void(visit(by_header(batch, from)));
     }
-    if (record->timestamp >= timestamp && record->offset >= from) {
-      return RecordAt{record->offset, record->timestamp};
-    }
+    if (record->offset >= from && !visit(RecordAt{record->offset, record->timestamp})) return;
   }
-  if (!reader.status().ok()) return by_header(batch, from);
-  return std::nullopt;
+  if (!reader.status().ok()) visit(by_header(batch, from));
+}
+
+// The first record of `batch` at or after both bounds.
+std::optional<RecordAt> find_record(const kafka::BatchView& batch, int64_t timestamp, Offset from) {
+  std::optional<RecordAt> found;
+  visit_records(batch, from, [&](const RecordAt& record) {
+    if (record.timestamp >= timestamp) found = record;
+    return !found.has_value();
+  });
+  return found;
+}
+
+// The first record with the largest timestamp, of those at or after `from`.
+std::optional<RecordAt> newest_record(const kafka::BatchView& batch, Offset from) {
+  std::optional<RecordAt> found;
+  visit_records(batch, from, [&](const RecordAt& record) {
+    if (!found.has_value() || record.timestamp > found->timestamp) found = record;
+    return true;
+  });
+  return found;
 }
 
 }  // namespace
@@ -144,28 +162,53 @@ absl::StatusOr<std::optional<TimestampHit>> SegmentedLog::find_timestamp(int64_t
 
 absl::StatusOr<std::optional<TimestampHit>> SegmentedLog::max_timestamp(Offset below) const {
   RETURN_IF_ERROR(usable());
+  // A header may promise a timestamp that no readable record has: the log starts inside the batch,
+  // or compaction has emptied it. Then the batches before and after it are searched, too.
+  constexpr int kMaxBatchesOpened = 64;
+  std::optional<RecordAt> best;
+  std::vector<std::pair<Offset, Offset>> ranges = {{start_, below}};
+  for (int opened = 0; !ranges.empty() && opened < kMaxBatchesOpened;) {
+    const auto [from, to] = ranges.back();
+    ranges.pop_back();
+    ASSIGN_OR_RETURN(const LargestTimestamp promised, largest_timestamp_within(from, to));
+    if (promised.timestamp < (best.has_value() ? best->timestamp : 0)) continue;
+    Segment& segment = *segments_[segment_index(promised.offset)];
+    ASSIGN_OR_RETURN(const std::optional<Segment::Found> found, segment.find(promised.offset));
+    if (!found.has_value()) continue;
+    BatchScanner batch_there = segment.scan(found->position);
+    std::optional<Offset> expected = found->base;
+    ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch,
+                     segment.next_sound(batch_there, expected));
+    if (!batch.has_value()) continue;
+    ++opened;
+    const std::optional<RecordAt> hit = newest_record(*batch, start_);
+    if (hit.has_value() && hit->timestamp >= 0 &&
+        (!best.has_value() || hit->timestamp > best->timestamp ||
+         (hit->timestamp == best->timestamp && hit->offset < best->offset))) {
+      best = hit;
+    }
+    if (hit.has_value() && hit->timestamp >= promised.timestamp) continue;
+    ranges.emplace_back(from, batch->base_offset());
+    ranges.emplace_back(batch->next_offset(), to);
+  }
+  if (!best.has_value()) return std::nullopt;
+  return TimestampHit{best->offset, best->timestamp, epochs_.epoch_at(best->offset)};
+}
+
+absl::StatusOr<LargestTimestamp> SegmentedLog::largest_timestamp_within(Offset from,
+                                                                        Offset below) const {
   LargestTimestamp best;
+  if (from >= std::min(below, end_)) return best;
   // The newest first, because it usually spares a look into the others.
-  for (auto at = segments_.rbegin(); at != segments_.rend(); ++at) {
-    Segment& segment = **at;
+  for (size_t i = segments_.size(), first = segment_index(from); i-- > first;) {
+    Segment& segment = *segments_[i];
     if (segment.size() == 0 || segment.base() >= below) continue;
     ASSIGN_OR_RETURN(LargestTimestamp largest, segment.largest_timestamp());
     if (largest.timestamp < best.timestamp) continue;
-    ASSIGN_OR_RETURN(largest, segment.largest_timestamp_within(start_, below));
+    ASSIGN_OR_RETURN(largest, segment.largest_timestamp_within(from, below));
     if (largest.timestamp >= best.timestamp) best = largest;
   }
-  if (best.timestamp < 0) return std::nullopt;
-  Segment& segment = *segments_[segment_index(best.offset)];
-  ASSIGN_OR_RETURN(const std::optional<Segment::Found> found, segment.find(best.offset));
-  if (!found.has_value()) return std::nullopt;
-  BatchScanner batch_there = segment.scan(found->position);
-  std::optional<Offset> expected = found->base;
-  ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch,
-                   segment.next_sound(batch_there, expected));
-  if (!batch.has_value()) return std::nullopt;
-  const RecordAt hit =
-      find_record(*batch, best.timestamp, start_).value_or(by_header(*batch, start_));
-  return TimestampHit{hit.offset, hit.timestamp, epochs_.epoch_at(hit.offset)};
+  return best;
 }
 
 }  // namespace barnabas::storage

@@ -51,7 +51,8 @@ class Recovery {
       log_.names_unsynced = true;
       return home_.disk.make_directories(home_.directory);
     }
-    ASSIGN_OR_RETURN(const std::vector<std::string> names, home_.disk.list(home_.directory));
+    ASSIGN_OR_RETURN(std::vector<std::string> names, home_.disk.list(home_.directory));
+    RETURN_IF_ERROR(publish_staged(names));
     for (const std::string& name : names) {
       if (name.ends_with(kDeletedSuffix) || name.ends_with(kTemporarySuffix)) {
         RETURN_IF_ERROR(home_.disk.unlink(absl::StrCat(home_.directory, "/", name)));
@@ -63,6 +64,24 @@ class Recovery {
         log_.snapshots.push_back(*at);
       }
     }
+    return absl::OkStatus();
+  }
+
+  // Staged segments continue the log if its first segment survived. Otherwise they are removed like
+  // any temporary file.
+  absl::Status publish_staged(std::vector<std::string>& names) {
+    const auto any = [&](std::string_view suffix) {
+      return std::ranges::any_of(names, [&](const auto& name) { return name.ends_with(suffix); });
+    };
+    if (!any(kStagedSuffix) || !any(kLogSuffix)) return absl::OkStatus();
+    RETURN_IF_ERROR(home_.disk.sync_and_wait({.files = {}, .directories = {home_.directory}}));
+    for (const std::string& name : names) {
+      if (const auto base = parse_offset_name(name, kStagedSuffix)) {
+        RETURN_IF_ERROR(home_.disk.rename(offset_path(home_.directory, *base, kStagedSuffix),
+                                          offset_path(home_.directory, *base, kLogSuffix)));
+      }
+    }
+    ASSIGN_OR_RETURN(names, home_.disk.list(home_.directory));
     return absl::OkStatus();
   }
 

@@ -24,7 +24,17 @@ Segment::~Segment() {
 }
 
 std::string Segment::path(std::string_view suffix) const {
-  return offset_path(home_.directory, base_, suffix);
+  return offset_path(home_.directory, base_,
+                     staged_ && suffix == kLogSuffix ? kStagedSuffix : suffix);
+}
+
+absl::Status Segment::publish() {
+  absl::Status renamed =
+      home_.disk.rename(path(kLogSuffix), offset_path(home_.directory, base_, kLogSuffix));
+  // An empty segment may have no file yet.
+  if (!renamed.ok() && !(absl::IsNotFound(renamed) && size_ == 0)) return renamed;
+  staged_ = false;
+  return absl::OkStatus();
 }
 
 absl::StatusOr<FilePtr> Segment::file() const {

@@ -61,6 +61,11 @@ class Segment {
   std::string path(std::string_view suffix) const;
   absl::StatusOr<FilePtr> file() const;  // opens it; makes it if it is not there
 
+  // A staged segment's file has a name that recovery accepts only behind an ordinary segment.
+  bool staged() const { return staged_; }
+  void stage() { staged_ = true; }  // before the file exists
+  absl::Status publish();           // renames the file to its ordinary name
+
   // ---- Writing (the active one) ----
   // All or nothing. kResourceExhausted: nothing was written and the segment is as before. After
   // any other error it must not be used.
@@ -154,6 +159,7 @@ class Segment {
   uint64_t seen_size_;                 // by the last write_ahead()
   std::optional<SegmentIndex> index_;  // if active
   bool index_stored_ = false;          // the files say the same
+  bool staged_ = false;
   std::optional<int64_t> first_timestamp_;
   std::optional<LargestTimestamp> largest_;  // if closed and asked for
   mutable FileCache::Slot log_slot_;

@@ -21,6 +21,9 @@ namespace {
 // Positions and offsets in an index are 32 bits wide.
 constexpr uint64_t kMaxSegmentBytes = std::numeric_limits<int32_t>::max();
 
+// Each holds three descriptors until it is flushed. Beyond this the active segment grows instead.
+constexpr size_t kMaxUnflushedSegments = 128;
+
 bool can_name(Offset base, Offset last) {
   return distance(base, last) <= std::numeric_limits<int32_t>::max();
 }
@@ -220,7 +223,7 @@ absl::Status SegmentedLog::append(const Batches& batches, absl::Span<const std::
   }
   RETURN_IF_ERROR(failed_with(settle_truncation()));
   RETURN_IF_ERROR(failed_with(roll_before(batches, size, now)));
-  if (!active_since_.has_value()) active_since_ = now;
+  active_since_ = active().size() == 0 ? now : active_since(now);
   appended_ = true;
   Segment& segment = active();
   if (!segment.active()) RETURN_IF_ERROR(failed_with(segment.activate().status()));
@@ -306,36 +309,73 @@ absl::Status SegmentedLog::roll_before(const Batches& batches, size_t bytes, Wal
   const int64_t first_timestamp = segment.first_timestamp().value_or(-1);
   const auto age = first_timestamp >= 0
                        ? std::chrono::milliseconds(newest_timestamp - first_timestamp)
-                       : now - active_since_.value_or(now);
+                       : now - active_since(now);
   if (!full && !far && !is_old(age)) return absl::OkStatus();
-  if (name_is_durable(segment)) return roll();
+  const bool may_roll =
+      options_.segments_go_in_order
+          ? name_is_durable(segment)
+          : segments_.size() - segment_index(durable_end_) <= kMaxUnflushedSegments;
+  if (may_roll) return roll();
   if (segment.size() + bytes <= kMaxSegmentBytes && !far) return absl::OkStatus();
   return absl::ResourceExhaustedError(
       absl::StrCat("the log ", directory(), " holds a whole segment that is not flushed yet"));
 }
 
-// Only then may another segment follow: a crash that keeps a later name and loses an earlier one
-// would leave a log without its beginning, which looks like one that was deleted on purpose.
 bool SegmentedLog::name_is_durable(const Segment& segment) const {
   return durable_end_ > segment.base() ||
          (early_name_.has_value() && early_name_->base == segment.base() &&
           early_name_->state == Name::kDurable);
 }
 
+// A crash may keep a later file name and lose an earlier one. Recovery detects a gap, but a log
+// without its first segment would look trimmed. So new segments are staged until the first name is
+// durable, and their records do not count as durable until they are published.
 absl::Status SegmentedLog::roll() {
+  const bool staged =
+      active().staged() || !(name_is_durable(*segments_.front()) || name_is_durable(active()));
   ASSIGN_OR_RETURN(const std::vector<FilePtr> indexes, active().close());
   for (const FilePtr& file : indexes) mark_dirty(file);
   directory_dirty_ = true;
   segments_.push_back(std::make_unique<Segment>(home_, end_, 0));
+  if (staged) active().stage();
   active_since_.reset();
   // With each roll is often enough: what the file lacks is derived from the batches.
   return epochs_dirty_ ? write_epochs() : absl::OkStatus();
 }
 
+absl::Status SegmentedLog::publish_staged() {
+  for (const std::unique_ptr<Segment>& segment : segments_) {
+    if (!segment->staged()) continue;
+    RETURN_IF_ERROR(segment->publish());
+    directory_dirty_ = true;
+  }
+  return absl::OkStatus();
+}
+
+Offset SegmentedLog::published_end() const {
+  Offset end = end_;
+  for (auto at = segments_.rbegin(); at != segments_.rend() && (*at)->staged(); ++at) {
+    end = (*at)->base();
+  }
+  return end;
+}
+
+// When the active segment got its first record. After a restart, that record's timestamp stands in
+// for it, or the file's if the record has none.
+WallTime SegmentedLog::active_since(WallTime now) {
+  if (!active_since_.has_value()) {
+    const int64_t first = active().first_timestamp().value_or(-1);
+    active_since_ =
+        std::min(now, first >= 0 ? WallTime(std::chrono::milliseconds(first))
+                                 : disk_.modified(active().path(kLogSuffix)).value_or(now));
+  }
+  return *active_since_;
+}
+
 absl::Status SegmentedLog::roll_if_old(WallTime now) {
   RETURN_IF_ERROR(usable());
   tail_.drop_if_idle();
-  const bool old = active().size() > 0 && is_old(now - active_since_.value_or(now));
+  const bool old = active().size() > 0 && is_old(now - active_since(now));
   if (!old || !name_is_durable(active())) return absl::OkStatus();
   return failed_with(roll());
 }
@@ -402,6 +442,10 @@ FlushWork::Pages SegmentedLog::take_unread_pages() {
 }
 
 std::optional<FlushWork> SegmentedLog::begin_flush(size_t journal_room) {
+  if (!closed_ && has_staged_segments()) {
+    if (failure_.ok() && name_is_durable(*segments_.front())) (void)failed_with(publish_staged());
+    directory_dirty_ = true;
+  }
   if (closed_ || (dirty_files_.empty() && !directory_dirty_ && !parent_dirty_)) return std::nullopt;
   if (journal_room > 0 && !directory_dirty_ && !parent_dirty_ && !truncation_pending_ &&
       failure_.ok()) {
@@ -423,9 +467,9 @@ std::optional<FlushWork> SegmentedLog::begin_flush(size_t journal_room) {
   }
   work.ticket = {.incarnation = incarnation_,
                  .generation = generation_,
-                 .end = end_,
+                 .end = published_end(),
                  .journaled = false,
-                 .last = last_};
+                 .last = published_end() == end_ ? last_ : std::nullopt};
   // Not what lies below: until this round is through, nothing else may have it.
   if (journal_room > 0 && void_from_.has_value()) {
     work.journal = {.log = {}, .first = *void_from_, .before = {}, .batches = {}};
@@ -462,6 +506,10 @@ bool SegmentedLog::complete_flush(const FlushTicket& ticket, const absl::Status&
 
 absl::Status SegmentedLog::close() {
   RETURN_IF_ERROR(usable());
+  if (has_staged_segments()) {
+    RETURN_IF_ERROR(failed_with(disk_.sync_and_wait({.files = {}, .directories = {directory()}})));
+    RETURN_IF_ERROR(failed_with(publish_staged()));
+  }
   if (active().size() > 0) {
     ASSIGN_OR_RETURN(const std::vector<FilePtr> indexes, active().close());
     for (const FilePtr& file : indexes) mark_dirty(file);

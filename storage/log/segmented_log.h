@@ -79,6 +79,7 @@ class SegmentedLog final : public Log {
 
   std::optional<FlushWork> begin_flush(size_t journal_room) override;
   bool complete_flush(const FlushTicket& ticket, const absl::Status& status) override;
+  bool has_staged_segments() const override { return active().staged(); }
 
   absl::Status write_snapshot(Offset at, std::string_view bytes, Offset committed) override;
   absl::StatusOr<std::optional<std::pair<Offset, std::string>>> latest_snapshot(
@@ -109,6 +110,9 @@ class SegmentedLog final : public Log {
   absl::Status roll_before(const Batches& batches, size_t bytes, WallTime now);
   absl::Status roll();
   bool name_is_durable(const Segment& segment) const;
+  absl::Status publish_staged();
+  Offset published_end() const;
+  WallTime active_since(WallTime now);
   std::optional<FlushWork> for_the_journal(size_t room);
   FlushWork::Pages take_unread_pages();
   bool is_old(std::chrono::milliseconds age) const;
@@ -124,6 +128,8 @@ class SegmentedLog final : public Log {
   void forget_hints() const { hints_ = {}; }
 
   absl::StatusOr<Buffer> read_segments(const ReadRequest& request) const;
+  // By the headers of the batches that end in [from, below).
+  absl::StatusOr<LargestTimestamp> largest_timestamp_within(Offset from, Offset below) const;
   // Of the batch that holds `offset`, in its segment.
   absl::StatusOr<uint64_t> position_of(Offset offset) const;
 
@@ -132,7 +138,7 @@ class SegmentedLog final : public Log {
   std::shared_ptr<LogResources> resources_;
   SegmentHome home_;
   std::vector<std::unique_ptr<Segment>> segments_;  // never empty after recover()
-  std::optional<WallTime> active_since_;            // first append to it by this process
+  std::optional<WallTime> active_since_;            // see active_since()
   bool appended_ = false;                           // since the last drop_idle_index()
   EpochCache epochs_;
   bool epochs_dirty_ = false;
