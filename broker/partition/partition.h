@@ -95,7 +95,8 @@ struct FetchAnswer {
   BrokerId preferred = kNoBroker;   // the consumer is to ask that replica instead; no records
   Offset readable_end = kNoOffset;  // of what the asker may see
   uint64_t counted_bytes = 0;
-  Buffer records;  // owns its bytes
+  bool in_older_segment = false;  // than readable_end: waiting cannot make the read longer
+  Buffer records;                 // owns its bytes
 };
 
 // Somebody who waits for records. wake() may come from any thread, under no lock, and more than

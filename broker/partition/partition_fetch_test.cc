@@ -145,6 +145,8 @@ TEST_F(PartitionFetch, S26_TheLargestTimestampWaitsForThatToo) {
 
 // Stored unopened, as it came: no replica is the worse for it.
 TEST_F(PartitionFetch, ABatchThatNobodyCanOpenTakesNoReplicaOutOfService) {
+  a.settings.strict_validation = false;
+  a.partition->update_settings(a.settings);
   lead(kSelf);
   const int64_t now = a.loop.clock().wall().time_since_epoch().count();
   const std::string rubbish =

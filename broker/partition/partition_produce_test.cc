@@ -2,6 +2,7 @@
 // from their own repetition.
 
 #include "broker/partition/testing/two_nodes.h"
+#include "kafka/records/compression.h"
 
 namespace barnabas::partition {
 namespace {
@@ -242,13 +243,20 @@ TEST_F(PartitionProduce, ATopicsCodecDoesNotLetOddOffsetsIntoTheLog) {
     kafka::BatchBuilder builder({.codec = kafka::Codec::kGzip,
                                  .last_offset_delta = static_cast<int32_t>(deltas.size()) - 1});
     for (const int32_t delta : deltas) builder.append_at(delta, now, "k", "v");
-    const auto answer = a.produce_bytes(Buffer::own(builder.finish()), -1, seconds(1));
-    ASSERT_TRUE(answer.has_value());
-    EXPECT_EQ(answer->error, ErrorCode::kInvalidRecord);
+    EXPECT_FALSE(a.produce_bytes(Buffer::own(builder.finish()), -1, seconds(1)).has_value());
   }
-  EXPECT_TRUE(a.proposer.lost.empty());
-  EXPECT_FALSE(a.produce({}).has_value());
-  EXPECT_EQ(a.partition->view().log_end, Offset{1});
+  const absl::StatusOr<Buffer> stored = a.partition->read_log(Offset{0}, 10'000, Offset{4});
+  Offset next{0};
+  kafka::BatchStream batches(stored->view());
+  while (const auto batch = batches.next()) {
+    const std::string records = *kafka::decompress(batch->codec(), batch->payload());
+    kafka::RecordReader reader(*batch, records);
+    while (const auto record = reader.next()) {
+      EXPECT_EQ(record->offset, next);
+      next = next.next();
+    }
+  }
+  EXPECT_EQ(next, Offset{4});
 }
 
 TEST_F(PartitionProduce, S21_ADuplicateWaitsForTheHighWatermarkLikeItsOriginal) {

@@ -159,6 +159,7 @@ bool serve_fetch(Replica& replica, const FetchArgs& args, storage::ColdBytes* co
   }
   const bool all = follower || planted("partition: consumers read beyond the high watermark");
   answer.readable_end = all ? log.end() : core.high_watermark();
+  answer.in_older_segment = !follower && log.segment_end(args.offset) < answer.readable_end;
   const absl::Status status = look_into_log(log, args, answer.readable_end, answer, cold);
   if (cold != nullptr && cold->file != nullptr) return false;  // nobody's yet: it is asked again
   if (!status.ok()) {

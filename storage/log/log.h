@@ -164,6 +164,8 @@ class Log {
   virtual void expect_reads(Offset from) = 0;
   // Behind the closed segments from `from` on of which compaction left one batch without records.
   virtual Offset skip_emptied(Offset from) const = 0;
+  // Where the segment that holds `offset` ends; one read goes no further.
+  virtual Offset segment_end(Offset offset) const = 0;
   // How many bytes the batches from the one that holds `from` to before the one that holds `to`
   // have. They are not read: only the two ends are looked up.
   virtual absl::StatusOr<uint64_t> bytes_between(Offset from, Offset to) const = 0;

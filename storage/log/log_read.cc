@@ -115,6 +115,11 @@ Offset SegmentedLog::skip_emptied(Offset from) const {
   return from;
 }
 
+Offset SegmentedLog::segment_end(Offset offset) const {
+  const size_t next = segment_index(offset) + 1;
+  return next < segments_.size() ? segments_[next]->base() : end_;
+}
+
 absl::StatusOr<uint64_t> SegmentedLog::position_of(Offset offset) const {
   Segment& segment = *segments_[segment_index(offset)];
   if (offset == segment.base()) return 0;

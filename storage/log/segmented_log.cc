@@ -361,13 +361,13 @@ Offset SegmentedLog::published_end() const {
 }
 
 // When the active segment got its first record. After a restart, that record's timestamp stands in
-// for it, or the file's if the record has none.
+// for it. If it has none, or is backfilled history, the time of the last write does.
 WallTime SegmentedLog::active_since(WallTime now) {
   if (!active_since_.has_value()) {
-    const int64_t first = active().first_timestamp().value_or(-1);
-    active_since_ =
-        std::min(now, first >= 0 ? WallTime(std::chrono::milliseconds(first))
-                                 : disk_.modified(active().path(kLogSuffix)).value_or(now));
+    const WallTime written = disk_.modified(active().path(kLogSuffix)).value_or(now);
+    const WallTime first(std::chrono::milliseconds(active().first_timestamp().value_or(-1)));
+    const bool plausible = first >= WallTime() && written - first <= options_.segment_age;
+    active_since_ = std::min(now, plausible ? first : written);
   }
   return *active_since_;
 }

@@ -46,6 +46,7 @@ class SegmentedLog final : public Log {
                               ColdBytes* cold) const override;
   void expect_reads(Offset from) override { tail_.keep_from(from); }
   Offset skip_emptied(Offset from) const override;
+  Offset segment_end(Offset offset) const override;
   absl::StatusOr<uint64_t> bytes_between(Offset from, Offset to) const override;
   absl::StatusOr<std::optional<TimestampHit>> find_timestamp(int64_t timestamp_ms,
                                                              Offset below) const override;
