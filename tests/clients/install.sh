@@ -2,20 +2,21 @@
 # Fetches what others wrote and the tests use: kafkajs by npm, Apache Kafka's Java client and console
 # tools by Maven, each in the one version whose hash stands here; grpcurl by Go, which compares it with
 # the public record of hashes; promtool from Debian's package, which is not installed: it is a server.
+# Builds goclient, with kafka-go and Sarama in the versions that go.sum pins.
 #
 #   tests/clients/install.sh DIR     # DIR/node_modules/kafkajs, DIR/java/*.jar and *.class,
-#                                    # DIR/grpcurl, DIR/promtool
+#                                    # DIR/grpcurl, DIR/goclient, DIR/promtool
 #
 # Done once: a stamp says of which state of this folder. What cannot be had, because its tool is not
-# installed or its registry does not answer, is said here and in DIR/{kafkajs,java,grpcurl,promtool}
-# .missing, and its tests are skipped with that sentence. A wrong hash, or a program that does not
+# installed or its registry does not answer, is said here and in DIR/NAME.missing,
+# and its tests are skipped with that sentence. A wrong hash, or a program that does not
 # compile, fails.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 dir=$1
 state=$(cat "$here"/* | sha256sum)
 if [[ $(cat "$dir/stamp" 2>/dev/null) == "$state" ]]; then exit 0; fi
-echo "install.sh: fetching kafkajs, Apache Kafka's client, grpcurl and promtool into $dir"
+echo "install.sh: fetching kafkajs, Apache Kafka's client, kafka-go, Sarama, grpcurl and promtool into $dir"
 rm -rf "$dir"
 mkdir -p "$dir/java"
 complete=1
@@ -54,6 +55,14 @@ elif ! GOPATH=$dir/go GOCACHE=$dir/go/built GOBIN=$dir GOFLAGS=-modcacherw GOTOO
   timeout 240 go install github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.3 >"$dir/go.log" 2>&1; then
   if grep -q 'SECURITY ERROR' "$dir/go.log"; then cat "$dir/go.log" >&2; exit 1; fi
   missing grpcurl "go: $(tail -n 1 "$dir/go.log" | grep . || echo 'not done in four minutes')"
+fi
+
+if ! tool=$(tools go); then
+  missing goclient "there is no $tool"
+elif ! (cd "$here" && GOPATH=$dir/go GOCACHE=$dir/go/built GOFLAGS=-modcacherw GOTOOLCHAIN=local \
+  timeout 240 go build -buildvcs=false -o "$dir/goclient" . >"$dir/go.log" 2>&1); then
+  if grep -q 'SECURITY ERROR\|^# goclient' "$dir/go.log"; then cat "$dir/go.log" >&2; exit 1; fi
+  missing goclient "go: $(tail -n 1 "$dir/go.log" | grep . || echo 'not done in four minutes')"
 fi
 rm -rf "$dir/go"
 

@@ -1,6 +1,6 @@
 """An end-to-end test: a Python file that starts real processes (see run.sh and tests/harness)."""
 
-def e2e_test(src, size = "medium", data = [], **kwargs):
+def e2e_test(src, size = "medium", data = [], tags = [], **kwargs):
     """The test is named after its file: faults/all_killed_test.py is :all_killed_test."""
     native.sh_test(
         name = src.split("/")[-1][:-len(".py")],
@@ -17,6 +17,6 @@ def e2e_test(src, size = "medium", data = [], **kwargs):
             "//tests/harness",
             "//tests/tools:ledger",
         ] + data,
-        tags = ["e2e"],
+        tags = ["e2e"] + tags,
         **kwargs
     )

@@ -1,0 +1,15 @@
+#!/bin/bash
+# Fetches the Apache Kafka server's jars from Maven Central and checks their hashes.
+#
+#   tests/differential/fetch_kafka.sh DIR
+set -euo pipefail
+here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+mkdir -p "$1"
+cd "$1"
+if sha256sum --status -c "$here/jars.sha256" 2>/dev/null; then exit 0; fi
+echo "fetch_kafka.sh: fetching Apache Kafka into $PWD"
+rm -f ./*.jar
+timeout 300 mvn -q -B -f "$here/pom.xml" \
+  org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+  -DincludeScope=runtime -DoutputDirectory="$PWD"
+sha256sum --quiet -c "$here/jars.sha256"
