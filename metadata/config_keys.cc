@@ -12,6 +12,7 @@
 
 #include "common/nearest.h"
 #include "common/status.h"
+#include "metadata/default_layers.h"
 #include "metadata/key_tables.h"
 
 namespace barnabas::metadata {
@@ -185,14 +186,8 @@ class SettingReader {
   const ConfigMap& defaults_;
 };
 
-const ConfigMap& configs_or_none(const Image& image, ResourceType type, std::string_view name) {
-  static const ConfigMap kNone;
-  const ConfigMap* found = image.configs(type, name);
-  return found == nullptr ? kNone : *found;
-}
-
 int32_t broker_default(const Image& image, std::string_view name) {
-  const ConfigMap& defaults = configs_or_none(image, ResourceType::kBroker, "");
+  const ConfigMap defaults = cluster_defaults(image.all_configs());
   const auto found = defaults.find(std::string(name));
   const std::string_view text =
       found == defaults.end() ? find_broker_key(name)->default_value : found->second;
@@ -327,18 +322,20 @@ absl::Status check_together(const TopicSettings& before, const TopicSettings& af
 }
 
 TopicSettings topic_settings(const Image& image, std::string_view topic) {
-  return topic_settings(configs_or_none(image, ResourceType::kTopic, topic),
-                        configs_or_none(image, ResourceType::kBroker, ""));
+  return topic_settings(configs_of(image.all_configs(), ResourceType::kTopic, topic),
+                        cluster_defaults(image.all_configs()));
 }
 
 TopicSettings topic_settings(const Image& image, std::string_view topic, BrokerId broker) {
-  const ConfigMap& own =
-      configs_or_none(image, ResourceType::kBroker, std::to_string(broker.value()));
-  if (own.empty()) return topic_settings(image, topic);
-  ConfigMap defaults = own;
-  const ConfigMap& all = configs_or_none(image, ResourceType::kBroker, "");
-  defaults.insert(all.begin(), all.end());
-  return topic_settings(configs_or_none(image, ResourceType::kTopic, topic), defaults);
+  return topic_settings(
+      image, topic, broker,
+      configs_of(image.all_configs(), ResourceType::kBrokerFile, std::to_string(broker.value())));
+}
+
+TopicSettings topic_settings(const Image& image, std::string_view topic, BrokerId broker,
+                             const ConfigMap& file) {
+  return topic_settings(configs_of(image.all_configs(), ResourceType::kTopic, topic),
+                        broker_defaults(image.all_configs(), broker, file));
 }
 
 TopicSettings topic_settings(const ConfigMap& own, const ConfigMap& defaults) {
@@ -370,8 +367,12 @@ TopicSettings topic_settings(const ConfigMap& own, const ConfigMap& defaults) {
       find_topic_key(absl::StrCat("compression.", settings.compression_type, ".level"));
   if (level != nullptr) settings.compression_level = read.small_number(level->name);
   settings.unclean_leader_election = read.flag("unclean.leader.election.enable");
-  settings.durability =
-      read.text("acks.durability") == "replicated" ? Durability::kReplicated : Durability::kDurable;
+  settings.flush_messages = read.number("flush.messages");
+  settings.flush_ms = read.number("flush.ms");
+  // In Kafka, flush.messages=1 makes every replica sync before it acknowledges: that is `durable`.
+  const bool replicated =
+      read.text("acks.durability") == "replicated" && settings.flush_messages > 1;
+  settings.durability = replicated ? Durability::kReplicated : Durability::kDurable;
   settings.strict_validation = read.text("produce.validation") == "strict";
   settings.index_interval_bytes = read.small_number("index.interval.bytes");
   return settings;

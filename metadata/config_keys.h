@@ -72,8 +72,7 @@ const ConfigKey* find_static_broker_key(std::string_view name);
 absl::Span<const ConfigKey> controller_keys();
 const ConfigKey* find_controller_key(std::string_view name);
 
-// What holds for a topic: its own setting, else that of the broker which asks, else the default of
-// all brokers, each under the synonym, else the built-in default.
+// The effective settings of a topic: its own, else the defaults that default_layers.h resolves.
 struct TopicSettings {
   int32_t min_in_sync_replicas = 1;
   int32_t max_message_bytes = 1'048'588;
@@ -98,11 +97,17 @@ struct TopicSettings {
   Durability durability = Durability::kDurable;  // acks.durability
   bool strict_validation = true;                 // produce.validation
   int32_t index_interval_bytes = 4096;
+  int64_t flush_messages = INT64_MAX;
+  int64_t flush_ms = INT64_MAX;
 
   bool operator==(const TopicSettings&) const = default;
 };
+// As controllers see them: of the brokers' files, only shared keys count.
 TopicSettings topic_settings(const Image& image, std::string_view topic);
+// On one broker, with the file that it has published, or with the topic defaults in `file`.
 TopicSettings topic_settings(const Image& image, std::string_view topic, BrokerId broker);
+TopicSettings topic_settings(const Image& image, std::string_view topic, BrokerId broker,
+                             const ConfigMap& file);
 // The same for a topic that does not exist yet, or would be changed: `own` are its own settings,
 // `defaults` those of all brokers.
 TopicSettings topic_settings(const ConfigMap& own, const ConfigMap& defaults);

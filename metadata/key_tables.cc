@@ -37,13 +37,13 @@ constexpr ConfigKey kTopicKeys[] = {
     {"file.delete.delay.ms", KeyType::kLong, "60000",
      "How long a deleted segment's files stay on disk.", "log.segment.delete.delay.ms", 0},
     {"flush.messages", KeyType::kLong, kLongMaxText,
-     "Records between forced flushes. No effect: every acknowledged record is on disk, unless "
-     "acks.durability=replicated.",
-     "log.flush.interval.messages", 1, kLongMax, "", kNoEffect},
+     "Unsynced records at which a partition is synced before the produce request is acknowledged; "
+     "1 also implies acks.durability=durable.",
+     "log.flush.interval.messages", 1},
     {"flush.ms", KeyType::kLong, kLongMaxText,
-     "Time between forced flushes. No effect: every acknowledged record is on disk, unless "
-     "acks.durability=replicated.",
-     "log.flush.interval.ms", 0, kLongMax, "", kNoEffect},
+     "Maximum time before a sync of a record starts. Partitions are synced about once a second in "
+     "any case.",
+     "log.flush.interval.ms", 0},
     {"follower.replication.throttled.replicas", KeyType::kList, "",
      "Replicas throttled on the follower. No effect yet.", "", INT64_MIN, INT64_MAX, "", kNoEffect},
     {"index.interval.bytes", KeyType::kInt, "4096",

@@ -3,6 +3,9 @@
 #include <string>
 #include <utility>
 
+#include "common/config/foreign_keys.h"
+#include "metadata/default_layers.h"
+
 namespace barnabas::api {
 namespace {
 
@@ -24,31 +27,61 @@ void settle(ConfigView& view) {
   view.source = view.synonyms[0].source;
 }
 
-// What was changed while brokers run, and is behind the keys of topics as well.
-class Dynamic {
+// The layers below a topic's own settings.
+class Defaults {
  public:
-  Dynamic(const Image& image, BrokerId self)
-      : own_(image.configs(ResourceType::kBroker, std::to_string(self.value()))),
-        all_(image.configs(ResourceType::kBroker, "")) {}
+  Defaults(const Image& image, const Options& options)
+      : options_(options),
+        own_(image.configs(ResourceType::kBroker, std::to_string(options.self.value()))),
+        all_(image.configs(ResourceType::kBroker, "")),
+        files_(metadata::file_defaults(image.all_configs(), options.topic_defaults)) {}
 
   void add(std::string_view name, std::string_view built_in, ConfigView& view) const {
     add_if_set(own_, name, ConfigSource::kBroker, view);
     add_if_set(all_, name, ConfigSource::kBrokerDefault, view);
-    view.synonyms.push_back({name, built_in, ConfigSource::kDefault});
+    add_if_set(&files_, name, ConfigSource::kFile, view);
+    // Of a shared key, another broker's file may have won.
+    const auto line = options_.topic_defaults.find(std::string(name));
+    const auto winner = files_.find(std::string(name));
+    if (line != options_.topic_defaults.end() &&
+        (winner == files_.end() || winner->second != line->second)) {
+      view.synonyms.push_back({name, line->second, ConfigSource::kFile});
+    }
+    for (const OtherUnit& unit : kOtherUnits) {
+      if (unit.into == name) add_if_set(&options_.file, unit.key, ConfigSource::kFile, view);
+    }
+    view.synonyms.push_back({name, std::string(built_in), ConfigSource::kDefault});
   }
 
  private:
+  const Options& options_;
   const ConfigMap* own_;
   const ConfigMap* all_;
+  const ConfigMap files_;
 };
 
-// Whoever copies topics takes what was changed for all brokers for a setting of the topic's own,
-// and leaves what stands in a file. Nobody else knows the settings that Kafka does not have.
-bool is_of_file(const ConfigSynonym& synonym, const Options& options) {
-  if (synonym.source != ConfigSource::kBrokerDefault) return false;
-  if (synonym.name == "acks.durability" || synonym.name == "produce.validation") return true;
-  const auto said = options.topic_defaults.find(std::string(synonym.name));
-  return said != options.topic_defaults.end() && said->second == synonym.value;
+// MirrorMaker copies a cluster-wide default to the target topic and skips file values. Apache Kafka
+// would reject these two keys.
+bool is_hidden_from_mirrors(const ConfigSynonym& synonym) {
+  return synonym.source == ConfigSource::kBrokerDefault &&
+         (synonym.name == "acks.durability" || synonym.name == "produce.validation");
+}
+
+// Rows for log.retention.hours and the like, which only a file can set.
+const std::vector<ConfigKey>& other_unit_keys() {
+  static const std::vector<ConfigKey> kKeys = [] {
+    std::vector<ConfigKey> out;
+    for (const OtherUnit& unit : kOtherUnits) {
+      out.push_back({.name = unit.key,
+                     .type = unit.factor == 1 ? metadata::KeyType::kLong : metadata::KeyType::kInt,
+                     .default_value = "",
+                     .documentation = metadata::find_broker_key(unit.into)->documentation,
+                     .broker_key = "",
+                     .change = metadata::KeyChange::kFile});
+    }
+    return out;
+  }();
+  return kKeys;
 }
 
 ConfigView file_view(const ConfigKey& key, const Image& image, const Options& options) {
@@ -63,7 +96,7 @@ ConfigView file_view(const ConfigKey& key, const Image& image, const Options& op
   if (chosen != options.chosen.end()) {
     view.synonyms.push_back({key.name, chosen->second, ConfigSource::kDefault});
   } else if (!key.default_value.empty()) {
-    view.synonyms.push_back({key.name, key.default_value, ConfigSource::kDefault});
+    view.synonyms.push_back({key.name, std::string(key.default_value), ConfigSource::kDefault});
   }
   settle(view);
   return view;
@@ -74,15 +107,15 @@ ConfigView file_view(const ConfigKey& key, const Image& image, const Options& op
 std::vector<ConfigView> topic_configs(const Image& image, std::string_view topic,
                                       const Options& options) {
   const ConfigMap* own = image.configs(ResourceType::kTopic, topic);
-  const Dynamic dynamic(image, options.self);
+  const Defaults defaults(image, options);
   std::vector<ConfigView> out;
   for (const ConfigKey& key : metadata::topic_keys()) {
     ConfigView& view = out.emplace_back(key);
     view.value = key.default_value;
     add_if_set(own, key.name, ConfigSource::kTopic, view);
-    if (!key.broker_key.empty()) dynamic.add(key.broker_key, key.default_value, view);
+    if (!key.broker_key.empty()) defaults.add(key.broker_key, key.default_value, view);
     for (ConfigSynonym& synonym : view.synonyms) {
-      if (is_of_file(synonym, options)) synonym.source = ConfigSource::kFile;
+      if (is_hidden_from_mirrors(synonym)) synonym.source = ConfigSource::kFile;
     }
     settle(view);
   }
@@ -90,15 +123,18 @@ std::vector<ConfigView> topic_configs(const Image& image, std::string_view topic
 }
 
 std::vector<ConfigView> broker_configs(const Image& image, const Options& options) {
-  const Dynamic dynamic(image, options.self);
+  const Defaults defaults(image, options);
   std::vector<ConfigView> out;
   for (const ConfigKey& key : metadata::broker_keys()) {
     ConfigView& view = out.emplace_back(key);
-    dynamic.add(key.name, key.default_value, view);
+    defaults.add(key.name, key.default_value, view);
     settle(view);
   }
   for (const ConfigKey& key : metadata::static_broker_keys()) {
     out.push_back(file_view(key, image, options));
+  }
+  for (const ConfigKey& key : other_unit_keys()) {
+    if (options.file.contains(std::string(key.name))) out.push_back(file_view(key, image, options));
   }
   return out;
 }

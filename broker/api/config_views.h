@@ -1,21 +1,19 @@
 // What DescribeConfigs says of a topic, of a broker, and of all brokers together: each key with the
 // value that holds, where that stands, and what would hold without it.
 //
-//   a topic's key    set on the topic > changed for this broker > changed for all > built in
-//   a broker's key   changed for this broker > changed for all > built in
+//   a topic's key    set on the topic > its broker-level key
+//   a broker's key   changed for this broker > changed for all > files > built in
 //   a file's key     this broker's file > built in                               (read only)
 //   advertised.listeners   changed for this broker > this broker's file > built in
 //
-// Defaults for topics that stand in a file are the cluster's from the broker's first start on
-// (broker/config/topic_defaults.h). There they can be changed, and so a broker shows them as
-// changed for all; a topic shows them as this file's for as long as they are.
+// metadata/default_layers.h says how the files of several nodes combine.
 //
-// Texts are borrowed from the image, from `Options` and from static tables: use the views under the
-// image's reader lock.
+// Names are borrowed from static tables.
 
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -28,7 +26,7 @@ namespace barnabas::api {
 
 struct ConfigSynonym {
   std::string_view name;
-  std::string_view value;
+  std::string value;
   ConfigSource source;
 };
 
@@ -36,7 +34,7 @@ struct ConfigView {
   explicit ConfigView(const metadata::ConfigKey& of) : key(&of) {}
 
   const metadata::ConfigKey* key;
-  std::optional<std::string_view> value;  // nullopt: not set, and there is no default
+  std::optional<std::string> value;  // nullopt: not set, and there is no default
   ConfigSource source = ConfigSource::kDefault;
   bool read_only = false;
   std::vector<ConfigSynonym> synonyms;  // the first is the one that holds

@@ -14,6 +14,7 @@
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"
 #include "metadata/config_keys.h"
+#include "metadata/file_reader.h"
 
 namespace barnabas::broker {
 namespace {
@@ -68,6 +69,9 @@ void check_keys(const Properties& properties, ConfigReader& reader, BrokerConfig
       case KeyKind::kNotNeeded:
         not_needed.push_back(key);
         break;
+      case KeyKind::kWarned:
+        metadata::warn_if_without_effect(reader, key, metadata::NodeRole::kBroker);
+        break;
       case KeyKind::kNotHere:
         reader.fail_hidden(key, refusal_of(key));
         break;
@@ -102,7 +106,8 @@ void read_identity(ConfigReader& reader, BrokerConfig& out) {
   std::string key = "log.dirs";
   if (reader.has("log.dir")) {
     if (reader.has("log.dirs") && reader.text("log.dir", "") != reader.text("log.dirs", "")) {
-      reader.contradict("log.dir", "log.dirs", "they are two names of the same setting");
+      reader.warn("log.dir", absl::StrCat("has no effect: it is overridden by ",
+                                          reader.properties().where("log.dirs")));
     }
     if (!reader.has("log.dirs")) key = "log.dir";
   }
@@ -245,16 +250,27 @@ void read_advertised_map(ConfigReader& reader, BrokerConfig& out) {
   }
 }
 
+// An advertised listener without a host means the machine's name, as in Kafka. A listener that is
+// bound to one address is reachable only there.
+std::string default_host(const BrokerConfig& config, const std::string& name) {
+  for (const ListenerConfig& listener : config.listeners) {
+    const std::string& host = listener.bind.host;
+    if (listener.name == name && !host.empty() && host != "0.0.0.0" && host != "::") return host;
+  }
+  return look_at_host().name;
+}
+
 void read_advertised(ConfigReader& reader, BrokerConfig& out) {
   const std::vector<std::string> texts = reader.list("advertised.listeners");
   if (texts.empty() || (texts.size() == 1 && texts[0] == "auto")) return;
   std::set<std::string> names;
   for (const std::string& text : texts) {
-    const auto parsed = parse_listener(text);
+    auto parsed = parse_listener(text);
     if (!parsed.has_value()) {
       return reader.fail("advertised.listeners",
                          absl::StrCat("\"", text, "\" is not of the form NAME://host:port"));
     }
+    if (parsed->endpoint.host.empty()) parsed->endpoint.host = default_host(out, parsed->name);
     if (parsed->endpoint.host.empty() || parsed->endpoint.host == "0.0.0.0") {
       reader.fail("advertised.listeners",
                   "no client can connect to 0.0.0.0; name the host as clients see it, or write "
@@ -374,6 +390,9 @@ void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
       reader.contradict("flush.lag.max.ms", "replica.lag.time.max.ms",
                         "the time for a flush must not be longer than the time for a lag");
     }
+    if (reader.has("flush.lag.max.ms") && !reader.has("replica.lag.time.max.ms")) {
+      reader.warn("flush.lag.max.ms", "is capped at replica.lag.time.max.ms; raise that too");
+    }
     out.flush_lag_max = out.replica_lag_max;
   }
   if (out.replica_fetch_wait > out.replica_lag_max) {
@@ -452,27 +471,6 @@ void check_topic_defaults(ConfigReader& reader, const BrokerConfig& out) {
   }
 }
 
-void read_topic_defaults(const Properties& properties, ConfigReader& reader, BrokerConfig& out) {
-  for (const metadata::ConfigKey& key : metadata::broker_keys()) {
-    if (!key.has_effect || properties.find(key.name) == nullptr) continue;
-    const std::string value = reader.text(key.name, "");
-    if (const absl::Status status = metadata::check_broker_config(key.name, value); !status.ok()) {
-      reader.fail(key.name, std::string(status.message()));
-    }
-    out.topic_defaults.emplace(key.name, value);
-  }
-  // The finer unit must not say otherwise.
-  for (const OtherUnit& unit : kOtherUnits) {
-    const auto value = reader.in_unit(unit.key, unit.factor);
-    if (!value.has_value()) continue;
-    const auto [place, is_new] = out.topic_defaults.emplace(unit.into, *value);
-    if (is_new || place->second == *value) continue;
-    reader.fail(unit.key, absl::StrCat("contradicts another line, which gives ",
-                                       std::string(unit.into), "=", place->second));
-  }
-  check_topic_defaults(reader, out);
-}
-
 }  // namespace
 
 BrokerConfig check_config(const Properties& properties, int cores,
@@ -488,9 +486,12 @@ BrokerConfig check_config(const Properties& properties, int cores,
   read_controllers(reader, out);
   read_limits(reader, cores, out);
   read_groups(reader, out);
-  read_topic_defaults(properties, reader, out);
+  out.topic_defaults = metadata::read_topic_defaults(reader, out.topic_default_lines);
+  check_topic_defaults(reader, out);
+  metadata::warn_if_controller_security(reader);
   findings.insert(findings.end(), reader.findings().begin(), reader.findings().end());
   for (const std::string& remark : out.remarks) findings.push_back({0, "", remark, false});
+  for (std::string& warning : reader.warnings()) out.remarks.push_back(std::move(warning));
   return out;
 }
 

@@ -2,7 +2,8 @@
 //
 // Nothing is ignored silently: an unknown key is refused with the nearest one that exists, a value
 // that makes no sense with its line, two lines that contradict each other with both. Keys that mean
-// something only to a JVM or to ZooKeeper are named once and have no effect.
+// something only to a JVM or to ZooKeeper are named once; every other key without effect gets a
+// warning of its own.
 
 #pragma once
 
@@ -90,9 +91,9 @@ struct BrokerConfig {
   Duration group_max_session_timeout{std::chrono::minutes(30)};
   int32_t group_max_size = INT32_MAX;
 
-  // Defaults for topics. The cluster keeps them: a broker offers those that the cluster does not
-  // have yet, and what the cluster has already stands (broker/config/topic_defaults.h).
+  // By their broker-level keys. Values that were set at runtime override them.
   metadata::ConfigMap topic_defaults;
+  metadata::ConfigMap topic_default_lines;  // where each of those is set
 
   // All that stands in the file, for DescribeConfigs.
   metadata::ConfigMap file;

@@ -11,9 +11,10 @@ namespace barnabas::broker {
 enum class KeyKind {
   kUnknown,
   kEffective,     // read by parse_config
-  kTopicDefault,  // a default for topics, which the cluster keeps (metadata/config_keys.h)
-  kNotNeeded,  // of the JVM, of ZooKeeper, or of threads and buffers that are not here: no effect
-  kNotHere,    // security and the like: to ignore it would be to lie
+  kTopicDefault,  // a default for topics, see metadata/default_layers.h
+  kNotNeeded,     // tunes the JVM broker or ZooKeeper
+  kWarned,        // a controller's key, or one of common/config/unsupported_keys.h
+  kNotHere,       // security and the like: to ignore it would be to lie
 };
 
 KeyKind kind_of(std::string_view key);

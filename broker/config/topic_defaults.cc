@@ -2,35 +2,66 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "metadata/default_layers.h"
+#include "metadata/feature_levels.h"
+
 namespace barnabas::broker {
 
-TopicDefaultsOffer offer_topic_defaults(const metadata::Image& image,
-                                        const metadata::ConfigMap& from_file) {
-  TopicDefaultsOffer out;
-  const metadata::ConfigMap* present = image.configs(metadata::ResourceType::kBroker, "");
-  proto::ConfigResource* resource = nullptr;
-  for (const auto& [key, value] : from_file) {
-    if (present != nullptr) {
-      const auto known = present->find(key);
-      if (known != present->end()) {
-        if (known->second != value) {
-          out.remarks.push_back(absl::StrCat(
-              "the file says ", key, "=", value, ", the cluster ", key, "=", known->second,
-              ": the cluster's value holds; change it there (barnabas config set), not in files"));
-        }
-        continue;
-      }
-    }
-    if (resource == nullptr) {
-      resource = out.request.emplace().mutable_alter_configs()->add_resources();
-      resource->set_type(static_cast<int32_t>(metadata::ResourceType::kBroker));
-    }
-    proto::ConfigChange& change = *resource->add_changes();
+std::optional<proto::AdminRequest> publish_topic_defaults(const metadata::Image& image,
+                                                          const BrokerConfig& config) {
+  const bool finalized = metadata::is_finalized(image, metadata::Level::kBrokerReports);
+  const auto type =
+      finalized ? metadata::ResourceType::kBrokerFile : metadata::ResourceType::kBroker;
+  const std::string name = finalized ? std::to_string(config.node.value()) : "";
+  const metadata::ConfigMap& stored = metadata::configs_of(image.all_configs(), type, name);
+
+  proto::AdminRequest request;
+  request.set_principal("User:barnabas");
+  request.mutable_alter_configs()->set_replace(finalized);
+  proto::ConfigResource& resource = *request.mutable_alter_configs()->add_resources();
+  resource.set_type(static_cast<int32_t>(type));
+  resource.set_name(name);
+  for (const auto& [key, value] : config.topic_defaults) {
+    if (!finalized && (!metadata::is_shared_key(key) || stored.contains(key))) continue;
+    proto::ConfigChange& change = *resource.add_changes();
     change.set_key(key);
     change.set_value(value);
-    change.set_operation(proto::ConfigChange::OFFER);
+    change.set_operation(finalized ? proto::ConfigChange::SET : proto::ConfigChange::OFFER);
   }
-  if (out.request.has_value()) out.request->set_principal("User:barnabas");
+  if (finalized ? stored == config.topic_defaults : resource.changes().empty()) return std::nullopt;
+  return request;
+}
+
+std::vector<std::string> shadowed_lines(const metadata::Image& image, const BrokerConfig& config) {
+  const metadata::ConfigResources& configs = image.all_configs();
+  const metadata::ConfigMap shared = metadata::shared_file_values(configs);
+  std::vector<std::string> out;
+  for (const auto& [key, value] : config.topic_defaults) {
+    const auto place = config.topic_default_lines.find(key);
+    const std::string line =
+        place != config.topic_default_lines.end() ? place->second : absl::StrCat(key, "=", value);
+    for (const std::string& name : {std::to_string(config.node.value()), std::string()}) {
+      const auto& dynamic = metadata::configs_of(configs, metadata::ResourceType::kBroker, name);
+      if (!dynamic.contains(key)) continue;
+      out.push_back(absl::StrCat(
+          line, " is shadowed by ",
+          name.empty() ? "the cluster-wide default " : "this broker's dynamic setting ", key, "=",
+          dynamic.at(key), ". To clear that, run: ", metadata::unset_command(name, key)));
+    }
+    if (!shared.contains(key) || shared.at(key) == value) continue;
+    std::string others;
+    for (const auto& [id, broker] : image.brokers()) {
+      const auto& file = metadata::configs_of(configs, metadata::ResourceType::kBrokerFile,
+                                              std::to_string(id.value()));
+      if (id == config.node || !file.contains(key) || file.at(key) != shared.at(key)) continue;
+      absl::StrAppend(&others, others.empty() ? "" : ", ", id.value());
+    }
+    if (others.empty()) continue;
+    out.push_back(absl::StrCat(line, " is shadowed by ", key, "=", shared.at(key),
+                               " in the file of broker ", others,
+                               ": all brokers use the safest value of this key. Give it the same "
+                               "value in every broker's file"));
+  }
   return out;
 }
 

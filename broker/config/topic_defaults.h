@@ -1,7 +1,5 @@
-// Defaults for topics that stand in a broker's file, such as min.insync.replicas. They hold for the
-// whole cluster, so the cluster keeps them: what it does not have yet is proposed from the file,
-// what it has stands, and a file that says otherwise is told so in the log. Thus a rolling change
-// goes through `barnabas config set`, and brokers with different files cannot quarrel.
+// Tells the controllers the topic defaults in this broker's file (metadata/default_layers.h), and
+// finds the lines that have no effect.
 
 #pragma once
 
@@ -9,17 +7,18 @@
 #include <string>
 #include <vector>
 
+#include "broker/config/config.h"
 #include "metadata/image.h"
 #include "proto/admin.pb.h"
 
 namespace barnabas::broker {
 
-struct TopicDefaultsOffer {
-  std::optional<proto::AdminRequest> request;  // nullopt: the cluster has them all
-  std::vector<std::string> remarks;            // where file and cluster differ
-};
+// Returns nullopt if the image is up to date. Before the level that has published files is
+// finalized, it offers the shared keys as cluster-wide defaults: older controllers read only those.
+std::optional<proto::AdminRequest> publish_topic_defaults(const metadata::Image& image,
+                                                          const BrokerConfig& config);
 
-TopicDefaultsOffer offer_topic_defaults(const metadata::Image& image,
-                                        const metadata::ConfigMap& from_file);
+// One warning for each line that another value overrides, with the remedy.
+std::vector<std::string> shadowed_lines(const metadata::Image& image, const BrokerConfig& config);
 
 }  // namespace barnabas::broker

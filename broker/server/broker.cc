@@ -19,6 +19,7 @@ namespace {
 
 constexpr Duration kTick = std::chrono::seconds(1);
 constexpr Duration kOfferTime = std::chrono::seconds(2);
+constexpr int kOffersPerWarning = 60;
 constexpr Duration kSessionIdle = std::chrono::minutes(2);
 constexpr uint64_t kJournalPart = 64;  // of the file system, at most, for each of its files
 constexpr size_t kGuessesTold = 8;     // in each heartbeat
@@ -288,10 +289,10 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
   image_counts_ = own;
   partitions_->apply(image, delta, epoch_, own);
   groups_->image_changed(image, delta, own);
-  // What is unset falls back to the file, as in Kafka, and not to what is built in.
-  if (phase_ == Phase::kServing &&
-      (delta.whole || delta.configs.contains({metadata::ResourceType::kBroker, std::string()}))) {
-    offer_defaults([] {});
+  if (delta.whole || delta.features ||
+      (!delta.configs.empty() && delta.configs.rbegin()->first != metadata::ResourceType::kTopic)) {
+    defaults_due_ = true;
+    if (phase_ == Phase::kServing) offer_defaults([] {});
   }
   const std::pair own_settings{metadata::ResourceType::kBroker,
                                std::to_string(config_.node.value())};
@@ -324,22 +325,29 @@ void Broker::caught_up() {
 }
 
 void Broker::offer_defaults(Task then) {
-  TopicDefaultsOffer offer = offer_topic_defaults(session_->image(), config_.topic_defaults);
-  if (phase_ != Phase::kServing) {
-    for (const std::string& remark : offer.remarks) LOG(WARNING) << remark;
+  defaults_due_ = false;
+  std::vector<std::string> shadowed = shadowed_lines(session_->image(), config_);
+  for (const std::string& line : shadowed) {
+    LOG_IF(WARNING, std::find(shadowed_.begin(), shadowed_.end(), line) == shadowed_.end()) << line;
   }
-  if (!offer.request.has_value()) return then();
-  session_->admin(*std::move(offer.request), kOfferTime,
-                  [then = std::move(then)](absl::StatusOr<proto::AdminAnswer> answer) mutable {
-                    if (!answer.ok()) {
-                      LOG(WARNING) << "the defaults for topics from the file were not taken: "
-                                   << answer.status().message();
-                    } else if (answer->error().code() != 0) {
-                      LOG(WARNING) << "the defaults for topics from the file were refused: "
-                                   << answer->error().message();
-                    }
-                    then();
-                  });
+  shadowed_ = std::move(shadowed);
+  auto request = publish_topic_defaults(session_->image(), config_);
+  if (!request.has_value()) return then();
+  session_->admin(
+      *std::move(request), kOfferTime,
+      [this, then = std::move(then)](absl::StatusOr<proto::AdminAnswer> answer) mutable {
+        std::string error(answer.ok() ? answer->error().message() : answer.status().message());
+        if (answer.ok()) {
+          for (const auto& one : answer->alter_configs().resources())
+            error += one.error().message();
+        }
+        if (!error.empty()) {
+          LOG_EVERY_N(WARNING, kOffersPerWarning)
+              << "cannot publish the topic defaults in this broker's file, retrying: " << error;
+          defaults_due_ = true;
+        }
+        then();
+      });
 }
 
 void Broker::serve() {
@@ -439,6 +447,7 @@ void Broker::tick() {
   if (now - std::exchange(ticked_, now) > kTick + config_.flush_lag_max / 2) awake_since_ = now;
   if (absl::Status trouble = disk_trouble(); !trouble.ok()) return end(std::move(trouble));
   look_at_space();
+  if (defaults_due_ && phase_ == Phase::kServing) offer_defaults([] {});
   if (image_counts_ && partitions_->lacks_replicas()) {
     partitions_->apply(session_->image(), {}, epoch_, /*registered=*/true);
     // Among those that there is room for now may be one whose groups are to be coordinated here.

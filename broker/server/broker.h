@@ -129,7 +129,9 @@ class Broker final : public SessionEvents {
   Phase phase_ = Phase::kStarting;
   bool image_counts_ = false;  // it has reached this registration (S8)
   bool fenced_ = true;
-  std::string advertised_;  // what was set for this broker and looked at; empty: nothing
+  bool defaults_due_ = false;          // the file's topic defaults may need publishing
+  std::vector<std::string> shadowed_;  // warnings about them that were logged
+  std::string advertised_;             // what was set for this broker and looked at; empty: nothing
 
   api::Options options_;
   std::shared_ptr<api::DiskState> disk_state_ = std::make_shared<api::DiskState>();

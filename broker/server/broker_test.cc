@@ -399,18 +399,18 @@ TEST_F(BrokerTest, DefaultsForTopicsAreOfferedToTheClusterBeforeServing) {
   EXPECT_TRUE(until([&] { return serving_; }));
 }
 
-TEST_F(BrokerTest, ADefaultThatIsUnsetIsTheFilesAgain) {
+TEST_F(BrokerTest, BeforeFinalizationASharedDefaultThatIsUnsetIsOfferedAgain) {
   const auto commit_default = [&](const char* value) {
     proto::Decision decision;
     proto::Config& record = *decision.add_records()->mutable_config();
     record.set_type(proto::RESOURCE_BROKER);
-    record.set_key("log.retention.ms");
+    record.set_key("num.partitions");
     if (value != nullptr) record.set_value(value);
     quorum_.commit(std::move(decision));
   };
   commit_default("1000");
   commit_registration(2);
-  topic_defaults_ = {{"log.retention.ms", "9000"}};
+  topic_defaults_ = {{"log.retention.ms", "5"}, {"num.partitions", "9000"}};
   ASSERT_TRUE(start().ok());
   ASSERT_TRUE(until([&] { return serving_; }));
   simulation_.run_for(milliseconds(50));

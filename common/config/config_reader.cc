@@ -57,7 +57,7 @@ bool ConfigReader::boolean(std::string_view key, bool otherwise) {
 
 std::optional<std::string> ConfigReader::in_unit(std::string_view key, int64_t factor) {
   if (!has(key)) return std::nullopt;
-  const int64_t value = number(key, 0, -1, INT32_MAX);
+  const int64_t value = number(key, 0, -1, INT64_MAX / factor);
   return std::to_string(value > 0 ? value * factor : value);
 }
 
@@ -75,13 +75,28 @@ void ConfigReader::fail(std::string_view key, std::string_view why) {
   add(key, absl::StrCat(properties_.where(key), ": ", absl_view(why)));
 }
 
-void ConfigReader::fail_hidden(std::string_view key, std::string_view why) {
+std::string ConfigReader::place(std::string_view key) const {
   const Properties::Entry* entry = properties_.find(key);
-  const bool in_file = entry != nullptr && entry->origin.empty();
-  add(key, absl::StrCat(in_file            ? absl::StrCat(properties_.source(), ":", entry->line)
-                        : entry == nullptr ? properties_.source()
-                                           : entry->origin,
-                        ": ", absl_view(key), ": ", absl_view(why)));
+  if (entry == nullptr) return properties_.source();
+  if (!entry->origin.empty()) return entry->origin;
+  return absl::StrCat(properties_.source(), ":", entry->line);
+}
+
+void ConfigReader::fail_hidden(std::string_view key, std::string_view why) {
+  add(key, absl::StrCat(place(key), ": ", absl_view(key), ": ", absl_view(why)));
+}
+
+void ConfigReader::warn(std::string_view key, std::string_view why) {
+  remark(key, absl::StrCat(place(key), ": ", absl_view(key), ": ", absl_view(why)));
+  findings_.back().is_warning = true;
+}
+
+std::vector<std::string> ConfigReader::warnings() const {
+  std::vector<std::string> out;
+  for (const ConfigFinding& finding : findings_) {
+    if (finding.is_warning) out.push_back(finding.text);
+  }
+  return out;
 }
 
 std::optional<std::string> ConfigReader::unknown(std::string_view key,

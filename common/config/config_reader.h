@@ -15,9 +15,11 @@ namespace barnabas {
 
 class ConfigReader {
  public:
-  explicit ConfigReader(const Properties& properties) : properties_(properties) {}
+  explicit ConfigReader(const Properties& properties)
+      : properties_(properties), findings_(properties.warnings()) {}
 
   const std::vector<ConfigFinding>& findings() const { return findings_; }
+  const Properties& properties() const { return properties_; }
   bool has(std::string_view key) const { return properties_.find(key) != nullptr; }
   // Without blanks around it; `otherwise` if the key is absent.
   std::string text(std::string_view key, std::string_view otherwise) const;
@@ -31,6 +33,9 @@ class ConfigReader {
 
   // Something worth knowing, which stops nothing.
   void remark(std::string_view key, std::string why);
+  // "FILE:LINE: KEY: why", for a line that is accepted and does not do what it says.
+  void warn(std::string_view key, std::string_view why);
+  std::vector<std::string> warnings() const;
   // "FILE:LINE: KEY=VALUE: why"
   void fail(std::string_view key, std::string_view why);
   // Likewise, for settings that may be secrets: their values are not shown.
@@ -44,6 +49,7 @@ class ConfigReader {
   void fail_whole(std::string_view why);
 
  private:
+  std::string place(std::string_view key) const;
   void add(std::string_view key, std::string text, bool is_error = true);
 
   const Properties& properties_;

@@ -10,36 +10,20 @@
 #include <fstream>
 #include <utility>
 
+#include "common/config/text_file.h"
+
 namespace barnabas {
 namespace {
 
+constexpr size_t kMaxFileBytes = size_t{16} << 20;
+
 absl::string_view view(std::string_view text) { return {text.data(), text.size()}; }
-
-bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\f'; }
-
-std::string_view trim_front(std::string_view text) {
-  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
-  return text;
-}
 
 // An odd number of backslashes at the end: the line goes on in the next one.
 bool continues(std::string_view line) {
   size_t backslashes = 0;
   while (backslashes < line.size() && line[line.size() - 1 - backslashes] == '\\') ++backslashes;
   return backslashes % 2 == 1;
-}
-
-void append_utf8(std::string& out, uint32_t code) {
-  if (code < 0x80) {
-    out.push_back(static_cast<char>(code));
-  } else if (code < 0x800) {
-    out.push_back(static_cast<char>(0xc0 | (code >> 6)));
-    out.push_back(static_cast<char>(0x80 | (code & 0x3f)));
-  } else {
-    out.push_back(static_cast<char>(0xe0 | (code >> 12)));
-    out.push_back(static_cast<char>(0x80 | ((code >> 6) & 0x3f)));
-    out.push_back(static_cast<char>(0x80 | (code & 0x3f)));
-  }
 }
 
 // `at` stands behind a backslash; moves it past the escape. False: a \u without four digits.
@@ -86,10 +70,13 @@ bool unescape(std::string_view text, size_t& at, std::string& out) {
 // One logical line into key and value; false for a bad escape.
 bool split(std::string_view line, std::string& key, std::string& value, bool& has_separator) {
   size_t at = 0;
+  const auto blanks = [&] {
+    return line.size() - at - without_leading_blanks(line.substr(at)).size();
+  };
   const auto take = [&](std::string& out, bool is_key) {
     while (at < line.size()) {
       const char c = line[at];
-      if (is_key && (c == '=' || c == ':' || is_blank(c))) return true;
+      if (is_key && (c == '=' || c == ':' || blanks() > 0)) return true;
       ++at;
       if (c != '\\') {
         out.push_back(c);
@@ -101,25 +88,24 @@ bool split(std::string_view line, std::string& key, std::string& value, bool& ha
   };
   if (!take(key, true)) return false;
   has_separator = at < line.size();
-  while (at < line.size() && is_blank(line[at])) ++at;
+  at += blanks();
   if (at < line.size() && (line[at] == '=' || line[at] == ':')) ++at;
-  while (at < line.size() && is_blank(line[at])) ++at;
+  at += blanks();
   if (!take(value, false)) return false;
   // Kafka trims what it reads as a number or a word; a trailing blank is never meant.
-  while (!value.empty() && is_blank(value.back())) value.pop_back();
+  value.resize(without_trailing_blanks(value).size());
   return true;
 }
 
-std::vector<std::string_view> lines_of(std::string_view text) {
-  std::vector<std::string_view> out;
-  while (!text.empty()) {
-    const size_t end = std::min(text.find('\n'), text.size());
-    std::string_view line = text.substr(0, end);
-    if (!line.empty() && line.back() == '\r') line.remove_suffix(1);
-    out.push_back(line);
-    text.remove_prefix(std::min(end + 1, text.size()));
+// Parts of a value that other formats drop and a properties file keeps. Empty if there are none.
+std::string_view surprise_in(std::string_view value) {
+  for (const std::string_view quote : {"\"", "'", "\u201c", "\u2018"}) {
+    if (value.starts_with(quote)) return "the quotes are part of the value; remove them";
   }
-  return out;
+  if (value.find(" #") != std::string_view::npos || value.find("\t#") != std::string_view::npos) {
+    return "the text from # on is part of the value; put a comment on a line of its own";
+  }
+  return {};
 }
 
 // `line` as messages quote it.
@@ -144,14 +130,15 @@ absl::StatusOr<Properties> Properties::parse(std::string_view text, std::string 
   return out;
 }
 
-Properties Properties::parse_all(std::string_view text, std::string source,
+Properties Properties::parse_all(std::string_view bytes, std::string source,
                                  std::vector<ConfigFinding>& findings) {
   Properties out;
   out.source_ = std::move(source);
-  const std::vector<std::string_view> lines = lines_of(text);
-  const bool is_cut = !text.empty() && text.back() != '\n';
+  const std::string text = decode_text(bytes);
+  const std::vector<std::string_view> lines = split_lines(text);
+  const bool is_cut = !text.empty() && text.back() != '\n' && text.back() != '\r';
   for (size_t i = 0; i < lines.size(); ++i) {
-    std::string_view line = trim_front(lines[i]);
+    std::string_view line = without_leading_blanks(lines[i]);
     if (line.empty() || line.front() == '#' || line.front() == '!') continue;
     const int number = static_cast<int>(i) + 1;
     const std::string_view first_line = lines[i];
@@ -176,7 +163,7 @@ Properties Properties::parse_all(std::string_view text, std::string source,
         ended = false;
         break;
       }
-      logical.append(trim_front(lines[i]));
+      logical.append(without_leading_blanks(lines[i]));
     }
     std::string value;
     bool has_separator = false;
@@ -193,18 +180,35 @@ Properties Properties::parse_all(std::string_view text, std::string source,
       wrong("there is no key before the value");
       continue;
     }
+    if (continues(without_trailing_blanks(logical))) {
+      out.add_warning(number, key, first_line,
+                      "there is a blank after the final \\, so the next line is not joined to it");
+    }
     if (is_cut && i + 1 >= lines.size() && !has_separator) {
       wrong("the file ends inside this line: there is no value, and no end of the line");
       continue;
     }
-    const std::string text = quoted(key, first_line);
-    if (out.entries_.emplace(key, Entry{std::move(value), number, text}).second) continue;
-    findings.push_back(
-        {number, key,
-         absl::StrCat("'", key, "' is set twice: ", out.where(key), " and ", out.source_, ":",
-                      number, ": ", text, ": remove one of the two lines")});
+    if (const std::string_view why = surprise_in(value); !why.empty() && !is_secret(key)) {
+      out.add_warning(number, key, first_line, why);
+    }
+    if (out.find(key) != nullptr) {
+      out.add_warning(
+          number, key, first_line,
+          absl::StrCat("'", key, "' is set twice; this line replaces ", out.where(key)));
+    }
+    out.entries_[key] = {std::move(value), number, quoted(key, first_line)};
   }
   return out;
+}
+
+void Properties::add_warning(int line, const std::string& key, std::string_view text,
+                             std::string_view why) {
+  warnings_.push_back(
+      {.line = line,
+       .key = key,
+       .text = absl::StrCat(source_, ":", line, ": ", quoted(key, text), ": ", view(why)),
+       .is_error = false,
+       .is_warning = true});
 }
 
 absl::StatusOr<Properties> Properties::read_file(const std::string& path) {
@@ -246,6 +250,11 @@ std::string read_whole_file(const std::string& path, std::vector<ConfigFinding>&
   char piece[4096];
   while (in.read(piece, sizeof piece) || in.gcount() > 0) {
     text.append(piece, static_cast<size_t>(in.gcount()));
+    if (text.size() <= kMaxFileBytes) continue;
+    findings.push_back({0, "",
+                        absl::StrCat(path, " is larger than ", kMaxFileBytes,
+                                     " bytes, which is too large for a settings file")});
+    return "";
   }
   // A directory can be opened, and fails only here.
   if (!in.eof()) {

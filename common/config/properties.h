@@ -6,8 +6,9 @@
 //          second part
 //   \u00e9, \t, \n, \r, \f, \=, \:, \#, \!, \\ as in Java
 //
-// One key twice is an error that quotes both lines: which one counts must not depend on order. So
-// is a file that was cut: one that ends inside a line, or holds the zero bytes of a crash.
+// If a key is given twice the last line wins, as in Java, with a warning. text_file.h lists the
+// encodings and line endings. A file that was cut is an error: one that ends inside a line, or
+// holds the zero bytes of a crash.
 
 #pragma once
 
@@ -30,6 +31,7 @@ struct ConfigFinding {
   std::string key;   // empty: of no key
   std::string text;  // a whole message, with the place
   bool is_error = true;
+  bool is_warning = false;  // no error, but the line does not do what its author expects
 };
 
 // The errors among `findings`, a line each; OK if there are none.
@@ -48,11 +50,13 @@ class Properties {
   explicit Properties(std::string source = "") : source_(std::move(source)) {}
   static absl::StatusOr<Properties> parse(std::string_view text, std::string source);
   // What can be understood; everything else is added to `findings`.
-  static Properties parse_all(std::string_view text, std::string source,
+  static Properties parse_all(std::string_view bytes, std::string source,
                               std::vector<ConfigFinding>& findings);
   static absl::StatusOr<Properties> read_file(const std::string& path);
 
   const std::string& source() const { return source_; }
+  // About lines that were accepted.
+  const std::vector<ConfigFinding>& warnings() const { return warnings_; }
   const Entry* find(std::string_view key) const;
   const std::map<std::string, Entry, std::less<>>& entries() const { return entries_; }
   // In place of what is there, as a command line's --set does.
@@ -67,8 +71,11 @@ class Properties {
   std::string where(std::string_view key) const;
 
  private:
+  void add_warning(int line, const std::string& key, std::string_view text, std::string_view why);
+
   std::string source_;
   std::map<std::string, Entry, std::less<>> entries_;
+  std::vector<ConfigFinding> warnings_;
 };
 
 // All of a file, and what could not be read of it as a finding.

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <fstream>
+#include <random>
 
 namespace barnabas {
 namespace {
@@ -20,6 +21,11 @@ std::string value(std::string_view text, std::string_view key) {
 
 std::string error(std::string_view text) {
   return std::string(Properties::parse(text, "test.properties").status().message());
+}
+
+std::string warning(std::string_view text) {
+  const Properties parsed = Properties::parse(text, "test.properties").value();
+  return parsed.warnings().empty() ? "" : parsed.warnings()[0].text;
 }
 
 TEST(Properties, KeysEndAtEqualsColonOrBlank) {
@@ -62,11 +68,56 @@ TEST(Properties, LineNumbersCountRealLines) {
   EXPECT_EQ(parsed->where("b"), "t:5: b=3");
 }
 
-TEST(Properties, AKeySetTwiceIsAnErrorThatQuotesBothLines) {
-  const std::string message = error("node.id=1\nx=2\nnode.id = 3\n");
-  EXPECT_THAT(message, HasSubstr("'node.id' is set twice"));
-  EXPECT_THAT(message, HasSubstr("test.properties:1: node.id=1"));
-  EXPECT_THAT(message, HasSubstr("test.properties:3: node.id = 3"));
+TEST(Properties, TheLastOfTwoLinesWinsWithAWarningThatQuotesBoth) {
+  const std::string text = "node.id=1\nx=2\nnode.id = 3\n";
+  EXPECT_EQ(value(text, "node.id"), "3");
+  EXPECT_EQ(warning(text),
+            "test.properties:3: node.id = 3: 'node.id' is set twice; this line replaces "
+            "test.properties:1: node.id=1");
+}
+
+TEST(Properties, WarnsAboutQuotesAndCommentsThatBecomePartOfAValue) {
+  EXPECT_THAT(warning("log.dirs=\"/data\"\n"), HasSubstr("quotes are part of the value"));
+  EXPECT_THAT(warning("log.dirs=/data # big disk\n"), HasSubstr("from # on is part of the value"));
+  EXPECT_THAT(warning("a=1,\\ \n2\n"), HasSubstr("blank after the final"));
+  EXPECT_EQ(warning("log.dirs=/data#1\n"), "");
+}
+
+TEST(Properties, EncodingsLineEndingsAndInvisibleBlanksChangeNothing) {
+  const std::u16string wide = u"a=1\r\nb=\u00e9\U0001F600\r\n";
+  std::string little, big;
+  for (const char16_t unit : wide) {
+    little += {static_cast<char>(unit & 0xff), static_cast<char>(unit >> 8)};
+    big += {static_cast<char>(unit >> 8), static_cast<char>(unit & 0xff)};
+  }
+  const std::string b = "\u00e9\U0001F600";
+  for (const std::string& text :
+       {"\ufeffa=1\nb=" + b, "a=1\rb=" + b + "\r", "a=1\r\r\nb=" + b + "\r\n\x1a",
+        "\u00a0a\u00a0=\u200b1\u00a0\n\ufeffb=" + b, "\xff\xfe" + little, "\xfe\xff" + big, little,
+        big}) {
+    const auto parsed = Properties::parse(text, "t");
+    ASSERT_TRUE(parsed.ok()) << parsed.status();
+    ASSERT_EQ(value(text, "a"), "1") << text;
+    ASSERT_EQ(value(text, "b"), b) << text;
+    EXPECT_EQ(parsed->find("b")->line, 2);
+  }
+}
+
+TEST(Properties, RandomBytesGiveEntriesOrErrorsWithALine) {
+  constexpr std::string_view kBytes("ab=: \\u0#\r\n\0\xff\xfe\xd8\xdc\xc2\xa0", 18);
+  for (uint32_t seed = 0; seed < 3000; ++seed) {
+    std::seed_seq sequence{seed};
+    std::minstd_rand random(sequence);
+    std::string text(random() % 24, ' ');
+    for (char& c : text) c = kBytes[random() % kBytes.size()];
+    std::vector<ConfigFinding> findings;
+    const Properties read = Properties::parse_all(text, "t", findings);
+    for (const ConfigFinding& finding : findings) EXPECT_GT(finding.line, 0) << seed;
+    for (const auto& [key, entry] : read.entries()) {
+      EXPECT_FALSE(key.empty()) << seed;
+      EXPECT_EQ(entry.text.find_first_of("\r\n"), std::string::npos) << seed;
+    }
+  }
 }
 
 TEST(Properties, AValueWithoutKeyIsAnError) { EXPECT_THAT(error("=1"), HasSubstr("no key")); }
@@ -83,12 +134,10 @@ TEST(Properties, AFileThatWasCutIsNamedWithItsLine) {
 TEST(Properties, AllThatIsWrongIsFoundAtOnce) {
   std::vector<ConfigFinding> findings;
   const Properties read = Properties::parse_all("a=1\nb=\\u00g0\na=2\n=3\nc=4\n", "t", findings);
-  ASSERT_EQ(findings.size(), 3u);
+  ASSERT_EQ(findings.size(), 2u);
   EXPECT_EQ(findings[0].line, 2);
-  EXPECT_EQ(findings[1].line, 3);
-  EXPECT_EQ(findings[1].key, "a");
-  EXPECT_EQ(findings[2].line, 4);
-  EXPECT_EQ(read.find("a")->value, "1");
+  EXPECT_EQ(findings[1].line, 4);
+  EXPECT_EQ(read.find("a")->value, "2");
   EXPECT_EQ(read.find("c")->value, "4");
   const std::string all(first_errors(findings).message());
   EXPECT_THAT(all, HasSubstr("t:2"));
@@ -126,7 +175,7 @@ TEST(Properties, ASecretIsQuotedNowhere) {
   }
   EXPECT_FALSE(is_secret("node.id"));
 
-  const std::string twice = error("ssl.key.password=hunter2\nssl.key.password=hunter3\n");
+  const std::string twice = warning("ssl.key.password=hunter2\nssl.key.password=hunter3\n");
   EXPECT_THAT(twice, HasSubstr("test.properties:2: ssl.key.password=[hidden]"));
   EXPECT_THAT(twice, Not(HasSubstr("hunter")));
   EXPECT_THAT(error("ssl.key.password=hunter2\\u00g0\n"), Not(HasSubstr("hunter")));

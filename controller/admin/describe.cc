@@ -8,6 +8,8 @@
 #include "controller/decide/topic_name.h"
 #include "metadata/advertised.h"
 #include "metadata/config_keys.h"
+#include "metadata/default_layers.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::controller {
 
@@ -120,7 +122,17 @@ proto::DescribeConfigsAnswer describe_configs(const Image& image,
     resource->set_type(asked.type());
     resource->set_name(asked.name());
     const bool topic = asked.type() == static_cast<int32_t>(ResourceType::kTopic);
-    if (!topic && asked.type() != static_cast<int32_t>(ResourceType::kBroker)) {
+    if (asked.type() == static_cast<int32_t>(ResourceType::kBrokerFile) &&
+        metadata::is_finalized(image, metadata::Level::kBrokerReports)) {
+      // Without a name: the files as they apply to the broker with the lowest id.
+      const std::string broker = asked.name().empty() && !image.brokers().empty()
+                                     ? std::to_string(image.brokers().begin()->first.value())
+                                     : asked.name();
+      const metadata::ConfigMap values = metadata::file_defaults(
+          image.all_configs(),
+          metadata::configs_of(image.all_configs(), ResourceType::kBrokerFile, broker));
+      add_entries(&values, resource->mutable_entries());
+    } else if (!topic && asked.type() != static_cast<int32_t>(ResourceType::kBroker)) {
       set_error(resource->mutable_error(), ErrorCode::kInvalidRequest,
                 absl::StrCat("Unknown resource type ", asked.type(), "."));
     } else if (topic && image.topic_by_name(asked.name()) == nullptr) {

@@ -12,6 +12,8 @@
 #include "controller/decide/partition_sweep.h"
 #include "metadata/advertised.h"
 #include "metadata/config_keys.h"
+#include "metadata/default_layers.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::controller {
 
@@ -32,18 +34,22 @@ const ConfigMap& current(const Image& image, const Resource& resource) {
   return found == nullptr ? kNone : *found;
 }
 
+bool is_one_broker(const Resource& resource) {
+  return resource.first == ResourceType::kBroker && !resource.second.empty();
+}
+
 const ConfigKey* find_key(const Resource& resource, const std::string& key) {
   if (resource.first == ResourceType::kTopic) return metadata::find_topic_key(key);
   if (const ConfigKey* known = metadata::find_broker_key(key)) return known;
   const ConfigKey* of_file = metadata::find_static_broker_key(key);
   const bool can_be = of_file != nullptr && of_file->change == metadata::KeyChange::kBroker;
-  return can_be && !resource.second.empty() ? of_file : nullptr;
+  return can_be && is_one_broker(resource) ? of_file : nullptr;
 }
 
 Failure check(const Resource& resource, const std::string& key, const std::string& value) {
   const absl::Status status =
       resource.first == ResourceType::kTopic ? metadata::check_topic_config(key, value)
-      : resource.second.empty()              ? metadata::check_broker_config(key, value)
+      : !is_one_broker(resource)             ? metadata::check_broker_config(key, value)
                                              : metadata::check_one_broker_config(key, value);
   if (status.ok()) return {};
   // A key that exists and is not for this place is another mistake than one that does not exist.
@@ -81,6 +87,10 @@ Failure check_resource(const Image& image, const proto::ConfigResource& asked) {
             absl::StrCat("Topic '", asked.name(), "' does not exist.")};
   }
   if (asked.type() == static_cast<int32_t>(ResourceType::kBroker)) {
+    return check_broker_name(image, asked.name());
+  }
+  if (asked.type() == static_cast<int32_t>(ResourceType::kBrokerFile) && !asked.name().empty() &&
+      metadata::is_finalized(image, metadata::Level::kBrokerReports)) {
     return check_broker_name(image, asked.name());
   }
   return {ErrorCode::kInvalidRequest, absl::StrCat("Unknown resource type ", asked.type(), ".")};
@@ -150,9 +160,9 @@ Failure apply(const Image& image, const proto::ConfigResource& asked, bool repla
 // What topics would have by these settings of theirs, or of all brokers.
 Failure check_together(const Image& image, const Resource& resource, const ConfigMap& values) {
   const bool of_topic = resource.first == ResourceType::kTopic;
-  const Resource defaults{ResourceType::kBroker, ""};
+  const ConfigMap defaults = metadata::cluster_defaults(image.all_configs());
   const auto settings = [&](const ConfigMap& of_resource) {
-    return of_topic ? metadata::topic_settings(of_resource, current(image, defaults))
+    return of_topic ? metadata::topic_settings(of_resource, defaults)
                     : metadata::topic_settings({}, of_resource);
   };
   const absl::Status status =
@@ -179,17 +189,29 @@ void add_difference(const Resource& resource, const ConfigMap& before, const Con
   }
 }
 
+ConfigMap defaults_after(const Image& image, const std::map<Resource, ConfigMap>& changed) {
+  const metadata::ConfigResources& all = image.all_configs();
+  metadata::ConfigResources of_nodes(all.lower_bound({ResourceType::kBroker, ""}), all.end());
+  for (const auto& [resource, values] : changed) {
+    if (resource.first != ResourceType::kTopic) of_nodes[resource] = values;
+  }
+  return metadata::cluster_defaults(of_nodes);
+}
+
 // Changes the partitions of all topics whose rules change.
 class Consequences {
  public:
   Consequences(const Image& image, const std::map<Resource, ConfigMap>& after, const Limits& limits)
-      : image_(image), after_(after), room_(limits.max_changes) {}
+      : image_(image),
+        after_(after),
+        defaults_before_(metadata::cluster_defaults(image.all_configs())),
+        defaults_after_(defaults_after(image, after)),
+        room_(limits.max_changes) {}
 
   // False: more than one decision may hold would have to change in one. What need not is left to
   // repair(), which sees for itself who may lead, and which durability is wanted (S1).
   bool add_to(proto::Decision& decision) {
-    const Resource defaults{ResourceType::kBroker, ""};
-    if (after_.count(defaults) > 0) {
+    if (defaults_before_ != defaults_after_) {
       for (const auto& [name, id] : image_.topics_by_name()) add_topic(name, id, decision);
     } else {
       for (const auto& [resource, values] : after_) {
@@ -209,10 +231,8 @@ class Consequences {
 
   void add_topic(const std::string& name, const Uuid& id, proto::Decision& decision) {
     const Resource own{ResourceType::kTopic, name};
-    const Resource defaults{ResourceType::kBroker, ""};
-    const TopicSettings was =
-        metadata::topic_settings(current(image_, own), current(image_, defaults));
-    const TopicSettings is = metadata::topic_settings(after(own), after(defaults));
+    const TopicSettings was = metadata::topic_settings(current(image_, own), defaults_before_);
+    const TopicSettings is = metadata::topic_settings(after(own), defaults_after_);
     PartitionWish wish;
     wish.min_in_sync_changed = was.min_in_sync_replicas != is.min_in_sync_replicas;
     if (!wish.min_in_sync_changed && was.durability == is.durability &&
@@ -238,12 +258,22 @@ class Consequences {
 
   const Image& image_;
   const std::map<Resource, ConfigMap>& after_;
+  const ConfigMap defaults_before_;
+  const ConfigMap defaults_after_;
   size_t room_;
   bool overflow_ = false;
   bool unfinished_ = false;
 };
 
 }  // namespace
+
+bool replace_file_values(const Image& image, const std::string& name, const ConfigMap& values,
+                         const Limits& limits, proto::Decision& decision) {
+  const Resource resource{ResourceType::kBrokerFile, name};
+  add_difference(resource, current(image, resource), values, decision);
+  const std::map<Resource, ConfigMap> after = {{resource, values}};
+  return Consequences(image, after, limits).add_to(decision);
+}
 
 Decided<proto::AlterConfigsAnswer> decide_alter_configs(const Image& image,
                                                         const proto::AlterConfigsRequest& command,

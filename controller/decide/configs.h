@@ -5,6 +5,8 @@
 
 #pragma once
 
+#include <string>
+
 #include "controller/decide/decided.h"
 #include "metadata/image.h"
 
@@ -13,5 +15,11 @@ namespace barnabas::controller {
 Decided<proto::AlterConfigsAnswer> decide_alter_configs(const metadata::Image& image,
                                                         const proto::AlterConfigsRequest& command,
                                                         const Limits& limits);
+
+// Adds the records that replace one node's published file values, and their consequences. Returns
+// false if they do not fit into one decision.
+bool replace_file_values(const metadata::Image& image, const std::string& name,
+                         const metadata::ConfigMap& values, const Limits& limits,
+                         proto::Decision& decision);
 
 }  // namespace barnabas::controller

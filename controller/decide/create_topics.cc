@@ -11,6 +11,7 @@
 #include "controller/decide/new_partitions.h"
 #include "controller/decide/topic_name.h"
 #include "metadata/config_keys.h"
+#include "metadata/default_layers.h"
 
 namespace barnabas::controller {
 
@@ -87,8 +88,7 @@ Failure check_configs(const Image& image, const proto::NewTopic& asked, ConfigMa
     }
     out[entry.key()] = value;
   }
-  const ConfigMap* const found = image.configs(metadata::ResourceType::kBroker, "");
-  const ConfigMap& defaults = found == nullptr ? ConfigMap() : *found;
+  const ConfigMap defaults = metadata::cluster_defaults(image.all_configs());
   const absl::Status status = metadata::check_together(metadata::topic_settings({}, defaults),
                                                        metadata::topic_settings(out, defaults));
   if (!status.ok()) return {ErrorCode::kInvalidConfig, std::string(status.message())};
@@ -143,10 +143,8 @@ size_t add_records(const Image& image, const std::string& name, const Uuid& id,
                    const Assignment& assignment, const ConfigMap& configs,
                    proto::Decision& decision) {
   const int before = decision.records_size();
-  static const ConfigMap kNone;
-  const ConfigMap* defaults = image.configs(metadata::ResourceType::kBroker, "");
   const metadata::TopicSettings settings =
-      metadata::topic_settings(configs, defaults == nullptr ? kNone : *defaults);
+      metadata::topic_settings(configs, metadata::cluster_defaults(image.all_configs()));
   proto::Topic* topic = decision.add_records()->mutable_topic();
   topic->set_name(name);
   topic->set_id(id.bytes());

@@ -2,6 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "metadata/default_layers.h"
+
 namespace barnabas::controller {
 
 Failure check_features(const metadata::Image& image, const proto::Register& command) {
@@ -28,12 +30,17 @@ proto::Decision decide_bootstrap(const metadata::Image& image,
   proto::FeatureLevel* level = decision.add_records()->mutable_feature_level();
   level->set_name(kMetadataVersion);
   level->set_level(initial);
-  for (const auto& [key, value] : broker_defaults) {
+  // The first level has no published files, only cluster-wide defaults.
+  const bool has_files = initial >= static_cast<int32_t>(metadata::Level::kBrokerReports);
+  const auto add = [&](const char* file, const std::string& key, const std::string& value) {
     proto::Config* config = decision.add_records()->mutable_config();
-    config->set_type(proto::RESOURCE_BROKER);
+    config->set_type(has_files ? proto::RESOURCE_BROKER_FILE : proto::RESOURCE_BROKER);
+    config->set_name(has_files ? file : "");
     config->set_key(key);
     config->set_value(value);
-  }
+  };
+  if (has_files) add(metadata::kCreatedWithFiles, kMetadataVersion, std::to_string(initial));
+  for (const auto& [key, value] : broker_defaults) add(metadata::kControllerFile, key, value);
   return decision;
 }
 

@@ -21,8 +21,8 @@ using metadata::kOldestMetadataVersion;
 // level 1, the first.
 Failure check_features(const metadata::Image& image, const proto::Register& command);
 
-// The first decision of a new cluster: the feature level, and the defaults of all brokers that the
-// configuration file of this controller names. Empty in a cluster that has it.
+// The first decision of a new cluster: the feature level, and the topic defaults in this
+// controller's file. Empty in a cluster that has it.
 proto::Decision decide_bootstrap(const metadata::Image& image,
                                  const std::map<std::string, std::string>& broker_defaults,
                                  int32_t initial = kNewestMetadataVersion);

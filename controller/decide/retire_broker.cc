@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "controller/decide/configs.h"
 #include "controller/decide/partition_sweep.h"
 
 namespace barnabas::controller {
@@ -86,6 +87,14 @@ DecidedOrRefused<proto::UnregisterBrokerAnswer> decide_unregister_broker(
     return out;
   }
   const std::string name = std::to_string(id.value());
+  if (!replace_file_values(image, name, {}, Limits{}, out.decision)) {
+    out.decision.Clear();
+    out.failure = {ErrorCode::kPolicyViolation,
+                   absl::StrCat("Without the file of broker ", id.value(),
+                                ", min.insync.replicas would change for too many partitions at "
+                                "once. Set its current value as a cluster-wide default first.")};
+    return out;
+  }
   if (const metadata::ConfigMap* own = image.configs(metadata::ResourceType::kBroker, name)) {
     for (const auto& [key, value] : *own) {
       proto::Config* config = out.decision.add_records()->mutable_config();

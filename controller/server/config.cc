@@ -11,6 +11,7 @@
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"
 #include "metadata/config_keys.h"
+#include "metadata/file_reader.h"
 
 namespace barnabas::controller {
 
@@ -43,9 +44,13 @@ bool is_own(std::string_view key) {
 void check_keys(const Properties& properties, ConfigReader& reader, ControllerConfig& config) {
   std::vector<std::string> not_needed;
   for (const auto& [key, entry] : properties.entries()) {
-    if (is_own(key) || metadata::find_broker_key(key) != nullptr) continue;
+    if (is_own(key) ||
+        metadata::warn_if_without_effect(reader, key, metadata::NodeRole::kController) ||
+        metadata::find_broker_key(key) != nullptr) {
+      continue;
+    }
     const ForeignKey foreign = foreign_key(key);
-    if (metadata::find_static_broker_key(key) != nullptr || foreign == ForeignKey::kNotNeeded) {
+    if (foreign == ForeignKey::kNotNeeded) {
       not_needed.push_back(key);
     } else if (foreign == ForeignKey::kRefused) {
       reader.fail_hidden(key, refusal_of(key));
@@ -58,8 +63,8 @@ void check_keys(const Properties& properties, ConfigReader& reader, ControllerCo
     }
   }
   if (!not_needed.empty()) {
-    config.remarks.push_back(absl::StrCat("ignored, not needed here (a broker's, or Kafka's own): ",
-                                          absl::StrJoin(not_needed, ", ")));
+    config.remarks.push_back(
+        absl::StrCat("ignored, not needed here: ", absl::StrJoin(not_needed, ", ")));
   }
 }
 
@@ -207,27 +212,6 @@ void read_timers(ConfigReader& reader, ControllerConfig& config) {
       "metadata.log.max.record.bytes.between.snapshots", 20 << 20, 1 << 16, int64_t{1} << 40));
 }
 
-void read_broker_defaults(const Properties& properties, ConfigReader& reader,
-                          ControllerConfig& config) {
-  for (const metadata::ConfigKey& key : metadata::broker_keys()) {
-    const std::string name(key.name);
-    if (properties.find(name) == nullptr) continue;
-    const std::string value = reader.text(name, "");
-    if (const absl::Status status = metadata::check_broker_config(name, value); !status.ok()) {
-      reader.fail(name, std::string(status.message()));
-    }
-    config.broker_defaults[name] = value;
-  }
-  for (const OtherUnit& unit : kOtherUnits) {
-    const auto value = reader.in_unit(unit.key, unit.factor);
-    if (!value.has_value()) continue;
-    const auto [place, is_new] = config.broker_defaults.emplace(unit.into, *value);
-    if (is_new || place->second == *value) continue;
-    reader.fail(unit.key, absl::StrCat("contradicts another line, which gives ",
-                                       std::string(unit.into), "=", place->second));
-  }
-}
-
 }  // namespace
 
 ControllerConfig check_config(const Properties& properties, std::vector<ConfigFinding>& findings) {
@@ -240,9 +224,11 @@ ControllerConfig check_config(const Properties& properties, std::vector<ConfigFi
   read_listener(reader, config);
   read_metrics_address(reader, config);
   read_timers(reader, config);
-  read_broker_defaults(properties, reader, config);
+  config.broker_defaults = metadata::read_topic_defaults(reader, config.broker_default_lines);
+  metadata::warn_if_controller_security(reader);
   findings.insert(findings.end(), reader.findings().begin(), reader.findings().end());
   for (const std::string& remark : config.remarks) findings.push_back({0, "", remark, false});
+  for (std::string& warning : reader.warnings()) config.remarks.push_back(std::move(warning));
   return config;
 }
 

@@ -32,7 +32,8 @@ struct ControllerConfig {
   bool balance_leaders = true;
   Duration balance_delay{std::chrono::seconds(1)};
   std::map<std::string, std::string> broker_defaults;
-  std::vector<std::string> remarks;  // said once in the log
+  std::map<std::string, std::string> broker_default_lines;  // where each of those is set
+  std::vector<std::string> remarks;                         // said once in the log
   friend bool operator==(const ControllerConfig&, const ControllerConfig&) = default;
 };
 

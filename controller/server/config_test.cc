@@ -109,8 +109,10 @@ TEST(ControllerConfig, WhatABrokerReadsIsNamedOnceAndDoesNothing) {
   const auto config =
       parse("broker.rack=a\nnum.io.threads=8\ncontroller.quorum.fetch.timeout.ms=1\n");
   ASSERT_TRUE(config.ok()) << config.status();
-  ASSERT_EQ(config->remarks.size(), 1u);
-  EXPECT_TRUE(says(config->remarks[0], "broker.rack, controller.quorum.fetch.timeout.ms, num.io"));
+  ASSERT_EQ(config->remarks.size(), 3u);
+  EXPECT_TRUE(says(config->remarks[0], "not needed here: num.io.threads"));
+  EXPECT_TRUE(says(config->remarks[1], ":4: broker.rack: has no effect in a controller's file"));
+  EXPECT_TRUE(says(config->remarks[2], ":6: controller.quorum.fetch.timeout.ms: has no effect"));
   EXPECT_FALSE(says(error("ssl.keystore.password=hunter2\n"), "hunter2"));
   EXPECT_TRUE(says(error("ssl.keystore.password=hunter2\n"), "ssl.keystore.password"));
 }
@@ -126,7 +128,9 @@ TEST(ControllerConfig, DefaultsOfBrokersAreTakenAlong) {
   EXPECT_EQ(config->broker_defaults, (std::map<std::string, std::string>{
                                          {"min.insync.replicas", "2"}, {"num.partitions", "3"}}));
   EXPECT_EQ(parse("log.retention.hours=2\n")->broker_defaults.at("log.retention.ms"), "7200000");
-  EXPECT_TRUE(says(error("log.retention.hours=2\nlog.retention.ms=5\n"), "log.retention.ms=5"));
+  EXPECT_EQ(
+      parse("log.retention.hours=2\nlog.retention.ms=5\n")->broker_defaults.at("log.retention.ms"),
+      "5");
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include "controller/admin/upgrade.h"
+#include "controller/decide/controller_file.h"
 #include "controller/decide/features.h"
 #include "controller/decide/partition_sweep.h"
 
@@ -38,6 +39,7 @@ void Controller::committed(LogIndex index, Term term, std::string_view payload,
                            const metadata::Delta& delta) {
   feed_.add(index, term, payload);
   if (delta.features) report_level();
+  file_due_ |= delta.features;
   if (is_active() && options_.balance_leaders) balance_.committed(delta);
 }
 
@@ -45,6 +47,11 @@ void Controller::batch_committed() {
   if (!is_active()) return;
   brokers_.committed();
   sessions_.committed();
+  if (std::exchange(file_due_, false)) {
+    loop_.post([this, alive = std::weak_ptr(alive_)] {
+      if (!alive.expired() && is_active()) publish_file();
+    });
+  }
   repair_what_is_unfinished();
 }
 
@@ -70,10 +77,19 @@ void Controller::active(Term) {
   const proto::Decision first = decide_bootstrap(ledger_.working(), options_.broker_defaults,
                                                  initial_level(node_->status().members));
   if (!first.records().empty()) ledger_.commit(first, [](Fate) {});
+  publish_file();
   // Whatever an earlier active controller left unfinished (S1).
   ledger_.suspect_unfinished();
   repair_what_is_unfinished();
   if (options_.balance_leaders) balance_.active();
+}
+
+void Controller::publish_file() {
+  file_due_ = false;
+  const ControllerFileChange change = decide_controller_file(
+      ledger_.working(), options_.broker_defaults, options_.broker_default_lines, options_.limits);
+  for (const std::string& warning : change.warnings) LOG(WARNING) << warning;
+  if (!change.decision.records().empty()) ledger_.commit(change.decision, [](Fate) {});
 }
 
 // One decision for each turn of the loop: heartbeats and answers get theirs in between.

@@ -38,8 +38,9 @@ struct Options {
   Limits limits;
   bool balance_leaders = true;  // auto.leader.rebalance.enable
   Duration balance_delay = std::chrono::seconds(1);
-  // Defaults of all brokers that a new cluster begins with.
+  // The topic defaults in this controller's file, and where each is set.
   std::map<std::string, std::string> broker_defaults;
+  std::map<std::string, std::string> broker_default_lines;
   // Gets the finalized `metadata.version` at the start and after each change.
   std::function<void(int32_t)> level_finalized = {};
 };
@@ -79,6 +80,7 @@ class Controller final : private Ledger::Watcher {
   void passive() override;
 
   void report_level() const;
+  void publish_file();
   void repair_what_is_unfinished();
   void repair_next();
   void repair_later();
@@ -93,6 +95,7 @@ class Controller final : private Ledger::Watcher {
   Admin admin_;
   Sessions sessions_;
   Repair repair_;
+  bool file_due_ = false;       // the feature level has changed since publish_file()
   bool repairing_ = false;      // soon
   bool repairs_later_ = false;  // was refused
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -29,6 +29,7 @@ Options controller_options(const ControllerConfig& config, storage::DataDirector
   options.balance_leaders = config.balance_leaders;
   options.balance_delay = config.balance_delay;
   options.broker_defaults = config.broker_defaults;
+  options.broker_default_lines = config.broker_default_lines;
   options.level_finalized = [&directory](int32_t level) {
     const absl::Status status = directory.record_metadata_version(level);
     LOG_IF(WARNING, !status.ok()) << "metadata.version " << level

@@ -128,13 +128,29 @@ TEST_F(Configs, WhatATopicHasFromAFileOrWhatKafkaDoesNotKnowIsNotItsOwn) {
     }
     return ConfigSource::kTopic;
   };
-  set_default("log.retention.ms", "1000");
   set_default("min.insync.replicas", "2");
   set_default("acks.durability", "replicated");
   EXPECT_EQ(source("retention.ms"), ConfigSource::kFile);
   EXPECT_EQ(source("min.insync.replicas"), ConfigSource::kBrokerDefault) << "changed since";
   EXPECT_EQ(source("acks.durability"), ConfigSource::kFile);
   EXPECT_EQ(source("segment.bytes"), ConfigSource::kDefault);
+}
+
+TEST_F(Configs, AShadowedFileLineIsASynonymUnderItsOwnName) {
+  port.options().topic_defaults = {{"log.retention.ms", "7200000"}};
+  port.options().file = {{"log.retention.hours", "2"}};
+  configure(ResourceType::kBroker, "", "log.retention.ms", "1000");
+  const auto got = call<DescribeConfigsResponse>(describe(kBroker, "1"), 4);
+  const Config config = find(got.body, "log.retention.ms");
+  std::vector<std::tuple<std::string, std::string, int>> synonyms;
+  for (const auto& synonym : config.synonyms) {
+    synonyms.emplace_back(synonym.name, synonym.value.value_or(""), synonym.source);
+  }
+  EXPECT_EQ(synonyms, (decltype(synonyms){{"log.retention.ms", "1000", 3},
+                                          {"log.retention.ms", "7200000", 4},
+                                          {"log.retention.hours", "2", 4},
+                                          {"log.retention.ms", "604800000", 5}}));
+  EXPECT_EQ(find(got.body, "log.retention.hours").value, "2");
 }
 
 TEST_F(Configs, OnlyTheKeysAskedForAndOnlySynonymsAskedFor) {
@@ -237,10 +253,10 @@ TEST_F(Configs, WhatCannotBeDescribedGetsKafkasCode) {
 
 TEST_F(Configs, KeysWithoutEffectSaySo) {
   port.add_topic("board");
-  DescribeConfigsRequest message = describe(kTopic, "board", {"flush.messages"});
+  DescribeConfigsRequest message = describe(kTopic, "board", {"preallocate"});
   message.include_documentation = true;
   const auto got = call<DescribeConfigsResponse>(message, 4);
-  EXPECT_NE(find(got.body, "flush.messages").documentation->find("no effect here"),
+  EXPECT_NE(find(got.body, "preallocate").documentation->find("no effect here"),
             std::string_view::npos);
 }
 

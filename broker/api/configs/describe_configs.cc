@@ -1,7 +1,7 @@
 // DescribeConfigs (32): every key of a topic, of this broker, or what was changed for all brokers
 // (a broker resource without a name). Another broker's settings stand in a file that only it has.
 //
-// The answer borrows its texts from the image and is written out under the image's reader lock.
+// The answer borrows its texts from its Description.
 
 #include "kafka/messages/describe_configs.h"
 
@@ -96,17 +96,17 @@ class Description {
     add_views(broker_configs(image_, services_.options), asked, out);
   }
 
-  void add_views(const std::vector<ConfigView>& views, const Asked& asked, Result& out) {
+  void add_views(std::vector<ConfigView> views, const Asked& asked, Result& out) {
     constexpr size_t kMostKeys = 1000;  // there are not half as many
     if (asked.configuration_keys.has_value() && asked.configuration_keys->size() > kMostKeys) {
       return refuse(ErrorCode::kInvalidRequest, "The request names more keys than there are.", out);
     }
-    for (const ConfigView& view : views) {
+    for (ConfigView& view : views) {
       const auto& keys = asked.configuration_keys;
       const bool is_asked_for =
           !keys.has_value() || keys->empty() ||
           std::find(keys->begin(), keys->end(), view.key->name) != keys->end();
-      if (is_asked_for) add_view(view, out);
+      if (is_asked_for) add_view(views_.emplace_back(std::move(view)), out);
     }
   }
 
@@ -146,6 +146,7 @@ class Description {
   const metadata::Image& image_;
   DescribeConfigsResponse response_;
   std::deque<std::string> texts_;
+  std::deque<ConfigView> views_;
   int16_t first_error_ = 0;
 };
 

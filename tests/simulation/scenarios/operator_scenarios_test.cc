@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "metadata/default_layers.h"
 #include "tests/simulation/cluster/admin_calls.h"
 #include "tests/simulation/runner/run.h"
 
@@ -93,9 +94,8 @@ TEST_F(OperatorScenario, ACommandIsCarriedOutOnceTheNetworkLetsItThrough) {
   const auto set = [&cluster] {
     ControllerProcess* const active = cluster.active_controller();
     if (active == nullptr) return std::string();
-    const metadata::ConfigMap* const defaults =
-        active->controller().committed_image().configs(metadata::ResourceType::kBroker, "");
-    return defaults == nullptr ? "" : defaults->at("min.insync.replicas");
+    return metadata::cluster_defaults(
+        active->controller().committed_image().all_configs())["min.insync.replicas"];
   };
   const auto until = [&cluster](absl::AnyInvocable<bool()> done, Duration limit) {
     return cluster.simulation().run_until(std::move(done), cluster.simulation().now() + limit);
