@@ -7,6 +7,8 @@
 
 #include <limits>
 
+#include "common/escape.h"
+
 namespace barnabas {
 namespace {
 
@@ -30,7 +32,10 @@ struct Exposition::Shared {
     CHECK(family.type == type) << name << " is shown as two kinds";
     ClientMetric& metric = family.metric.emplace_back();
     metric.label.reserve(labels.size());
-    for (const auto& [key, value] : labels) metric.label.push_back({key, value});
+    // One invalid byte would fail the whole scrape. The serializer escapes line feeds itself.
+    for (const auto& [key, value] : labels) {
+      metric.label.push_back({key, escape_reversibly(value, "\n\t")});
+    }
     return metric;
   }
 

@@ -8,12 +8,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <system_error>
 #include <utility>
 #include <vector>
 
+#include "common/escape.h"
 #include "common/mutex.h"
 
 namespace barnabas {
@@ -36,13 +38,26 @@ class LogFile final : public google::base::Logger {
     return status;
   }
 
+  void copy_to_stderr(bool copy) {
+    MutexLock lock(mutex_);
+    copy_to_stderr_ = copy;
+  }
+
   // A full disk must not stop the daemon: what cannot be written is dropped.
   void Write(bool, time_t, const char* message, size_t length) override {
+    std::string_view entry(message, length);
+    if (entry.empty()) return;
+    if (entry.ends_with('\n')) entry.remove_suffix(1);
+    const std::string line = escape_text(entry) + '\n';
     MutexLock lock(mutex_);
-    if (size_ >= options_.max_file_bytes && open_next().ok()) delete_old_logs(options_);
+    // glog prints fatal entries to stderr itself.
+    if (copy_to_stderr_ && !line.starts_with('F')) {
+      static_cast<void>(std::fwrite(line.data(), 1, line.size(), stderr));
+    }
+    if (fd_ >= 0 && size_ >= options_.max_file_bytes && open_next().ok()) delete_old_logs(options_);
     size_t at = 0;
-    while (fd_ >= 0 && at < length) {
-      const ssize_t n = ::write(fd_, message + at, length - at);
+    while (fd_ >= 0 && at < line.size()) {
+      const ssize_t n = ::write(fd_, line.data() + at, line.size() - at);
       if (n < 0 && errno == EINTR) continue;
       if (n <= 0) break;
       at += static_cast<size_t>(n);
@@ -92,6 +107,7 @@ class LogFile final : public google::base::Logger {
   LoggingOptions options_ GUARDED_BY(mutex_);
   int fd_ GUARDED_BY(mutex_) = -1;
   uint64_t size_ GUARDED_BY(mutex_) = 0;
+  bool copy_to_stderr_ GUARDED_BY(mutex_) = true;
 };
 
 // One for the life of the process, as glog (0.6) forgets a logger that is replaced and deletes the
@@ -101,13 +117,25 @@ LogFile* current_file = nullptr;
 }  // namespace
 
 absl::Status start_logging(const LoggingOptions& options) {
-  const bool to_file = !options.directory.empty();
-  FLAGS_logtostderr = !to_file;
-  FLAGS_stderrthreshold = ::isatty(STDERR_FILENO) != 0 ? google::GLOG_INFO : google::GLOG_FATAL;
-  FLAGS_stop_logging_if_full_disk = true;
+  // Every entry goes through LogFile, which escapes it. glog would write to stderr unescaped.
+  const bool also_to_stderr = std::exchange(FLAGS_alsologtostderr, false);
+  FLAGS_logtostderr = false;
+  FLAGS_stderrthreshold = google::GLOG_FATAL;
   static const std::string program = options.program;  // glog keeps the pointer
   if (!google::IsGoogleLoggingInitialized()) google::InitGoogleLogging(program.c_str());
-  if (!to_file) return absl::OkStatus();
+  if (current_file == nullptr) {
+    current_file = std::make_unique<LogFile>().release();
+    // glog writes each line to the files of all lower severities as well: one series is enough.
+    google::base::SetLogger(google::GLOG_INFO, current_file);
+    for (const auto severity : {google::GLOG_WARNING, google::GLOG_ERROR, google::GLOG_FATAL}) {
+      google::SetLogDestination(severity, "");
+    }
+  }
+  if (options.directory.empty()) {
+    current_file->close();
+    current_file->copy_to_stderr(true);
+    return absl::OkStatus();
+  }
 
   std::error_code error;
   fs::create_directories(options.directory, error);
@@ -115,18 +143,9 @@ absl::Status start_logging(const LoggingOptions& options) {
     return absl::UnavailableError(absl::StrCat("cannot make the log directory ", options.directory,
                                                ": ", error.message(), ". Name another one"));
   }
-  if (current_file != nullptr) {
-    if (absl::Status status = current_file->open(options); !status.ok()) return status;
-  } else {
-    auto file = std::make_unique<LogFile>();
-    if (absl::Status status = file->open(options); !status.ok()) return status;
-    // glog writes each line to the files of all lower severities as well: one series is enough.
-    google::base::SetLogger(google::GLOG_INFO, file.get());
-    for (const auto severity : {google::GLOG_WARNING, google::GLOG_ERROR, google::GLOG_FATAL}) {
-      google::SetLogDestination(severity, "");
-    }
-    current_file = file.release();
-  }
+  if (absl::Status status = current_file->open(options); !status.ok()) return status;
+  current_file->copy_to_stderr(also_to_stderr ||
+                               (options.copy_to_terminal && ::isatty(STDERR_FILENO) != 0));
   delete_old_logs(options);
   return absl::OkStatus();
 }

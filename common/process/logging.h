@@ -4,7 +4,7 @@
 // max_file_bytes a new one is begun, and files of this program beyond max_files or older than
 // max_age are deleted, the current one never. On a terminal, or without a directory, lines go to
 // stderr too, and with glog's own GLOG_alsologtostderr=1 (a container, whose manager keeps what it
-// prints).
+// prints). Each entry is one line: control characters in it are escaped (common/escape.h).
 
 #pragma once
 
@@ -23,6 +23,7 @@ struct LoggingOptions {
   uint64_t max_file_bytes = 64 * 1024 * 1024;
   size_t max_files = 8;
   std::chrono::hours max_age{24 * 14};
+  bool copy_to_terminal = true;  // if stderr is one
 };
 
 // Starts logging, or goes on where `options` say from now on. An error says why the directory

@@ -92,6 +92,19 @@ TEST(Logging, LinesGoToStandardErrorTooOnlyWhereThatIsAskedFor) {
   EXPECT_THAT(all_text(options.directory), HasSubstr("asked: 1"));
 }
 
+TEST(Logging, AnEntryIsOneLineWithoutControlCharacters) {
+  LoggingOptions options;
+  options.program = "escaped";
+  options.directory = fresh_directory("escaped");
+  FLAGS_alsologtostderr = true;
+  ASSERT_TRUE(start_logging(options).ok());
+  ::testing::internal::CaptureStderr();
+  LOG(WARNING) << "group a\nE0101 b\x1b[2J\xe9 ends";
+  const std::string expected = "] group a\\nE0101 b\\x1b[2J\\xe9 ends\n";
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(), ::testing::EndsWith(expected));
+  EXPECT_THAT(all_text(options.directory), ::testing::EndsWith(expected));
+}
+
 TEST(Logging, ADirectoryThatCannotBeMadeIsAnErrorWithItsName) {
   LoggingOptions options;
   options.program = "none";

@@ -189,12 +189,12 @@ int dev(const Output& output, const DevOptions& options) {
   LoggingOptions logging;
   logging.program = "barnabas-dev";
   logging.directory = plan.value().directory + "/logs";
+  logging.copy_to_terminal = false;
   if (const absl::Status status = start_logging(logging); !status.ok()) {
     return output.fail({ExitCode::kFailed, "start the log", std::string(status.message()),
                         "this user may not write there, or the disk is full",
                         "barnabas dev --dir DIRECTORY"});
   }
-  FLAGS_stderrthreshold = google::GLOG_FATAL;  // the terminal is for people here
   DevRun run(output, options, std::move(plan.value()));
   return run.run();
 }
