@@ -11,6 +11,7 @@
 #include "cli/framework/command_line.h"
 #include "cli/framework/run_verb.h"
 #include "cli/kafka_tools/tools.h"
+#include "cli/output/escaping_stream.h"
 #include "common/process/process.h"
 
 namespace barnabas::cli {
@@ -22,16 +23,23 @@ std::optional<std::string> environment(const std::string& name) {
   return value;
 }
 
+int run_kafka_tool(const kafka_tools::Tool& tool, const std::vector<std::string>& words) {
+  EscapingStream out(std::cout);
+  EscapingStream err(std::cerr);
+  // Records that go to a pipe or a file keep their bytes.
+  const bool exact = tool.run == kafka_tools::console_consumer && isatty(STDOUT_FILENO) != 1;
+  return tool.run(words, {std::cin, exact ? std::cout : out, err});
+}
+
 // Called by the name of one of Kafka's own tools, or with that name as the first word.
 std::optional<int> kafka_tool(int argc, char** argv) {
-  const kafka_tools::Streams streams{std::cin, std::cout, std::cerr};
   if (const auto* tool = kafka_tools::find_tool(argv[0])) {
-    return tool->run({argv + 1, argv + argc}, streams);
+    return run_kafka_tool(*tool, {argv + 1, argv + argc});
   }
   if (argc < 2) return std::nullopt;
   const auto* const tool = kafka_tools::find_tool(argv[1]);
   if (tool == nullptr) return std::nullopt;
-  return tool->run({argv + 2, argv + argc}, streams);
+  return run_kafka_tool(*tool, {argv + 2, argv + argc});
 }
 
 // In a line that was not understood as a whole.

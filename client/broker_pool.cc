@@ -1,13 +1,12 @@
 #include "client/broker_pool.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
-#include <absl/strings/str_split.h>
 
 #include <algorithm>
 #include <thread>
 
+#include "client/addresses.h"
 #include "kafka/errors.h"
 #include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/metadata.h"
@@ -33,12 +32,6 @@ bool may_pass(const Problem& problem) {
 
 std::string endpoint_text(std::string_view host, int32_t port) {
   return to_string(Endpoint{std::string(host), static_cast<uint16_t>(port)});
-}
-
-std::vector<std::string> split_addresses(const std::string& list) {
-  std::vector<std::string> addresses = absl::StrSplit(list, ',', absl::SkipWhitespace());
-  for (std::string& address : addresses) absl::StripAsciiWhitespace(&address);
-  return addresses;
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <absl/strings/str_replace.h>
 
 #include "client/error_advice.h"
+#include "common/escape.h"
 #include "kafka/errors.h"
 
 namespace barnabas::client {
@@ -31,8 +32,8 @@ Problem problem_of(int code, std::string_view message, std::string_view tried,
   if (!message.empty()) absl::StrAppend(&problem.came_back, ": ", view(message));
   if (const ErrorAdvice* advice = error_advice(code)) {
     problem.cause = advice->cause;
-    problem.next =
-        absl::StrReplaceAll(advice->next, {{"%s", view(subject.empty() ? "NAME" : subject)}});
+    problem.next = absl::StrReplaceAll(advice->next,
+                                       {{"%s", shell_quote(subject.empty() ? "NAME" : subject)}});
   } else {
     problem.cause = "the other side is newer than this command, which does not know the code";
     problem.next = "barnabas status, then the log of the active controller";

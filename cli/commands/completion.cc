@@ -8,6 +8,7 @@
 #include "cli/commands/quorum/quorum_verbs.h"
 #include "cli/commands/table.h"
 #include "client/error_advice.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
@@ -15,9 +16,8 @@ namespace {
 constexpr const char* kBash = R"(# barnabas completion bash: to be sourced, or kept as
 # ~/.local/share/bash-completion/completions/barnabas
 _barnabas() {
-  local IFS=$'\n' line="${COMP_LINE:0:COMP_POINT}" word="${COMP_WORDS[COMP_CWORD]}"
-  local -a words=("${COMP_WORDS[@]:1:COMP_CWORD}")
-  COMPREPLY=($("${COMP_WORDS[0]}" __complete "${words[@]}" 2>/dev/null))
+  mapfile -t COMPREPLY < <("${COMP_WORDS[0]}" __complete --shell=bash \
+    "${COMP_LINE:0:COMP_POINT}" "${2-${COMP_WORDS[COMP_CWORD]}}" 2>/dev/null)
   [[ ${#COMPREPLY[@]} -eq 1 && ${COMPREPLY[0]} == *= ]] && compopt -o nospace
   return 0
 }
@@ -28,7 +28,7 @@ constexpr const char* kZsh = R"(#compdef barnabas
 # barnabas completion zsh: to be kept as _barnabas in a directory of $fpath, or sourced.
 _barnabas() {
   local -a found
-  found=("${(@f)$("${words[1]}" __complete "${(@)words[2,CURRENT]}" 2>/dev/null)}")
+  found=("${(@f)$("${words[1]}" __complete --shell=zsh "${(j: :)words[1,CURRENT]}" 2>/dev/null)}")
   found=(${found:#})
   (( ${#found} )) || return 1
   if (( ${#found} == 1 )) && [[ ${found[1]} == *= ]]; then
@@ -43,8 +43,8 @@ if [[ ${funcstack[1]} == _barnabas ]]; then _barnabas "$@"; else compdef _barnab
 constexpr const char* kFish = R"(# barnabas completion fish: to be kept as
 # ~/.config/fish/completions/barnabas.fish
 function __barnabas_complete
-  set -l words (commandline -opc) (commandline -ct)
-  $words[1] __complete $words[2..-1] 2>/dev/null
+  set -l words (commandline -opc)
+  $words[1] __complete --shell=fish (commandline -cp | string collect) 2>/dev/null
 end
 complete -c barnabas -f -a '(__barnabas_complete)'
 )";
@@ -128,6 +128,36 @@ std::vector<std::string> names(AdminClient& client, ClusterPort& brokers, Comple
   }
 }
 
+// The scripts call `__complete --shell=SHELL LINE [REPLACED]`, with the command line as typed.
+// Older scripts call `__complete WORD...`.
+CompletionRequest parse_request(const std::vector<std::string>& words) {
+  CompletionRequest request;
+  if (words.size() < 3 || !words[1].starts_with("--shell=")) {
+    request.wanted = completion_of(kCommands, {words.begin() + 1, words.end()});
+    return request;
+  }
+  request.shell = words[1].substr(words[1].find('=') + 1);
+  request.line = split_shell_line(words[2]);
+  if (words.size() > 3) request.replaced = words[3];
+  request.wanted =
+      completion_of(kCommands, {request.line.words.begin() + 1, request.line.words.end()});
+  return request;
+}
+
+// The line to print for a word that starts with the unfinished one; nothing if it is not safe.
+std::optional<std::string> candidate(const CompletionRequest& request, const std::string& word) {
+  if (word.empty() || !is_safe_text(word)) return std::nullopt;
+  // zsh and fish quote a candidate when they insert it. bash inserts it as it is.
+  if (request.shell == "zsh" || request.shell == "fish") return word;
+  if (request.shell == "bash") {
+    const auto rest = quote_continuation(request.line, word.substr(request.wanted.begun.size()));
+    if (!rest.has_value()) return std::nullopt;
+    return request.replaced + *rest;
+  }
+  if (!std::all_of(word.begin(), word.end(), is_shell_literal)) return std::nullopt;
+  return word;
+}
+
 }  // namespace
 
 int completion(const Output& output, const std::string& shell) {
@@ -136,13 +166,18 @@ int completion(const Output& output, const std::string& shell) {
 }
 
 int complete(AdminClient& client, ClusterPort& brokers, const Output& output,
-             const Completion& wanted) {
+             const CompletionRequest& request) {
+  const Completion& wanted = request.wanted;
   std::vector<std::string> words = wanted.words;
   for (std::string& name : names(client, brokers, wanted.names)) {
-    if (name.starts_with(wanted.begun)) words.push_back(name + wanted.behind);
+    // A name such as "--execute" would be taken for a flag.
+    if (name.starts_with(wanted.begun) && !name.starts_with('-'))
+      words.push_back(name + wanted.behind);
   }
   std::sort(words.begin(), words.end());
-  for (const std::string& word : words) output.out << word << '\n';
+  for (const std::string& word : words) {
+    if (const auto line = candidate(request, word)) output.out << *line << '\n';
+  }
   return 0;
 }
 
@@ -153,16 +188,16 @@ void define_completion(Command& command) {
 }
 
 void define_complete(Command& command) {
-  auto& wanted = command.store<Completion>();
+  auto& request = command.store<CompletionRequest>();
   command.default_timeout = kCompletionTime;
   command.broker_timeout = kCompletionTime;
   command.reports_progress = true;  // stderr must stay silent
   command.validate([&](const Input& input) -> std::optional<Problem> {
-    wanted = completion_of(kCommands, {input.words.begin() + 1, input.words.end()});
+    request = parse_request(input.words);
     return std::nullopt;
   });
   command.run = [&](const Context& context) {
-    return complete(context.client, context.brokers, context.output, wanted);
+    return complete(context.client, context.brokers, context.output, request);
   };
 }
 

@@ -9,6 +9,7 @@
 
 #include "cli/framework/client_names.h"
 #include "cli/framework/completion_words.h"
+#include "cli/framework/shell_line.h"
 #include "cli/output/output.h"
 
 namespace barnabas::cli {
@@ -16,10 +17,17 @@ namespace barnabas::cli {
 // With the start of the process it is 150 ms.
 inline constexpr std::chrono::milliseconds kCompletionTime{120};
 
+struct CompletionRequest {
+  std::string shell;  // empty if the script does not say
+  ShellLine line;
+  std::string replaced;  // the end of the line that bash replaces with a candidate
+  Completion wanted;
+};
+
 // Prints the script for bash, zsh or fish.
 int completion(const Output& output, const std::string& shell);
 // Prints what may stand in the place of the unfinished word, a line each. Always exits with 0.
 int complete(AdminClient& client, ClusterPort& brokers, const Output& output,
-             const Completion& wanted);
+             const CompletionRequest& request);
 
 }  // namespace barnabas::cli

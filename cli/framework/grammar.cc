@@ -3,9 +3,9 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
-#include <absl/strings/strip.h>
 
 #include "cli/output/duration.h"
+#include "client/addresses.h"
 
 namespace barnabas::cli {
 namespace {
@@ -194,10 +194,8 @@ std::optional<Problem> Grammar::finish_common(const Environment& environment) {
   if (raw_.controllers.empty()) {
     raw_.controllers = environment("BARNABAS_CONTROLLERS").value_or(kDefaultControllers);
   }
-  line_.common.connection.controllers =
-      absl::StrSplit(raw_.controllers, ',', absl::SkipWhitespace());
-  for (std::string& endpoint : line_.common.connection.controllers) {
-    absl::StripAsciiWhitespace(&endpoint);
+  line_.common.connection.controllers = client::split_addresses(raw_.controllers);
+  for (const std::string& endpoint : line_.common.connection.controllers) {
     const size_t colon = endpoint.rfind(':');
     int port = 0;
     if (colon == std::string::npos || colon == 0 ||
@@ -213,7 +211,7 @@ std::optional<Problem> Grammar::finish_common(const Environment& environment) {
                          "--controllers 127.0.0.1:9640");
   }
   if (raw_.bootstrap.empty()) raw_.bootstrap = environment("BARNABAS_BROKERS").value_or("");
-  line_.common.connection.bootstrap = raw_.bootstrap;
+  line_.common.connection.bootstrap = client::normalize_addresses(raw_.bootstrap);
   if (auto problem = parse_pairs("-X", raw_.properties, line_.common.properties)) return problem;
   for (const auto& [key, value] : line_.common.properties) {
     if (key == "client.id") line_.common.connection.client_id = value;

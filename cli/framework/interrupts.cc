@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <atomic>
-#include <istream>
 
 namespace barnabas::cli {
 
@@ -28,14 +27,14 @@ void watch_interrupts() {
 
 bool interrupted() { return interrupt_seen; }
 
-bool next_line(rd_kafka_t* handle, std::istream& input, std::string& line) {
+bool next_line(rd_kafka_t* handle, LineReader& input, std::string& line) {
   // A read that a signal interrupts is begun again by the library, so it must not begin too early.
-  while (!interrupted() && input.rdbuf()->in_avail() == 0) {
+  while (!interrupted() && !input.has_buffered_input()) {
     pollfd ready{STDIN_FILENO, POLLIN, 0};
     if (poll(&ready, 1, 100) > 0) break;
     rd_kafka_poll(handle, 0);
   }
-  return !interrupted() && std::getline(input, line);
+  return !interrupted() && input.next(line);
 }
 
 }  // namespace barnabas::cli

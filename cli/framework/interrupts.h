@@ -2,9 +2,9 @@
 
 #pragma once
 
-#include <iosfwd>
 #include <string>
 
+#include "cli/framework/text_input.h"
 #include "client/kafka_client.h"
 
 namespace barnabas::cli {
@@ -14,6 +14,6 @@ void watch_interrupts();
 bool interrupted();
 // The next line of `input`, which reads stdin. False at its end, and as soon as interrupted() while
 // there is nothing to read. Callbacks of `handle` are served in the meantime.
-bool next_line(rd_kafka_t* handle, std::istream& input, std::string& line);
+bool next_line(rd_kafka_t* handle, LineReader& input, std::string& line);
 
 }  // namespace barnabas::cli

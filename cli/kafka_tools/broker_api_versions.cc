@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/kafka_tools/setting.h"
+#include "common/escape.h"
 #include "kafka/api_table.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -58,8 +59,8 @@ int broker_api_versions(const std::vector<std::string>& words, Streams streams) 
   }
   int exit = 0;
   for (const client::Node& node : (*cluster)->pool().nodes()) {
-    streams.out << node.endpoint << " (id: " << node.id << " rack: " << node.rack.value_or("null")
-                << " isFenced: false) -> ";
+    streams.out << node.endpoint << " (id: " << node.id
+                << " rack: " << escape_text(node.rack.value_or("null")) << " isFenced: false) -> ";
     const auto connection = (*cluster)->pool().broker(node.id);
     if (!connection.ok()) {
       streams.out << "ERROR: " << connection.status().message() << '\n';

@@ -9,6 +9,7 @@
 #include <map>
 
 #include "cli/kafka_tools/setting.h"
+#include "common/escape.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/incremental_alter_configs.h"
 
@@ -161,9 +162,9 @@ absl::Status describe_one(WireCluster& cluster, const Entity& entity, bool all, 
         synonyms.push_back(absl::StrCat(source_name(synonym.source), ":", std::string(synonym.name),
                                         "=", std::string(synonym.value.value_or("null"))));
       }
-      streams.out << "  " << config.name << '=' << config.value.value_or("null")
+      streams.out << "  " << config.name << '=' << escape_text(config.value.value_or("null"))
                   << " sensitive=" << (config.is_sensitive ? "true" : "false") << " synonyms={"
-                  << absl::StrJoin(synonyms, ", ") << "}\n";
+                  << escape_text(absl::StrJoin(synonyms, ", ")) << "}\n";
     }
   }
   return absl::OkStatus();

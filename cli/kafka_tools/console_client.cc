@@ -7,6 +7,8 @@
 
 #include <set>
 
+#include "client/addresses.h"
+
 namespace barnabas::cli::kafka_tools {
 namespace {
 
@@ -98,7 +100,8 @@ absl::StatusOr<std::map<std::string, std::string>> properties_of(const Arguments
 StreamOptions stream_of(const Arguments& arguments, Settings settings) {
   StreamOptions out;
   out.topic = arguments.value_or("topic", "");
-  out.connection.bootstrap = arguments.value_or("bootstrap-server", "");
+  out.connection.bootstrap =
+      client::normalize_addresses(arguments.value_or("bootstrap-server", ""));
   out.properties = std::move(settings);
   return out;
 }

@@ -1,6 +1,5 @@
 // kafka-console-producer: lines of stdin become records.
 
-#include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
@@ -239,12 +238,12 @@ absl::Status run_console_producer(const Arguments& arguments, Streams streams) {
   const bool prompt = ::isatty(STDIN_FILENO) == 1;
   const bool sync = arguments.has("sync");
   absl::Status status;
+  LineReader lines(streams.in, LineReader::Mode::kText);
   std::string text;
   // A record that is refused does not keep the next ones from being sent, except with --sync.
   for (int number = 1; status.ok() && (!sync || refusals.count == 0); ++number) {
     if (prompt) streams.out << '>' << std::flush;
-    if (!next_line(handle, streams.in, text)) break;
-    if (absl::EndsWith(text, "\r")) text.pop_back();  // written on Windows
+    if (!next_line(handle, lines, text)) break;
     const auto line = parse(reader, text, number);
     if (!line.ok()) {
       status = line.status();
@@ -265,6 +264,7 @@ absl::Status run_console_producer(const Arguments& arguments, Streams streams) {
   rd_kafka_flush(handle, -1);
   if (status.ok() && streams.in.bad())
     status = absl::DataLossError("stdin could not be read to its end");
+  status.Update(lines.status());
   if (status.ok() && refusals.count > 0) {
     status = absl::UnavailableError(
         absl::StrCat(counted(refusals.count, "record was", "records were"), " not sent"));

@@ -41,10 +41,14 @@ absl::Status run_delete_records(const Arguments& arguments, Streams streams) {
                             : absl::StrCat("error: ", exception(code, std::nullopt));
   }
   streams.out << "Records delete operation completed:\n";
+  size_t failed = 0;
   for (const auto& [id, text] : outcome) {
     streams.out << "partition: " << id.topic << '-' << id.partition << '\t' << text << '\n';
+    if (text.starts_with("error: ")) ++failed;
   }
-  return absl::OkStatus();
+  if (failed == 0) return absl::OkStatus();
+  return absl::AbortedError(
+      absl::StrCat("Could not delete records in ", failed, " of ", outcome.size(), " partitions"));
 }
 
 }  // namespace

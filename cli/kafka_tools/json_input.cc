@@ -1,44 +1,172 @@
 #include "cli/kafka_tools/json_input.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 
-#include <fstream>
+#include <algorithm>
+#include <cmath>
 #include <nlohmann/json.hpp>
 #include <set>
+#include <sstream>
+
+#include "cli/framework/text_input.h"
+#include "cli/kafka_tools/offsets_csv.h"
+#include "common/escape.h"
 
 namespace barnabas::cli::kafka_tools {
+namespace {
 
-absl::StatusOr<std::vector<NamedPartition>> read_partitions(const std::string& file,
-                                                            bool with_offsets) {
-  std::ifstream in(file);
-  if (!in) return absl::NotFoundError(absl::StrCat("cannot read ", file));
-  const auto json = nlohmann::json::parse(in, nullptr, /*allow_exceptions=*/false);
-  const auto wrong = [&](const std::string& what) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        file, ": ", what, "; it has the form {\"partitions\": [{\"topic\": \"t\", \"partition\": 0",
-        with_offsets ? ", \"offset\": 5" : "", "}]}"));
+using JsonValue = nlohmann::json;
+
+constexpr int kMaxJsonDepth = 32;
+constexpr double kLargestExactDouble = 0x1p53;
+
+// `at` is a byte position in `text`.
+absl::Status json_error(std::string_view text, size_t at, const std::string& cause) {
+  const std::string_view before = text.substr(0, at);
+  return absl::InvalidArgumentError(
+      absl::StrCat("line ", 1 + std::count(before.begin(), before.end(), '\n'), ": ", cause));
+}
+
+// `at` is the byte at which the parser stopped.
+absl::Status syntax_error(std::string_view text, size_t at, const std::string& message) {
+  const size_t last = text.find_last_not_of(" \t\n");
+  if (last == std::string_view::npos) return json_error(text, 0, "the file is empty");
+  if (at > last) return json_error(text, last, "the file ends before a closing ], } or quote");
+  const size_t previous = at == 0 ? 0 : text.find_last_not_of(" \t\n", at - 1);
+  if ((text[at] == ']' || text[at] == '}') && previous < at && text[previous] == ',') {
+    return json_error(text, previous,
+                      absl::StrCat("trailing comma before ", std::string(1, text[at]),
+                                   "; JSON does not allow one"));
+  }
+  if (text[at] == '\'' || text.substr(at).starts_with("\xe2\x80")) {
+    return json_error(text, at, "JSON needs straight double quotes (\") around names and text");
+  }
+  const size_t detail = message.find(" - ");
+  return json_error(
+      text, at,
+      "invalid JSON: " +
+          escape_text(detail == std::string::npos ? message : message.substr(detail + 3)));
+}
+
+struct JsonDocument {
+  JsonValue root;
+  std::vector<size_t> entry_positions;  // of the elements of "partitions"
+};
+
+absl::Status parse_document(const std::string& text, JsonDocument& document) {
+  using Event = JsonValue::parse_event_t;
+  std::istringstream in(text);
+  const auto position = [&] {
+    return static_cast<size_t>(in.rdbuf()->pubseekoff(0, std::ios::cur, std::ios::in)) - 1;
   };
-  if (json.is_discarded() || !json.is_object()) return wrong("not a JSON object");
-  if (json.contains("version") && json["version"] != 1) return wrong("not version 1");
-  if (!json.contains("partitions") || !json["partitions"].is_array()) {
-    return wrong("no list \"partitions\"");
+  absl::Status status;
+  std::vector<std::set<std::string>> keys(kMaxJsonDepth + 2);  // of the open object at each depth
+  bool in_partitions = false;
+  const auto observe = [&](int depth, Event event, const JsonValue& value) {
+    if (depth > kMaxJsonDepth) {
+      if (status.ok()) status = json_error(text, position(), "the JSON is nested too deeply");
+      return false;
+    }
+    const auto level = static_cast<size_t>(depth);
+    if (event == Event::object_start) keys[level + 1].clear();
+    if (event == Event::key) {
+      if (depth == 1) in_partitions = value == "partitions";
+      if (!keys[level].insert(value.get<std::string>()).second && status.ok()) {
+        status = json_error(text, position(), value.dump() + " appears twice in one object");
+      }
+    } else if (depth == 2 && in_partitions && event != Event::object_end &&
+               event != Event::array_end) {
+      document.entry_positions.push_back(position());
+    }
+    return true;
+  };
+  try {
+    document.root = JsonValue::parse(in, observe, /*allow_exceptions=*/true,
+                                     /*ignore_comments=*/true);
+  } catch (const JsonValue::parse_error& error) {
+    return syntax_error(text, error.byte - 1, error.what());
+  } catch (const JsonValue::exception&) {
+    return json_error(text, position(), "a number is too large");
+  }
+  return status;
+}
+
+std::optional<int64_t> json_integer(const JsonValue& value) {
+  if (value.is_string()) return parse_whole_number(value.get<std::string>());
+  if (value.is_number_integer()) return parse_whole_number(value.dump());
+  if (!value.is_number_float()) return std::nullopt;
+  const auto number = value.get<double>();
+  if (std::abs(number) >= kLargestExactDouble || number != std::floor(number)) return std::nullopt;
+  return static_cast<int64_t>(number);
+}
+
+absl::StatusOr<NamedPartition> parse_entry(const JsonValue& entry, bool with_offsets) {
+  const auto wrong = [&](const char* key, const char* expected) {
+    if (!entry.contains(key)) {
+      return absl::InvalidArgumentError(absl::StrCat("the entry has no \"", key, "\""));
+    }
+    return absl::InvalidArgumentError(
+        absl::StrCat("\"", key, "\" is ", entry[key].dump(), ", but must be ", expected));
+  };
+  if (!entry.is_object()) return absl::InvalidArgumentError("the entry is not an object");
+  const JsonValue topic = entry.value("topic", JsonValue());
+  if (!topic.is_string()) return wrong("topic", "a name in quotes");
+  const auto partition = json_integer(entry.value("partition", JsonValue()));
+  if (!partition.has_value() || *partition < 0 || *partition > INT32_MAX) {
+    return wrong("partition", "a number from 0 to 2147483647");
+  }
+  NamedPartition named{{topic.get<std::string>(), static_cast<int32_t>(*partition)}};
+  absl::StripAsciiWhitespace(&named.id.topic);
+  if (!is_safe_text(named.id.topic)) return wrong("topic", "a name without control characters");
+  if (!with_offsets) return named;
+  const auto offset = json_integer(entry.value("offset", JsonValue()));
+  if (!offset.has_value()) return wrong("offset", "a whole number");
+  named.offset = *offset;
+  return named;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<NamedPartition>> parse_partitions(const std::string& text,
+                                                             bool with_offsets) {
+  JsonDocument document{};
+  if (absl::Status status = parse_document(text, document); !status.ok()) return status;
+  const JsonValue& root = document.root;
+  const auto wrong = [&](size_t at, const std::string& cause) {
+    return json_error(
+        text, at == std::string::npos ? 0 : at,
+        absl::StrCat(cause, R"(; expected {"partitions": [{"topic": "t", )", R"("partition": 0)",
+                     with_offsets ? R"(, "offset": 5)" : "", R"(}], "version": 1})"));
+  };
+  if (!root.is_object() || !root.contains("partitions") || !root["partitions"].is_array()) {
+    return wrong(text.find("\"partitions\""), "there is no list \"partitions\"");
+  }
+  if (root.contains("version") && json_integer(root["version"]) != 1) {
+    return wrong(text.find("\"version\""), "\"version\" is " + root["version"].dump());
   }
   std::vector<NamedPartition> out;
   std::set<TopicPartition> seen;
-  for (const auto& entry : json["partitions"]) {
-    const bool sound =
-        entry.is_object() && entry.contains("topic") && entry["topic"].is_string() &&
-        entry.contains("partition") && entry["partition"].is_number_integer() &&
-        (!with_offsets || (entry.contains("offset") && entry["offset"].is_number_integer()));
-    if (!sound) return wrong(absl::StrCat("entry ", out.size(), " is not complete"));
-    NamedPartition& named = out.emplace_back();
-    named.id = {entry["topic"].get<std::string>(), entry["partition"].get<int32_t>()};
-    if (with_offsets) named.offset = entry["offset"].get<int64_t>();
-    if (!seen.insert(named.id).second) {
-      return wrong(absl::StrCat(named.id.topic, "-", named.id.partition, " stands there twice"));
+  for (const JsonValue& entry : root["partitions"]) {
+    const size_t at = document.entry_positions.at(out.size());
+    auto named = parse_entry(entry, with_offsets);
+    if (!named.ok()) return wrong(at, std::string(named.status().message()));
+    if (!seen.insert(named->id).second) {
+      return json_error(
+          text, at, absl::StrCat(named->id.topic, "-", named->id.partition, " is listed twice"));
     }
+    out.push_back(*std::move(named));
   }
   return out;
+}
+
+absl::StatusOr<std::vector<NamedPartition>> read_partitions(const std::string& file,
+                                                            bool with_offsets) {
+  const auto text = read_text_file(file);
+  if (!text.ok()) return text.status();
+  auto partitions = parse_partitions(*text, with_offsets);
+  if (partitions.ok()) return partitions;
+  return absl::InvalidArgumentError(absl::StrCat(file, ", ", partitions.status().message()));
 }
 
 }  // namespace barnabas::cli::kafka_tools

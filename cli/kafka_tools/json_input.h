@@ -17,8 +17,10 @@ struct NamedPartition {
   int64_t offset = 0;  // where the file has offsets
 };
 
-// {"partitions": [{"topic": "t", "partition": 0, "offset": 5}, ...], "version": 1}. An error says
-// what is wrong with the file, and with which entry.
+// {"partitions": [{"topic": "t", "partition": 0, "offset": 5}, ...], "version": 1}. Numbers may be
+// quoted, and comments are skipped. An error names the line and the cause.
+absl::StatusOr<std::vector<NamedPartition>> parse_partitions(const std::string& text,
+                                                             bool with_offsets);
 absl::StatusOr<std::vector<NamedPartition>> read_partitions(const std::string& file,
                                                             bool with_offsets);
 

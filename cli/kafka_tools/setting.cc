@@ -11,6 +11,7 @@
 
 #include "cli/kafka_tools/exceptions.h"
 #include "common/config/properties.h"
+#include "common/escape.h"
 #include "common/version.h"
 #include "kafka/errors.h"
 
@@ -155,7 +156,7 @@ absl::StatusOr<NamePattern> NamePattern::compile(const std::string& pattern) {
 bool NamePattern::matches(std::string_view name) const { return match_(name); }
 
 std::string pad(std::string_view text, size_t width) {
-  std::string out(text);
+  std::string out = escape_text(text);
   if (out.size() < width) out.resize(width, ' ');
   return out;
 }

@@ -2,6 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/escape.h"
+
 namespace barnabas::cli {
 namespace {
 
@@ -12,6 +14,7 @@ bool needs_quotes(const std::string& text) {
   static constexpr std::string_view kWords[] = {"null", "true", "false", "yes", "no",
                                                 "on",   "off",  "y",     "n",   "~"};
   if (text.empty() || text.front() == ' ' || text.back() == ' ') return true;
+  if (!is_safe_text(text)) return true;
   std::string lower;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);

@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <cstdio>
 
+#include "common/escape.h"
+
 namespace barnabas::cli {
 namespace {
 
@@ -82,7 +84,7 @@ std::string json_string(std::string_view text) {
         }
     }
   }
-  return out += '"';
+  return escape_json_controls(out += '"');
 }
 
 std::string json_bytes_field(std::string_view name, std::string_view bytes) {

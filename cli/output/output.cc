@@ -7,6 +7,7 @@
 #include <iostream>
 
 #include "cli/output/data_text.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 
@@ -25,9 +26,9 @@ int Output::fail(const Problem& problem) const {
 
 void Output::print_data(const std::string& json, const char* list) const {
   if (format == Format::kYaml) {
-    out << yaml_of(json);
+    out << escape_json_controls(yaml_of(json));
   } else if (format == Format::kJsonl) {
-    out << json_lines_of(json, list);
+    out << escape_json_controls(json_lines_of(json, list));
   } else {
     out << json << '\n';
   }
@@ -38,11 +39,12 @@ void Output::print(const Table& table) const {
 }
 
 void Output::note(const std::string& text) const {
-  if (!quiet) err << text << std::endl;
+  if (!quiet) err << escape_text(text, "\n\t") << std::endl;
 }
 
 std::string Output::painted(const std::string& text, const char* colour_code) const {
-  return colour ? std::string("\033[") + colour_code + "m" + text + "\033[0m" : text;
+  const std::string safe = escape_text(text, "\n");
+  return colour ? std::string("\033[") + colour_code + "m" + safe + "\033[0m" : safe;
 }
 
 std::string counted(int64_t n, const char* one, const char* many) {

@@ -3,15 +3,17 @@
 #include <absl/strings/str_cat.h>
 
 #include "cli/output/json_text.h"
-#include "common/utf8.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 
 std::string to_text(const Problem& problem) {
-  return printable_utf8(
-      absl::StrCat("barnabas: could not ", problem.tried, "\n  came back: ", problem.came_back,
-                   "\n  cause:     ", problem.cause, "\n  next:      ", problem.next, "\n"),
-      "\n\t");
+  // A local error may have several lines. A broker's error may quote a client.
+  const char* const keep = problem.error_code == 0 ? "\n\t" : "";
+  return absl::StrCat("barnabas: could not ", escape_text(problem.tried),
+                      "\n  came back: ", escape_text(problem.came_back, keep),
+                      "\n  cause:     ", escape_text(problem.cause, keep),
+                      "\n  next:      ", escape_text(problem.next, keep), "\n");
 }
 
 std::string to_json(const Problem& problem) {

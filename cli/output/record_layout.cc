@@ -5,6 +5,7 @@
 
 #include "cli/output/duration.h"
 #include "cli/output/json_text.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
@@ -104,11 +105,12 @@ std::string check_layout(std::string_view layout) {
   return "";
 }
 
-std::string laid_out(std::string_view layout, const RecordView& record) {
+std::string laid_out(std::string_view layout, const RecordView& record, bool for_terminal) {
   std::string out;
   for (size_t i = 0; i < layout.size(); ++i) {
     if (layout[i] == '%' && i + 1 < layout.size()) {
-      out += field(layout[++i], record);
+      const std::string text = field(layout[++i], record);
+      out += for_terminal ? escape_text(text, "\n\t") : text;
     } else if (layout[i] == '\\' && i + 1 < layout.size()) {
       out += unescaped(layout[++i]).value_or('?');
     } else {

@@ -28,8 +28,9 @@ std::optional<char> unescaped(char c);
 std::string unescaped(std::string_view text);
 // The first mistake in a layout as a sentence; empty if there is none.
 std::string check_layout(std::string_view layout);
-// `layout` has been checked. An absent key or value prints as nothing.
-std::string laid_out(std::string_view layout, const RecordView& record);
+// `layout` has been checked. An absent key or value prints as nothing. `for_terminal` escapes the
+// control characters of each field, except line feeds and tabs.
+std::string laid_out(std::string_view layout, const RecordView& record, bool for_terminal = false);
 std::string record_json(const RecordView& record);
 
 // "2026-11-20T14:00:05.250Z"; "-" for a time that is not known.

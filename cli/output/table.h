@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "common/utf8.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 
@@ -25,7 +25,7 @@ class Table {
   // As many cells as there are columns.
   // Names are what clients chose: a terminal must not obey them.
   void add(std::vector<std::string> cells) {
-    for (std::string& cell : cells) cell = printable_utf8(cell);
+    for (std::string& cell : cells) cell = escape_text(cell);
     rows_.push_back(std::move(cells));
   }
 

@@ -7,6 +7,7 @@
 #include "cli/commands/config/settings.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
@@ -46,7 +47,8 @@ void print(const Output& output, const ConfigTarget& target, const std::vector<S
   }
   if (output.quiet) {
     for (const Setting& setting : settings) {
-      output.out << (settings.size() == 1 ? "" : setting.key + "=") << setting.value << '\n';
+      output.out << (settings.size() == 1 ? "" : setting.key + "=") << escape_text(setting.value)
+                 << '\n';
     }
     return;
   }

@@ -11,6 +11,7 @@
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
 #include "cli/output/tally.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
@@ -101,7 +102,8 @@ std::vector<Change> changes_of(const ConfigOptions& options, const std::vector<S
 }
 
 std::string shown(const std::string& value, const std::string& source) {
-  return source == "file" ? "as its file says" : absl::StrCat(value, " (", source, ")");
+  return source == "file" ? "as its file says"
+                          : absl::StrCat(escape_text(value), " (", source, ")");
 }
 
 std::string change_json(const ConfigTarget& target, const Change& change) {

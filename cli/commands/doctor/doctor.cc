@@ -13,6 +13,7 @@
 #include "cli/commands/doctor/doctor_report.h"
 #include "cli/commands/doctor/doctor_talk.h"
 #include "cli/commands/table.h"
+#include "client/addresses.h"
 #include "client/wire.h"
 
 namespace barnabas::cli {
@@ -250,7 +251,7 @@ void define_doctor(Command& command) {
   command.validate([&](const Input& input) -> std::optional<Problem> {
     options.connection = input.common.connection;
     options.connection.client_id = "barnabas-doctor";
-    if (!address.empty()) options.connection.bootstrap = address;
+    if (!address.empty()) options.connection.bootstrap = client::normalize_addresses(address);
     if (options.connection.bootstrap.empty()) options.connection.bootstrap = "localhost:9092";
     if (input.common.timeout_given) options.timeout = input.common.timeout;
     return std::nullopt;

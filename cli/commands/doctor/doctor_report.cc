@@ -1,6 +1,7 @@
 #include "cli/commands/doctor/doctor_report.h"
 
 #include "cli/output/json_text.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 
@@ -9,7 +10,7 @@ void DoctorReport::ok(const std::string& step, const std::string& text) {
   json.add("step", step).add("ok", true).add("text", text);
   steps_.push_back(json.text());
   if (!output_.data() && !output_.quiet) {
-    output_.out << ' ' << output_.painted("ok", kGreen) << "   " << text << std::endl;
+    output_.out << ' ' << output_.painted("ok", kGreen) << "   " << escape_text(text) << std::endl;
   }
 }
 
@@ -20,9 +21,10 @@ void DoctorReport::fail(const std::string& step, const std::string& what, const 
   json.add("cause", advice.cause).add("fix", advice.fix);
   steps_.push_back(json.text());
   if (output_.data()) return;
-  output_.out << ' ' << output_.painted("FAIL", kRed) << ' ' << what << advice.met << '\n'
-              << "      cause: " << advice.cause << '\n'
-              << "      fix:   " << advice.fix << std::endl;
+  output_.out << ' ' << output_.painted("FAIL", kRed) << ' ' << escape_text(what + advice.met)
+              << '\n'
+              << "      cause: " << escape_text(advice.cause) << '\n'
+              << "      fix:   " << escape_text(advice.fix) << std::endl;
 }
 
 void DoctorReport::finish(int exit, const std::string& verdict) const {

@@ -7,6 +7,7 @@
 #include "cli/framework/places.h"
 #include "cli/output/json_text.h"
 #include "cli/output/tally.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 
@@ -25,7 +26,8 @@ int group_delete(ClusterPort& brokers, const Output& output, const GroupNames& o
       continue;
     }
     tally.done();
-    if (!output.data() && !output.quiet) output.out << "deleted group " << name << '\n';
+    if (!output.data() && !output.quiet)
+      output.out << "deleted group " << escape_text(name) << '\n';
   }
   if (output.data()) {
     output.print_data(JsonObject().add_json("groups", json_list(rows)).text(), "groups");
@@ -59,7 +61,8 @@ int group_offset_delete(ClusterPort& brokers, const Output& output,
       continue;
     }
     tally.done();
-    if (!output.data() && !output.quiet) output.out << "deleted the offset " << what << '\n';
+    if (!output.data() && !output.quiet)
+      output.out << "deleted the offset " << escape_text(what) << '\n';
   }
   if (output.data()) {
     output.print_data(

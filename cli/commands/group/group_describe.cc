@@ -10,7 +10,7 @@
 #include "cli/commands/table.h"
 #include "cli/output/record_layout.h"
 #include "cli/output/tally.h"
-#include "common/utf8.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
@@ -109,20 +109,20 @@ std::string assigned_text(const GroupMember& member) {
 void print_last_rebalance(const Output& output, const GroupView& view, int64_t now_ms) {
   const kafka::LastRebalance& last = *view.details.last_rebalance;
   output.out << "rebalanced " << age_text(std::max<int64_t>(0, now_ms - last.at_ms)) << " ago ("
-             << last.reason << "): " << printable_utf8(last.text) << "; it ended generation "
+             << last.reason << "): " << escape_text(last.text) << "; it ended generation "
              << last.generation << ", number " << last.number << " since broker "
              << view.coordinator.id << " coordinates it\n";
 }
 
 void print_group(const Output& output, const GroupFacts& group, int64_t now_ms) {
   const GroupView& view = group.view;
-  output.out << "group " << printable_utf8(view.id) << "   "
+  output.out << "group " << escape_text(view.id) << "   "
              << output.painted(view.state, view.state == "Stable"  ? kGreen
                                            : view.state == "Empty" ? kYellow
                                                                    : kRed)
              << "   " << counted(static_cast<int64_t>(view.members.size()), "member", "members");
   if (view.details.generation >= 0) output.out << "   generation " << view.details.generation;
-  if (!view.assignor.empty()) output.out << "   assignor " << printable_utf8(view.assignor);
+  if (!view.assignor.empty()) output.out << "   assignor " << escape_text(view.assignor);
   output.out << "   coordinator " << view.coordinator.id << " (" << view.coordinator.endpoint
              << ")   lag " << number_text(group.lag());
   if (group.lag_ms() > 0) output.out << ", " << age_text(group.lag_ms()) << " behind";

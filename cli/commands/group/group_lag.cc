@@ -8,6 +8,7 @@
 #include "cli/commands/group/group_verbs.h"
 #include "cli/commands/table.h"
 #include "cli/output/tally.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
@@ -80,8 +81,8 @@ int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& opti
     if (output.data()) {
       rows.push_back(lag_json(group));
     } else if (output.quiet) {
-      output.out << (options.names.size() == 1 ? "" : view.id + "\t") << number_text(group.lag())
-                 << '\n';
+      output.out << (options.names.size() == 1 ? "" : escape_text(view.id) + "\t")
+                 << number_text(group.lag()) << '\n';
     } else if (output.wide()) {
       for (const PartitionLag& one : group.partitions) {
         table.add({view.id, view.state, one.partition.topic, absl::StrCat(one.partition.partition),

@@ -7,6 +7,7 @@
 #include "cli/commands/group/group_verbs.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
@@ -47,7 +48,7 @@ int group_list(ClusterPort& brokers, const Output& output, const GroupListOption
     return 0;
   }
   if (output.quiet) {
-    for (const GroupListing& group : groups) output.out << group.id << '\n';
+    for (const GroupListing& group : groups) output.out << escape_text(group.id) << '\n';
     return 0;
   }
   if (groups.empty()) {

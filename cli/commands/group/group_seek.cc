@@ -11,6 +11,7 @@
 #include "cli/commands/table.h"
 #include "cli/framework/places.h"
 #include "cli/output/tally.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
@@ -108,11 +109,11 @@ int group_seek(ClusterPort& brokers, const Output& output, const GroupSeekOption
     wanted = std::move(expanded.value());
   }
   if (wanted.empty()) {
-    return output.fail(
-        {ExitCode::kNotFound, tried,
-         absl::StrCat("group ", options.group, " has committed nothing"),
-         "without --topic its own partitions are meant, and it has none yet",
-         absl::StrCat("barnabas group seek ", options.group, " --topic NAME --to ...")});
+    return output.fail({ExitCode::kNotFound, tried,
+                        absl::StrCat("group ", options.group, " has committed nothing"),
+                        "without --topic its own partitions are meant, and it has none yet",
+                        absl::StrCat("barnabas group seek ", shell_quote(options.group),
+                                     " --topic NAME --to ...")});
   }
   auto plan = places_of(brokers, wanted, options.to, from);
   if (!plan.ok()) return output.fail(plan.problem());
@@ -146,9 +147,9 @@ int group_seek(ClusterPort& brokers, const Output& output, const GroupSeekOption
     }
   }
   if (!options.execute) {
-    output.note(refusal.has_value()
-                    ? absl::StrCat("nothing was changed, and would not be: ", refusal->came_back)
-                    : "nothing was changed; --execute does it");
+    output.note(refusal.has_value() ? absl::StrCat("nothing was changed, and would not be: ",
+                                                   escape_text(refusal->came_back))
+                                    : "nothing was changed; --execute does it");
   }
   return tally.exit();
 }

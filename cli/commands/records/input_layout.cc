@@ -94,12 +94,14 @@ InputLayout::InputLayout(std::string_view layout) {
       before += layout[i];
     }
   }
+  ends_in_crlf_ = before.ends_with("\r\n");
   // Lines come without their line breaks.
   while (!before.empty() && (before.back() == '\n' || before.back() == '\r')) before.pop_back();
   pieces_.push_back({0, before});
 }
 
 std::optional<InputRecord> InputLayout::read(std::string_view line) const {
+  if (ends_in_crlf_ && line.ends_with('\r')) line.remove_suffix(1);
   InputRecord record;
   if (pieces_.size() == 1) {  // no layout
     record.value = std::string(line);

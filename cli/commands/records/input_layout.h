@@ -35,6 +35,7 @@ class InputLayout {
     std::string before;  // what stands before it
   };
   std::vector<Piece> pieces_;
+  bool ends_in_crlf_ = false;
 };
 
 }  // namespace barnabas::cli

@@ -174,13 +174,15 @@ int produce(std::istream& in, const Output& output, const ProduceOptions& option
 
   const auto start = SteadyClock::now();
   auto next_word = start + kProgressEvery;
+  LineReader reader(in,
+                    options.layout.empty() ? LineReader::Mode::kText : LineReader::Mode::kExact);
   uint64_t lines = 0;
   uint64_t misfit = 0;  // the line that is none of ours
   {
     Sender sender(handle, options, tally);
     std::optional<Pace> pace;
     if (options.rate.has_value()) pace.emplace(*options.rate);
-    for (std::string line; next_line(handle, in, line);) {
+    for (std::string line; next_line(handle, reader, line);) {
       ++lines;
       if (pace.has_value()) pace->wait(handle);
       if (!sender.send(line)) {
@@ -215,6 +217,12 @@ int produce(std::istream& in, const Output& output, const ProduceOptions& option
                         absl::StrCat("stdin could not be read behind line ", lines),
                         "it is a directory, or what it lies on fails",
                         "the lines behind that once more, from a file that can be read"});
+  }
+  if (!reader.status().ok()) {
+    return output.fail({tally.acked > 0 ? ExitCode::kPartial : ExitCode::kFailed, tried,
+                        std::string(reader.status().message()),
+                        "the file is cut off, or it is binary data",
+                        "save it as UTF-8, or send its exact bytes with -f %v"});
   }
   if (tally.acked == tally.sent) return 0;
   Problem problem = kafka_problem(tally.first_error, tried, options.stream);

@@ -1,0 +1,275 @@
+#include "cli/kafka_tools/offsets_csv.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "cli/framework/text_input.h"
+#include "common/escape.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+constexpr std::string_view kCsvDelimiters = ",;\t|";
+constexpr size_t kMaxQuotedValue = 80;  // bytes of a wrong value that an error shows
+
+struct CsvField {
+  std::string text;
+  bool quoted = false;
+};
+
+struct CsvRow {
+  int line = 0;
+  std::vector<CsvField> fields;  // without empty ones at the end; never empty
+};
+
+// Positions of the columns in a row.
+struct CsvColumns {
+  std::optional<size_t> group;
+  size_t topic = 0;
+  size_t partition = 1;
+  size_t offset = 2;
+};
+
+absl::Status csv_error(int line, const std::string& cause) {
+  return absl::InvalidArgumentError(absl::StrCat("line ", line, ": ", cause));
+}
+
+std::string quoted_value(const std::string& text) {
+  return "'" + escape_text(text.substr(0, kMaxQuotedValue)) + "'";
+}
+
+// Apostrophes are skipped so that "=a" and "'=a" stay different after one is added.
+bool looks_like_formula(std::string_view name) {
+  const size_t at = name.find_first_not_of("' \n");
+  return at != std::string_view::npos &&
+         std::string_view("=+-@").find(name[at]) != std::string_view::npos;
+}
+
+std::string name_in(const CsvField& field) {
+  const bool guarded = field.text.starts_with('\'') && looks_like_formula(field.text);
+  return unescape_bytes(std::string_view(field.text).substr(guarded ? 1 : 0));
+}
+
+// Removes spaces and no-break spaces from both ends.
+std::string_view trim_blanks(std::string_view text) {
+  for (size_t before = 0; before != text.size();) {
+    before = text.size();
+    for (const std::string_view blank : {" ", "\t", "\xc2\xa0"}) {
+      while (text.starts_with(blank)) text.remove_prefix(blank.size());
+      while (text.ends_with(blank)) text.remove_suffix(blank.size());
+    }
+  }
+  return text;
+}
+
+// Takes one field off `text`, up to the delimiter or line feed after it. Nothing if its quotes are
+// unbalanced.
+std::optional<CsvField> take_csv_field(std::string_view& text, char delimiter) {
+  const auto take_plain = [&] {
+    const std::string_view plain = text.substr(0, text.find_first_of(std::string{delimiter, '\n'}));
+    text.remove_prefix(plain.size());
+    return trim_blanks(plain);
+  };
+  while (text.starts_with(' ')) text.remove_prefix(1);
+  if (!text.starts_with('"')) return CsvField{std::string(take_plain())};
+  CsvField field{.text = "", .quoted = true};
+  for (;;) {
+    const size_t end = text.find('"', 1);
+    if (end == std::string_view::npos) return std::nullopt;
+    field.text += text.substr(1, end - 1);
+    text.remove_prefix(end + 1);
+    if (!text.starts_with('"')) break;
+    field.text += '"';
+  }
+  if (!take_plain().empty()) return std::nullopt;
+  return field;
+}
+
+absl::StatusOr<std::vector<CsvRow>> split_csv(std::string_view text, char delimiter) {
+  std::vector<CsvRow> rows;
+  for (int line = 1; !text.empty(); ++line) {
+    CsvRow row{line, {}};
+    for (bool more = true; more;) {
+      auto field = take_csv_field(text, delimiter);
+      if (!field.has_value()) return csv_error(line, "a quoted field does not end with a quote");
+      line += static_cast<int>(std::count(field->text.begin(), field->text.end(), '\n'));
+      row.fields.push_back(*std::move(field));
+      more = text.starts_with(delimiter);
+      if (!text.empty()) text.remove_prefix(1);
+    }
+    while (!row.fields.empty() && row.fields.back().text.empty()) row.fields.pop_back();
+    if (!row.fields.empty()) rows.push_back(std::move(row));
+  }
+  return rows;
+}
+
+std::optional<CsvColumns> header_columns(const CsvRow& row) {
+  const auto find = [&](std::initializer_list<const char*> titles) -> std::optional<size_t> {
+    for (size_t i = 0; i < row.fields.size(); ++i) {
+      const std::string title = absl::StrReplaceAll(absl::AsciiStrToLower(row.fields[i].text),
+                                                    {{" ", ""}, {"-", ""}, {"_", ""}, {"#", ""}});
+      if (std::find(titles.begin(), titles.end(), title) != titles.end()) return i;
+    }
+    return std::nullopt;
+  };
+  const auto partition = find({"partition"});
+  if (!partition.has_value()) return std::nullopt;
+  const auto topic = find({"topic"});
+  const auto offset = find({"offset", "newoffset"});
+  if (!topic.has_value() || !offset.has_value()) return std::nullopt;
+  const auto group = find({"group", "groupid", "consumergroup"});
+  // An unknown column may hold the group. Ignoring it would reset one group to another's offsets.
+  const auto titled = std::count_if(row.fields.begin(), row.fields.end(),
+                                    [](const CsvField& field) { return !field.text.empty(); });
+  if (!group.has_value() && titled > 3) return std::nullopt;
+  return CsvColumns{group, *topic, *partition, *offset};
+}
+
+// For a file without a header. Empty columns on the left are skipped.
+absl::StatusOr<CsvColumns> positional_columns(const CsvRow& row) {
+  size_t first = 0;
+  while (row.fields[first].text.empty() && !row.fields[first].quoted) ++first;
+  const size_t count = row.fields.size() - first;
+  if (count == 3) return CsvColumns{std::nullopt, first, first + 1, first + 2};
+  if (count == 4) return CsvColumns{first, first + 1, first + 2, first + 3};
+  return csv_error(row.line,
+                   absl::StrCat("expected topic,partition,offset or group,topic,partition,offset, "
+                                "but found ",
+                                count, count == 1 ? " field" : " fields", ", starting with ",
+                                quoted_value(row.fields[first].text)));
+}
+
+absl::Status add_row(const CsvRow& row, const CsvColumns& columns, ResetPlan& plan) {
+  const auto field = [&](size_t at) {
+    return at < row.fields.size() ? row.fields[at] : CsvField{};
+  };
+  const auto wrong = [&](const char* column, size_t at, const char* expected) {
+    return csv_error(row.line, absl::StrCat("the ", column, " ", quoted_value(field(at).text),
+                                            " is not ", expected));
+  };
+  const auto partition = parse_whole_number(field(columns.partition).text);
+  if (!partition.has_value() || *partition < 0 || *partition > INT32_MAX) {
+    return wrong("partition", columns.partition, "a number from 0 to 2147483647");
+  }
+  const auto offset = parse_whole_number(field(columns.offset).text);
+  if (!offset.has_value()) {
+    return wrong("offset", columns.offset, "a whole number; write digits only, such as 1200");
+  }
+  const std::string topic(trim_blanks(name_in(field(columns.topic))));
+  if (topic.empty()) return csv_error(row.line, "the topic is missing");
+  std::optional<std::string> group;
+  if (columns.group.has_value()) group = name_in(field(*columns.group));
+  const auto [entry, is_new] =
+      plan.rows[group].insert({{topic, static_cast<int32_t>(*partition)}, *offset});
+  if (is_new || entry->second == *offset) return absl::OkStatus();
+  return csv_error(row.line, absl::StrCat("an earlier line sets ", escape_text(topic), "-",
+                                          *partition, " to ", entry->second, ", not ", *offset));
+}
+
+// A comment, Excel's "sep=;", or the warning that Kafka's tool prints into its export.
+bool is_remark(const CsvRow& row) {
+  const CsvField& first = row.fields.front();
+  return !first.quoted && (first.text.starts_with('#') || first.text.starts_with("sep=") ||
+                           first.text.starts_with("Warn: "));
+}
+
+// Whether the row ends in two numbers, as data does and a title does not.
+bool ends_in_numbers(const CsvRow& row) {
+  return row.fields.size() >= 3 &&
+         std::all_of(row.fields.end() - 2, row.fields.end(), [](const CsvField& field) {
+           return parse_whole_number(field.text).has_value();
+         });
+}
+
+absl::StatusOr<ResetPlan> parse_with(std::string_view text, char delimiter) {
+  const auto rows = split_csv(text, delimiter);
+  if (!rows.ok()) return rows.status();
+  // Lines above a header are titles.
+  auto row = std::find_if(rows->begin(), rows->end(), [](const CsvRow& each) {
+    return ends_in_numbers(each) || header_columns(each).has_value();
+  });
+  if (row == rows->end() || ends_in_numbers(*row)) row = rows->begin();
+  ResetPlan plan;
+  std::optional<CsvColumns> header;
+  int numeric_topic_line = 0;
+  for (; row != rows->end(); ++row) {
+    if (const auto columns = header_columns(*row)) {
+      header = columns;
+      continue;
+    }
+    if (is_remark(*row) && !ends_in_numbers(*row)) continue;
+    const auto columns =
+        header.has_value() ? absl::StatusOr<CsvColumns>(*header) : positional_columns(*row);
+    if (!columns.ok()) return columns.status();
+    // "#orders,0,5" is a comment; "#group,orders,0,5" has a valid group id.
+    if (is_remark(*row) && columns->group != 0) continue;
+    if (absl::Status status = add_row(*row, *columns, plan); !status.ok()) return status;
+    if (!header.has_value() && columns->group.has_value() &&
+        parse_whole_number(row->fields[columns->topic].text).has_value()) {
+      numeric_topic_line = row->line;
+    }
+  }
+  // "orders,0,1,200" among rows of three fields is not group "orders" and topic "0".
+  if (numeric_topic_line != 0 && plan.rows.contains(std::nullopt)) {
+    return csv_error(numeric_topic_line,
+                     "found 4 fields where other lines have 3; write the offset without a comma");
+  }
+  return plan;
+}
+
+}  // namespace
+
+Offsets ResetPlan::offsets_of(const std::string& group) const {
+  Offsets out;
+  for (const auto& key : {std::optional(group), std::optional<std::string>()}) {
+    if (const auto found = rows.find(key); found != rows.end()) {
+      out.insert(found->second.begin(), found->second.end());
+    }
+  }
+  return out;
+}
+
+std::string csv_name(std::string_view name) {
+  std::string field = escape_reversibly(name, "\n");
+  if (looks_like_formula(field)) field.insert(0, 1, '\'');
+  if (!field.empty() && field.find_first_of(",;|\"#\n \xa0") == std::string::npos) return field;
+  return "\"" + absl::StrReplaceAll(field, {{"\"", "\"\""}}) + "\"";
+}
+
+absl::StatusOr<ResetPlan> parse_reset_plan(std::string_view text) {
+  std::string delimiters(kCsvDelimiters);
+  std::stable_sort(delimiters.begin(), delimiters.end(), [&](char a, char b) {
+    return std::count(text.begin(), text.end(), a) > std::count(text.begin(), text.end(), b);
+  });
+  // The most frequent delimiter is the likeliest, so its error is the one to report.
+  auto likeliest = parse_with(text, delimiters[0]);
+  if (likeliest.ok() && !likeliest->rows.empty()) return likeliest;
+  for (const char delimiter : delimiters.substr(1)) {
+    if (auto plan = parse_with(text, delimiter); plan.ok() && !plan->rows.empty()) return plan;
+  }
+  return likeliest;
+}
+
+absl::StatusOr<ResetPlan> read_reset_plan(const std::string& file) {
+  const auto text = read_text_file(file);
+  if (!text.ok()) return text.status();
+  auto plan = parse_reset_plan(*text);
+  if (plan.ok()) return plan;
+  return absl::InvalidArgumentError(absl::StrCat(file, ", ", plan.status().message()));
+}
+
+std::optional<int64_t> parse_whole_number(std::string_view text) {
+  text = trim_blanks(text);
+  if (text.ends_with(".0") || text.ends_with(".00")) text = text.substr(0, text.rfind('.'));
+  int64_t number = 0;
+  if (!absl::SimpleAtoi(absl::string_view(text.data(), text.size()), &number)) return std::nullopt;
+  return number;
+}
+
+}  // namespace barnabas::cli::kafka_tools

@@ -1,0 +1,42 @@
+// The CSV files of kafka-consumer-groups --reset-offsets --export and --from-file.
+//
+// A row is topic,partition,offset or group,topic,partition,offset. On export, a name that a
+// spreadsheet would run as a formula gets a leading apostrophe, and control characters other than
+// line feeds become \xNN. Import reverses both.
+
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "client/cluster_port.h"
+
+namespace barnabas::cli::kafka_tools {
+
+using Offsets = std::map<client::TopicPartition, int64_t>;
+
+struct ResetPlan {
+  // Rows without a group are under nullopt.
+  std::map<std::optional<std::string>, Offsets> rows;
+
+  // The rows of this group, and those without a group.
+  Offsets offsets_of(const std::string& group) const;
+};
+
+// A group or topic name as one field.
+std::string csv_name(std::string_view name);
+
+// `text` has LF line endings. An error begins with "line N: ".
+absl::StatusOr<ResetPlan> parse_reset_plan(std::string_view text);
+absl::StatusOr<ResetPlan> read_reset_plan(const std::string& file);
+
+// A decimal integer, also with blanks around it or as a spreadsheet formats it: 12.0, 12.00.
+// "1.000" is rejected, because it may mean one or a thousand.
+std::optional<int64_t> parse_whole_number(std::string_view text);
+
+}  // namespace barnabas::cli::kafka_tools
