@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "common/grpc/grpc_bundle.h"
@@ -11,12 +12,19 @@
 namespace barnabas {
 namespace {
 
-// Addresses in numbers go past gRPC's name resolver.
-std::string target(const Endpoint& to) {
-  const auto numeric = numeric_address(to);
-  if (!numeric.has_value()) return absl::StrCat("dns:///", to_string(to));
-  return absl::StrCat(numeric->family() == AF_INET6 ? "ipv6:" : "ipv4:",
-                      to_string(numeric->endpoint()));
+// A target has one address family. If there is an IPv6 address, the IPv4 ones are mapped into it.
+std::string target(const std::vector<SocketAddress>& addresses) {
+  const auto is_ipv6 = [](const SocketAddress& address) {
+    return address.endpoint().host.find(':') != std::string::npos;
+  };
+  const bool any_ipv6 = std::any_of(addresses.begin(), addresses.end(), is_ipv6);
+  std::string text = any_ipv6 ? "ipv6:" : "ipv4:";
+  for (const SocketAddress& address : addresses) {
+    Endpoint endpoint = address.endpoint();
+    if (any_ipv6 && !is_ipv6(address)) endpoint.host.insert(0, "::ffff:");
+    absl::StrAppend(&text, &address == addresses.data() ? "" : ",", to_string(endpoint));
+  }
+  return text;
 }
 
 int milliseconds_of(Duration time) {
@@ -63,7 +71,8 @@ Close meaning(const grpc::Status& status, bool opened) {
 }  // namespace
 
 GrpcClientStream::GrpcClientStream(std::shared_ptr<GrpcQueue> queue, const GrpcOptions& options,
-                                   Executor& loop, const Endpoint& to, Channel channel)
+                                   Executor& loop, const std::vector<SocketAddress>& to,
+                                   Channel channel)
     : GrpcStream(queue, options, loop),
       channel_(grpc::CreateCustomChannel(target(to), grpc::InsecureChannelCredentials(),
                                          arguments(options, channel))) {

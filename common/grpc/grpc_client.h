@@ -3,15 +3,17 @@
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include "common/grpc/grpc_stream.h"
+#include "common/net/socket_address.h"
 
 namespace barnabas {
 
 class GrpcClientStream final : public GrpcStream {
  public:
   GrpcClientStream(std::shared_ptr<GrpcQueue> queue, const GrpcOptions& options, Executor& loop,
-                   const Endpoint& to, Channel channel);
+                   const std::vector<SocketAddress>& to, Channel channel);
 
   void connect(LinkSink& to_tell);
   void cancel() override { context_.TryCancel(); }

@@ -9,6 +9,7 @@
 
 #include "common/grpc/grpc_client.h"
 #include "common/grpc/grpc_server.h"
+#include "common/grpc/resolving_link.h"
 #include "common/log_limit.h"
 #include "common/mutex.h"
 #include "common/net/tcp.h"
@@ -39,6 +40,7 @@ struct GrpcTransport::Shared {
   WatchedMethods watched;
   std::vector<grpc::Service*> services;
   TcpTransport prober;
+  Resolver resolver;
 
   Mutex mutex;
   std::shared_ptr<GrpcQueue> client_queue GUARDED_BY(mutex);
@@ -77,20 +79,26 @@ absl::StatusOr<std::unique_ptr<Listening>> GrpcTransport::listen(const Endpoint&
 }
 
 LinkPtr GrpcTransport::dial(const Endpoint& to, Channel channel, Executor& loop, LinkSink& sink) {
-  std::shared_ptr<GrpcClientStream> stream;
-  {
-    MutexLock lock(shared_->mutex);
-    if (shared_->client_queue == nullptr) {
-      shared_->client_queue =
-          std::make_shared<GrpcQueue>(std::make_unique<grpc::CompletionQueue>(), "grpc-client");
+  auto connect = [shared = shared_.get(), to, channel, &loop,
+                  &sink](const std::vector<SocketAddress>& addresses) -> LinkPtr {
+    std::shared_ptr<GrpcClientStream> stream;
+    {
+      MutexLock lock(shared->mutex);
+      if (shared->client_queue == nullptr) {
+        shared->client_queue =
+            std::make_shared<GrpcQueue>(std::make_unique<grpc::CompletionQueue>(), "grpc-client");
+      }
+      stream = std::make_shared<GrpcClientStream>(shared->client_queue, shared->options, loop,
+                                                  addresses, channel);
+      std::erase_if(shared->streams, [](const auto& weak) { return weak.expired(); });
+      shared->streams.push_back(stream);
     }
-    stream = std::make_shared<GrpcClientStream>(shared_->client_queue, shared_->options, loop, to,
-                                                channel);
-    std::erase_if(shared_->streams, [](const auto& weak) { return weak.expired(); });
-    shared_->streams.push_back(stream);
-  }
-  stream->connect(sink);
-  return std::make_unique<GrpcLink>(std::move(stream), Endpoint{}, to);
+    stream->connect(sink);
+    return std::make_unique<GrpcLink>(std::move(stream), Endpoint{}, to);
+  };
+  if (const auto numeric = numeric_address(to)) return connect({*numeric});
+  return std::make_unique<ResolvingLink>(shared_->resolver, to, loop, sink,
+                                         shared_->options.max_queued_bytes, std::move(connect));
 }
 
 void GrpcTransport::probe(const Endpoint& to, Executor& loop, ProbeDone done) {

@@ -1,6 +1,7 @@
 // Host names to addresses without blocking a loop: getaddrinfo runs on a few threads, each started
 // by the first name that needs it. A name whose servers are silent keeps one of them busy, however
-// often it is asked for; the others take what comes.
+// often it is asked for; the others take what comes. While DNS is slow, a name that resolved
+// before yields its last addresses, so that a reconnect does not outlast the session timeout.
 
 #pragma once
 
@@ -29,8 +30,10 @@ class Resolver {
 
   explicit Resolver(LookUp look_up = look_up_addresses) : look_up_(std::move(look_up)) {}
 
-  // Calls `done` on `executor`, never from inside. Thread-safe.
-  void resolve(const Endpoint& endpoint, Executor& executor, Done done);
+  // Calls `done` on `executor`, never from inside. Thread-safe. Returns an id for cancel().
+  uint64_t resolve(const Endpoint& endpoint, Executor& executor, Done done);
+  // The look-up no longer posts to the request's executor. What is already scheduled there runs.
+  void cancel(uint64_t request);
 
  private:
   struct Thread {
@@ -38,12 +41,20 @@ class Resolver {
     bool busy = false;
   };
 
+  struct Waiter {
+    uint64_t request;
+    Executor* executor;
+    Done done;
+  };
+
   void work(size_t thread);  // until no name is left
 
   const LookUp look_up_;
   Mutex mutex_;
   // Who waits for a name that is being looked up.
-  std::map<Endpoint, std::vector<std::pair<Executor*, Done>>> waiting_ GUARDED_BY(mutex_);
+  std::map<Endpoint, std::vector<Waiter>> waiting_ GUARDED_BY(mutex_);
+  std::map<Endpoint, std::vector<SocketAddress>> last_known_ GUARDED_BY(mutex_);
+  uint64_t last_request_ GUARDED_BY(mutex_) = 0;
   std::deque<Endpoint> next_ GUARDED_BY(mutex_);
   std::array<Thread, 4> threads_ GUARDED_BY(mutex_);
 };

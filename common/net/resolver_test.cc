@@ -44,5 +44,24 @@ TEST(Resolver, OtherNamesDoNotWaitBehindOneThatTakesLong) {
   EXPECT_LE(slow_lookups, 2);
 }
 
+TEST(Resolver, AKnownNameYieldsItsLastAddressesWhileDnsHangs) {
+  EventLoop loop;
+  absl::Notification recovered;
+  std::atomic<int> lookups = 0;
+  Resolver resolver([&](const Endpoint&) -> Resolver::Addresses {
+    if (++lookups > 1) recovered.WaitForNotification();
+    return std::vector<SocketAddress>{*numeric_address({"127.0.0.7", 1})};
+  });
+  for (int i = 0; i < 2; ++i) {
+    std::string host;
+    resolver.resolve({"name", 1}, loop, [&](const Resolver::Addresses& found) {
+      host = found->at(0).endpoint().host;
+    });
+    loop.run_until([&] { return !host.empty(); }, loop.now() + std::chrono::seconds(30));
+    EXPECT_EQ(host, "127.0.0.7");
+  }
+  recovered.Notify();
+}
+
 }  // namespace
 }  // namespace barnabas
