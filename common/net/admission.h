@@ -5,6 +5,7 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,8 +22,9 @@ class Admission : public std::enable_shared_from_this<Admission> {
   explicit Admission(const TcpOptions& options)
       : max_(options.max_connections),
         max_per_ip_(options.max_connections_per_ip),
+        max_by_ip_(options.max_connections_by_ip),
         reserved_(options.reserved_connections),
-        frames_(options.max_unfinished_bytes) {}
+        frames_(options.max_unfinished_bytes, options.max_unfinished_bytes_per_ip) {}
 
   class Ticket {
    public:
@@ -36,6 +38,10 @@ class Admission : public std::enable_shared_from_this<Admission> {
     }
     // What all who were admitted share; nullptr without an admission.
     FrameMemory* frames() const { return from_ == nullptr ? nullptr : &from_->frames_; }
+    void count(uint64_t TcpStats::* event) const {
+      MutexLock lock(from_->mutex_);
+      ++(from_->stats_.*event);
+    }
 
    private:
     std::shared_ptr<Admission> from_;
@@ -46,13 +52,17 @@ class Admission : public std::enable_shared_from_this<Admission> {
   std::optional<Ticket> admit(const std::string& ip, Channel channel, const char*& limit) {
     MutexLock lock(mutex_);
     if (count_ >= max_ + (channel == Channel::kKafka ? 0 : reserved_)) {
+      ++stats_.over_max_connections;
       limit = "max.connections, or that of open files,";
       return std::nullopt;
     }
     size_t& of_ip = by_ip_[ip];
-    if (of_ip >= max_per_ip_) {
+    const auto own = max_by_ip_.find(ip);
+    if (of_ip >= (own == max_by_ip_.end() ? max_per_ip_ : own->second)) {
+      ++stats_.over_max_connections_per_ip;
       if (of_ip == 0) by_ip_.erase(ip);
-      limit = "max.connections.per.ip";
+      limit =
+          own == max_by_ip_.end() ? "max.connections.per.ip" : "max.connections.per.ip.overrides";
       return std::nullopt;
     }
     ++of_ip;
@@ -65,6 +75,12 @@ class Admission : public std::enable_shared_from_this<Admission> {
     return count_;
   }
 
+  TcpStats stats() {
+    MutexLock lock(mutex_);
+    stats_.unfinished_bytes = frames_.held_bytes();
+    return stats_;
+  }
+
  private:
   void leave(const std::string& ip) {
     MutexLock lock(mutex_);
@@ -75,9 +91,11 @@ class Admission : public std::enable_shared_from_this<Admission> {
 
   const size_t max_;
   const size_t max_per_ip_;
+  const std::map<std::string, size_t> max_by_ip_;
   const size_t reserved_;
   FrameMemory frames_;
   Mutex mutex_;
+  TcpStats stats_ GUARDED_BY(mutex_);
   size_t count_ GUARDED_BY(mutex_) = 0;
   absl::flat_hash_map<std::string, size_t> by_ip_ GUARDED_BY(mutex_);
 };

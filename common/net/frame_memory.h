@@ -1,14 +1,18 @@
-// Memory for large frames that have begun to arrive, over all accepted connections.
+// The budget for partly received frames, shared by all accepted connections.
 //
-// A frame gets room for all of its length or waits, so that nobody holds a part while waiting for
-// the rest. Ordinary frames and huge ones have half of the limit each: a few peers that announce
-// 100 MiB and fall silent hold up no usual request. A frame that is alone in its half always has
-// room. Thread-safe.
+// A frame is charged for the bytes that have arrived, never for the length that it declares.
+// Ordinary frames and huge ones have separate pools of half the limit each, and one address may
+// fill only its share of a pool. Frames that each hold a part could wait for each other forever,
+// so one frame per pool may overdraw until it is complete. Thread-safe.
 
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
+
 #include <array>
 #include <cstddef>
+#include <cstdint>
+#include <string>
 
 #include "common/mutex.h"
 
@@ -19,29 +23,40 @@ class FrameMemory {
   // Twice what Kafka's producers send at most, unless they are told otherwise.
   static constexpr size_t kOrdinaryBytes = size_t{2} << 20;
 
-  explicit FrameMemory(size_t limit) : half_(limit / 2) {}
+  // What one frame holds. Only FrameMemory changes it.
+  struct Charge {
+    size_t bytes = 0;
+    bool huge = false;
+    bool overdraws = false;
+    uint64_t refusals_seen = 0;
+  };
 
-  // False: not now.
-  bool take(size_t length) EXCLUDES(mutex_) {
-    MutexLock lock(mutex_);
-    size_t& taken = taken_like(length);
-    if (taken > 0 && taken + length > half_) return false;
-    taken += length;
-    return true;
-  }
-  void give_back(size_t length) EXCLUDES(mutex_) {
-    MutexLock lock(mutex_);
-    taken_like(length) -= length;
-  }
+  FrameMemory(size_t limit, size_t limit_per_ip)
+      : pool_limit_(limit / 2), share_limit_(limit_per_ip / 2) {}
+
+  // Raises the charge of a frame of `length` bytes to `bytes`. False: try again later.
+  bool grow(Charge& charge, const std::string& ip, size_t length, size_t bytes) EXCLUDES(mutex_);
+  void release(Charge& charge, const std::string& ip) EXCLUDES(mutex_);
+  // Whether a frame was refused since the last call that could use what `charge` holds.
+  bool blocks_others(Charge& charge, const std::string& ip) EXCLUDES(mutex_);
+  size_t held_bytes() EXCLUDES(mutex_);
 
  private:
-  size_t& taken_like(size_t length) REQUIRES(mutex_) {
-    return taken_[length > kOrdinaryBytes ? 1 : 0];
-  }
+  struct Usage {
+    size_t bytes = 0;
+    uint64_t last_refusal = 0;  // a value of refusals_
+  };
+  struct Pool {
+    Usage total;
+    absl::flat_hash_map<std::string, Usage> by_ip;  // only addresses that hold something
+    bool overdrawn = false;
+  };
 
-  const size_t half_;
+  const size_t pool_limit_;
+  const size_t share_limit_;
   Mutex mutex_;
-  std::array<size_t, 2> taken_ GUARDED_BY(mutex_) = {};
+  std::array<Pool, 2> pools_ GUARDED_BY(mutex_);  // ordinary, huge
+  uint64_t refusals_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace barnabas

@@ -43,6 +43,8 @@ class FrameReader {
 
   // The length of the incomplete frame; 0 between frames.
   size_t unfinished() const { return inside_ ? length_ : 0; }
+  // How much of it has arrived.
+  size_t received() const { return inside_ ? have_ : 0; }
   size_t limit() const { return limit_; }
   // The length that was refused.
   int32_t refused_length() const { return refused_length_; }

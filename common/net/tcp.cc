@@ -31,6 +31,7 @@ TcpTransport::TcpTransport(TcpOptions options) : shared_(std::make_unique<Shared
 TcpTransport::~TcpTransport() = default;
 
 size_t TcpTransport::connections() const { return shared_->admission->count(); }
+TcpStats TcpTransport::stats() const { return shared_->admission->stats(); }
 
 absl::StatusOr<std::unique_ptr<Listening>> TcpTransport::listen(const Endpoint& at,
                                                                 std::vector<Channel> channels,

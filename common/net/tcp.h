@@ -6,7 +6,10 @@
 
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <memory>
+#include <string>
 
 #include "common/transport.h"
 
@@ -19,8 +22,14 @@ struct TcpOptions {
   // For accepted links: frames above 64 KiB that are on their way in, together (frame_memory.h). A
   // link that finds no room is not read until there is.
   size_t max_unfinished_bytes = size_t{1} << 30;
-  // One that has room and falls silent is closed(kTimeout) after once or twice this time.
-  Duration unfinished_timeout = std::chrono::seconds(30);
+  size_t max_unfinished_bytes_per_ip = SIZE_MAX;
+  // For accepted links, closed(kTimeout); 0: never. The first limits how long the peer takes to
+  // send one frame, the second how long it reads nothing of what is queued for it.
+  Duration receive_timeout = std::chrono::minutes(1);
+  Duration send_timeout = std::chrono::minutes(2);
+  // How often those are checked. A link that holds memory which others wait for must deliver
+  // 16 KiB in this time, or it is closed too.
+  Duration progress_interval = std::chrono::seconds(2);
   // send() returns false while more than this is queued on one link.
   size_t max_queued_bytes = 64 * 1024 * 1024;
   // For dialled links: how long one address may take; closed(kTimeout) when none has answered. To
@@ -34,11 +43,23 @@ struct TcpOptions {
   // listeners.
   size_t max_connections = 100000;
   size_t max_connections_per_ip = 100000;
+  std::map<std::string, size_t> max_connections_by_ip;  // overrides, by numeric address
   // So many more than max_connections on listeners that are meant for brokers: those whose first
   // channel is not kKafka.
   size_t reserved_connections = 0;
   // How long a probe waits before it says "unknown".
   Duration probe_timeout = std::chrono::milliseconds(300);
+};
+
+// How often the limits on accepted links took effect.
+struct TcpStats {
+  uint64_t over_max_connections = 0;
+  uint64_t over_max_connections_per_ip = 0;
+  uint64_t receive_timeouts = 0;
+  uint64_t send_timeouts = 0;
+  uint64_t stalled_with_memory = 0;
+  uint64_t memory_waits = 0;
+  size_t unfinished_bytes = 0;  // held now
 };
 
 class TcpTransport final : public Transport {
@@ -55,6 +76,7 @@ class TcpTransport final : public Transport {
 
   // Accepted links that are open now.
   size_t connections() const;
+  TcpStats stats() const;
 
  private:
   struct Shared;

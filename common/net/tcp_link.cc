@@ -10,6 +10,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "common/log_limit.h"
@@ -22,6 +23,8 @@ constexpr size_t kBytesPerTurn = 1024 * 1024;
 // And after so many frames: small requests are much work for few bytes.
 constexpr int kFramesPerTurn = 256;
 constexpr Duration kAskForMemoryAgain = std::chrono::milliseconds(10);
+// Per TcpOptions::progress_interval. A peer that delivers less counts as stalled.
+constexpr size_t kLeastProgressBytes = size_t{16} << 10;
 
 void set_socket_options(int socket) {
   const int on = 1;
@@ -29,9 +32,10 @@ void set_socket_options(int socket) {
   ::setsockopt(socket, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 }
 
-bool has_unread_bytes(int socket) {
+// `queue` is FIONREAD (received and not read) or TIOCOUTQ (written and not acknowledged).
+size_t bytes_in_kernel(int socket, unsigned queue) {
   int count = 0;
-  return ::ioctl(socket, FIONREAD, &count) == 0 && count > 0;
+  return ::ioctl(socket, queue, &count) == 0 ? static_cast<size_t>(count) : 0;
 }
 
 }  // namespace
@@ -99,6 +103,7 @@ TcpLink::~TcpLink() {
   loop_.cancel(connect_timer_);
   loop_.cancel(idle_timer_);
   loop_.cancel(close_timer_);
+  loop_.cancel(progress_timer_);
   give_memory_back();
   if (watch_ != nullptr) loop_.unwatch(watch_);
 }
@@ -180,13 +185,14 @@ void TcpLink::ready(uint32_t events) {
     flush();
     if (destroyed) return;
   }
+  watch_progress();
   in_loop_call_ = false;
   destroyed_ = nullptr;
 }
 
 void TcpLink::read_some() {
   if (sink_ != nullptr && muted_ && hung_up_ && unparsed_.empty() &&
-      !has_unread_bytes(socket_.get())) {
+      bytes_in_kernel(socket_.get(), FIONREAD) == 0) {
     return finish(Close::kPeer);
   }
   size_t taken = 0;
@@ -267,37 +273,87 @@ void TcpLink::read_later() {
 bool TcpLink::take_memory() {
   const size_t length = reader_.unfinished();
   FrameMemory* const memory = ticket_.frames();
-  if (length <= FrameReader::kFirstStep || memory_taken_ > 0 || memory == nullptr) return true;
-  loop_.cancel(frame_timer_);
-  if (memory->take(length)) {
-    memory_taken_ = length;
-    watch_frame();
-    return true;
+  if (length <= FrameReader::kFirstStep || memory == nullptr) return true;
+  const size_t arrived = reader_.received() + bytes_in_kernel(socket_.get(), FIONREAD);
+  // The first step is free, and so is the rest of a frame that has arrived in full.
+  if (arrived <= FrameReader::kFirstStep || arrived >= length) return true;
+  if (memory->grow(charge_, peer_.host, length, arrived)) return true;
+  if (!std::exchange(frame_progress_.waited_for_memory, true)) {
+    ticket_.count(&TcpStats::memory_waits);
   }
   static LogLimit limit(std::chrono::seconds(10));
   if (limit.admit(loop_.woke_at()).has_value()) {
     LOG(WARNING) << "a request of " << length << " bytes from " << peer_
-                 << " waits for memory: others that have not arrived whole fill their part of "
+                 << " waits for memory: partly received requests fill their part of "
                  << "queued.max.request.bytes=" << options_.max_unfinished_bytes
-                 << ". Usual cause: many large requests over slow networks; raise it if this stays";
+                 << " or of queued.max.request.bytes.per.ip. Usual cause: many large requests "
+                 << "over slow networks; raise the limits if this continues";
   }
-  frame_timer_ =
+  loop_.cancel(memory_timer_);
+  memory_timer_ =
       loop_.after(kAskForMemoryAgain, if_alive(self_, [](TcpLink& link) { link.ready(0); }));
   return false;
 }
 
 void TcpLink::give_memory_back() {
-  if (frame_timer_ != 0) loop_.cancel(std::exchange(frame_timer_, 0));
-  if (memory_taken_ > 0) ticket_.frames()->give_back(std::exchange(memory_taken_, 0));
+  frame_progress_ = {};
+  if (memory_timer_ != 0) loop_.cancel(std::exchange(memory_timer_, 0));
+  if (charge_.bytes > 0) ticket_.frames()->release(charge_, peer_.host);
 }
 
-void TcpLink::watch_frame() {
-  auto look = [since = loop_.now()](TcpLink& link) {
-    // While it is muted, the silence is ours.
-    if (link.muted_ || link.last_activity_ > since) return link.watch_frame();
-    link.finish(Close::kTimeout);
+void TcpLink::watch_progress() {
+  if (progress_timer_ != 0 || state_ != State::kOpen || ticket_.frames() == nullptr) return;
+  if (reader_.unfinished() == 0 && queue_.empty()) return;
+  progress_timer_ = loop_.after(options_.progress_interval, if_alive(self_, [](TcpLink& link) {
+                                  link.progress_timer_ = 0;
+                                  link.check_progress();
+                                }));
+}
+
+void TcpLink::check_progress() {
+  if (state_ != State::kOpen) return;
+  const auto exceeds = [](Duration time, Duration limit) {
+    return limit > Duration::zero() && time >= limit;
   };
-  frame_timer_ = loop_.after(options_.unfinished_timeout, if_alive(self_, look));
+  const size_t taken = written_ - bytes_in_kernel(socket_.get(), TIOCOUTQ);
+  const bool peer_reads = std::exchange(taken_by_peer_, taken) != taken || queue_.empty();
+  unread_for_ = peer_reads ? Duration::zero() : unread_for_ + options_.progress_interval;
+  if (exceeds(unread_for_, options_.send_timeout)) {
+    return close_slow_peer(&TcpStats::send_timeouts,
+                           "it read no response within socket.response.send.timeout.ms");
+  }
+  if (reader_.unfinished() > 0) {
+    const size_t received = reader_.received();
+    const size_t progress = received - std::exchange(frame_progress_.received, received);
+    const bool blocks_others = ticket_.frames()->blocks_others(charge_, peer_.host);
+    // If bytes pile up in the socket, or the link is muted, the delay is on this side.
+    const bool held_up =
+        muted_ || bytes_in_kernel(socket_.get(), FIONREAD) >=
+                      std::min(kLeastProgressBytes, reader_.unfinished() - received);
+    if (std::exchange(frame_progress_.checked, true) && !held_up) {
+      frame_progress_.spent += options_.progress_interval;
+      if (exceeds(frame_progress_.spent, options_.receive_timeout)) {
+        return close_slow_peer(&TcpStats::receive_timeouts,
+                               "a request was incomplete after socket.request.receive.timeout.ms");
+      }
+      if (blocks_others && progress < kLeastProgressBytes) {
+        return close_slow_peer(&TcpStats::stalled_with_memory,
+                               "its request stalled while others waited for its part of "
+                               "queued.max.request.bytes");
+      }
+    }
+  }
+  watch_progress();
+}
+
+void TcpLink::close_slow_peer(uint64_t TcpStats::* event, const char* reason) {
+  ticket_.count(event);
+  static LogLimit limit(std::chrono::seconds(1));
+  if (const auto held_back = limit.admit(loop_.woke_at())) {
+    LOG(WARNING) << "closing the slow connection from " << peer_ << ": " << reason << " ("
+                 << *held_back << " more since the last such line)";
+  }
+  finish(Close::kTimeout);
 }
 
 bool TcpLink::send(BufferChain frame) {
@@ -323,6 +379,8 @@ bool TcpLink::send(BufferChain frame) {
         break;
     }
     if (written > 0) last_activity_ = loop_.woke_at();
+    written_ += written;
+    watch_progress();
   }
   if (queue_.bytes() > options_.max_queued_bytes) over_limit_ = true;
   return !over_limit_;
@@ -335,6 +393,7 @@ void TcpLink::flush() {
     size_t written = 0;
     const SendQueue::Result result = queue_.flush(socket_.get(), written);
     if (written > 0) last_activity_ = loop_.woke_at();
+    written_ += written;
     if (result == SendQueue::Result::kBlocked) writable_ = false;
     if (result == SendQueue::Result::kError) {
       return finish(state_ == State::kClosing ? Close::kLocal : Close::kPeer);
@@ -374,6 +433,7 @@ void TcpLink::finish(Close why) {
   loop_.cancel(std::exchange(connect_timer_, 0));
   loop_.cancel(std::exchange(idle_timer_, 0));
   loop_.cancel(std::exchange(close_timer_, 0));
+  loop_.cancel(std::exchange(progress_timer_, 0));
   if (watch_ != nullptr) loop_.unwatch(std::exchange(watch_, nullptr));
   socket_.reset();
   queue_.clear();

@@ -63,7 +63,10 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   // For the incomplete frame. False: there is none now, and it is tried again in a moment.
   bool take_memory();
   void give_memory_back();
-  void watch_frame();
+  // Deadlines of accepted links. The timer runs only while a frame is partly received or sent.
+  void watch_progress();
+  void check_progress();
+  void close_slow_peer(uint64_t TcpStats::* event, const char* reason);
   void flush();  // within the loop's own calls: may end the link
   void finish(Close why);
   void finish_later(Close why);
@@ -92,8 +95,20 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   bool read_posted_ = false;
   FrameReader reader_;
   std::string unparsed_;  // received before mute() and not yet cut into frames
-  size_t memory_taken_ = 0;
-  TimerId frame_timer_ = 0;  // without memory: to ask again; with it: to see the frame get on
+  FrameMemory::Charge charge_;
+  TimerId memory_timer_ = 0;  // to ask for memory again
+
+  struct FrameProgress {
+    bool checked = false;  // the frame was already unfinished at the last check
+    bool waited_for_memory = false;
+    size_t received = 0;  // at that check
+    Duration spent{0};    // not counting time in which this side did not read
+  };
+  FrameProgress frame_progress_;
+  size_t written_ = 0;
+  size_t taken_by_peer_ = 0;  // of written_, at the last check
+  Duration unread_for_{0};
+  TimerId progress_timer_ = 0;
 
   bool writable_ = false;
   bool in_loop_call_ = false;  // answers wait for its end

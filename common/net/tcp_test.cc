@@ -208,19 +208,22 @@ class TcpWithLittleMemory : public Tcp {
  protected:
   static constexpr int32_t kLarge = 200'000;
 
-  void listen_for_one_large_frame(Duration patience = seconds(60)) {
+  void listen_for_one_large_frame(Duration progress_interval = seconds(60)) {
     TcpOptions options;
-    options.max_unfinished_bytes = size_t{3} * kLarge;
-    options.unfinished_timeout = patience;
+    options.max_unfinished_bytes = kLarge;
+    options.progress_interval = progress_interval;
     listen(options);
   }
-  // A connection that has room for a frame, and has sent one byte of it.
-  Fd begin_frame(int32_t length) {
+  // A connection that has sent the first `sent` bytes of a frame.
+  Fd begin_frame(int32_t length, size_t sent = 1) {
     Fd socket(raw_connection());
     char header[sizeof length];
     store_big_endian(header, length);
-    for (const std::string_view bytes : {std::string_view(header, sizeof header), {"x", 1}}) {
-      write_all(socket.get(), bytes);
+    write_all(socket.get(), {header, sizeof header});
+    for (size_t left = sent; left > 0;) {
+      const size_t step = std::min<size_t>(left, 30'000);
+      write_all(socket.get(), std::string(step, 'x'));
+      left -= step;
       // What is sent later has come, so this has been read.
       EXPECT_TRUE(arrives(send_frame(1)));
     }
@@ -242,21 +245,31 @@ class TcpWithLittleMemory : public Tcp {
   std::vector<std::unique_ptr<Accepted>> clients_;
 };
 
-TEST_F(TcpWithLittleMemory, LargeFramesWaitForAnUnfinishedOneAndSmallOnesDoNot) {
+TEST_F(TcpWithLittleMemory, ADeclaredLengthHoldsNoMemory) {
   listen_for_one_large_frame();
-  Fd unfinished = begin_frame(kLarge);
-  const std::string first = send_frame(kLarge), second = send_frame(kLarge);
+  std::vector<Fd> slow;
+  for (const int32_t length : {kLarge, kLarge, kLarge, 100'000'000, 100'000'000}) {
+    slow.push_back(begin_frame(length));
+  }
+  EXPECT_EQ(transport_->stats().unfinished_bytes, 0u);
+  EXPECT_TRUE(arrives(send_frame(kLarge)));
+  EXPECT_TRUE(arrives(send_frame(2 * FrameMemory::kOrdinaryBytes)));
+}
+
+TEST_F(TcpWithLittleMemory, LargeFramesWaitForReceivedBytesAndSmallOnesDoNot) {
+  listen_for_one_large_frame();
+  Fd unfinished = begin_frame(kLarge, kLarge - 1000);
+  const Fd waiting = begin_frame(kLarge, 90'000);
+  EXPECT_EQ(transport_->stats().memory_waits, 1u);
   EXPECT_TRUE(arrives(send_frame(FrameReader::kFirstStep)));
-  EXPECT_FALSE(arrives(first, milliseconds(100)));
   unfinished.reset();
-  EXPECT_TRUE(arrives(first));
-  EXPECT_TRUE(arrives(second));
+  EXPECT_TRUE(run([&] { return transport_->stats().unfinished_bytes == 90'000; }));
 }
 
 TEST_F(TcpWithLittleMemory, AHugeUnfinishedFrameHoldsUpNoOrdinaryOne) {
   listen_for_one_large_frame();
-  const Fd unfinished = begin_frame(100'000'000);
-  EXPECT_TRUE(arrives(send_frame(kLarge)));
+  const Fd unfinished = begin_frame(100'000'000, kLarge);
+  EXPECT_TRUE(arrives(send_frame(size_t{5} * kLarge)));
 }
 
 TEST_F(TcpWithLittleMemory, AFrameThatIsAloneMayBeLargerThanTheLimit) {
@@ -264,11 +277,53 @@ TEST_F(TcpWithLittleMemory, AFrameThatIsAloneMayBeLargerThanTheLimit) {
   EXPECT_TRUE(arrives(send_frame(size_t{5} * kLarge)));
 }
 
-TEST_F(TcpWithLittleMemory, WhoHoldsMemoryAndFallsSilentIsClosed) {
-  listen_for_one_large_frame(milliseconds(300));
-  const Fd unfinished = begin_frame(kLarge);
-  EXPECT_TRUE(arrives(send_frame(kLarge)));
+TEST_F(TcpWithLittleMemory, AStalledFrameIsClosedOnlyWhenAnotherNeedsItsMemory) {
+  listen_for_one_large_frame(milliseconds(50));
+  const Fd unfinished = begin_frame(kLarge, kLarge - 1000);
+  idle(milliseconds(200));
+  EXPECT_FALSE(accepted_[0]->sink.why.has_value());
+  const Fd waiting = begin_frame(kLarge, 90'000);
+  EXPECT_TRUE(run([&] { return accepted_[0]->sink.why == Close::kTimeout; }));
+  EXPECT_TRUE(run([&] { return transport_->stats().unfinished_bytes == 90'000; }));
+  EXPECT_EQ(transport_->stats().stalled_with_memory, 1u);
+}
+
+TEST_F(Tcp, TricklingBytesDoesNotExtendTheDeadlineOfAFrame) {
+  TcpOptions options;
+  options.progress_interval = milliseconds(20);
+  options.receive_timeout = milliseconds(100);
+  listen(options);
+  const Fd socket(raw_connection());
+  write_all(socket.get(), std::string_view("\x00\x00\x10\x00", 4));
+  ASSERT_TRUE(run([&] { return accepted_.size() == 1; }));
+  for (int i = 0; i < 1000 && !accepted_[0]->sink.why; ++i) {
+    write_all(socket.get(), "x");
+    idle(milliseconds(5));
+  }
   EXPECT_EQ(accepted_[0]->sink.why, Close::kTimeout);
+  EXPECT_EQ(transport_->stats().receive_timeouts, 1u);
+}
+
+TEST_F(Tcp, APeerThatReadsNothingIsClosed) {
+  TcpOptions options;
+  options.progress_interval = milliseconds(20);
+  options.send_timeout = milliseconds(100);
+  listen(options);
+  const Fd socket(raw_connection());
+  ASSERT_TRUE(run([&] { return accepted_.size() == 1; }));
+  accepted_[0]->link->send({Buffer::own(std::string(size_t{32} << 20, 'x'))});
+  EXPECT_TRUE(run([&] { return accepted_[0]->sink.why == Close::kTimeout; }));
+  EXPECT_EQ(transport_->stats().send_timeouts, 1u);
+}
+
+TEST_F(Tcp, AnOverrideReplacesTheLimitPerAddress) {
+  TcpOptions options;
+  options.max_connections_per_ip = 0;
+  options.max_connections_by_ip = {{"127.0.0.1", 2}};
+  listen(options);
+  const Fd first(raw_connection()), second(raw_connection()), third(raw_connection());
+  EXPECT_TRUE(run([&] { return transport_->stats().over_max_connections_per_ip == 1; }));
+  EXPECT_EQ(transport_->connections(), 2u);
 }
 
 TEST_F(Tcp, APortInUseNamesItsHolder) {
