@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 
 namespace barnabas {
@@ -86,6 +87,8 @@ void LightBroker::opened() {
     return send(message);
   }
   proto::Register* registration = message.mutable_register_();
+  (*registration->mutable_features())[metadata::kMetadataVersion].set_max(
+      metadata::kNewestMetadataVersion);
   registration->set_broker(options_.id);
   registration->set_incarnation(incarnation_);
   proto::Listener* listener = registration->add_listeners();

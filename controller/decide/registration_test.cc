@@ -211,9 +211,13 @@ TEST_F(RegistrationTest, WhatIsWrongWithARegistrationIsSaid) {
   EXPECT_EQ(code(nameless), ErrorCode::kInvalidRegistration);
 
   proto::Register newer = cluster_.command(4, {});
-  (*newer.mutable_features())[kMetadataVersion].set_min(2);
-  (*newer.mutable_features())[kMetadataVersion].set_max(3);
+  (*newer.mutable_features())[kMetadataVersion].set_min(kNewestMetadataVersion + 1);
+  (*newer.mutable_features())[kMetadataVersion].set_max(kNewestMetadataVersion + 2);
   EXPECT_EQ(code(newer), ErrorCode::kUnsupportedVersion);
+
+  proto::Register older = cluster_.command(4, {});
+  older.clear_features();
+  EXPECT_EQ(code(older), ErrorCode::kUnsupportedVersion);
 }
 
 }  // namespace

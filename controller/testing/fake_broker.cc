@@ -69,6 +69,7 @@ void FakeBroker::opened() {
   listener->set_host("broker" + std::to_string(identity_.id));
   listener->set_port(port_);
   registration->add_directories(identity_.directory.bytes());
+  (*registration->mutable_features())[metadata::kMetadataVersion].set_max(identity_.max_level);
   registration->set_last_epoch(identity_.last_epoch);
   registration->set_clean_stop(identity_.clean_stop);
   send(message);

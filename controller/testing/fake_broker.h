@@ -13,6 +13,7 @@
 #include "common/executor.h"
 #include "common/random.h"
 #include "common/transport.h"
+#include "metadata/feature_levels.h"
 #include "metadata/image.h"
 #include "proto/session.pb.h"
 
@@ -26,6 +27,7 @@ class FakeBroker final : private LinkSink {
     std::string cluster_id;
     int64_t last_epoch = -1;
     bool clean_stop = false;
+    int32_t max_level = metadata::kNewestMetadataVersion;
   };
   FakeBroker(Identity& identity, std::vector<Endpoint> controllers, uint16_t port, Executor& loop,
              Transport& transport, Random& random);

@@ -8,6 +8,7 @@
 #include "controller/decide/fencing.h"
 #include "controller/decide/partition_sweep.h"
 #include "controller/decide/registration.h"
+#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -58,6 +59,8 @@ proto::Register Cluster::command(int32_t broker, const Start& how) {
     last_epochs_[broker] = -1;
   }
   proto::Register command;
+  (*command.mutable_features())[metadata::kMetadataVersion].set_max(
+      metadata::kNewestMetadataVersion);
   command.set_broker(broker);
   command.set_incarnation(Uuid::make(*random_).bytes());
   command.add_directories(directories_[broker].bytes());
