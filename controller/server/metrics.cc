@@ -4,6 +4,8 @@
 #include <filesystem>
 #include <system_error>
 
+#include "metadata/feature_levels.h"
+
 namespace barnabas::controller {
 namespace {
 
@@ -34,6 +36,7 @@ ClusterFacts look_at_cluster(const metadata::Image& image) {
   out.topics = static_cast<int64_t>(image.topics_by_name().size());
   out.partitions = static_cast<int64_t>(image.partition_count());
   out.metadata_index = image.index().value();
+  out.metadata_version = image.feature_level(metadata::kMetadataVersion);
   for (const auto& [name, id] : image.topics_by_name()) {
     for (const metadata::PartitionImage& partition : image.topic(id)->partitions) {
       out.leaderless += partition.leader == kNoBroker;
@@ -78,6 +81,11 @@ void ControllerMetrics::collect(const ControllerFacts& facts, Instant now, Expos
                static_cast<double>(facts.unclean_elections));
   into.gauge("barnabas_controller_sessions", "Brokers attached to this controller",
              static_cast<double>(facts.sessions));
+  into.gauge("barnabas_metadata_version", "The finalized level of metadata.version",
+             facts.cluster.metadata_version);
+  into.gauge("barnabas_metadata_version_supported",
+             "The newest level of metadata.version that this controller supports",
+             metadata::kNewestMetadataVersion);
   show_quorum(facts, now, into);
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(directory_, error);

@@ -24,6 +24,7 @@ struct ClusterFacts {
   int64_t brokers_alive = 0;
   int64_t brokers_fenced = 0;
   int64_t metadata_index = 0;
+  int32_t metadata_version = 0;
 };
 
 // Walks the image: on the loop that owns it.
