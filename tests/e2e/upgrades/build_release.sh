@@ -1,0 +1,20 @@
+#!/bin/bash
+# Builds the first release from this repository's history, once, and prints the directory of its
+# binaries. The first run takes about ten minutes on two cores.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
+
+commit=349bd24
+bin="${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-$commit"
+if [[ ! -d $bin ]]; then
+  source=$(mktemp -d)
+  trap 'rm -rf "$source"' EXIT
+  git archive "$commit" | tar -x -C "$source"
+  cd "$source"
+  bazel build --config=opt //broker:barnabas-broker //controller:barnabas-controller //cli:barnabas >&2
+  mkdir -p "$bin.new"
+  cp -f bazel-bin/broker/barnabas-broker bazel-bin/controller/barnabas-controller bazel-bin/cli/barnabas "$bin.new"
+  bazel clean --expunge >&2
+  mv "$bin.new" "$bin"
+fi
+echo "$bin"

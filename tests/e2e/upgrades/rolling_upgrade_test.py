@@ -1,0 +1,72 @@
+"""A cluster under load goes from the first release to this one, back, and forward for good."""
+
+import os
+import unittest
+
+import harness
+from harness import wait_until
+
+RELEASE = os.environ.get("BARNABAS_RELEASE_BIN", "")
+
+
+@unittest.skipUnless(RELEASE, "needs the first release: tests/run.sh --full=long builds it")
+class RollingUpgrade(harness.ClusterTest):
+    settings = {"min.insync.replicas": 2}
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = harness.Barnabas(3, 3, cls.settings)
+        cls.addClassCleanup(cls._end)
+        current, cls.cluster.bin = cls.cluster.bin, RELEASE
+        cls.cluster.up()
+        cls.cluster.bin = current
+
+    def start(self, node, binaries):
+        current, self.cluster.bin = self.cluster.bin, binaries
+        self.cluster.start(node)
+        self.cluster.bin = current
+
+    def roll(self, nodes, binaries, producer):
+        for node in nodes:
+            self.assertEqual(self.cluster.stop([node]), [])
+            self.start(node, binaries)
+            self.cluster.wait_writable(watched=[node])
+            self.cluster.wait_in_sync("load")
+            producer.wait_progress()
+            self.made += 1
+            self.cluster.create(f"made-{self.made}")
+
+    def finalize(self):
+        return self.cluster.barnabas("upgrade", "finalize", check=False).returncode
+
+    def test_nothing_is_lost_and_the_first_release_is_refused_once_finalized(self):
+        cluster, self.made = self.cluster, 0
+        current, nodes = cluster.bin, cluster.nodes
+        cluster.create("load", partitions=6)
+        producer = self.produce("load", "--rate", 2000)
+        producer.wait_progress()
+
+        self.assertEqual(self.finalize(), 8)
+        self.roll(nodes[:-1], current, producer)
+        self.assertEqual(self.finalize(), 8)
+        self.roll(nodes[-1:], current, producer)
+        self.assertEqual(cluster.asked("upgrade", "status")["finalized"], 1)
+        self.roll(nodes, RELEASE, producer)
+        self.roll(nodes[::-1], current, producer)
+        wait_until("every node is known", lambda: not cluster.asked("upgrade", "status")["obstacles"])
+        self.assertEqual(self.finalize(), 0)
+        producer.wait_progress()
+
+        for node in (cluster.node("broker", 1), cluster.active_controller()):
+            cluster.stop([node])
+            self.start(node, RELEASE)
+            wait_until(f"the old {node.name} exits", lambda node=node: not node.alive())
+            self.roll([node], current, producer)
+        self.assert_faithful(producer.finish())
+        self.assertEqual(cluster.asked("verify")["findings"], [])
+        names = {topic["name"] for topic in cluster.asked("topic", "list")["topics"]}
+        self.assertLessEqual({f"made-{n + 1}" for n in range(self.made)}, names)
+
+
+if __name__ == "__main__":
+    harness.main()
