@@ -28,6 +28,11 @@ void define_group_offset_delete(Command& command);
 void define_node_list(Command& command);
 void define_node_drain(Command& command);
 void define_node_undrain(Command& command);
+void define_upgrade_status(Command& command);
+void define_upgrade_finalize(Command& command);
+void define_verify(Command& command);
+void define_log_dump(Command& command);
+void define_log_verify(Command& command);
 void define_config_get(Command& command);
 void define_config_describe(Command& command);
 void define_config_set(Command& command);
@@ -75,6 +80,15 @@ inline constexpr CommandEntry kCommands[] = {
     {"node drain", "Move partition leadership off a broker until it is undrained",
      define_node_drain},
     {"node undrain", "Let a drained broker lead partitions again", define_node_undrain},
+    {"upgrade", "Finish an upgrade"},
+    {"upgrade status", "Show the finalized level and the levels that each node supports",
+     define_upgrade_status},
+    {"upgrade finalize", "Start using new formats; the previous release cannot run afterwards",
+     define_upgrade_finalize},
+    {"verify", "Compare the replicas of topics on a running cluster", define_verify},
+    {"log", "Inspect partition logs on disk, without a cluster"},
+    {"log dump", "Print the batches or records of a log", define_log_dump},
+    {"log verify", "Check logs for damage", define_log_verify},
     {"config", "Show and change topic, broker and cluster configs"},
     {"config get", "Show current values and their sources", define_config_get},
     {"config describe", "Show values with their types, defaults and descriptions",

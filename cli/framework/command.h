@@ -132,9 +132,10 @@ class Command {
   std::function<int(const Output&)> run_local;
 
   Milliseconds default_timeout{10'000};
-  bool watchable = false;         // takes --watch; only for commands that change nothing
-  bool reports_progress = false;  // suppresses the "still trying" notes
-  bool takes_properties = false;  // accepts librdkafka properties with -X
+  bool watchable = false;            // takes --watch; only for commands that change nothing
+  bool reports_progress = false;     // suppresses the "still trying" notes
+  bool takes_properties = false;     // accepts librdkafka properties with -X
+  bool timeout_per_request = false;  // --timeout limits each request to a broker, not the command
   // Set if data from brokers is optional: their time limit, with no wait for a failover.
   std::optional<Milliseconds> broker_timeout;
 

@@ -21,7 +21,9 @@ constexpr Milliseconds kGlance{1000};  // for what is nice to have beside an err
 client::Timeouts broker_timeouts(const CommandLine& line) {
   const auto limit = line.command->broker_timeout;
   if (limit.has_value()) return {.timeout = std::min(line.common.timeout, *limit)};
-  return {.timeout = line.common.timeout, .failover = kFailover};
+  return {.timeout = line.common.timeout,
+          .failover = kFailover,
+          .per_request = line.command->timeout_per_request};
 }
 
 // librdkafka's properties mean something to produce and consume only.

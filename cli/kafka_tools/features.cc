@@ -1,16 +1,20 @@
 // kafka-features: the levels that the cluster has agreed upon.
 
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
 
 #include <map>
 
 #include "cli/kafka_tools/setting.h"
 #include "kafka/messages/api_versions.h"
+#include "kafka/messages/update_features.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kFeaturesPurpose[] = "Show feature levels: describe.";
+constexpr char kFeaturesPurpose[] =
+    "Show or change feature levels: describe, upgrade, downgrade, disable.";
 
 // Kafka's tool names the levels of metadata.version by Kafka's releases; brokers here tell this
 // one.
@@ -47,21 +51,80 @@ absl::Status describe(const Arguments& arguments, Streams streams) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::map<std::string, int16_t>> wanted_levels(const Arguments& arguments,
+                                                             bool disable) {
+  std::map<std::string, int16_t> levels;
+  for (const char* flag : {"metadata", "release-version"}) {
+    const std::optional<std::string> release = arguments.value(flag);
+    if (!release.has_value()) continue;
+    if (*release != "4.0" && *release != "4.0-IV3") {
+      return absl::InvalidArgumentError(
+          absl::StrCat("Unsupported metadata.version ", *release,
+                       ". Barnabas supports 4.0-IV3; "
+                       "to finalize an upgrade of Barnabas, run: barnabas upgrade finalize"));
+    }
+    levels["metadata.version"] = 25;
+  }
+  for (const std::string& feature : arguments.values("feature")) {
+    const std::pair<std::string, std::string> parts = absl::StrSplit(feature, '=');
+    int level = 0;
+    if (!disable && (!absl::SimpleAtoi(parts.second, &level) || level < 0 || level > INT16_MAX)) {
+      return absl::InvalidArgumentError(absl::StrCat("--feature takes NAME=LEVEL, not ", feature));
+    }
+    levels[parts.first] = static_cast<int16_t>(level);
+  }
+  if (levels.empty()) return absl::InvalidArgumentError("Give --feature or --release-version");
+  return levels;
+}
+
+absl::Status update_features(const Arguments& arguments, const std::string& verb, Streams streams) {
+  const auto levels = wanted_levels(arguments, verb == "disable");
+  if (!levels.ok()) return levels.status();
+  const auto cluster = find_cluster(arguments);
+  if (!cluster.ok()) return cluster.status();
+  kafka::UpdateFeaturesRequest request;
+  request.validate_only = arguments.has("dry-run");
+  for (const auto& [name, level] : *levels) {
+    auto& update = request.feature_updates.emplace_back();
+    update.feature = name;
+    update.max_version_level = level;
+    if (verb != "upgrade") update.upgrade_type = arguments.has("unsafe") ? 3 : 2;
+  }
+  const auto answer = (*cluster)->pool().ask<kafka::UpdateFeaturesResponse>(request);
+  if (!answer.ok()) return answer.status();
+  if (answer->body.error_code != 0) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "Could not ", verb, ": ", std::string(answer->body.error_message.value_or(""))));
+  }
+  for (const auto& [name, level] : *levels) {
+    streams.out << name << (request.validate_only ? " can be " : " was ") << verb << 'd'
+                << (verb == "disable" ? "" : absl::StrCat(" to ", level)) << ".\n";
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 int features(const std::vector<std::string>& words, Streams streams) {
-  const std::vector<Flag> flags = with_common({});
+  const std::vector<Flag> flags = with_common({
+      {"feature", Takes::kValues, "NAME=LEVEL, or NAME for disable; repeatable"},
+      {"release-version", Takes::kValue, "The Kafka release whose levels to use"},
+      {"metadata", Takes::kValue, "The level of metadata.version, as a Kafka release"},
+      {"dry-run", Takes::kNothing, "Validate only"},
+      {"unsafe", Takes::kNothing, "Allow a downgrade that loses metadata"},
+  });
   const auto arguments = Arguments::parse(flags, words);
   if (const auto code = settle(arguments, flags, kFeaturesPurpose, streams, 1)) return *code;
-  if (arguments->rest().empty() || arguments->rest()[0] != "describe") {
-    return misuse(streams, "Only describe is served: there is one level of metadata.version so far",
-                  kFeaturesPurpose, flags);
+  const std::string verb = arguments->rest().empty() ? "" : arguments->rest()[0];
+  if (verb != "describe" && verb != "upgrade" && verb != "downgrade" && verb != "disable") {
+    return misuse(streams, "Give describe, upgrade, downgrade or disable", kFeaturesPurpose, flags);
   }
   if (!arguments->has("bootstrap-server")) {
     return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kFeaturesPurpose,
                   flags);
   }
-  const absl::Status status = describe(*arguments, streams);
+  const absl::Status status = verb == "describe" ? describe(*arguments, streams)
+                                                 : update_features(*arguments, verb, streams);
   if (status.ok()) return 0;
   streams.err << status.message() << '\n';
   return 1;

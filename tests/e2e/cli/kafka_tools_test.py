@@ -423,6 +423,18 @@ class LiveCluster(Tools):
                                      r"SupportedMaxVersion: 4\.0-IV3 +FinalizedVersionLevel: 4\.0-IV3 +"
                                      r"Epoch: \d+\n\Z")
 
+    def test_features_can_be_updated_only_to_the_levels_that_clients_see(self):
+        def features(*words):
+            return self.run_step(Step("", "kafka-features", list(words)))
+
+        ran = features("upgrade", "--release-version", "4.0")
+        self.assertEqual((ran.returncode, ran.stdout), (0, "metadata.version was upgraded to 25.\n"))
+        for words, said in [(("downgrade", "--feature", "metadata.version=20"), "only level 25"),
+                            (("upgrade", "--feature", "no.such=1"), "does not support this feature")]:
+            ran = features(*words)
+            self.assertEqual(ran.returncode, 1)
+            self.assertIn(said, ran.stderr)
+
     def test_tools_without_a_purpose_here_say_so_in_a_line(self):
         for tool, code, said in [("kafka-acls", 1, "no ACLs yet"), ("kafka-transactions", 1, "no transactions"),
                                  ("kafka-reassign-partitions", 1, "cannot be moved yet"),

@@ -119,6 +119,7 @@ class Cli(Page):
     ends = {"barnabas topic create board --format json >/dev/null": 4}
 
     def test_page(self):
+        self.filled["/var/lib/barnabas/broker"] = os.path.join(self.cluster.directory, "broker-1")
         self.type_page("docs/guide/cli.md")
 
 

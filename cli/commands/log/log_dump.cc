@@ -1,0 +1,116 @@
+// barnabas log dump.
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_format.h>
+
+#include "cli/commands/log/batch_records.h"
+#include "cli/commands/log/log_files.h"
+#include "cli/commands/table.h"
+#include "cli/output/json_text.h"
+#include "cli/output/record_layout.h"
+#include "common/escape.h"
+#include "storage/disk/posix_disk.h"
+
+namespace barnabas::cli {
+namespace {
+
+struct DumpOptions {
+  std::string path;
+  bool records = false;
+  int64_t from = 0;
+  int64_t to = INT64_MAX;
+};
+
+std::string batch_line(const Output& output, const kafka::BatchView& batch, uint64_t position) {
+  const std::string codec(kafka::codec_name(batch.codec()));
+  if (!output.data()) {
+    return absl::StrFormat(
+        "offsets %d-%d  byte %d  size %d  records %d  epoch %d  %s  codec %s  producer %d/%d  "
+        "sequence %d%s%s",
+        batch.base_offset().value(), batch.last_offset().value(), position, batch.size(),
+        batch.record_count(), batch.leader_epoch().value(), date_text(batch.max_timestamp()), codec,
+        batch.producer_id().value(), batch.producer_epoch().value(), batch.base_sequence(),
+        batch.transactional() ? "  transactional" : "", batch.control() ? "  control" : "");
+  }
+  return JsonObject()
+      .add("base_offset", batch.base_offset().value())
+      .add("last_offset", batch.last_offset().value())
+      .add("position", position)
+      .add("size", batch.size())
+      .add("records", batch.record_count())
+      .add("leader_epoch", batch.leader_epoch().value())
+      .add("max_timestamp", batch.max_timestamp())
+      .add("codec", codec)
+      .add("producer_id", batch.producer_id().value())
+      .add("producer_epoch", batch.producer_epoch().value())
+      .add("base_sequence", batch.base_sequence())
+      .add("transactional", batch.transactional())
+      .add("control", batch.control())
+      .text();
+}
+
+std::string bytes_field(std::string_view name, std::optional<std::string_view> bytes) {
+  return bytes.has_value() ? json_bytes_field(name, *bytes) : json_string(name) + ":null";
+}
+
+std::string record_line(const Output& output, const kafka::RecordView& record) {
+  const auto shown = [](std::optional<std::string_view> bytes) {
+    return bytes.has_value() ? absl::StrCat("\"", escape_text(*bytes), "\"") : "null";
+  };
+  std::vector<std::string> headers;
+  std::string line = absl::StrCat("  ", record.offset.value(), "  ", date_text(record.timestamp),
+                                  "  key ", shown(record.key), "  value ", shown(record.value));
+  for (const kafka::RecordHeaderView& header : record.headers()) {
+    absl::StrAppend(&line, "  header ", shown(header.key), "=", shown(header.value));
+    headers.push_back(absl::StrCat("{", bytes_field("key", header.key), ",",
+                                   bytes_field("value", header.value), "}"));
+  }
+  if (!output.data()) return line;
+  return absl::StrCat("{\"offset\":", record.offset.value(), ",\"timestamp\":", record.timestamp,
+                      ",", bytes_field("key", record.key), ",", bytes_field("value", record.value),
+                      ",\"headers\":", json_list(headers), "}");
+}
+
+int dump_log(const Output& output, const DumpOptions& options) {
+  storage::PosixDisk disk(nullptr);
+  const auto logs = find_logs(disk, options.path);
+  if (!logs.ok()) return output.fail(logs.problem());
+  if (logs.value().size() != 1) {
+    return output.fail({ExitCode::kUsage, absl::StrCat("dump ", options.path),
+                        absl::StrCat("it has ", logs.value().size(), " partition logs"), "",
+                        "name one partition's directory or one .log segment"});
+  }
+  const auto wanted = [&](Offset first, Offset last) {
+    return last.value() >= options.from && first.value() <= options.to;
+  };
+  const auto print = [&](const kafka::BatchView& batch, uint64_t position) -> std::string {
+    if (!wanted(batch.base_offset(), batch.last_offset())) return "";
+    if (!options.records || !output.data()) {
+      output.out << batch_line(output, batch, position) << '\n';
+    }
+    if (!options.records) return "";
+    return for_each_record(batch, [&](const kafka::RecordView& record) {
+      if (wanted(record.offset, record.offset)) output.out << record_line(output, record) << '\n';
+    });
+  };
+  bool damaged = false;
+  for (const LogDamage& damage : walk_log(disk, logs.value().front(), print)) {
+    output.err << damage_text(damage) << '\n';
+    damaged = damaged || !damage.torn;
+  }
+  return static_cast<int>(damaged ? ExitCode::kFailed : ExitCode::kOk);
+}
+
+}  // namespace
+
+void define_log_dump(Command& command) {
+  auto& options = command.store<DumpOptions>();
+  command.option("path", options.path, "A partition's directory or a .log segment").required();
+  command.option("--records", options.records,
+                 "Print keys, values and headers; with --format json, one object per line");
+  command.option("--from", options.from, "First offset").range(int64_t{0}, INT64_MAX);
+  command.option("--to", options.to, "Last offset").range(int64_t{0}, INT64_MAX);
+  command.run_local = [&](const Output& output) { return dump_log(output, options); };
+}
+
+}  // namespace barnabas::cli

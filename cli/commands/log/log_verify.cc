@@ -1,0 +1,70 @@
+// barnabas log verify.
+
+#include <absl/strings/str_cat.h>
+
+#include "cli/commands/log/batch_records.h"
+#include "cli/commands/log/log_files.h"
+#include "cli/commands/table.h"
+#include "cli/output/json_text.h"
+#include "storage/disk/posix_disk.h"
+
+namespace barnabas::cli {
+namespace {
+
+std::string log_damage_json(const LogDamage& damage) {
+  return JsonObject()
+      .add("file", damage.file)
+      .add("position", damage.position)
+      .add("first_offset", damage.first_offset)
+      .add("last_offset", damage.last_offset.value_or(-1))
+      .add("reason", damage.reason)
+      .text();
+}
+
+int verify_logs(const Output& output, const std::vector<std::string>& paths) {
+  storage::PosixDisk disk(nullptr);
+  int64_t logs = 0;
+  int64_t records = 0;
+  std::vector<std::string> damaged;
+  const auto count = [&](const kafka::BatchView& batch, uint64_t /*position*/) {
+    return for_each_record(batch, [&](const kafka::RecordView& /*record*/) { ++records; });
+  };
+  for (const std::string& path : paths) {
+    const auto found = find_logs(disk, path);
+    if (!found.ok()) return output.fail(found.problem());
+    for (const LogFiles& log : found.value()) {
+      ++logs;
+      for (const LogDamage& damage : walk_log(disk, log, count)) {
+        if (damage.torn) {
+          output.note(damage_text(damage));
+          continue;
+        }
+        damaged.push_back(log_damage_json(damage));
+        if (!output.data()) output.out << "damaged: " << damage_text(damage) << '\n';
+      }
+    }
+  }
+  if (output.data()) {
+    output.print_data(JsonObject()
+                          .add("logs", logs)
+                          .add("records", records)
+                          .add_json("damage", json_list(damaged))
+                          .text(),
+                      "damage");
+  } else if (!output.quiet) {
+    output.out << counted(logs, "log", "logs") << ", " << counted(records, "record", "records")
+               << ", " << counted(std::ssize(damaged), "damaged range", "damaged ranges") << '\n';
+  }
+  return static_cast<int>(damaged.empty() ? ExitCode::kOk : ExitCode::kFailed);
+}
+
+}  // namespace
+
+void define_log_verify(Command& command) {
+  auto& paths = command.store<std::vector<std::string>>();
+  command.option("paths", paths, "Data directories, partitions' directories or .log segments")
+      .required();
+  command.run_local = [&](const Output& output) { return verify_logs(output, paths); };
+}
+
+}  // namespace barnabas::cli

@@ -1,0 +1,104 @@
+// barnabas verify, and the walk behind barnabas log dump and log verify.
+
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "cli/commands/log/log_files.h"
+#include "cli/commands/testing/verb_test.h"
+#include "kafka/records/builder.h"
+#include "storage/testing/memory_disk.h"
+
+namespace barnabas::cli {
+namespace {
+
+// Ten offsets from `base`. The record at `changed` has another value; `removed` is compacted away.
+std::string ten_records(int64_t base, int64_t changed = -1, int64_t removed = -1) {
+  kafka::BatchOptions options;
+  options.base_offset = Offset{base};
+  options.leader_epoch = LeaderEpoch{0};
+  options.last_offset_delta = 9;
+  kafka::BatchBuilder builder(options);
+  for (int32_t i = 0; i < 10; ++i) {
+    if (base + i != removed) builder.append_at(i, 1000, "k", base + i == changed ? "other" : "v");
+  }
+  return builder.finish();
+}
+
+class VerifyTest : public VerbTest {
+ protected:
+  VerifyTest() {
+    given(Kind::kDescribeTopics, R"(describe_topics { topics { name: "t"
+        partitions { leader: 2 replicas: [ 1, 2 ] in_sync: [ 1, 2 ] } } })");
+  }
+};
+
+TEST_F(VerifyTest, RetentionAndCompactionAtDifferentTimesAreNoDifference) {
+  brokers.replica = [](int32_t node, int64_t offset) -> client::ReplicaRecords {
+    if (node == 1 && offset < 10) return {1, 10, -1, ""};
+    return {0, 0, 30, ten_records(offset / 10 * 10, -1, node == 1 ? 15 : 25)};
+  };
+  EXPECT_EQ(run({"verify"}), 0);
+  EXPECT_EQ(out.str(), "1 partition, 20 offsets, 0 problems, 0 replicas not checked\n");
+}
+
+TEST_F(VerifyTest, ADifferentRecordIsNamedByBrokerAndOffset) {
+  brokers.replica = [](int32_t node, int64_t offset) -> client::ReplicaRecords {
+    return {0, 0, 30, ten_records(offset, node == 1 ? 17 : -1)};
+  };
+  EXPECT_EQ(run({"verify", "t", "--format", "jsonl"}), 1);
+  EXPECT_NE(out.str().find(R"("broker":1,"first_offset":17,"last_offset":17)"), std::string::npos)
+      << out.str();
+}
+
+TEST_F(VerifyTest, AReplicaThatCannotBeReadIsNeverASuccess) {
+  for (const auto& [error, exit] : {std::pair(56, 1), std::pair(6, 9)}) {
+    brokers.replica = [error = error](int32_t node, int64_t offset) -> client::ReplicaRecords {
+      return {node == 1 ? error : 0, 0, 10, ten_records(offset)};
+    };
+    EXPECT_EQ(run({"verify"}), exit);
+  }
+}
+
+std::vector<LogDamage> walk_bytes(const std::string& bytes, int64_t& visited) {
+  storage::MemoryDisk disk;
+  EXPECT_TRUE(disk.make_directories("/d/t-0").ok());
+  EXPECT_TRUE(storage::replace_file(disk, "/d/t-0/00000000000000000000.log", bytes).ok());
+  visited = 0;
+  return walk_log(disk, {"/d/t-0", {"00000000000000000000.log"}},
+                  [&](const kafka::BatchView&, uint64_t) {
+                    ++visited;
+                    return std::string();
+                  });
+}
+
+TEST(LogWalk, AnyFlippedBitCostsOneBatchAndIsNamed) {
+  const std::string sound = ten_records(0) + ten_records(10) + ten_records(20);
+  const size_t size = sound.size() / 3;
+  std::mt19937 random(1);
+  for (size_t at = size; at < 2 * size; ++at) {
+    if (at >= size + 12 && at < size + 16) continue;  // a higher leader epoch shows a batch later
+    std::string bytes = sound;
+    bytes[at] = static_cast<char>(bytes[at] ^ (1 << random() % 8));
+    int64_t visited = 0;
+    const std::vector<LogDamage> found = walk_bytes(bytes, visited);
+    ASSERT_EQ(found.size(), 1U) << at;
+    EXPECT_EQ(std::tuple(found[0].first_offset, found[0].last_offset, found[0].torn, visited),
+              std::tuple(10, 19, false, 2))
+        << at;
+  }
+}
+
+TEST(LogWalk, PreallocatedZerosAndAnUnfinishedWriteAreNoDamage) {
+  int64_t visited = 0;
+  EXPECT_TRUE(walk_bytes(ten_records(0) + std::string(5000, '\0'), visited).empty());
+  for (const size_t zeros : {0U, 5000U}) {
+    const std::string torn = ten_records(10).substr(0, 80) + std::string(zeros, '\0');
+    const std::vector<LogDamage> found = walk_bytes(ten_records(0) + torn, visited);
+    ASSERT_EQ(found.size(), 1U);
+    EXPECT_TRUE(found[0].torn);
+  }
+}
+
+}  // namespace
+}  // namespace barnabas::cli
