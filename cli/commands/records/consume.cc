@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 #include <librdkafka/rdkafka.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -14,12 +15,17 @@
 #include "cli/framework/interrupts.h"
 #include "cli/output/record_layout.h"
 #include "client/kafka_client.h"
+#include "client/unreadable_batch.h"
 
 namespace barnabas::cli {
 namespace {
 
 using SteadyClock = std::chrono::steady_clock;
 constexpr auto kSilenceBeforeAWord = std::chrono::seconds(2);
+
+// How long a partition may deliver nothing, short of its end, before its next batch is examined.
+constexpr auto kStallBeforeCheck = std::chrono::seconds(2);
+constexpr std::chrono::milliseconds kCheckTimeout{2000};
 
 // Reads partitions of one topic into one queue, without a group.
 class Reader {
@@ -49,12 +55,50 @@ class Reader {
         return rd_kafka_last_error();
       }
       started_.push_back(partition);
+      progress_[partition] = {.next = first[partition], .since = SteadyClock::now()};
     }
     return RD_KAFKA_RESP_ERR_NO_ERROR;
   }
 
   // Null if nothing came in time. The caller destroys it.
-  rd_kafka_message_t* next(int timeout_ms) { return rd_kafka_consume_queue(queue_, timeout_ms); }
+  rd_kafka_message_t* next(int timeout_ms) {
+    rd_kafka_message_t* message = rd_kafka_consume_queue(queue_, timeout_ms);
+    if (message == nullptr || !progress_.contains(message->partition)) return message;
+    Progress& progress = progress_[message->partition];
+    if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
+      progress = {.next = message->offset + 1, .since = SteadyClock::now()};
+    } else if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
+      progress = {.next = message->offset, .since = SteadyClock::now()};
+    }
+    return message;
+  }
+
+  // librdkafka reports some unreadable batches without their offsets, and fetches others again and
+  // again without any error. Examines the next batch of `partition`.
+  std::optional<client::UnreadableBatch> examine(int32_t partition) {
+    const auto progress = progress_.find(partition);
+    if (progress == progress_.end()) return std::nullopt;
+    return client::find_unreadable(cluster_, {options_.stream.topic, partition},
+                                   progress->second.next);
+  }
+
+  // Examines the partitions that have unread records and have stalled, at most once per interval.
+  std::optional<client::UnreadableBatch> examine_stalled() {
+    const auto now = SteadyClock::now();
+    if (now < next_check_) return std::nullopt;
+    next_check_ = now + kStallBeforeCheck;
+    for (const auto& [partition, progress] : progress_) {
+      if (now - progress.since < kStallBeforeCheck || rd_kafka_queue_length(queue_) > 0) continue;
+      int64_t low = 0;
+      int64_t high = 0;
+      rd_kafka_get_watermark_offsets(handle_, options_.stream.topic.c_str(), partition, &low,
+                                     &high);
+      if (high <= std::max<int64_t>(progress.next, 0)) continue;
+      if (auto batch = examine(partition)) return batch;
+      if (SteadyClock::now() >= next_check_) break;
+    }
+    return std::nullopt;
+  }
 
   // Where the topic ended at the start; only asked for with exit_at_end.
   int64_t end(int32_t partition) const { return ends_.at(partition); }
@@ -79,6 +123,12 @@ class Reader {
 
  private:
   using Offsets = std::map<int32_t, int64_t>;  // by partition
+
+  struct Progress {
+    int64_t next = 0;  // the offset to deliver next, or RD_KAFKA_OFFSET_BEGINNING or _END
+    SteadyClock::time_point since;
+  };
+  static_assert(RD_KAFKA_OFFSET_BEGINNING == kAtStart && RD_KAFKA_OFFSET_END == kAtEnd);
 
   // Of each partition the first record at `when` (ms since 1970) or later, RD_KAFKA_OFFSET_END
   // without one; or its RD_KAFKA_OFFSET_BEGINNING or RD_KAFKA_OFFSET_END as a number.
@@ -145,6 +195,10 @@ class Reader {
   std::vector<int32_t> partitions_;
   std::vector<int32_t> started_;
   Offsets ends_;
+  std::map<int32_t, Progress> progress_;
+  SteadyClock::time_point next_check_;
+  client::WireCluster cluster_{options_.stream.connection,
+                               {.timeout = kCheckTimeout, .per_request = true}};
   rd_kafka_topic_t* topic_;
   rd_kafka_queue_t* queue_;
 };
@@ -185,13 +239,29 @@ void print(const Output& output, const ConsumeOptions& options, const rd_kafka_m
     if (output.format == Format::kYaml) output.out << "---\n";  // a stream of documents
     output.print_data(record_json(record));
   } else {
-    output.out << laid_out(options.layout, record);
+    static const bool terminal = isatty(STDOUT_FILENO) == 1;
+    output.out << laid_out(options.layout, record, terminal);
   }
 }
 
+Problem unreadable_problem(const client::UnreadableBatch& batch, const std::string& tried) {
+  const auto& [topic, partition] = batch.partition;
+  const std::string offsets =
+      batch.first_offset == batch.last_offset
+          ? absl::StrCat("offset ", batch.first_offset)
+          : absl::StrCat("offset ", batch.first_offset, " to ", batch.last_offset);
+  return {ExitCode::kFailed, tried,
+          absl::StrCat("the batch in partition ", partition, " at ", offsets,
+                       " cannot be decoded: ", batch.reason),
+          "a producer sent a malformed batch, and the broker stored it without validating it",
+          absl::StrCat("barnabas consume ", topic, " -p ", partition, " -o ", batch.last_offset + 1,
+                       "   continues after it")};
+}
+
 // Until there is enough, the end, or an interrupt. The error that ended it, if one did.
-rd_kafka_resp_err_t read_all(Reader& reader, const Output& output, const ConsumeOptions& options,
-                             size_t partitions, std::chrono::milliseconds timeout) {
+std::optional<Problem> read_all(Reader& reader, const Output& output, const ConsumeOptions& options,
+                                size_t partitions, std::chrono::milliseconds timeout,
+                                const std::string& tried) {
   int64_t printed = 0;
   std::map<int32_t, bool> at_end;
   bool said = false;
@@ -207,10 +277,12 @@ rd_kafka_resp_err_t read_all(Reader& reader, const Output& output, const Consume
     // Who waits for the end must hear of it at some time.
     if (options.exit_at_end && SteadyClock::now() - heard > timeout) {
       if (message != nullptr) rd_kafka_message_destroy(message);
-      return RD_KAFKA_RESP_ERR__TIMED_OUT;
+      if (const auto batch = reader.examine_stalled()) return unreadable_problem(*batch, tried);
+      return kafka_problem(RD_KAFKA_RESP_ERR__TIMED_OUT, tried, options.stream);
     }
     if (message == nullptr) {
       output.out.flush();
+      if (const auto batch = reader.examine_stalled()) return unreadable_problem(*batch, tried);
       if (printed == 0 && !said && ended() == partitions &&
           SteadyClock::now() - start >= kSilenceBeforeAWord) {
         said = true;
@@ -232,18 +304,22 @@ rd_kafka_resp_err_t read_all(Reader& reader, const Output& output, const Consume
     } else if (error == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
       at_end[message->partition] = true;
     }
+    const int32_t partition = message->partition;
     rd_kafka_message_destroy(message);
     const bool passing = error == RD_KAFKA_RESP_ERR_NO_ERROR ||
                          error == RD_KAFKA_RESP_ERR__PARTITION_EOF ||
                          error == RD_KAFKA_RESP_ERR__TRANSPORT;
-    if (!passing) return error;
+    if (!passing) {
+      if (const auto batch = reader.examine(partition)) return unreadable_problem(*batch, tried);
+      return kafka_problem(error, tried, options.stream);
+    }
     if (options.exit_at_end && ended() == partitions) break;
   }
   output.out.flush();
   if (printed == 0 && !interrupted() && options.count != 0) {
     output.note(reader.why_nothing(ended(), timeout));
   }
-  return RD_KAFKA_RESP_ERR_NO_ERROR;
+  return std::nullopt;
 }
 
 }  // namespace
@@ -270,12 +346,13 @@ int consume(const Output& output, const ConsumeOptions& options,
   }
   const size_t count = wanted.size();
   Reader reader(handle, options, std::move(wanted));
-  rd_kafka_resp_err_t error = reader.start(timeout);
-  if (error == RD_KAFKA_RESP_ERR_NO_ERROR)
-    error = read_all(reader, output, options, count, timeout);
-  return error == RD_KAFKA_RESP_ERR_NO_ERROR
-             ? 0
-             : output.fail(kafka_problem(error, tried, options.stream));
+  if (const rd_kafka_resp_err_t error = reader.start(timeout);
+      error != RD_KAFKA_RESP_ERR_NO_ERROR) {
+    return output.fail(kafka_problem(error, tried, options.stream));
+  }
+  const auto problem = read_all(reader, output, options, count, timeout, tried);
+  output.out.flush();
+  return problem.has_value() ? output.fail(*problem) : 0;
 }
 
 void define_consume(Command& command) {

@@ -1,0 +1,31 @@
+#include "client/fetch_partition.h"
+
+#include "kafka/messages/fetch.h"
+
+namespace barnabas::client {
+
+absl::StatusOr<FetchedBatches> fetch_partition(Connection& leader, const TopicPartition& partition,
+                                               int64_t offset, int32_t max_bytes,
+                                               Deadline deadline) {
+  constexpr int16_t kFetchByName = 12;  // the newest version that names topics by name
+  kafka::FetchRequest request;
+  request.min_bytes = 0;
+  auto& topic = request.topics.emplace_back();
+  topic.topic = partition.topic;
+  auto& wanted = topic.partitions.emplace_back();
+  wanted.partition = partition.partition;
+  wanted.fetch_offset = offset;
+  wanted.partition_max_bytes = max_bytes;
+  const auto response = leader.call<kafka::FetchResponse>(request, deadline, kFetchByName);
+  if (!response.ok()) return response.status();
+  FetchedBatches fetched{response->body.error_code, ""};
+  for (const auto& each : response->body.responses) {
+    for (const auto& result : each.partitions) {
+      fetched.code = result.error_code;
+      if (fetched.code == 0 && result.records.has_value()) fetched.batches = result.records->view();
+    }
+  }
+  return fetched;
+}
+
+}  // namespace barnabas::client
