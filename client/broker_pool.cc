@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <thread>
+#include <utility>
 
 #include "client/addresses.h"
 #include "kafka/errors.h"
@@ -332,9 +333,22 @@ Result<std::map<std::string, BrokerPool::Coordinator>> BrokerPool::coordinators(
   return found;
 }
 
-std::optional<Problem> BrokerPool::ask_coordinators(std::set<std::string> wanted,
+std::optional<Problem> BrokerPool::ask_coordinators(const std::set<std::string>& wanted,
                                                     const std::string& tried, AskGroups ask,
                                                     LostGroup lost) {
+  std::set<std::string> batch;
+  for (const std::string& group : wanted) {
+    batch.insert(batch.end(), group);
+    if (batch.size() < kGroupsPerRequest) continue;
+    if (auto problem = ask_batch(std::exchange(batch, {}), tried, ask, lost)) return problem;
+    // A batch that used up the time limit has made no progress: the next ones fail at once.
+    if (steady_clock::now() < deadline() - kPause) restart_timeout();
+  }
+  return ask_batch(std::move(batch), tried, ask, lost);
+}
+
+std::optional<Problem> BrokerPool::ask_batch(std::set<std::string> wanted, const std::string& tried,
+                                             AskGroups ask, LostGroup lost) {
   const Deadline until = deadline();
   for (int failures = 0;;) {
     if (wanted.empty()) return std::nullopt;

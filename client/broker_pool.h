@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
 #include <absl/functional/function_ref.h>
 #include <absl/status/statusor.h>
 
@@ -29,6 +30,9 @@ using Bootstrap = std::function<Result<std::string>()>;
 // Codes that pass by themselves: a leader or a coordinator is moving or loading.
 bool passes(int code);
 
+// Bounds the size of a request and of its response, and the time that a broker spends on it.
+inline constexpr size_t kGroupsPerRequest = 1000;
+
 struct Timeouts {
   std::chrono::milliseconds timeout{10'000};
   // How long to retry a partition that has no leader.
@@ -47,6 +51,9 @@ class BrokerPool {
   // For what can be had again after a failover: not the whole time, because a partition may stay
   // without a leader for as long as its brokers are down.
   Deadline failover_deadline() const;
+  // Starts the time limit again. An operation of unbounded size calls this after each large step,
+  // so that it times out only if it stops making progress.
+  void restart_timeout() { started_ = std::chrono::steady_clock::now(); }
 
   // Single requests, with no retry. A failure is reported as Connection reports it.
 
@@ -93,12 +100,13 @@ class BrokerPool {
   std::optional<Problem> ask_leaders(std::set<TopicPartition> wanted, const std::string& tried,
                                      Ask ask, Lost lost);
 
-  // Asks the coordinator of each group of `wanted`, in the same way.
+  // Asks the coordinator of each group of `wanted`, in the same way. `ask` gets at most
+  // kGroupsPerRequest groups at a time.
   using AskGroups = absl::FunctionRef<absl::StatusOr<std::set<std::string>>(
       Connection&, const Node&, const std::set<std::string>&)>;
   using LostGroup = absl::FunctionRef<void(const std::string&, int code, const std::string&)>;
-  std::optional<Problem> ask_coordinators(std::set<std::string> wanted, const std::string& tried,
-                                          AskGroups ask, LostGroup lost);
+  std::optional<Problem> ask_coordinators(const std::set<std::string>& wanted,
+                                          const std::string& tried, AskGroups ask, LostGroup lost);
 
   // The problem for what went wrong on a connection; forgets all connections.
   Problem broken(const absl::Status& status, const std::string& tried);
@@ -112,6 +120,8 @@ class BrokerPool {
   };
   Result<std::map<std::string, Coordinator>> coordinators(const std::set<std::string>& groups,
                                                           const std::string& tried);
+  std::optional<Problem> ask_batch(std::set<std::string> wanted, const std::string& tried,
+                                   AskGroups ask, LostGroup lost);
   absl::StatusOr<Connection*> open(const std::string& endpoint, Deadline deadline);
   // Adds the error of each address that fails to `errors`.
   absl::StatusOr<Connection*> any_connection(std::vector<std::string>* errors = nullptr);
@@ -134,7 +144,7 @@ class BrokerPool {
   std::map<std::string, std::unique_ptr<Connection>> links_;
   std::map<int32_t, Node> nodes_;
   std::map<std::string, Topic> topics_;
-  std::map<std::string, Coordinator> coordinators_;  // of groups, as they were last seen
+  absl::flat_hash_map<std::string, Coordinator> coordinators_;  // of groups, as they were last seen
 };
 
 }  // namespace barnabas::client

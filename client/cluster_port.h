@@ -66,6 +66,9 @@ struct CommittedOffset {
   int32_t leader_epoch = -1;  // -1: not known
 };
 
+using OffsetsByGroup = std::map<std::string, std::map<TopicPartition, CommittedOffset>>;
+using RecordTimes = std::map<TopicPartition, std::map<int64_t, int64_t>>;  // ms by offset
+
 struct OffsetAnswer {
   int64_t offset = -1;  // -1: there is no such record
   int code = 0;
@@ -123,6 +126,7 @@ class ClusterPort {
   virtual Result<std::vector<GroupListing>> list_groups() = 0;
   virtual Result<std::vector<GroupView>> describe_groups(const std::vector<std::string>& names) = 0;
   virtual Result<std::map<TopicPartition, CommittedOffset>> committed(const std::string& group) = 0;
+  virtual Result<OffsetsByGroup> committed_by_group(const std::set<std::string>& names) = 0;
   // From outside of the group: refused while it has members.
   virtual Result<std::map<TopicPartition, int>> commit(
       const std::string& group, const std::map<TopicPartition, int64_t>& offsets) = 0;
@@ -134,10 +138,9 @@ class ClusterPort {
   // For each partition kAtStart, kAtEnd, or a time in ms: the first record at it or later.
   virtual Result<std::map<TopicPartition, OffsetAnswer>> offsets(
       const std::map<TopicPartition, int64_t>& at) = 0;
-  // When the record at an offset, or the first one behind it, was made; ms since 1970. Partitions
+  // When the record at an offset, or the first one behind it, was made; ms since 1970. Offsets
   // without such a record are left out.
-  virtual Result<std::map<TopicPartition, int64_t>> record_times(
-      const std::map<TopicPartition, int64_t>& at) = 0;
+  virtual Result<RecordTimes> record_times(std::map<TopicPartition, std::set<int64_t>> at) = 0;
   // Deletes what is before an offset; -1: all. The answer is where each begins now.
   virtual Result<std::map<TopicPartition, OffsetAnswer>> delete_records(
       const std::map<TopicPartition, int64_t>& before) = 0;

@@ -29,29 +29,38 @@ void collect(const Topics& topics, std::map<TopicPartition, CommittedOffset>& ou
 
 }  // namespace
 
-absl::StatusOr<CommittedOffsets> fetch_committed(Connection& coordinator, const std::string& group,
-                                                 Deadline deadline) {
+absl::StatusOr<std::map<std::string, CommittedOffsets>> fetch_committed(
+    Connection& coordinator, const std::set<std::string>& groups, Deadline deadline) {
   using kafka::OffsetFetchRequest;
   OffsetFetchRequest request;
   const auto version =
       coordinator.version_of(OffsetFetchRequest::kApiKey, {kWholeGroup, kOffsetFetchByName});
   if (!version.ok()) return version.status();
-  if (*version >= kManyGroups) {
+  std::map<std::string, CommittedOffsets> out;
+  if (*version < kManyGroups) {
+    request.topics.reset();  // all
+    for (const std::string& group : groups) {
+      request.group_id = group;
+      const auto answer =
+          coordinator.call_as<kafka::OffsetFetchResponse>(request, *version, deadline);
+      if (!answer.ok()) return answer.status();
+      out[group].error = answer->body.error_code;
+      collect(answer->body.topics, out[group].partitions);
+    }
+    return out;
+  }
+  for (const std::string& group : groups) {
     auto& one = request.groups.emplace_back();
     one.group_id = group;
     one.topics.reset();  // all
-  } else {
-    request.group_id = group;
-    request.topics.reset();
   }
   const auto answer = coordinator.call_as<kafka::OffsetFetchResponse>(request, *version, deadline);
   if (!answer.ok()) return answer.status();
-  CommittedOffsets out{answer->body.error_code, {}};
   for (const auto& one : answer->body.groups) {
-    out.error = one.error_code;
-    collect(one.topics, out.partitions);
+    CommittedOffsets& offsets = out[std::string(one.group_id)];
+    offsets.error = one.error_code;
+    collect(one.topics, offsets.partitions);
   }
-  collect(answer->body.topics, out.partitions);
   return out;
 }
 

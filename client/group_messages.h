@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,8 +24,9 @@ struct CommittedOffsets {
       partitions;  // those that have something committed, or an error
 };
 
-absl::StatusOr<CommittedOffsets> fetch_committed(Connection& coordinator, const std::string& group,
-                                                 Deadline deadline);
+// By group. One request, unless the broker is too old to take several groups in one.
+absl::StatusOr<std::map<std::string, CommittedOffsets>> fetch_committed(
+    Connection& coordinator, const std::set<std::string>& groups, Deadline deadline);
 
 // From outside of the group. Each partition's error.
 absl::StatusOr<std::map<TopicPartition, int>> commit_offsets(

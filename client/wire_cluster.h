@@ -24,6 +24,7 @@ class WireCluster final : public ClusterPort {
   Result<std::vector<GroupListing>> list_groups() override;
   Result<std::vector<GroupView>> describe_groups(const std::vector<std::string>& names) override;
   Result<std::map<TopicPartition, CommittedOffset>> committed(const std::string& group) override;
+  Result<OffsetsByGroup> committed_by_group(const std::set<std::string>& names) override;
   Result<std::map<TopicPartition, int>> commit(
       const std::string& group, const std::map<TopicPartition, int64_t>& offsets) override;
   Result<std::map<std::string, int>> delete_groups(const std::vector<std::string>& names) override;
@@ -31,8 +32,7 @@ class WireCluster final : public ClusterPort {
       const std::string& group, const std::set<TopicPartition>& partitions) override;
   Result<std::map<TopicPartition, OffsetAnswer>> offsets(
       const std::map<TopicPartition, int64_t>& at) override;
-  Result<std::map<TopicPartition, int64_t>> record_times(
-      const std::map<TopicPartition, int64_t>& at) override;
+  Result<RecordTimes> record_times(std::map<TopicPartition, std::set<int64_t>> at) override;
   Result<std::map<TopicPartition, OffsetAnswer>> delete_records(
       const std::map<TopicPartition, int64_t>& before) override;
   Result<ReplicaRecords> read_replica(int32_t node, const TopicPartition& partition,

@@ -208,8 +208,11 @@ TEST_F(WireClusterTest, TheTimeOfARecordIsThatOfTheFirstOneAtAnOffsetOrBehindIt)
           ASSERT_TRUE(response.write(out, version).ok());
         });
     const auto at = [&](int64_t offset) {
-      const auto times = cluster().record_times({{{"board", 0}, offset}});
-      return times.ok() && times.value().size() == 1 ? times.value().at({"board", 0}) : -1;
+      auto times = cluster().record_times({{{"board", 0}, {offset, 8}}});
+      if (!times.ok()) return int64_t{-2};
+      const std::map<int64_t, int64_t>& found = times.value()[{"board", 0}];
+      EXPECT_EQ(found.at(8), 1040);
+      return found.contains(offset) ? found.at(offset) : -1;
     };
     EXPECT_EQ(at(4), 1000);
     EXPECT_EQ(at(6), 1020);

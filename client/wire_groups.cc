@@ -1,5 +1,6 @@
 // What is asked about consumer groups.
 
+#include <absl/container/flat_hash_map.h>
 #include <absl/strings/str_cat.h>
 
 #include <functional>
@@ -123,7 +124,7 @@ Result<std::vector<GroupListing>> WireCluster::list_groups() {
 }
 
 Result<std::vector<GroupView>> WireCluster::describe_groups(const std::vector<std::string>& names) {
-  std::map<std::string, GroupView> found;
+  absl::flat_hash_map<std::string, GroupView> found;
   const auto problem = pool_.ask_coordinators(
       {names.begin(), names.end()}, "describe groups",
       [&](Connection& link, const Node& node,
@@ -150,21 +151,45 @@ Result<std::vector<GroupView>> WireCluster::describe_groups(const std::vector<st
       });
   if (problem.has_value()) return *problem;
   std::vector<GroupView> out;
+  out.reserve(names.size());
   for (const std::string& name : names) out.push_back(found[name]);
   return out;
 }
 
 Result<std::map<TopicPartition, CommittedOffset>> WireCluster::committed(const std::string& group) {
-  std::map<TopicPartition, CommittedOffset> found;
-  const auto problem = ask_about(pool_, group, absl::StrCat("ask for the offsets of group ", group),
-                                 [&](Connection& link) -> absl::StatusOr<int> {
-                                   const auto answer =
-                                       fetch_committed(link, group, pool_.deadline());
-                                   if (!answer.ok()) return answer.status();
-                                   found = answer->partitions;
-                                   return answer->error;
-                                 });
+  auto found = committed_by_group({group});
+  if (!found.ok()) return found.problem();
+  return std::move(found.value()[group]);
+}
+
+Result<OffsetsByGroup> WireCluster::committed_by_group(const std::set<std::string>& names) {
+  constexpr const char* kTried = "ask for the offsets of group ";
+  OffsetsByGroup found;
+  std::optional<Problem> refused;
+  const auto refuse = [&](const std::string& group, int code, const std::string& message) {
+    if (!refused.has_value()) refused = problem_of(code, message, kTried + group, group);
+  };
+  const auto problem = pool_.ask_coordinators(
+      names, names.size() == 1 ? kTried + *names.begin() : "ask for the offsets of groups",
+      [&](Connection& link, const Node& /*node*/,
+          const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
+        auto answer = fetch_committed(link, groups, pool_.deadline());
+        if (!answer.ok()) return answer.status();
+        std::set<std::string> again;
+        for (auto& [group, offsets] : *answer) {
+          if (passes(offsets.error)) {
+            again.insert(group);
+          } else if (offsets.error != 0) {
+            refuse(group, offsets.error, "");
+          } else {
+            found[group] = std::move(offsets.partitions);
+          }
+        }
+        return again;
+      },
+      refuse);
   if (problem.has_value()) return *problem;
+  if (refused.has_value()) return *refused;
   return found;
 }
 

@@ -2,13 +2,14 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "client/fetch_partition.h"
 #include "client/wire_cluster.h"
 #include "kafka/messages/delete_records.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/describe_log_dirs.h"
-#include "kafka/messages/fetch.h"
 #include "kafka/messages/list_offsets.h"
 #include "kafka/records/batch.h"
 #include "kafka/records/compression.h"
@@ -17,10 +18,10 @@
 namespace barnabas::client {
 namespace {
 
-constexpr int16_t kFetchByName = 12;        // the newest version that names topics by name
-constexpr int16_t kPlainOffsets = 9;        // newer ones know more special times
-constexpr int64_t kLastPlainTime = -5;      // the last special time of kPlainOffsets
-constexpr int32_t kEnoughForOne = 4 << 20;  // of a partition: more than one batch in nearly all
+constexpr int16_t kPlainOffsets = 9;     // newer ones know more special times
+constexpr int64_t kLastPlainTime = -5;   // the last special time of kPlainOffsets
+constexpr int64_t kNearbyRecords = 500;  // offsets this close are worth one larger fetch
+constexpr int kFetchesPerTimeout = 100;
 constexpr int8_t kBrokerResource = 4;
 
 // The same topics and partitions in a request's lists. `put` fills the partition's element.
@@ -72,25 +73,51 @@ Result<std::map<TopicPartition, OffsetAnswer>> ask_offsets(
   return found;
 }
 
-// The time of the first record at `offset` or behind it, in `batches`.
-std::optional<int64_t> time_of(std::string_view batches, int64_t offset) {
+// Moves the offsets that `batches` reach from `wanted` to `times`, each with the time of the first
+// record at or after it. Returns the offset after the last whole batch, or 0.
+int64_t resolve_times(std::string_view batches, std::set<int64_t>& wanted,
+                      std::map<int64_t, int64_t>& times) {
+  const auto resolve_up_to = [&](int64_t offset, int64_t time) {
+    while (!wanted.empty() && *wanted.begin() <= offset) {
+      times[*wanted.begin()] = time;
+      wanted.erase(wanted.begin());
+    }
+  };
+  int64_t end = 0;
   kafka::BatchStream stream(batches);
   while (const auto batch = stream.next()) {
-    if (batch->last_offset().value() < offset) continue;
-    std::string plain;
-    std::string_view records = batch->payload();
-    if (batch->compressed()) {
-      auto decompressed = kafka::decompress(batch->codec(), records);
-      if (!decompressed.ok()) return batch->base_timestamp();
-      plain = std::move(*decompressed);
-      records = plain;
+    end = batch->next_offset().value();
+    if (wanted.empty() || end <= *wanted.begin()) continue;
+    const auto records = kafka::decompress(batch->codec(), batch->payload());
+    if (!records.ok()) {
+      resolve_up_to(end - 1, batch->base_timestamp());
+      continue;
     }
-    kafka::RecordReader reader(*batch, records);
-    while (const auto record = reader.next()) {
-      if (record->offset.value() >= offset) return record->timestamp;
-    }
+    kafka::RecordReader reader(*batch, *records);
+    while (const auto record = reader.next())
+      resolve_up_to(record->offset.value(), record->timestamp);
   }
-  return std::nullopt;
+  return end;
+}
+
+// Reads one partition until `wanted` is empty. False if the leader has moved.
+absl::StatusOr<bool> read_times(BrokerPool& pool, Connection& leader,
+                                const TopicPartition& partition, std::set<int64_t>& wanted,
+                                std::map<int64_t, int64_t>& times, int& fetches) {
+  for (int64_t from = 0; !wanted.empty();) {
+    from = std::max(from, *wanted.begin());
+    const bool nearby = wanted.size() > 1 && *std::next(wanted.begin()) - from < kNearbyRecords;
+    const auto fetched = fetch_partition(
+        leader, partition, from, nearby ? kLargeFetchBytes : kSmallFetchBytes, pool.deadline());
+    if (!fetched.ok()) return fetched.status();
+    if (passes(fetched->code)) return false;
+    if (++fetches % kFetchesPerTimeout == 0) pool.restart_timeout();
+    const int64_t end = resolve_times(fetched->batches, wanted, times);
+    // No record is there: retention has just deleted it, or the log ends.
+    if (end <= from) wanted.erase(wanted.begin(), wanted.upper_bound(from));
+    from = std::max(from, end);
+  }
+  return true;
 }
 
 }  // namespace
@@ -141,54 +168,18 @@ Result<std::map<TopicPartition, OffsetAnswer>> WireCluster::offsets(
       [](const auto& partition) { return partition.offset; });
 }
 
-Result<std::map<TopicPartition, int64_t>> WireCluster::record_times(
-    const std::map<TopicPartition, int64_t>& at) {
-  std::map<TopicPartition, int64_t> found;
-  std::set<TopicPartition> had;  // has been the first of a request, whose batch comes at any size
-  const auto learn = [&](const kafka::FetchResponse& answer, std::set<TopicPartition>* again) {
-    for (const auto& topic : answer.responses) {
-      for (const auto& partition : topic.partitions) {
-        const TopicPartition one{std::string(topic.topic), partition.partition_index};
-        if (again != nullptr && passes(partition.error_code)) again->insert(one);
-        if (partition.error_code != 0 || !partition.records.has_value()) continue;
-        const auto time = time_of(partition.records->view(), at.at(one));
-        if (time.has_value()) found[one] = *time;
-      }
-    }
-  };
+Result<RecordTimes> WireCluster::record_times(std::map<TopicPartition, std::set<int64_t>> at) {
+  RecordTimes found;
+  int fetches = 0;
   const auto problem = pool_.ask_leaders(
       keys_of(at), "read the time of records",
       [&](Connection& link,
           const std::set<TopicPartition>& chosen) -> absl::StatusOr<std::set<TopicPartition>> {
         std::set<TopicPartition> again;
-        kafka::FetchRequest request;
-        request.min_bytes = 0;
-        request.max_bytes = 16 << 20;
-        fill(
-            request.topics, at, chosen, [](auto& topic) -> auto& { return topic.topic; },
-            [&](auto& partition, const TopicPartition& one, int64_t offset) {
-              partition.partition = one.partition;
-              partition.fetch_offset = offset;
-              partition.partition_max_bytes = chosen.size() == 1 ? kEnoughForOne : 1;
-            });
-        auto answer = link.call<kafka::FetchResponse>(request, pool_.deadline(), kFetchByName);
-        if (!answer.ok()) return answer.status();
-        learn(answer->body, &again);
-        if (chosen.size() == 1) return again;
-        // Where several were asked for, those that did not fit are asked for one by one.
         for (const TopicPartition& one : chosen) {
-          if (found.count(one) != 0 || again.count(one) != 0 || !had.insert(one).second) continue;
-          kafka::FetchRequest single;
-          single.min_bytes = 0;
-          auto& wanted = single.topics.emplace_back();
-          wanted.topic = one.topic;
-          auto& partition = wanted.partitions.emplace_back();
-          partition.partition = one.partition;
-          partition.fetch_offset = at.at(one);
-          partition.partition_max_bytes = kEnoughForOne;
-          auto alone = link.call<kafka::FetchResponse>(single, pool_.deadline(), kFetchByName);
-          if (!alone.ok()) return alone.status();
-          learn(alone->body, nullptr);
+          const auto done = read_times(pool_, link, one, at[one], found[one], fetches);
+          if (!done.ok()) return done.status();
+          if (!*done) again.insert(one);
         }
         return again;
       },

@@ -4,9 +4,11 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <set>
 
 #include "cli/kafka_tools/consumer_groups.h"
 #include "cli/kafka_tools/groups.h"
+#include "common/escape.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -29,7 +31,7 @@ struct OffsetRow {
 
 void print_rows(const Group& group, const std::vector<OffsetRow>& rows, bool verbose,
                 Streams streams) {
-  size_t name = std::max(kColumn, group.name.size());
+  size_t name = std::max(kColumn, escape_text(group.name).size());
   size_t topic = kColumn, consumer = kColumn, host = kColumn;
   for (const OffsetRow& row : rows) {
     topic = std::max(topic, row.id.topic.size());
@@ -62,12 +64,33 @@ void print_rows(const Group& group, const std::vector<OffsetRow>& rows, bool ver
   }
 }
 
-absl::Status describe_offsets(WireCluster& cluster, const Group& group, bool verbose,
-                              Streams streams) {
-  const auto committed = committed_offsets(cluster, group);
-  if (!committed.ok()) return committed.status();
+using EndOffsets = std::map<TopicPartition, OffsetAnswer>;
+
+// Of the partitions that the groups read, except those that are deleted or have no leader.
+absl::StatusOr<EndOffsets> end_offsets(WireCluster& cluster, const std::vector<Group>& groups) {
+  std::set<TopicPartition> read;
+  for (const Group& group : groups) {
+    for (const auto& [id, known] : group.committed) read.insert(id);
+    for (const GroupMember& member : group.members) {
+      for (const auto& [topic, partitions] : member.assignment) {
+        for (const int32_t index : partitions) read.insert({topic, index});
+      }
+    }
+  }
+  if (read.empty()) return EndOffsets();
+  std::vector<TopicPartition> ids(read.begin(), read.end());
+  const auto leaders = leaders_of(cluster, ids);
+  if (!leaders.ok()) return leaders.status();
+  std::erase_if(ids, [&](const TopicPartition& id) {
+    const auto leader = leaders->find(id);
+    return leader == leaders->end() || leader->second < 0;
+  });
+  return list_offsets(cluster, ids, kLatest);
+}
+
+void describe_offsets(const Group& group, const EndOffsets& ends, bool verbose, Streams streams) {
   std::map<TopicPartition, OffsetRow> rows;
-  for (const auto& [id, known] : *committed) {
+  for (const auto& [id, known] : group.committed) {
     OffsetRow& row = rows[id];
     row.id = id;
     row.committed = known.offset;
@@ -82,28 +105,17 @@ absl::Status describe_offsets(WireCluster& cluster, const Group& group, bool ver
       }
     }
   }
-  if (rows.empty()) return absl::OkStatus();
-  std::vector<TopicPartition> ids;
-  for (const auto& [id, row] : rows) ids.push_back(id);
-  const auto leaders = leaders_of(cluster, ids);
-  if (!leaders.ok()) return leaders.status();
-  std::erase_if(ids, [&](const TopicPartition& id) {
-    const auto leader = leaders->find(id);
-    return leader == leaders->end() || leader->second < 0;
-  });
-  const auto ends = list_offsets(cluster, ids, kLatest);
-  if (!ends.ok()) return ends.status();
+  if (rows.empty()) return;
   std::vector<OffsetRow> out;
   for (auto& [id, row] : rows) {
-    if (const auto end = ends->find(id); end != ends->end()) row.end = end->second.offset;
+    if (const auto end = ends.find(id); end != ends.end()) row.end = end->second.offset;
     out.push_back(row);
   }
   print_rows(group, out, verbose, streams);
-  return absl::OkStatus();
 }
 
 void describe_members(const Group& group, bool verbose, Streams streams) {
-  size_t name = std::max(kColumn, group.name.size());
+  size_t name = std::max(kColumn, escape_text(group.name).size());
   size_t consumer = kColumn, instance = 17, host = kColumn, client = kColumn;
   bool instances = false;
   for (const GroupMember& member : group.members) {
@@ -141,7 +153,7 @@ void describe_members(const Group& group, bool verbose, Streams streams) {
 void describe_state(const Group& group, bool verbose, Streams streams) {
   const std::string coordinator =
       absl::StrCat(group.coordinator.endpoint, "  (", group.coordinator.id, ")");
-  const size_t name = std::max(kColumn, group.name.size());
+  const size_t name = std::max(kColumn, escape_text(group.name).size());
   const size_t width = std::max<size_t>(25, coordinator.size());
   const auto line = [&](std::string_view a, std::string_view b, std::string_view c,
                         std::string_view d, std::string_view epoch, std::string_view target,
@@ -165,28 +177,31 @@ absl::Status describe_groups(WireCluster& cluster, const Arguments& arguments, S
   const auto names = meant_groups(cluster, arguments);
   if (!names.ok()) return names.status();
   const bool verbose = arguments.has("verbose");
-  for (const std::string& name : *names) {
-    const auto group = describe_group(cluster, name);
-    if (!group.ok()) return group.status();
-    if (!group->exists()) {
-      return absl::NotFoundError(group->missing.empty() ? exception(69, std::nullopt)
-                                                        : group->missing);
+  const bool offsets = !arguments.has("members") && !arguments.has("state");
+  return visit_groups(cluster, *names, offsets, [&](const std::vector<Group>& groups) {
+    const auto ends = offsets ? end_offsets(cluster, groups) : EndOffsets();
+    if (!ends.ok()) return ends.status();
+    for (const Group& group : groups) {
+      if (!group.exists()) {
+        return absl::NotFoundError(group.missing.empty() ? exception(69, std::nullopt)
+                                                         : group.missing);
+      }
+      if (offsets) {
+        describe_offsets(group, *ends, verbose, streams);
+      } else if (arguments.has("members")) {
+        describe_members(group, verbose, streams);
+      } else {
+        describe_state(group, verbose, streams);
+      }
+      const std::string name = escape_text(group.name);
+      if (group.state == "Empty") {
+        streams.err << "\nConsumer group '" + name + "' has no active members.\n";
+      } else if (group.state != "Stable") {
+        streams.err << "\nWarning: Consumer group '" + name + "' is rebalancing.\n";
+      }
     }
-    if (arguments.has("members")) {
-      describe_members(*group, verbose, streams);
-    } else if (arguments.has("state")) {
-      describe_state(*group, verbose, streams);
-    } else if (absl::Status status = describe_offsets(cluster, *group, verbose, streams);
-               !status.ok()) {
-      return status;
-    }
-    if (group->state == "Empty") {
-      streams.err << "\nConsumer group '" << name << "' has no active members.\n";
-    } else if (group->state != "Stable") {
-      streams.err << "\nWarning: Consumer group '" << name << "' is rebalancing.\n";
-    }
-  }
-  return absl::OkStatus();
+    return absl::OkStatus();
+  });
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -7,17 +7,16 @@
 
 #include <algorithm>
 #include <chrono>
-#include <fstream>
 
 #include "cli/kafka_tools/consumer_groups.h"
 #include "cli/kafka_tools/duration_text.h"
 #include "cli/kafka_tools/groups.h"
+#include "cli/kafka_tools/offsets_csv.h"
+#include "common/escape.h"
 #include "kafka/errors.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
-
-using Offsets = std::map<TopicPartition, int64_t>;
 
 // "topic" or "topic:0,1", as often as it was said.
 absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluster,
@@ -39,50 +38,6 @@ absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluste
       }
       out.push_back({parts[0], index});
     }
-  }
-  return out;
-}
-
-// Kafka's own export puts longer names into quotation marks.
-std::vector<std::string> csv_fields(std::string_view line) {
-  std::vector<std::string> out(1);
-  bool quoted = false;
-  for (size_t at = 0; at < line.size(); ++at) {
-    const char c = line[at];
-    if (c == '"' && quoted && at + 1 < line.size() && line[at + 1] == '"') {
-      out.back().push_back(line[++at]);
-    } else if (c == '"') {
-      quoted = !quoted;
-    } else if (c == ',' && !quoted) {
-      out.emplace_back();
-    } else if (c != '\r') {
-      out.back().push_back(c);
-    }
-  }
-  return out;
-}
-
-// Lines of topic,partition,offset or group,topic,partition,offset.
-absl::StatusOr<Offsets> read_file(const std::string& file, const std::string& group) {
-  std::ifstream in(file);
-  if (!in) return absl::NotFoundError(absl::StrCat("cannot read ", file));
-  Offsets out;
-  std::string line;
-  for (int number = 1; std::getline(in, line); ++number) {
-    if (line.empty()) continue;
-    std::vector<std::string> fields = csv_fields(line);
-    if (fields.size() == 4) {
-      if (fields[0] != group) continue;
-      fields.erase(fields.begin());
-    }
-    int32_t index = 0;
-    int64_t offset = 0;
-    if (fields.size() != 3 || !absl::SimpleAtoi(fields[1], &index) ||
-        !absl::SimpleAtoi(fields[2], &offset)) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(file, ":", number, ": not topic,partition,offset: ", line));
-    }
-    out[{fields[0], index}] = offset;
   }
   return out;
 }
@@ -120,57 +75,90 @@ Offsets within(const Offsets& wishes, const std::map<TopicPartition, OffsetAnswe
   return out;
 }
 
-absl::StatusOr<Offsets> wanted_offsets(WireCluster& cluster, const Arguments& arguments,
-                                       const Group& group, Streams streams) {
-  const auto committed = committed_offsets(cluster, group);
-  if (!committed.ok()) return committed.status();
-  std::vector<TopicPartition> ids;
-  Offsets wishes;
+// What all groups of one --reset-offsets share, so that it is read once.
+struct ResetInputs {
+  std::optional<ResetPlan> file;
+  std::vector<TopicPartition> named;  // by --topic
+  std::optional<int64_t> time;
+  std::map<TopicPartition, OffsetAnswer> first, last, at_time;
+};
+
+absl::StatusOr<ResetInputs> reset_inputs(WireCluster& cluster, const Arguments& arguments) {
+  ResetInputs inputs;
   if (const auto file = arguments.value("from-file")) {
-    auto read = read_file(*file, group.name);
-    if (!read.ok()) return read.status();
-    wishes = *std::move(read);
-    for (const auto& [id, offset] : wishes) ids.push_back(id);
-  } else if (arguments.has("all-topics")) {
-    for (const auto& [id, offset] : *committed) ids.push_back(id);
-  } else {
+    auto plan = read_reset_plan(*file);
+    if (!plan.ok()) return plan.status();
+    inputs.file = *std::move(plan);
+  } else if (!arguments.has("all-topics")) {
     auto meant = meant_partitions(cluster, arguments);
     if (!meant.ok()) return meant.status();
-    ids = *std::move(meant);
+    inputs.named = *std::move(meant);
   }
-  if (ids.empty()) return Offsets();
-  const auto first = list_offsets(cluster, ids, kEarliest);
-  if (!first.ok()) return first.status();
-  const auto last = list_offsets(cluster, ids, kLatest);
-  if (!last.ok()) return last.status();
   if (arguments.has("to-datetime") || arguments.has("by-duration")) {
     const auto when = time_of(arguments);
     if (!when.ok()) return when.status();
-    const auto found = list_offsets(cluster, ids, *when);
-    if (!found.ok()) return found.status();
-    for (const auto& [id, at] : *found) {
-      wishes[id] = at.offset >= 0 ? at.offset : last->at(id).offset;
-      if (at.offset >= 0) continue;
+    inputs.time = *when;
+  }
+  return inputs;
+}
+
+// Adds the partitions that `known` lacks.
+absl::Status look_up_offsets(WireCluster& cluster, std::vector<TopicPartition> ids, int64_t when,
+                             std::map<TopicPartition, OffsetAnswer>& known) {
+  std::erase_if(ids, [&](const TopicPartition& id) { return known.contains(id); });
+  if (ids.empty()) return absl::OkStatus();
+  auto found = list_offsets(cluster, ids, when);
+  if (found.ok()) known.merge(*found);
+  return found.status();
+}
+
+absl::StatusOr<Offsets> wanted_offsets(WireCluster& cluster, const Arguments& arguments,
+                                       const Group& group, ResetInputs& inputs, Streams streams) {
+  std::vector<TopicPartition> ids = inputs.named;
+  Offsets wishes;
+  if (inputs.file.has_value()) {
+    wishes = inputs.file->offsets_of(group.name);
+    for (const auto& [id, offset] : wishes) ids.push_back(id);
+  } else if (arguments.has("all-topics")) {
+    for (const auto& [id, offset] : group.committed) ids.push_back(id);
+  }
+  // A consumer may have committed beyond the end that was looked up for an earlier batch.
+  for (const auto& [id, committed] : group.committed) {
+    const auto end = inputs.last.find(id);
+    if (end != inputs.last.end() && end->second.offset < committed.offset) inputs.last.erase(end);
+  }
+  absl::Status status = look_up_offsets(cluster, ids, kEarliest, inputs.first);
+  if (status.ok()) status = look_up_offsets(cluster, ids, kLatest, inputs.last);
+  if (status.ok() && inputs.time.has_value()) {
+    status = look_up_offsets(cluster, ids, *inputs.time, inputs.at_time);
+  }
+  if (!status.ok()) return status;
+  if (inputs.time.has_value()) {
+    for (const TopicPartition& id : ids) {
+      const int64_t at = inputs.at_time.at(id).offset;
+      wishes[id] = at >= 0 ? at : inputs.last.at(id).offset;
+      if (at >= 0) continue;
       streams.out << "\nWarn: Partition " << id.partition << " from topic " << id.topic
                   << " is empty. Falling back to latest known offset.\n";
     }
   }
   for (const TopicPartition& id : ids) {
-    if (arguments.has("to-earliest")) wishes[id] = first->at(id).offset;
-    if (arguments.has("to-latest")) wishes[id] = last->at(id).offset;
-    const auto present = committed->find(id);
+    if (arguments.has("to-earliest")) wishes[id] = inputs.first.at(id).offset;
+    if (arguments.has("to-latest")) wishes[id] = inputs.last.at(id).offset;
+    const auto present = group.committed.find(id);
     if (arguments.has("to-offset")) {
       const auto offset = arguments.number("to-offset");
       if (!offset.ok()) return offset.status();
       wishes[id] = *offset;
     }
     if (arguments.has("to-current")) {
-      wishes[id] = present != committed->end() ? present->second.offset : last->at(id).offset;
+      wishes[id] =
+          present != group.committed.end() ? present->second.offset : inputs.last.at(id).offset;
     }
     if (arguments.has("shift-by")) {
       const auto by = arguments.number("shift-by");
       if (!by.ok()) return by.status();
-      if (present == committed->end()) {
+      if (present == group.committed.end()) {
         return absl::FailedPreconditionError(
             absl::StrCat("Cannot shift offset for partition ", id.topic, "-", id.partition,
                          " since there is no current committed offset"));
@@ -178,13 +166,13 @@ absl::StatusOr<Offsets> wanted_offsets(WireCluster& cluster, const Arguments& ar
       wishes[id] = present->second.offset + *by;
     }
   }
-  return within(wishes, *first, *last, streams);
+  return within(wishes, inputs.first, inputs.last, streams);
 }
 
 void print_plan(const std::map<std::string, Offsets>& plan, Streams streams) {
   size_t group_width = 15, topic_width = 15;
   for (const auto& [group, offsets] : plan) {
-    group_width = std::max(group_width, group.size());
+    group_width = std::max(group_width, escape_text(group).size());
     for (const auto& [id, offset] : offsets) topic_width = std::max(topic_width, id.topic.size());
   }
   const auto line = [&](std::string_view group, std::string_view topic, std::string_view index,
@@ -222,31 +210,40 @@ void print_errors(const Errors& errors, Streams streams) {
 absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   const auto names = meant_groups(cluster, arguments);
   if (!names.ok()) return names.status();
+  auto inputs = reset_inputs(cluster, arguments);
+  if (!inputs.ok()) return inputs.status();
+  // With --export, stdout holds the CSV and nothing else.
+  const Streams remarks{streams.in, arguments.has("export") ? streams.err : streams.out,
+                        streams.err};
   std::map<std::string, Offsets> outcome;
   bool lacks_plan = false;
-  for (const std::string& name : *names) {
-    const auto group = describe_group(cluster, name);
-    if (!group.ok()) return group.status();
+  const auto reset = [&](const Group& group) {
+    Offsets& offsets = outcome[group.name];  // Kafka's tool prints the titles even if it is empty
     // A group that does not exist yet comes into being by its first offsets.
-    if (group->state != "Empty" && group->exists()) {
-      streams.out << "\nError: Assignments can only be reset if the group '" << name
-                  << "' is inactive, but the current state is " << group->state << ".\n";
-      outcome[name];  // Kafka's tool prints the titles for it
-      continue;
+    if (group.state != "Empty" && group.exists()) {
+      remarks.out << "\nError: Assignments can only be reset if the group '"
+                  << escape_text(group.name) << "' is inactive, but the current state is "
+                  << group.state << ".\n";
+      return absl::OkStatus();
     }
-    auto offsets = wanted_offsets(cluster, arguments, *group, streams);
-    if (!offsets.ok()) return offsets.status();
-    if (offsets->empty() && arguments.has("from-file")) {
-      streams.out << "\nError: No reset plan for group " << name << " found\n";
+    auto wanted = wanted_offsets(cluster, arguments, group, *inputs, remarks);
+    if (!wanted.ok()) return wanted.status();
+    offsets = *std::move(wanted);
+    if (offsets.empty() && arguments.has("from-file")) {
+      remarks.out << "\nError: No reset plan for group " << escape_text(group.name) << " found\n";
       lacks_plan = true;
     }
-    if (arguments.has("execute") && !offsets->empty()) {
-      if (absl::Status status = commit_offsets(cluster, *group, *offsets); !status.ok()) {
-        return status;
-      }
-    }
-    outcome[name] = *std::move(offsets);
-  }
+    if (!arguments.has("execute") || offsets.empty()) return absl::OkStatus();
+    return commit_offsets(cluster, group, offsets);
+  };
+  absl::Status status =
+      visit_groups(cluster, *names, /*with_offsets=*/true, [&](const std::vector<Group>& groups) {
+        for (const Group& group : groups) {
+          if (absl::Status done = reset(group); !done.ok()) return done;
+        }
+        return absl::OkStatus();
+      });
+  if (!status.ok()) return status;
   if (!arguments.has("execute") && !arguments.has("dry-run") && !arguments.has("export")) {
     streams.err << "WARN: No action will be performed as the --execute option is missing.\n";
   }
@@ -254,14 +251,14 @@ absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Str
     const bool one_named = arguments.values("group").size() == 1;
     for (const auto& [name, offsets] : outcome) {
       for (const auto& [id, offset] : offsets) {
-        if (!one_named) streams.out << name << ',';
-        streams.out << id.topic << ',' << id.partition << ',' << offset << '\n';
+        if (!one_named) streams.out << csv_name(name) << ',';
+        streams.out << csv_name(id.topic) << ',' << id.partition << ',' << offset << '\n';
       }
     }
     streams.out << '\n';
-    return absl::OkStatus();
+  } else {
+    print_plan(outcome, streams);
   }
-  print_plan(outcome, streams);
   return lacks_plan ? said_already() : absl::OkStatus();
 }
 
@@ -285,7 +282,8 @@ absl::Status delete_offsets(WireCluster& cluster, const Arguments& arguments, St
   } else if (!clean) {
     streams.out << "\nError: Encountered some partition-level error, see the follow-up details.\n";
   } else {
-    streams.out << "Request succeeded for deleting offsets from group " << name << ".\n";
+    streams.out << "Request succeeded for deleting offsets from group " << escape_text(name)
+                << ".\n";
   }
   print_errors(errors, streams);
   return whole == 0 ? absl::OkStatus() : said_already();

@@ -11,6 +11,7 @@
 #include <map>
 
 #include "cli/kafka_tools/groups.h"
+#include "common/escape.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -64,7 +65,7 @@ absl::Status list(WireCluster& cluster, const Arguments& arguments, Streams stre
     return false;
   };
   size_t width = 15;
-  for (const ListedGroup& group : *groups) width = std::max(width, group.name.size());
+  for (const ListedGroup& group : *groups) width = std::max(width, escape_text(group.name).size());
   const auto row = [&](const std::string& name, const std::string& type, const std::string& state) {
     streams.out << pad(name, width + 10);
     if (types) streams.out << ' ' << pad(type, 20);
@@ -78,7 +79,7 @@ absl::Status list(WireCluster& cluster, const Arguments& arguments, Streams stre
     if (states || types) {
       row(group.name, group.type, group.state);
     } else {
-      streams.out << group.name << '\n';
+      streams.out << escape_text(group.name) << '\n';
     }
   }
   return absl::OkStatus();
@@ -89,11 +90,11 @@ absl::Status remove(WireCluster& cluster, const Arguments& arguments, Streams st
   if (!names.ok()) return names.status();
   std::vector<std::string> deleted;
   std::map<std::string, std::string> failed;
+  auto codes = cluster.delete_groups(*names);
+  if (!codes.ok()) return status_of(codes.problem());
   for (const std::string& name : *names) {
-    auto codes = cluster.delete_groups({name});
-    if (!codes.ok()) return status_of(codes.problem());
     if (const auto code = static_cast<int16_t>(codes.value()[name]); code == 0) {
-      deleted.push_back(absl::StrCat("'", name, "'"));
+      deleted.push_back(absl::StrCat("'", escape_text(name), "'"));
     } else {
       // Kafka's own tool speaks an older version, without the broker's sentence.
       failed[name] = exception(code, std::nullopt);
@@ -106,7 +107,8 @@ absl::Status remove(WireCluster& cluster, const Arguments& arguments, Streams st
   }
   streams.out << "\nError: Deletion of some consumer groups failed:\n";
   for (const auto& [name, why] : failed) {
-    streams.out << "* Group '" << name << "' could not be deleted due to: " << why << '\n';
+    streams.out << "* Group '" << escape_text(name) << "' could not be deleted due to: " << why
+                << '\n';
   }
   if (!deleted.empty()) {
     streams.out << "\nThese consumer groups were deleted successfully: "
@@ -238,8 +240,8 @@ int consumer_groups(const std::vector<std::string>& words, Streams streams) {
   }
   if (status.ok()) return 0;
   if (!status.message().empty()) {
-    streams.out << "\nError: Executing consumer group command failed due to " << status.message()
-                << '\n';
+    (arguments->has("export") ? streams.err : streams.out)
+        << "\nError: Executing consumer group command failed due to " << status.message() << '\n';
   }
   // Kafka's own tool leaves with 0 here; scripts that look at the exit code want to know.
   return 1;

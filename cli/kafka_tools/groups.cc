@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "cli/kafka_tools/setting.h"
+#include "common/escape.h"
 #include "kafka/errors.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -42,34 +43,35 @@ absl::StatusOr<std::vector<ListedGroup>> list_groups(WireCluster& cluster) {
   return out;
 }
 
-absl::StatusOr<Group> describe_group(WireCluster& cluster, const std::string& name) {
-  const auto described = cluster.describe_groups({name});
-  if (!described.ok()) return status_of(described.problem());
-  const client::GroupView& in = described.value()[0];
+namespace {
+
+absl::StatusOr<Group> group_of(const client::GroupView& in, const std::string& name) {
   if (in.id != name) return absl::DataLossError("an answer without the group");
   const auto error = static_cast<kafka::ErrorCode>(in.code);
   if (in.coordinator.id < 0) {
-    return absl::UnavailableError(absl::StrCat("no coordinator for the group ", name, ": ",
-                                               std::string(kafka::error_name(error))));
+    return absl::UnavailableError(absl::StrCat("no coordinator for the group ", escape_text(name),
+                                               ": ", std::string(kafka::error_name(error))));
   }
   Group out;
   out.name = name;
   out.coordinator = in.coordinator;
   if (error == kafka::ErrorCode::kGroupIdNotFound) {
     out.state = "Dead";
-    out.missing = exception(static_cast<int16_t>(in.code), in.message);
+    out.missing = exception(static_cast<int16_t>(in.code), escape_text(in.message));
     return out;
   }
   if (error != kafka::ErrorCode::kNone) return failed(in.code, in.message);
   if (!is_of_consumers(in.protocol_type)) {
     return absl::InvalidArgumentError(absl::StrCat("java.lang.IllegalArgumentException: GroupId ",
-                                                   name, " is not a consumer group (",
-                                                   in.protocol_type, ")."));
+                                                   escape_text(name), " is not a consumer group (",
+                                                   escape_text(in.protocol_type), ")."));
   }
   out.state = in.state;
   out.assignor = in.assignor;
   for (const client::GroupMember& member : in.members) {
-    out.members.push_back({member.id, member.client_id, member.host, member.instance, {}});
+    out.members.push_back(
+        {escape_text(member.id), escape_text(member.client_id), member.host, {}, {}});
+    if (member.instance.has_value()) out.members.back().instance = escape_text(*member.instance);
     for (const TopicPartition& id : member.assigned) {
       out.members.back().assignment[id.topic].push_back(id.partition);
     }
@@ -77,14 +79,46 @@ absl::StatusOr<Group> describe_group(WireCluster& cluster, const std::string& na
   return out;
 }
 
-absl::StatusOr<std::map<TopicPartition, CommittedOffset>> committed_offsets(WireCluster& cluster,
-                                                                            const Group& group) {
-  auto offsets = cluster.committed(group.name);
-  if (!offsets.ok()) return status_of(offsets.problem());
-  for (const auto& [partition, committed] : offsets.value()) {
-    if (committed.code != 0) return failed(committed.code, std::nullopt);
+absl::Status add_committed(WireCluster& cluster, std::vector<Group>& groups) {
+  std::set<std::string> names;
+  for (const Group& group : groups) {
+    if (group.exists()) names.insert(group.name);
   }
-  return std::move(offsets.value());
+  auto offsets = cluster.committed_by_group(names);
+  if (!offsets.ok()) return status_of(offsets.problem());
+  for (Group& group : groups) {
+    group.committed = std::move(offsets.value()[group.name]);
+    for (const auto& [partition, committed] : group.committed) {
+      if (committed.code != 0) return failed(committed.code, std::nullopt);
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status visit_groups(WireCluster& cluster, const std::vector<std::string>& names,
+                          bool with_offsets,
+                          absl::FunctionRef<absl::Status(const std::vector<Group>&)> visit) {
+  for (size_t next = 0; next < names.size();) {
+    std::vector<std::string> batch;
+    while (next < names.size() && batch.size() < client::kGroupsPerRequest)
+      batch.push_back(names[next++]);
+    const auto views = cluster.describe_groups(batch);
+    if (!views.ok()) return status_of(views.problem());
+    std::vector<Group> groups;
+    absl::Status described;
+    for (size_t i = 0; i < batch.size() && described.ok(); ++i) {
+      auto group = group_of(views.value()[i], batch[i]);
+      described = group.status();
+      if (group.ok()) groups.push_back(*std::move(group));
+    }
+    absl::Status status = with_offsets ? add_committed(cluster, groups) : absl::OkStatus();
+    if (status.ok()) status = visit(groups);
+    status.Update(described);
+    if (!status.ok()) return status;
+  }
+  return absl::OkStatus();
 }
 
 absl::Status commit_offsets(WireCluster& cluster, const Group& group,

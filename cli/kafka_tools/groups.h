@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <absl/functional/function_ref.h>
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
@@ -21,6 +22,7 @@ struct ListedGroup {
   std::string name, state, type, protocol_type;
 };
 
+// The ids are escaped for printing.
 struct GroupMember {
   std::string id, client_id, host;
   std::optional<std::string> instance;
@@ -31,6 +33,7 @@ struct Group {
   std::string name, state, assignor;
   client::Node coordinator;
   std::vector<GroupMember> members;
+  std::map<TopicPartition, CommittedOffset> committed;  // only if asked for
   std::string missing;  // why there is no such group, in the broker's words
   bool exists() const { return state != "Dead"; }
 };
@@ -38,11 +41,11 @@ struct Group {
 // The consumer groups of every broker, without those of other kinds (Kafka Connect's workers, say).
 // A broker that cannot be asked is an error, as groups would be missing.
 absl::StatusOr<std::vector<ListedGroup>> list_groups(WireCluster& cluster);
-// A group of another kind is an error.
-absl::StatusOr<Group> describe_group(WireCluster& cluster, const std::string& name);
-// Committed offsets, all of the group's.
-absl::StatusOr<std::map<TopicPartition, CommittedOffset>> committed_offsets(WireCluster& cluster,
-                                                                            const Group& group);
+// Describes the groups in batches and calls `visit` with each batch, in the order of `names`. Stops
+// at the first error; a group of another kind is one.
+absl::Status visit_groups(WireCluster& cluster, const std::vector<std::string>& names,
+                          bool with_offsets,
+                          absl::FunctionRef<absl::Status(const std::vector<Group>&)> visit);
 absl::Status commit_offsets(WireCluster& cluster, const Group& group,
                             const std::map<TopicPartition, int64_t>& offsets);
 

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "cli/output/duration.h"
+#include "cli/output/problem_text.h"
 
 namespace barnabas::cli {
 namespace {
@@ -65,33 +66,24 @@ std::optional<Problem> add_ends(ClusterPort& brokers, std::vector<GroupFacts>& g
 
 std::optional<Problem> add_ages(ClusterPort& brokers, std::vector<GroupFacts>& groups,
                                 int64_t now_ms) {
-  // Groups that read the same partition stand at different offsets: one question for each round.
-  for (;;) {
-    std::map<TopicPartition, int64_t> asked;
-    for (const GroupFacts& group : groups) {
-      for (const PartitionLag& lag : group.partitions) {
-        if (lag.lag > 0 && lag.lag_ms == kUnknown) {
-          asked.emplace(lag.partition, unread_from(lag));
-        }
-      }
+  std::map<TopicPartition, std::set<int64_t>> asked;
+  for (const GroupFacts& group : groups) {
+    for (const PartitionLag& lag : group.partitions) {
+      if (lag.lag > 0) asked[lag.partition].insert(unread_from(lag));
     }
-    if (asked.empty()) return std::nullopt;
-    auto times = brokers.record_times(asked);
-    if (!times.ok()) return times.problem();
-    bool learned = false;
-    for (GroupFacts& group : groups) {
-      for (PartitionLag& lag : group.partitions) {
-        const auto time = times.value().find(lag.partition);
-        if (lag.lag <= 0 || lag.lag_ms != kUnknown || time == times.value().end() ||
-            asked[lag.partition] != unread_from(lag)) {
-          continue;
-        }
-        lag.lag_ms = std::max<int64_t>(0, now_ms - time->second);
-        learned = true;
-      }
-    }
-    if (!learned) return std::nullopt;
   }
+  if (asked.empty()) return std::nullopt;
+  auto times = brokers.record_times(std::move(asked));
+  if (!times.ok()) return times.problem();
+  for (GroupFacts& group : groups) {
+    for (PartitionLag& lag : group.partitions) {
+      if (lag.lag <= 0) continue;
+      const std::map<int64_t, int64_t>& by_offset = times.value()[lag.partition];
+      const auto time = by_offset.find(unread_from(lag));
+      if (time != by_offset.end()) lag.lag_ms = std::max<int64_t>(0, now_ms - time->second);
+    }
+  }
+  return std::nullopt;
 }
 
 Result<std::vector<std::string>> names_or_all(ClusterPort& brokers,
@@ -129,6 +121,8 @@ Result<std::vector<GroupFacts>> gather(ClusterPort& brokers, const std::vector<s
   if (wanted.value().empty()) return groups;
   auto views = brokers.describe_groups(wanted.value());
   if (!views.ok()) return views.problem();
+  std::set<std::string> described;
+  groups.reserve(views.value().size());
   for (GroupView& view : views.value()) {
     GroupFacts& group = groups.emplace_back();
     group.view = std::move(view);
@@ -136,10 +130,13 @@ Result<std::vector<GroupFacts>> gather(ClusterPort& brokers, const std::vector<s
     if (group.view.code == 0 && group.view.state == "Dead" && group.view.members.empty()) {
       group.view.code = kGroupIdNotFound;
     }
+    if (group.view.code == 0) described.insert(described.end(), group.view.id);
+  }
+  auto committed = brokers.committed_by_group(described);
+  if (!committed.ok()) return committed.problem();
+  for (GroupFacts& group : groups) {
     if (group.view.code != 0) continue;
-    auto committed = brokers.committed(group.view.id);
-    if (!committed.ok()) return committed.problem();
-    group.partitions = partitions_of(group.view, committed.value());
+    group.partitions = partitions_of(group.view, committed.value()[group.view.id]);
   }
   if (auto problem = add_ends(brokers, groups)) return *problem;
   if (auto problem = add_ages(brokers, groups, now_ms)) return *problem;

@@ -76,6 +76,12 @@ class FakeBrokers final : public ClusterPort {
     if (problem) return *problem;
     return offsets_of[group];
   }
+  Result<client::OffsetsByGroup> committed_by_group(const std::set<std::string>& names) override {
+    if (problem) return *problem;
+    client::OffsetsByGroup out;
+    for (const std::string& name : names) out[name] = offsets_of[name];
+    return out;
+  }
   Result<std::map<TopicPartition, int>> commit(
       const std::string& group, const std::map<TopicPartition, int64_t>& offsets) override {
     std::map<TopicPartition, int> codes;
@@ -128,12 +134,14 @@ class FakeBrokers final : public ClusterPort {
     }
     return out;
   }
-  Result<std::map<TopicPartition, int64_t>> record_times(
-      const std::map<TopicPartition, int64_t>& at) override {
-    std::map<TopicPartition, int64_t> out;
-    for (const auto& [one, offset] : at) {
-      const auto record = logs[one].times.lower_bound(offset);
-      if (record != logs[one].times.end()) out[one] = record->second;
+  Result<client::RecordTimes> record_times(
+      std::map<TopicPartition, std::set<int64_t>> at) override {
+    client::RecordTimes out;
+    for (const auto& [one, offsets] : at) {
+      for (const int64_t offset : offsets) {
+        const auto record = logs[one].times.lower_bound(offset);
+        if (record != logs[one].times.end()) out[one][offset] = record->second;
+      }
     }
     return out;
   }
