@@ -11,6 +11,15 @@ void FlushProgress::appended(uint64_t bytes, Outcome& outcome) {
   // Where memory is enough, the disk follows in larger steps (and with every tick).
   constexpr uint64_t kLazyBytes = uint64_t{64} << 20;
   if (replica_.core().durable() || unflushed_bytes() > kLazyBytes) outcome.dirty = true;
+  // The tick comes in time for a longer flush.ms.
+  constexpr int64_t kTickMs = 1000;
+  if (overdue() || replica_.settings().flush_ms < kTickMs) outcome.dirty = true;
+}
+
+bool FlushProgress::overdue() const {
+  const int64_t limit = replica_.settings().flush_messages;
+  return limit != INT64_MAX &&
+         replica_.log().end().value() - replica_.log().durable_end().value() >= limit;
 }
 
 void FlushProgress::log_restarted(Outcome& outcome) {

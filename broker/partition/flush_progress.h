@@ -29,6 +29,8 @@ class FlushProgress {
   // Since the replica was opened.
   uint64_t appended_bytes() const { return appended_bytes_; }
   uint64_t unflushed_bytes() const { return appended_bytes_ - flushed_bytes_; }
+  // True while flush.messages or more records are not synced.
+  bool overdue() const;
   // True from log_restarted() until a flush has made the restart durable.
   bool restart_pending() const { return new_start_ != NewStart::kNone; }
 

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "common/probe.h"
@@ -134,9 +135,10 @@ std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
     if (checked.log_append_time) answer.log_append_time_ms = batch.max_timestamp();
     end = appended->next;
   }
-  if (acks != -1 || core_.high_watermark() >= end) return answer;
+  if (acks == 0 || flush_limited(acks == -1 ? core_.high_watermark() : end) >= end) return answer;
   if (planted("partition: answers when the leader has it")) return answer;
-  park({end, deadline, &loop, std::move(done), std::move(answer)}, outcome);
+  park(acks == -1 ? parked_ : unflushed_,
+       {end, deadline, &loop, std::move(done), std::move(answer)}, outcome);
   return std::nullopt;
 }
 
@@ -149,14 +151,18 @@ bool LeaderAppender::may_have_overtaken(const SequenceCheck& sequence) const {
          replica_.clock().now() - led_since_ < RefusedSequences::kNewLog;
 }
 
-void LeaderAppender::park(ParkedProduces::Parked parked, Outcome& outcome) {
-  CHECK_GT(parked.end, core_.high_watermark()) << "already committed";
+Offset LeaderAppender::flush_limited(Offset end) const {
+  return flush_.overdue() ? std::min(end, log().durable_end()) : end;
+}
+
+void LeaderAppender::park(ParkedProduces& queue, ParkedProduces::Parked parked, Outcome& outcome) {
+  CHECK_GT(parked.end, flush_limited(core_.high_watermark())) << "already committed";
   if (!timer_at_.has_value() || parked.deadline < *timer_at_) {
     timer_at_ = parked.deadline;
     outcome.timer_loop = parked.loop;
     outcome.timer_at = parked.deadline;
   }
-  parked_.park(std::move(parked));
+  queue.park(std::move(parked));
 }
 
 void LeaderAppender::settle(Outcome& outcome) {
@@ -167,17 +173,23 @@ void LeaderAppender::settle(Outcome& outcome) {
   }
   if (effects.leadership_ended && !planted("partition: a parked produce outlives its epoch")) {
     effects.leadership_ended = false;
-    parked_.fail_all(failed_produce(kafka::ErrorCode::kNotLeaderOrFollower,
-                                    "the leadership ended before the records were committed"),
-                     outcome.deliveries);
+    const ProduceAnswer ended = failed_produce(
+        ErrorCode::kNotLeaderOrFollower, "the leadership ended before the records were committed");
+    parked_.fail_all(ended, outcome.deliveries);
+    unflushed_.fail_all(ended, outcome.deliveries);
   }
-  if (effects.high_watermark_moved && core_.leading()) {
-    parked_.release(core_.high_watermark(), outcome.deliveries);
-  }
+  if (!core_.leading() || !replica_.has_log()) return;
+  if (!parked_.empty()) parked_.release(flush_limited(core_.high_watermark()), outcome.deliveries);
+  if (!unflushed_.empty()) unflushed_.release(flush_limited(log().end()), outcome.deliveries);
 }
 
 void LeaderAppender::fail_due(Instant now, Outcome& outcome) {
   parked_.fail_due(now, timed_out(), outcome.deliveries);
+  if (unflushed_.empty()) return;
+  unflushed_.fail_due(now,
+                      failed_produce(ErrorCode::kRequestTimedOut,
+                                     "appended, but not synced in time (flush.messages)"),
+                      outcome.deliveries);
 }
 
 ProduceAnswer LeaderAppender::timed_out() const {
@@ -195,6 +207,9 @@ void LeaderAppender::deadline_passed(Executor& loop, Instant at, Outcome& outcom
   fail_due(replica_.clock().now(), outcome);
   if (timer_at_ == at) {
     timer_at_ = parked_.earliest_deadline();
+    if (const std::optional<Instant> other = unflushed_.earliest_deadline()) {
+      timer_at_ = std::min(*other, timer_at_.value_or(*other));
+    }
     if (timer_at_.has_value()) {
       outcome.timer_loop = &loop;
       outcome.timer_at = *timer_at_;

@@ -46,7 +46,9 @@ class LeaderAppender {
   ProduceAnswer failed_produce(kafka::ErrorCode error, std::string message) const;
   bool may_have_overtaken(const SequenceCheck& sequence) const;
   ProduceAnswer timed_out() const;
-  void park(ParkedProduces::Parked parked, Outcome& outcome);
+  // The part below `end` that flush.messages allows to be acknowledged.
+  Offset flush_limited(Offset end) const;
+  void park(ParkedProduces& queue, ParkedProduces::Parked parked, Outcome& outcome);
 
   Replica& replica_;
   PartitionCore& core_;
@@ -59,6 +61,7 @@ class LeaderAppender {
   LeaderEpoch led_epoch_ = kNoLeaderEpoch;
   Instant led_since_{};
   ParkedProduces parked_;
+  ParkedProduces unflushed_;         // acks=1 requests that flush.messages holds back
   std::optional<Instant> timer_at_;  // of the earliest timer that is set
 };
 

@@ -8,6 +8,7 @@
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <iostream>
 
 #include "cli/kafka_tools/exceptions.h"
 #include "common/config/properties.h"
@@ -55,6 +56,9 @@ int misuse(Streams streams, const std::string& sentence, const std::string& purp
 absl::StatusOr<Settings> read_settings(const std::string& file) {
   const auto properties = Properties::read_file(file);
   if (!properties.ok()) return properties.status();
+  for (const ConfigFinding& warning : properties->warnings()) {
+    std::cerr << "Warning: " << warning.text << '\n';
+  }
   Settings out;
   for (const auto& [key, entry] : properties->entries()) out.emplace_back(key, entry.value);
   return out;

@@ -12,6 +12,7 @@
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
 #include "common/config/properties.h"
+#include "common/config/text_file.h"
 #include "controller/server/config.h"
 
 namespace barnabas::cli {
@@ -29,16 +30,21 @@ std::string role_of(const Properties& properties, const ConfigCheckOptions& opti
 // What nobody has to mend, but somebody may have overlooked.
 void add_hints(const std::string& text, const ConfigCheckOptions& options,
                std::vector<ConfigFinding>& findings) {
-  if (!text.empty() && text.back() != '\n') {
+  if (!text.empty() && text.back() != '\n' && text.back() != '\r') {
     findings.push_back(
         {0, "", absl::StrCat(options.file, ": the last line has no end: is the file complete?"),
          false});
   }
 }
 
+const char* severity_of(const ConfigFinding& finding) {
+  if (finding.is_error) return "error";
+  return finding.is_warning ? "warning" : "remark";
+}
+
 std::string as_json(const ConfigFinding& finding) {
   JsonObject json;
-  json.add("severity", finding.is_error ? "error" : "remark");
+  json.add("severity", severity_of(finding));
   if (finding.line > 0) {
     json.add("line", finding.line);
   } else {
@@ -69,7 +75,7 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
     const int cores = static_cast<int>(std::max(1U, std::thread::hardware_concurrency()));
     static_cast<void>(broker::check_config(properties, cores, findings));
   }
-  add_hints(text, options, findings);
+  add_hints(decode_text(text), options, findings);
   std::stable_sort(findings.begin(), findings.end(),
                    [](const ConfigFinding& a, const ConfigFinding& b) {
                      return (a.line == 0 ? INT32_MAX : a.line) < (b.line == 0 ? INT32_MAX : b.line);
@@ -77,6 +83,9 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
   const auto errors = std::count_if(findings.begin(), findings.end(),
                                     [](const ConfigFinding& finding) { return finding.is_error; });
   const auto remarks = static_cast<int64_t>(findings.size()) - errors;
+  const auto warnings =
+      std::count_if(findings.begin(), findings.end(),
+                    [](const ConfigFinding& finding) { return finding.is_warning; });
   const int exit = errors == 0 ? 0 : static_cast<int>(ExitCode::kFailed);
 
   if (output.data()) {
@@ -90,15 +99,15 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
     return exit;
   }
   for (const ConfigFinding& finding : findings) {
-    output.out << (finding.is_error ? output.painted("error", kRed)
-                                    : output.painted("remark", kYellow))
-               << "  " << finding.text << '\n';
+    output.out << output.painted(severity_of(finding), finding.is_error ? kRed : kYellow) << "  "
+               << finding.text << '\n';
   }
   if (!output.quiet) {
     output.out << options.file << ": as a " << role << "'s, "
                << counted(static_cast<int64_t>(properties.entries().size()), "setting", "settings")
                << ", " << counted(errors, "error", "errors") << ", "
-               << counted(remarks, "remark", "remarks") << '\n';
+               << (warnings == 0 ? "" : counted(warnings, "warning", "warnings") + ", ")
+               << counted(remarks - warnings, "remark", "remarks") << '\n';
   }
   return exit;
 }

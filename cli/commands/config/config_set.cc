@@ -102,8 +102,8 @@ std::vector<Change> changes_of(const ConfigOptions& options, const std::vector<S
 }
 
 std::string shown(const std::string& value, const std::string& source) {
-  return source == "file" ? "as its file says"
-                          : absl::StrCat(escape_text(value), " (", source, ")");
+  return source == "file" && value.empty() ? "as its file says"
+                                           : absl::StrCat(escape_text(value), " (", source, ")");
 }
 
 std::string change_json(const ConfigTarget& target, const Change& change) {
@@ -126,8 +126,8 @@ int config_set(AdminClient& client, const Output& output, const ConfigOptions& o
     const std::string tried =
         absl::StrCat(options.validate_only ? "check the settings of " : "change the settings of ",
                      name_of(target));
-    std::string ignored;
-    auto before = settings_of(client, nullptr, target, ignored);
+    std::string note;
+    auto before = settings_of(client, nullptr, target, note);
     if (!before.ok()) {
       Problem problem = before.problem();
       problem.tried = tried;
@@ -153,6 +153,8 @@ int config_set(AdminClient& client, const Output& output, const ConfigOptions& o
       continue;
     }
     tally.done();
+    if (!note.empty() && !options.unset.empty()) output.note(note);
+    for (const auto& [key, value] : options.changes) warn_if_without_effect(output, key, value);
     for (const Change& change : changes_of(options, before.value(), after.value())) {
       if (output.data()) {
         rows.push_back(change_json(target, change));

@@ -12,6 +12,8 @@ namespace {
 
 using metadata::ConfigKey;
 
+constexpr auto kFiles = static_cast<int32_t>(metadata::ResourceType::kBrokerFile);
+
 using Values = std::map<std::string, std::string>;
 
 std::string text_of_key(std::string_view text) { return std::string(text); }
@@ -19,7 +21,7 @@ std::string text_of_key(std::string_view text) { return std::string(text); }
 // What was set, of each resource in turn.
 Result<std::vector<Values>> ask(AdminClient& client,
                                 const std::vector<std::pair<int32_t, std::string>>& resources,
-                                const std::string& tried) {
+                                const std::string& tried, std::string& note) {
   proto::AdminRequest request;
   for (const auto& [type, name] : resources) {
     proto::ConfigResource& resource = *request.mutable_describe_configs()->add_resources();
@@ -30,7 +32,12 @@ Result<std::vector<Values>> ask(AdminClient& client,
   if (!answer.ok()) return answer.problem();
   std::vector<Values> out;
   for (const proto::DescribedResource& resource : answer.value().describe_configs().resources()) {
-    if (resource.error().code() != 0) {
+    // Controllers know the nodes' files only after the upgrade is finalized.
+    if (resource.type() == kFiles && resource.error().code() != 0) {
+      note =
+          "values in the brokers' files are not shown until `barnabas upgrade finalize`; "
+          "`barnabas config get --node ID` shows those of one broker";
+    } else if (resource.error().code() != 0) {
       return problem_of(resource.error().code(), resource.error().message(), tried,
                         resource.name());
     }
@@ -47,7 +54,7 @@ Setting setting(const ConfigKey& key, std::string value, const char* source) {
   return {text_of_key(key.name), std::move(value), source, &key};
 }
 
-std::vector<Setting> of_topic(const Values& own, const Values& cluster) {
+std::vector<Setting> of_topic(const Values& own, const Values& cluster, const Values& files) {
   std::vector<Setting> out;
   for (const ConfigKey& key : metadata::topic_keys()) {
     const auto set = own.find(text_of_key(key.name));
@@ -56,6 +63,8 @@ std::vector<Setting> of_topic(const Values& own, const Values& cluster) {
       out.push_back(setting(key, set->second, "topic"));
     } else if (!key.broker_key.empty() && common != cluster.end()) {
       out.push_back(setting(key, common->second, "cluster"));
+    } else if (const auto line = files.find(text_of_key(key.broker_key)); line != files.end()) {
+      out.push_back(setting(key, line->second, "file"));
     } else {
       out.push_back(setting(key, text_of_key(key.default_value), "default"));
     }
@@ -63,7 +72,7 @@ std::vector<Setting> of_topic(const Values& own, const Values& cluster) {
   return out;
 }
 
-std::vector<Setting> of_brokers(const Values& own, const Values& cluster) {
+std::vector<Setting> of_brokers(const Values& own, const Values& cluster, const Values& files) {
   std::vector<Setting> out;
   for (const ConfigKey& key : metadata::broker_keys()) {
     const auto set = own.find(text_of_key(key.name));
@@ -72,6 +81,8 @@ std::vector<Setting> of_brokers(const Values& own, const Values& cluster) {
       out.push_back(setting(key, set->second, "node"));
     } else if (common != cluster.end()) {
       out.push_back(setting(key, common->second, "cluster"));
+    } else if (const auto line = files.find(text_of_key(key.name)); line != files.end()) {
+      out.push_back(setting(key, line->second, "file"));
     } else {
       out.push_back(setting(key, text_of_key(key.default_value), "default"));
     }
@@ -120,6 +131,14 @@ const ConfigKey* find_key(const std::string& name) {
   return metadata::find_controller_key(name);
 }
 
+void warn_if_without_effect(const Output& output, const std::string& key,
+                            const std::string& value) {
+  const ConfigKey* about = find_key(key);
+  if (about == nullptr || about->has_effect || about->default_value == value) return;
+  output.err << "warning: " << key << " is stored but has no effect. " << about->documentation
+             << '\n';
+}
+
 std::vector<std::string> all_keys() {
   std::vector<std::string> out;
   for (const auto& keys : {metadata::topic_keys(), metadata::broker_keys(),
@@ -135,14 +154,14 @@ Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* broke
                                          const ConfigTarget& target, std::string& note) {
   const std::string tried = absl::StrCat("read the settings of ", name_of(target));
   if (target.kind == ConfigTarget::Kind::kTopic) {
-    auto values = ask(client, {{kTopic, target.name}, {kBroker, ""}}, tried);
+    auto values = ask(client, {{kTopic, target.name}, {kBroker, ""}, {kFiles, ""}}, tried, note);
     if (!values.ok()) return values.problem();
-    return of_topic(values.value()[0], values.value()[1]);
+    return of_topic(values.value()[0], values.value()[1], values.value()[2]);
   }
   if (target.kind == ConfigTarget::Kind::kCluster) {
-    auto values = ask(client, {{kBroker, ""}}, tried);
+    auto values = ask(client, {{kBroker, ""}, {kFiles, ""}}, tried, note);
     if (!values.ok()) return values.problem();
-    return of_brokers({}, values.value()[0]);
+    return of_brokers({}, values.value()[0], values.value()[1]);
   }
   if (brokers != nullptr) {
     auto told = brokers->node_config(std::atoi(target.name.c_str()));
@@ -161,18 +180,23 @@ Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* broke
     note = absl::StrCat("what stands in the file of ", name_of(target),
                         " is not shown: ", told.problem().came_back);
   }
-  auto values = ask(client, {{kBroker, target.name}, {kBroker, ""}}, tried);
+  auto values =
+      ask(client, {{kBroker, target.name}, {kBroker, ""}, {kFiles, target.name}}, tried, note);
   if (!values.ok()) return values.problem();
-  return of_brokers(values.value()[0], values.value()[1]);
+  return of_brokers(values.value()[0], values.value()[1], values.value()[2]);
 }
 
 Result<std::vector<Setting>> settings_below(AdminClient& client, const ConfigTarget& target) {
-  if (target.kind == ConfigTarget::Kind::kCluster) return of_brokers({}, {});
-  auto common = ask(client, {{kBroker, ""}}, "read the settings of the cluster");
-  if (!common.ok()) return common.problem();
-  const Values& cluster = common.value()[0];
-  return target.kind == ConfigTarget::Kind::kTopic ? of_topic({}, cluster)
-                                                   : of_brokers({}, cluster);
+  const std::string node = target.kind == ConfigTarget::Kind::kNode ? target.name : "";
+  std::string ignored;
+  auto below =
+      ask(client, {{kBroker, ""}, {kFiles, node}}, "read the settings of the cluster", ignored);
+  if (!below.ok()) return below.problem();
+  const Values& cluster = below.value()[0];
+  const Values& files = below.value()[1];
+  if (target.kind == ConfigTarget::Kind::kCluster) return of_brokers({}, {}, files);
+  return target.kind == ConfigTarget::Kind::kTopic ? of_topic({}, cluster, files)
+                                                   : of_brokers({}, cluster, files);
 }
 
 Result<std::vector<Setting>> chosen(const std::vector<Setting>& all,

@@ -46,5 +46,7 @@ Result<std::vector<Setting>> chosen(const std::vector<Setting>& all,
 // Of a topic, of all brokers, or of a broker's or controller's file; nullptr: no such key.
 const metadata::ConfigKey* find_key(const std::string& name);
 std::vector<std::string> all_keys();
+// Warns on stderr if the key is only stored, and `value` is not its default.
+void warn_if_without_effect(const Output& output, const std::string& key, const std::string& value);
 
 }  // namespace barnabas::cli

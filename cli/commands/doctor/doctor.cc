@@ -11,6 +11,7 @@
 
 #include "cli/commands/doctor/doctor_advice.h"
 #include "cli/commands/doctor/doctor_report.h"
+#include "cli/commands/doctor/doctor_settings.h"
 #include "cli/commands/doctor/doctor_talk.h"
 #include "cli/commands/table.h"
 #include "client/addresses.h"
@@ -159,6 +160,7 @@ class Doctor {
     for (const AdvertisedNode& node : view.nodes) {
       if (!examine_node(node, view.cluster_id, by_loopback)) ++unreachable;
     }
+    for (const Advice& advice : shadowed_.advice()) report_.warn("settings", advice);
     const bool works = examine_work(broker, view);
     if (unreachable > 0) {
       return end(code(ExitCode::kPartial),
@@ -190,6 +192,7 @@ class Doctor {
       return false;
     }
     report_.ok("node", absl::StrCat("node ", node.id, " at ", to_string(node.at)));
+    shadowed_.ask(broker, node.id, step_deadline());
     return true;
   }
 
@@ -235,6 +238,7 @@ class Doctor {
   const DoctorOptions& options_;
   DoctorReport report_;
   Endpoint given_;
+  ShadowedLines shadowed_;
 };
 
 }  // namespace

@@ -27,6 +27,17 @@ void DoctorReport::fail(const std::string& step, const std::string& what, const 
               << "      fix:   " << escape_text(advice.fix) << std::endl;
 }
 
+void DoctorReport::warn(const std::string& step, const Advice& advice) {
+  JsonObject json;
+  json.add("step", step).add("ok", true).add("warning", true).add("text", advice.met);
+  json.add("cause", advice.cause).add("fix", advice.fix);
+  steps_.push_back(json.text());
+  if (output_.data()) return;
+  output_.out << ' ' << output_.painted("WARN", kYellow) << ' ' << escape_text(advice.met) << '\n'
+              << "      cause: " << escape_text(advice.cause) << '\n'
+              << "      fix:   " << escape_text(advice.fix) << std::endl;
+}
+
 void DoctorReport::finish(int exit, const std::string& verdict) const {
   if (output_.data()) {
     JsonObject json;

@@ -15,9 +15,11 @@ class DoctorReport {
   explicit DoctorReport(const Output& output) : output_(output) {}
 
   // `step` is a stable word for programs: resolve, connect, api_versions, metadata, node, leaders,
-  // quorum.
+  // quorum, settings.
   void ok(const std::string& step, const std::string& text);
   void fail(const std::string& step, const std::string& what, const Advice& advice);
+  // Needs attention, but changes neither the verdict nor the exit code.
+  void warn(const std::string& step, const Advice& advice);
   // Prints what is left to print; `exit` is what the process is going to end with.
   void finish(int exit, const std::string& verdict) const;
 

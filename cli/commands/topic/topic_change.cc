@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/commands/config/settings.h"
 #include "cli/commands/table.h"
 #include "cli/commands/topic/topic_verbs.h"
 #include "cli/output/message_json.h"
@@ -73,6 +74,7 @@ int topic_create(AdminClient& client, const Output& output, const TopicCreateOpt
   const auto answer = client.call(request_of(options), named("create", options.names));
   if (!answer.ok()) return output.fail(answer.problem());
   if (output.data()) output.print_data(message_json(answer.value().create_topics()), "topics");
+  for (const auto& [key, value] : options.configs) warn_if_without_effect(output, key, value);
   Tally tally(output);
   for (const proto::CreatedTopic& topic : answer.value().create_topics().topics()) {
     const int code = topic.error().code();
