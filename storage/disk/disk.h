@@ -10,6 +10,7 @@
 #pragma once
 
 #include <absl/functional/any_invocable.h>
+#include <absl/functional/function_ref.h>
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 #include <absl/types/span.h>
@@ -93,6 +94,13 @@ struct Space {
   uint64_t total_bytes = 0;
 };
 
+// A set is synced with one call for each file and directory. These count the calls.
+struct SyncActivity {
+  uint64_t completed = 0;               // since the start, by sync()
+  uint64_t completed_waiting = 0;       // since the start, by sync_and_wait()
+  Duration slowest = Duration::zero();  // since the last take_sync_activity()
+};
+
 class Lock {  // held until destroyed
  public:
   virtual ~Lock() = default;
@@ -126,6 +134,11 @@ class Disk {
   virtual void sync(SyncSet set, Executor& loop, SyncDone done) = 0;
   // The same, waiting: for start-up and for tools, never on a loop that serves.
   virtual absl::Status sync_and_wait(const SyncSet& set) = 0;
+  // Tells a slow disk from one that hangs: also answers while a sync is under way.
+  virtual SyncActivity take_sync_activity() = 0;
+  // Calls `call` for each index below `count` and waits. The calls are independent and wait for
+  // syncs; a slow disk runs several at once, on other threads.
+  virtual void overlap(size_t count, absl::FunctionRef<void(size_t)> call) = 0;
   // Reads what the medium holds, past the page cache (S18).
   virtual absl::StatusOr<size_t> read_uncached(const std::string& path, uint64_t at,
                                                absl::Span<char> into) = 0;

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <cstdlib>
 #include <deque>
@@ -20,6 +21,7 @@
 #include "common/mutex.h"
 #include "common/status.h"
 #include "storage/disk/error_policy.h"
+#include "storage/disk/overlap.h"
 #include "storage/disk/posix_file.h"
 
 namespace barnabas::storage {
@@ -59,7 +61,7 @@ class SpareDescriptor {
     int descriptor = open_retrying(path, O_RDONLY | O_DIRECTORY);
     if (descriptor >= 0 || !none_left(errno)) return descriptor;
     MutexLock lock(mutex_);
-    constexpr int kAttempts = 1000;
+    constexpr int kAttempts = 10'000;
     for (int i = 0; i < kAttempts; ++i) {
       give_up();
       descriptor = open_retrying(path, O_RDONLY | O_DIRECTORY);
@@ -114,12 +116,12 @@ std::string name_of_process(const std::string& pid) {
 // Carries out syncs and remembers the first failure. Outlives the disk while one is under way.
 class PosixDisk::Syncs {
  public:
-  absl::Status run(const SyncSet& set) EXCLUDES(mutex_) {
+  absl::Status run(const SyncSet& set, bool waiting = false) EXCLUDES(mutex_) {
     {
       MutexLock lock(mutex_);
       if (!failure_.ok()) return failure_;
     }
-    const absl::Status status = run_once(set);
+    const absl::Status status = run_once(set, waiting);
     MutexLock lock(mutex_);
     if (!status.ok() && failure_.ok()) {
       failure_ = absl::InternalError(
@@ -137,24 +139,67 @@ class PosixDisk::Syncs {
     return !failure_.ok();
   }
 
+  // Counts one call that has returned.
+  void completed(Instant begun, bool waiting) EXCLUDES(mutex_) {
+    const Duration took = system_clock().now() - begun;
+    MutexLock lock(mutex_);
+    ++(waiting ? activity_.completed_waiting : activity_.completed);
+    activity_.slowest = std::max(activity_.slowest, took);
+    constexpr int kSmoothing = 8;
+    latency_ += (took - latency_) / kSmoothing;
+  }
+  SyncActivity take_activity() EXCLUDES(mutex_) {
+    MutexLock lock(mutex_);
+    const SyncActivity taken = activity_;
+    activity_.slowest = Duration::zero();
+    return taken;
+  }
+  void overlap(size_t count, absl::FunctionRef<void(size_t)> call) EXCLUDES(mutex_) {
+    overlap_calls(count, call, [this] {
+      MutexLock lock(mutex_);
+      return latency_;
+    });
+  }
+
  private:
-  absl::Status run_once(const SyncSet& set) {
+  absl::Status run_once(const SyncSet& set, bool waiting) {
     // All devices queues get their work first; then each file is waited for.
     if (set.files.size() > 1 || set.write.has_value()) {
-      for (const FilePtr& file : set.files) as_posix(file).begin_write_back();
+      for (const FilePtr& file : set.files) {
+        const Instant begun = system_clock().now();
+        as_posix(file).begin_write_back();
+        // It blocks while the device's queue is full, and its return then shows progress.
+        constexpr Duration kBlocked = std::chrono::milliseconds(1);
+        if (system_clock().now() - begun >= kBlocked) completed(begun, waiting);
+      }
     }
     if (set.write.has_value()) {
+      const Instant begun = system_clock().now();
       const std::array<std::string_view, 1> blocks = {set.write->bytes};
       RETURN_IF_ERROR(set.write->file->write(set.write->at, blocks));
+      completed(begun, waiting);
     }
-    for (const FilePtr& file : set.files) RETURN_IF_ERROR(as_posix(file).sync_data());
-    for (const std::string& path : set.directories) RETURN_IF_ERROR(sync_directory(path, spare_));
+    // In any order: until the whole set is done, a crash may keep any part of it.
+    const size_t files = set.files.size();
+    std::vector<absl::Status> results(files + set.directories.size());
+    std::atomic<bool> failing = false;
+    overlap(results.size(), [&](size_t i) {
+      if (failing) return;
+      const Instant begun = system_clock().now();
+      results[i] = i < files ? as_posix(set.files[i]).sync_data()
+                             : sync_directory(set.directories[i - files], spare_);
+      if (!results[i].ok()) failing = true;
+      completed(begun, waiting);
+    });
+    for (const absl::Status& result : results) RETURN_IF_ERROR(result);
     return absl::OkStatus();
   }
 
   SpareDescriptor spare_;
   mutable Mutex mutex_;
   absl::Status failure_ GUARDED_BY(mutex_);
+  SyncActivity activity_ GUARDED_BY(mutex_);
+  Duration latency_ GUARDED_BY(mutex_){0};  // moving average of one call
 };
 
 class PosixDisk::SyncThread {
@@ -341,8 +386,10 @@ void PosixDisk::write(WriteRing& ring, SyncSet set, Executor& loop, SyncDone don
   const uint64_t at = set.write->at;
   AlignedBytes bytes(set.write->bytes);
   ring.write(descriptor, at, std::move(bytes),
-             [this, set = std::move(set), &loop, done = std::move(done)](int64_t written) mutable {
+             [this, set = std::move(set), &loop, done = std::move(done),
+              begun = system_clock().now()](int64_t written) mutable {
                const auto all = static_cast<int64_t>(set.write->bytes.size());
+               syncs_->completed(begun, /*waiting=*/false);
                if (written == all) return done(absl::OkStatus());
                // Once more, where it may wait, and where a failure has its consequences.
                sync_elsewhere(std::move(set), loop, std::move(done));
@@ -364,7 +411,15 @@ void PosixDisk::sync_elsewhere(SyncSet set, Executor& loop, SyncDone done) {
   }
 }
 
-absl::Status PosixDisk::sync_and_wait(const SyncSet& set) { return syncs_->run(set); }
+absl::Status PosixDisk::sync_and_wait(const SyncSet& set) {
+  return syncs_->run(set, /*waiting=*/true);
+}
+
+SyncActivity PosixDisk::take_sync_activity() { return syncs_->take_activity(); }
+
+void PosixDisk::overlap(size_t count, absl::FunctionRef<void(size_t)> call) {
+  syncs_->overlap(count, call);
+}
 
 absl::StatusOr<size_t> PosixDisk::read_uncached(const std::string& path, uint64_t at,
                                                 absl::Span<char> into) {

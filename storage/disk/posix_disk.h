@@ -3,6 +3,7 @@
 // Writes and reads go through the page cache. Syncs run on one thread per disk, one after the
 // other: on the loop that the owner names (the FlushScheduler's, so that a round costs no thread
 // hand-off), or on a thread of this object's own. Whoever waits for one runs it beside them.
+// On a slow disk the files and directories of one set are synced in parallel (overlap.h).
 //
 // P13: after one failed sync every later one fails with the same status, because the kernel has
 // marked the pages that it could not write as clean and would report success for them.
@@ -41,6 +42,8 @@ class PosixDisk final : public Disk {
   absl::StatusOr<std::unique_ptr<Lock>> lock(const std::string& path) override;
   void sync(SyncSet set, Executor& loop, SyncDone done) override;
   absl::Status sync_and_wait(const SyncSet& set) override;
+  SyncActivity take_sync_activity() override;
+  void overlap(size_t count, absl::FunctionRef<void(size_t)> call) override;
   absl::StatusOr<size_t> read_uncached(const std::string& path, uint64_t at,
                                        absl::Span<char> into) override;
 

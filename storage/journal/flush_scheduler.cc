@@ -1,6 +1,7 @@
 #include "storage/journal/flush_scheduler.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 #include <vector>
 
@@ -35,6 +36,7 @@ struct FlushScheduler::State : std::enable_shared_from_this<FlushScheduler::Stat
   void begin_round_on(Executor& here);
   void begin_round(Executor& here) EXCLUDES(mutex);
   void collect(const std::shared_ptr<FlushClient>& client, Round& round);
+  void collect_within_limit(const std::vector<std::shared_ptr<FlushClient>>& clients, Round& round);
   void settle_old_logs(Round& round);
   void advise(Round round, const Executor& here);
   void end_round(std::vector<Participant> round, const absl::Status& status) EXCLUDES(mutex);
@@ -48,6 +50,7 @@ struct FlushScheduler::State : std::enable_shared_from_this<FlushScheduler::Stat
   // Whoever has a round has it: there is one at a time, and it goes from loop to loop.
   std::unique_ptr<Journal> journal;
   Executor* maker = nullptr;
+  std::deque<std::shared_ptr<FlushClient>> backlog;  // dirty, and left out of a full round
 
   mutable Mutex mutex;
   std::unique_ptr<Journal> next_journal GUARDED_BY(mutex);  // for the next round
@@ -96,7 +99,8 @@ void FlushScheduler::State::begin_round(Executor& here) {
     MutexLock lock(mutex);
     if (stopped) return;
     clients.swap(dirty);
-    syncing_since = std::exchange(dirty_since, std::nullopt);
+    if (backlog.empty()) syncing_since = dirty_since;
+    dirty_since.reset();
     failed = failure;
     if (next_journal != nullptr) journal = std::move(next_journal);
   }
@@ -106,11 +110,7 @@ void FlushScheduler::State::begin_round(Executor& here) {
     round.room = journal->room(loop.now());
   }
   round.participants.reserve(clients.size());
-  for (const std::shared_ptr<FlushClient>& client : clients) {
-    // Before begin_flush() looks: what is appended after its look must make the client dirty anew.
-    client->queued_.store(false);
-    collect(client, round);
-  }
+  collect_within_limit(clients, round);
   if (!failed.ok()) reached("storage: nothing is flushed after a failure");
   if (!failed.ok()) return end_round(std::move(round.participants), failed);
   if (journal != nullptr) settle_old_logs(round);
@@ -127,7 +127,7 @@ void FlushScheduler::State::begin_round(Executor& here) {
   const bool lone_write = set.files.empty() && set.directories.empty();
   Executor& then = !lone_write ? loop : serving.empty() || &here != &loop ? here : *serving[0];
   disk.sync(std::move(set), then,
-            [self = shared_from_this(), &then, participants = std::move(round.participants),
+            [self = shared_from_this(), participants = std::move(round.participants),
              begun = loop.now()](absl::Status status) mutable {
               self->statistics.sync.add((self->loop.now() - begun).count());
               if (!status.ok()) self->statistics.failures.add(1);
@@ -167,6 +167,22 @@ void FlushScheduler::State::collect(const std::shared_ptr<FlushClient>& client, 
     if (work->ticket.journaled) round.journaled.push_back(client);
   }
   round.participants.push_back({client, work->ticket});
+}
+
+void FlushScheduler::State::collect_within_limit(
+    const std::vector<std::shared_ptr<FlushClient>>& clients, Round& round) {
+  const auto syncs = [&] { return round.set.files.size() + round.set.directories.size(); };
+  const auto take = [&](const std::shared_ptr<FlushClient>& client) {
+    // Before begin_flush() looks: what is appended after its look must make the client dirty anew.
+    client->queued_.store(false);
+    collect(client, round);
+  };
+  auto next = clients.begin();
+  for (; next != clients.end() && syncs() < kSyncsPerRound; ++next) take(*next);
+  for (; !backlog.empty() && syncs() < 2 * kSyncsPerRound; backlog.pop_front()) {
+    take(backlog.front());
+  }
+  backlog.insert(backlog.end(), next, clients.end());
 }
 
 void FlushScheduler::State::settle_old_logs(Round& round) {
@@ -213,7 +229,7 @@ void FlushScheduler::State::end_round(std::vector<Participant> round, const absl
     MutexLock lock(mutex);
     if (stopped) return;
     if (!status.ok() && failure.ok()) failure = status;
-    syncing_since.reset();
+    if (backlog.empty()) syncing_since.reset();
   }
   // Before another round may begin, which is perhaps on another thread.
   for (const Participant& participant : round) {
@@ -224,7 +240,7 @@ void FlushScheduler::State::end_round(std::vector<Participant> round, const absl
     MutexLock lock(mutex);
     if (stopped) return;
     const bool unsettled = journal != nullptr && failure.ok() && !journal->due(loop.now()).empty();
-    busy = !dirty.empty() || unsettled;
+    busy = !dirty.empty() || !backlog.empty() || unsettled;
     if (busy) return begin_round_on(dirty.empty() || newest == nullptr ? loop : *newest);
     if (journal != nullptr && journal->holds_rounds() && !std::exchange(timer_set, true)) {
       look_again = journal->next_look();
@@ -257,6 +273,7 @@ FlushScheduler::~FlushScheduler() {
   std::vector<std::shared_ptr<FlushClient>> released;
   std::unique_ptr<Journal> journal = std::move(state_->journal);
   std::unique_ptr<Journal> unused;
+  state_->backlog.clear();
   MutexLock lock(state_->mutex);
   state_->stopped = true;
   released.swap(state_->dirty);

@@ -9,6 +9,9 @@
 // (journal/journal.h). Everything else is synced where it lies, and with each round a few of the
 // logs whose old records only the journal has.
 //
+// A round is bounded by kSyncsPerRound. Clients beyond that wait in a backlog, of which each later
+// round takes as much again, so a burst over many logs delays a busy log by one round only.
+//
 // A completion carries (log incarnation, truncation generation, end) as they were when the round
 // began (S17): the client drops it if the generation has moved.
 
@@ -30,6 +33,8 @@
 namespace barnabas::storage {
 
 class Journal;
+
+inline constexpr size_t kSyncsPerRound = 512;  // files and directories
 
 struct FlushTicket {
   uint64_t incarnation = 0;       // of the log object and its directory

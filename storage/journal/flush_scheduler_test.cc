@@ -117,6 +117,26 @@ TEST_F(FlushScheduling, ARoundTakesAllDirtyClientsInOneSync) {
   EXPECT_EQ(disk_.syncs_completed(), 1u);
 }
 
+TEST_F(FlushScheduling, ABurstOverManyLogsDoesNotKeepABusyLogWaiting) {
+  std::vector<std::shared_ptr<Client>> burst;
+  for (size_t i = 0; i < 10 * kSyncsPerRound; ++i) {
+    burst.push_back(client("f" + std::to_string(i)));
+    burst.back()->append("bytes");
+    scheduler_.dirty(burst.back());
+  }
+  simulation_.run_for(milliseconds(1));
+  const auto busy = client("busy");
+  busy->append("bytes");
+  scheduler_.dirty(busy);
+  simulation_.run_for(milliseconds(20));
+  EXPECT_EQ(busy->durable(), 5);
+  EXPECT_EQ(burst.back()->durable(), 0);
+  EXPECT_EQ(scheduler_.oldest_wait(loop_.now()), milliseconds(21));
+  simulation_.run_for(milliseconds(100));
+  for (const auto& each : burst) EXPECT_EQ(each->completions(), 1);
+  EXPECT_EQ(scheduler_.oldest_wait(loop_.now()), Duration::zero());
+}
+
 TEST_F(FlushScheduling, EachRoundIsCountedWithItsTimeItsBytesAndItsClients) {
   std::vector<std::shared_ptr<Client>> clients = {client("a"), client("b"), client("c")};
   for (const auto& each : clients) {

@@ -45,20 +45,16 @@ class MemoryDisk::OpenFile final : public File {
   absl::StatusOr<size_t> read(uint64_t at, absl::Span<char> into) const override {
     wait_if_cold();
     MutexLock lock(state_->mutex);
-    if (generation_ != state_->generation) return io_error("read by a process that is dead");
-    if (concerns(state_->failing_reads, path_)) return io_error(absl::StrCat("read ", path_));
-    ++state_->reads;
-    const size_t got = copy_out(node_->content.visible(), at, into);
-    state_->bytes_read += got;
-    return got;
+    state_->waited += state_->call_latency;
+    if (state_->call_latency > Duration::zero()) state_->cached.insert(path_);
+    return copy(at, into);
   }
 
   size_t read_cached(uint64_t at, absl::Span<char> into) const override {
-    {
-      MutexLock lock(state_->mutex);
-      if (concerns(state_->cold, path_)) return 0;
-    }
-    return read(at, into).value_or(0);
+    MutexLock lock(state_->mutex);
+    if (concerns(state_->cold, path_)) return 0;
+    if (state_->call_latency > Duration::zero() && state_->cached.erase(path_) == 0) return 0;
+    return copy(at, into).value_or(0);
   }
 
   absl::Status write(uint64_t at, absl::Span<const std::string_view> pieces) override {
@@ -105,6 +101,14 @@ class MemoryDisk::OpenFile final : public File {
   const MemoryNodePtr& node() const { return node_; }
 
  private:
+  absl::StatusOr<size_t> copy(uint64_t at, absl::Span<char> into) const {
+    if (generation_ != state_->generation) return io_error("read by a process that is dead");
+    if (concerns(state_->failing_reads, path_)) return io_error(absl::StrCat("read ", path_));
+    ++state_->reads;
+    const size_t got = copy_out(node_->content.visible(), at, into);
+    state_->bytes_read += got;
+    return got;
+  }
   void wait_if_cold() const {
     std::function<void()> meanwhile;
     {
@@ -122,6 +126,7 @@ class MemoryDisk::OpenFile final : public File {
   absl::Status begin_change(const std::string& tried) {
     if (generation_ != state_->generation) return io_error("a change by a process that is dead");
     if (!writable_) return absl::PermissionDeniedError(absl::StrCat(tried, ": opened for reading"));
+    state_->waited += state_->call_latency;
     return state_->begin_change(tried);
   }
 
@@ -156,6 +161,7 @@ MemoryDisk::~MemoryDisk() {
 
 absl::StatusOr<FilePtr> MemoryDisk::open(const std::string& path, OpenMode mode) {
   MutexLock lock(state_->mutex);
+  state_->waited += state_->call_latency;
   ASSIGN_OR_RETURN(State::Place place, state_->place(path));
   const auto found = place.directory->children.find(place.name);
   MemoryNodePtr node = found == place.directory->children.end() ? nullptr : found->second;
@@ -173,6 +179,7 @@ absl::StatusOr<FilePtr> MemoryDisk::open(const std::string& path, OpenMode mode)
 
 absl::Status MemoryDisk::make_directories(const std::string& path) {
   MutexLock lock(state_->mutex);
+  state_->waited += state_->call_latency;
   MemoryNodePtr at = state_->root;
   for (const absl::string_view part : absl::StrSplit(path, '/', absl::SkipEmpty())) {
     const std::string name(part);
@@ -193,6 +200,7 @@ absl::Status MemoryDisk::make_directories(const std::string& path) {
 
 absl::Status MemoryDisk::rename(const std::string& from, const std::string& to) {
   MutexLock lock(state_->mutex);
+  state_->waited += state_->call_latency;
   ASSIGN_OR_RETURN(State::Place source, state_->place(from));
   ASSIGN_OR_RETURN(State::Place target, state_->place(to));
   const auto found = source.directory->children.find(source.name);
@@ -217,6 +225,7 @@ absl::Status MemoryDisk::rename(const std::string& from, const std::string& to) 
 
 absl::Status MemoryDisk::unlink(const std::string& path) {
   MutexLock lock(state_->mutex);
+  state_->waited += state_->call_latency;
   ASSIGN_OR_RETURN(State::Place place, state_->place(path));
   const auto found = place.directory->children.find(place.name);
   if (found == place.directory->children.end()) {
@@ -232,6 +241,7 @@ absl::Status MemoryDisk::unlink(const std::string& path) {
 
 absl::Status MemoryDisk::remove_directory(const std::string& path) {
   MutexLock lock(state_->mutex);
+  state_->waited += state_->call_latency;
   ASSIGN_OR_RETURN(State::Place place, state_->place(path));
   const auto found = place.directory->children.find(place.name);
   if (found == place.directory->children.end()) {
@@ -252,6 +262,7 @@ absl::Status MemoryDisk::remove_directory(const std::string& path) {
 
 absl::StatusOr<std::vector<std::string>> MemoryDisk::list(const std::string& directory) {
   MutexLock lock(state_->mutex);
+  state_->waited += state_->call_latency;
   const MemoryNodePtr node = state_->find(directory);
   if (node == nullptr || !node->directory) {
     return absl::NotFoundError(absl::StrCat("list ", directory));
@@ -264,11 +275,13 @@ absl::StatusOr<std::vector<std::string>> MemoryDisk::list(const std::string& dir
 
 bool MemoryDisk::exists(const std::string& path) {
   MutexLock lock(state_->mutex);
+  state_->waited += state_->call_latency;
   return state_->find(path) != nullptr;
 }
 
 absl::StatusOr<WallTime> MemoryDisk::modified(const std::string& path) {
   MutexLock lock(state_->mutex);
+  state_->waited += state_->call_latency;
   const MemoryNodePtr node = state_->find(path);
   if (node == nullptr) return absl::NotFoundError(absl::StrCat("stat ", path));
   return node->modified;
@@ -276,6 +289,7 @@ absl::StatusOr<WallTime> MemoryDisk::modified(const std::string& path) {
 
 absl::StatusOr<Space> MemoryDisk::space(const std::string&) {
   MutexLock lock(state_->mutex);
+  state_->waited += state_->call_latency;
   const uint64_t total = std::min<uint64_t>(state_->capacity, uint64_t{1} << 50);
   return Space{.free_bytes = total - std::min(total, state_->used), .total_bytes = total};
 }
@@ -313,7 +327,23 @@ absl::Status MemoryDisk::sync_and_wait(const SyncSet& asked) {
     sync.files.push_back(static_cast<const OpenFile&>(*file).node());
   }
   MutexLock lock(state_->mutex);
+  const auto calls = static_cast<int64_t>(sync.files.size() + sync.directories.size());
+  state_->waited += state_->latency + calls * state_->file_latency;
+  SyncActivity& activity = state_->activity;
+  ++activity.completed_waiting;
+  activity.slowest = std::max(activity.slowest, state_->latency + state_->file_latency);
   return state_->make_durable(sync, state_->sequence);
+}
+
+SyncActivity MemoryDisk::take_sync_activity() {
+  MutexLock lock(state_->mutex);
+  const SyncActivity taken = state_->activity;
+  state_->activity.slowest = Duration::zero();
+  return taken;
+}
+
+void MemoryDisk::overlap(size_t count, absl::FunctionRef<void(size_t)> call) {
+  for (size_t i = 0; i < count; ++i) call(i);
 }
 
 // The sync that follows makes them durable.
@@ -328,6 +358,7 @@ absl::Status MemoryDisk::write_blocks(SyncSet& set) {
 absl::StatusOr<size_t> MemoryDisk::read_uncached(const std::string& path, uint64_t at,
                                                  absl::Span<char> into) {
   MutexLock lock(state_->mutex);
+  state_->waited += state_->call_latency;
   const MemoryNodePtr node = state_->find(path);
   if (node == nullptr) return absl::NotFoundError(absl::StrCat("open ", path));
   if (concerns(state_->failing_reads, path)) return io_error(absl::StrCat("read ", path));

@@ -43,6 +43,8 @@ class MemoryDisk final : public Disk {
   absl::StatusOr<std::unique_ptr<Lock>> lock(const std::string& path) override;
   void sync(SyncSet set, Executor& loop, SyncDone done) override;
   absl::Status sync_and_wait(const SyncSet& set) override;
+  SyncActivity take_sync_activity() override;
+  void overlap(size_t count, absl::FunctionRef<void(size_t)> call) override;
   absl::StatusOr<size_t> read_uncached(const std::string& path, uint64_t at,
                                        absl::Span<char> into) override;
 
@@ -68,6 +70,18 @@ class MemoryDisk final : public Disk {
 
   // ---- Faults ----
   void set_sync_latency(Duration latency);
+  // A sync also takes this long for each of its files and directories, one after the other.
+  void set_file_sync_latency(Duration latency);
+  // Every call that is not a sync takes this long. While it is not zero, read_cached() finds only
+  // a file that was read, waiting, since the last read_cached() of it.
+  void set_call_latency(Duration latency);
+  // Sets the latency of a sync, and a sixteenth of it for every other call.
+  void set_latency(Duration sync) {
+    set_sync_latency(sync);
+    set_call_latency(sync / 16);
+  }
+  // The total time of the calls that wait. They return at once, and a DiskThread then stands still.
+  Duration waited() const;
   // While held, a sync hangs; letting go lets it and those behind it complete.
   void hold_syncs(bool held);
   // The next `count` syncs fail and lose what they should have written; a negative count: all.

@@ -115,15 +115,33 @@ void MemoryDisk::State::start_next_sync() {
   // Posted first, because only the loop itself may set its timers.
   Executor* loop = queue.front().loop;
   std::weak_ptr<State> weak = weak_from_this();
-  loop->post([weak, loop, delay = latency, started_in = generation, began = sequence] {
-    auto finish = [weak, started_in, began] {
-      if (const std::shared_ptr<State> state = weak.lock()) state->finish_sync(started_in, began);
+  const size_t calls = file_latency > Duration::zero()
+                           ? queue.front().files.size() + queue.front().directories.size()
+                           : 0;
+  loop->post([weak, loop, calls, delay = latency, started_in = generation, began = sequence] {
+    auto finish = [weak, loop, calls, started_in, began] {
+      if (const auto state = weak.lock()) state->sync_files(*loop, calls, started_in, began);
     };
     if (delay > Duration::zero()) {
       loop->after(delay, finish);
     } else {
       finish();
     }
+  });
+}
+
+void MemoryDisk::State::sync_files(Executor& loop, size_t left, uint64_t started_in,
+                                   uint64_t began) {
+  if (left == 0) return finish_sync(started_in, began);
+  MutexLock lock(mutex);
+  loop.after(file_latency, [weak = weak_from_this(), &loop, left, started_in, began] {
+    const std::shared_ptr<State> state = weak.lock();
+    if (state == nullptr) return;
+    {
+      MutexLock counting(state->mutex);
+      if (!state->held) ++state->activity.completed;
+    }
+    state->sync_files(loop, left - 1, started_in, began);
   });
 }
 
@@ -136,6 +154,8 @@ void MemoryDisk::State::finish_sync(uint64_t started_in, uint64_t began) {
     syncing = false;
     if (held) return;  // hung: it begins anew when it is let go
     status = make_durable(queue.front(), began);
+    ++activity.completed;
+    activity.slowest = std::max(activity.slowest, latency + file_latency);
     done = std::move(queue.front().done);
     queue.pop_front();
     start_next_sync();
@@ -219,6 +239,21 @@ void MemoryDisk::set_wall(WallTime now) {
 void MemoryDisk::set_sync_latency(Duration latency) {
   MutexLock lock(state_->mutex);
   state_->latency = latency;
+}
+
+void MemoryDisk::set_file_sync_latency(Duration latency) {
+  MutexLock lock(state_->mutex);
+  state_->file_latency = latency;
+}
+
+void MemoryDisk::set_call_latency(Duration latency) {
+  MutexLock lock(state_->mutex);
+  state_->call_latency = latency;
+}
+
+Duration MemoryDisk::waited() const {
+  MutexLock lock(state_->mutex);
+  return state_->waited;
 }
 
 void MemoryDisk::hold_syncs(bool held) {

@@ -53,7 +53,13 @@ struct MemoryDisk::State : std::enable_shared_from_this<MemoryDisk::State> {
   uint64_t bytes_read = 0;
   WallTime wall = WallTime::max();
 
+  SyncActivity activity;
+  Duration waited{0};
+  std::set<std::string> cached;  // see set_call_latency()
+
   Duration latency{0};
+  Duration file_latency{0};
+  Duration call_latency{0};
   bool held = false;
   int failing_syncs = 0;
   bool lying = false;
@@ -73,6 +79,7 @@ struct MemoryDisk::State : std::enable_shared_from_this<MemoryDisk::State> {
   absl::Status make_durable(const Sync& sync, uint64_t began);
   void forget_handles();
   void start_next_sync();
+  void sync_files(Executor& loop, size_t left, uint64_t started_in, uint64_t began);
   void finish_sync(uint64_t started_in, uint64_t began);
 };
 

@@ -1,0 +1,63 @@
+#include "storage/disk/overlap.h"
+
+#include <pthread.h>
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <atomic>
+#include <vector>
+
+namespace barnabas::storage {
+namespace {
+
+// Starting a thread takes about a twentieth of this.
+constexpr Duration kWaitPerThread = std::chrono::milliseconds(2);
+// Each call may open a few files, which must stay a small share of the process's limit.
+constexpr rlim_t kFileLimitPerThread = 64;
+
+thread_local bool is_overlap_thread = false;
+
+struct OverlappedCalls {
+  const size_t count;
+  const absl::FunctionRef<void(size_t)> call;
+  std::atomic<size_t> next = 0;
+
+  static void* work(void* argument) {
+    is_overlap_thread = true;
+    auto& calls = *static_cast<OverlappedCalls*>(argument);
+    for (size_t i = calls.next++; i < calls.count; i = calls.next++) calls.call(i);
+    return nullptr;
+  }
+};
+
+// Including the caller's.
+size_t threads_for(size_t calls, Duration latency) {
+  const size_t worthwhile =
+      std::min({calls, kMaxOverlappedCalls,
+                static_cast<size_t>(latency * static_cast<int64_t>(calls) / kWaitPerThread)});
+  if (worthwhile <= 1 || is_overlap_thread) return 1;
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return 1;
+  return std::min<size_t>(worthwhile, files.rlim_cur / kFileLimitPerThread);
+}
+
+}  // namespace
+
+void overlap_calls(size_t count, absl::FunctionRef<void(size_t)> call,
+                   absl::FunctionRef<Duration()> latency) {
+  OverlappedCalls calls{count, call};
+  std::vector<pthread_t> threads;
+  for (size_t i = calls.next++; i < count; i = calls.next++) {
+    const size_t wanted = threads_for(count - i, latency());
+    while (threads.size() + 1 < wanted) {
+      pthread_t thread{};
+      // At the process's thread limit the calls only take longer.
+      if (::pthread_create(&thread, nullptr, OverlappedCalls::work, &calls) != 0) break;
+      threads.push_back(thread);
+    }
+    call(i);
+  }
+  for (const pthread_t thread : threads) ::pthread_join(thread, nullptr);
+}
+
+}  // namespace barnabas::storage
