@@ -1,6 +1,7 @@
 // The partitions of this broker, with what they share: the data directory, its checkpoints, the
 // fetchers from their leaders. Made by Partitions::make(); partitions.h says what is promised.
 //   partitions.cc         what a start finds, what the metadata says
+//   partitions_files.cc   creating and retiring the directories of replicas
 //   partitions_upkeep.cc  what is written down, deleted and moved while time passes
 
 #pragma once
@@ -9,6 +10,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <atomic>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -18,6 +20,7 @@
 #include <vector>
 
 #include "broker/partition/checkpoints.h"
+#include "broker/partition/file_worker.h"
 #include "broker/partition/leaders.h"
 #include "broker/partition/partition_shell.h"
 #include "broker/partition/partitions.h"
@@ -40,14 +43,19 @@ class LocalPartitions final : public Partitions, private LogStarts {
         directory_(directory),
         loop_(loop),
         random_(random.fork("partitions")),
+        file_random_(random_->fork("files")),
         checkpoints_(disk, directory),
         leaders_({options_.surroundings.self, options_.directory_id, options_.fetch_wait,
                   options_.fetch_bytes, options_.fetch_response_bytes, options_.lost_leaders},
-                 options_.inter_broker_listener, transport, std::move(fetch_loops), *random_) {}
+                 options_.inter_broker_listener, transport, std::move(fetch_loops), *random_),
+        files_(options_.files, loop),
+        upkeep_(options_.upkeep, loop) {}
 
   absl::Status recover(bool clean) override;
   void apply(const metadata::Image& image, const metadata::Delta& delta, BrokerEpoch own_epoch,
              bool registered) override;
+  void when_settled(Task then) override;
+  Duration file_wait() const override { return files_.busy_for(); }
   std::shared_ptr<Partition> find(const TopicPartition& id) const override;
   std::vector<std::shared_ptr<Partition>> all() const override;
   bool lacks_replicas() const override { return !unmade_.empty(); }
@@ -62,6 +70,32 @@ class LocalPartitions final : public Partitions, private LogStarts {
   using Shell = std::shared_ptr<PartitionShell>;
   using Directory = storage::DataDirectory::PartitionDirectory;
 
+  // `number`, here and below: the position in the order in which both kinds were queued.
+  struct Creation {
+    TopicPartition id;
+    uint64_t number;
+  };
+  struct Retirement {
+    Directory directory;
+    bool stray;
+    bool forget;  // its lines in the checkpoints
+    uint64_t number;
+  };
+  // What the image says by now of a replica that is queued for creation.
+  enum class Fate { kWanted, kDeleted, kUnknown };
+  struct NewReplica {
+    TopicPartition id;
+    std::string topic;
+    metadata::TopicSettings settings;
+    bool has_directory = false;
+    absl::StatusOr<Shell> opened{};
+  };
+  struct Upkeep {  // the result of one tick
+    absl::Status disk_failure;
+    std::vector<Shell> damaged;
+    bool leftovers = false;  // remain
+  };
+
   static PartitionsOptions with_resources(PartitionsOptions options) {
     if (options.surroundings.log_options.resources == nullptr) {
       options.surroundings.log_options.resources = std::make_shared<storage::LogResources>();
@@ -72,19 +106,22 @@ class LocalPartitions final : public Partitions, private LogStarts {
   absl::StatusOr<Shell> open(const TopicPartition& id, const std::string& topic,
                              const std::string& path, bool clean, Checkpoints::Known known,
                              const metadata::TopicSettings& settings);
-  void remove_deleted(const std::vector<Shell>& here, Instant begun);
   absl::Status settle_journals();
   Shell shell(const TopicPartition& id) const;
   std::vector<Shell> shells() const;
   // What the delta may have changed here; `all`: everything may have.
   std::set<TopicPartition> concerned(const metadata::Image& image, const metadata::Delta& delta,
                                      bool all) const;
-  void start(const TopicPartition& id, const metadata::TopicImage& topic,
-             const metadata::TopicSettings& settings);
-  void not_made(const TopicPartition& id, const std::string& topic, bool has_directory,
-                const absl::Status& why);
-  // `gone`: what is to be forgotten of it.
-  void retire(const TopicPartition& id, bool stray, std::set<Checkpoints::Name>& gone);
+  void queue_creation(const TopicPartition& id);
+  void queue_retirement(Directory directory, bool stray, bool forget = false);
+  Fate fate_of(const TopicPartition& id) const;
+  void next_step();
+  void begin_creations();
+  void begin_retirements();
+  void created(const std::vector<NewReplica>& step);
+  void not_made(const Directory& directory, bool exists, const absl::Status& why);
+  void run_settle_waiters();
+  void retire(const TopicPartition& id, bool stray);
   void retire_damaged(const metadata::Image& image, const metadata::Delta& delta);
   void look_at_damage(const TopicPartition& id, const metadata::PartitionImage& state);
   // Would it be missed, were it empty?
@@ -104,17 +141,29 @@ class LocalPartitions final : public Partitions, private LogStarts {
   void update_settings(const metadata::Image& image, const metadata::Delta& delta, bool all);
   void wanted(const TopicPartition& id) override;
   void move_log_starts();
-  void look_at_retention(const std::vector<Shell>& here, Instant now);
   struct CompactionRound;
   void look_at_compaction(std::vector<Shell> here, Instant now);
-  absl::Status remove_leftovers();
+  void write_checkpoints(std::vector<Shell> here, Instant now);
+  void note_disk_failure(const absl::Status& status);
+
+  // On the upkeep thread.
+  Upkeep keep_up(const std::vector<Shell>& here, bool leftovers);
+  void remove_deleted(const std::vector<Shell>& here, Instant begun);
+  void look_at_retention(const std::vector<Shell>& here, Instant now);
+  absl::StatusOr<bool> remove_leftovers();  // true: some remain
+
+  // On the files thread.
+  void create_directories(std::vector<NewReplica>& step);
+  void retire_directories(const std::vector<Retirement>& step);
+  absl::Status write_log_starts(const std::set<TopicPartition>& wanted);
 
   const PartitionsOptions options_;
   storage::Disk& disk_;
   storage::DataDirectory& directory_;
   Executor& loop_;
   const std::unique_ptr<Random> random_;
-  Checkpoints checkpoints_;
+  const std::unique_ptr<Random> file_random_;  // files thread only
+  Checkpoints checkpoints_;                    // after recover(), written on the files thread
   Leaders leaders_;
 
   // Metadata loop only.
@@ -129,20 +178,37 @@ class LocalPartitions final : public Partitions, private LogStarts {
   Instant written_;                                   // the checkpoints
   Instant leftovers_at_;                              // were looked for without a reason
   bool leftovers_ = false;  // directories of deleted replicas are to be removed at the next tick
+  const metadata::Image* image_ = nullptr;  // with the next two, as of the last apply()
+  BrokerEpoch own_epoch_ = kNoBrokerEpoch;
+  std::map<BrokerId, BrokerEpoch> epochs_;
+  std::deque<Creation> to_create_;  // entries of both queues stay until their step is done
+  std::deque<Retirement> to_retire_;
+  std::map<TopicPartition, Fate> creating_;  // the ids in to_create_
+  uint64_t queued_ = 0;
+  std::deque<std::pair<uint64_t, Task>> settle_waiters_;
+  bool stepping_ = false;  // this and the next two: such a job is out
+  bool checkpointing_ = false;
+  bool keeping_up_ = false;
+  std::optional<Instant> compaction_at_ = Instant();  // none: one is under way
+  const std::shared_ptr<std::atomic<bool>> no_compaction_ = std::make_shared<std::atomic<bool>>();
+  std::shared_ptr<char> alive_ = std::make_shared<char>();
+
+  // Upkeep thread only.
   size_t next_tick_ = 0;
   size_t next_deleted_ = 0;
   std::optional<Instant> retention_at_;  // when the next look begins
   size_t to_look_at_ = 0;                // what is left of the present one
   size_t next_look_ = 0;
-  std::optional<Instant> compaction_at_ = Instant();  // none: one is under way
-  const std::shared_ptr<std::atomic<bool>> no_compaction_ = std::make_shared<std::atomic<bool>>();
-  std::shared_ptr<char> alive_ = std::make_shared<char>();
 
   Mutex starts_mutex_;
   std::set<TopicPartition> starts_wanted_ GUARDED_BY(starts_mutex_);
 
   mutable Mutex mutex_;
   absl::flat_hash_map<TopicPartition, Shell> partitions_ GUARDED_BY(mutex_);
+
+  // Last, so that their jobs end before the other members are destroyed.
+  FileWorker files_;
+  FileWorker upkeep_;
 };
 
 inline bool is_disk_failure(const absl::Status& status) {

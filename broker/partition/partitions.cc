@@ -58,8 +58,20 @@ absl::Status LocalPartitions::recover(bool clean) {
   missing_ = checkpoints_.with_records();
   RecoveryProgress* const progress = options_.recovery;
   if (progress != nullptr) progress->found = static_cast<int64_t>(found.size());
-  for (const Directory& directory : found) {
+  std::vector<absl::StatusOr<Shell>> results(found.size());
+  disk_.overlap(found.size(), [&](size_t i) {
+    const Directory& directory = found[i];
+    if (disk_.exists(damage_mark(directory.name))) {
+      results[i] = absl::DataLossError("it was found to be damaged");
+    } else if (!directory.topic_id.is_none()) {
+      results[i] = open({directory.topic_id, PartitionIndex(directory.partition)}, directory.topic,
+                        absl::StrCat(directory_.path(), "/", directory.name), clean,
+                        checkpoints_.known({directory.topic, directory.partition}), {});
+    }
     if (progress != nullptr) ++progress->done;
+  });
+  for (size_t i = 0; i < found.size(); ++i) {
+    const Directory& directory = found[i];
     // Its maker lost power before it was on disk whose it is, and so before anything in it was.
     if (directory.topic_id.is_none()) {
       nameless_.push_back(directory);
@@ -68,11 +80,7 @@ absl::Status LocalPartitions::recover(bool clean) {
     missing_.erase({directory.topic, directory.partition});
     const TopicPartition id{directory.topic_id, PartitionIndex(directory.partition)};
     const std::string path = absl::StrCat(directory_.path(), "/", directory.name);
-    absl::StatusOr<Shell> opened =
-        disk_.exists(damage_mark(directory.name))
-            ? absl::StatusOr<Shell>(absl::DataLossError("it was found to be damaged"))
-            : open(id, directory.topic, path, clean,
-                   checkpoints_.known({directory.topic, directory.partition}), {});
+    absl::StatusOr<Shell>& opened = results[i];
     // Damage is one replica's; a disk that fails is everybody's, and final (S18).
     if (!opened.ok() && is_disk_failure(opened.status())) {
       return annotate(opened.status(), absl::StrCat("opening ", path));
@@ -142,6 +150,8 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
   // judged by it (S8), and above all none leads by it (S9). Where the log is empty, wiped even,
   // it could not tell that the epoch was another process's.
   if (!registered && !planted("partition: judges replicas by an old image")) return;
+  image_ = &image;
+  own_epoch_ = own_epoch;
   // The first image that counts makes up for all before it.
   const bool all = delta.whole || !judged_;
   if (!std::exchange(judged_, true)) {
@@ -149,7 +159,6 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
     find_lost(image);
   }
   // First what goes: a new topic may have the name of one that was removed.
-  std::set<Checkpoints::Name> gone;
   for (const Shell& shell : shells()) {
     const TopicPartition& id = shell->id();
     const bool looked_at =
@@ -159,30 +168,35 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
     if (state != nullptr && state->has_replica(options_.surroundings.self)) continue;
     // That its topic was deleted is known only if the deletion was seen; a whole image that lacks
     // it may also be another cluster's, or one that was restored (S8).
-    retire(id, /*stray=*/!delta.removed_topics.contains(id.topic) && state == nullptr, gone);
+    retire(id, /*stray=*/!delta.removed_topics.contains(id.topic) && state == nullptr);
   }
   retire_damaged(image, delta);
-  // All at once: a topic may have thousands of partitions, and this loop has heartbeats to send.
-  if (absl::Status status = checkpoints_.forget(gone); !status.ok()) {
-    LOG(ERROR) << "forgetting " << gone.size() << " partitions: " << status.message();
+  for (auto& [id, fate] : creating_) {
+    if (!all && !delta.removed_topics.contains(id.topic) && !delta.partitions.contains(id))
+      continue;
+    const metadata::PartitionImage* state = image.partition(id);
+    if (state != nullptr && state->has_replica(options_.surroundings.self)) {
+      fate = Fate::kWanted;
+    } else if (state != nullptr || delta.removed_topics.contains(id.topic)) {
+      fate = Fate::kDeleted;
+    } else if (fate == Fate::kWanted) {
+      fate = Fate::kUnknown;
+    }
   }
 
   update_settings(image, delta, all);
-  std::map<BrokerId, BrokerEpoch> epochs;
-  for (const auto& [id, broker] : image.brokers()) epochs[id] = broker.epoch;
+  epochs_.clear();
+  for (const auto& [id, broker] : image.brokers()) epochs_[id] = broker.epoch;
   for (const TopicPartition& id : concerned(image, delta, all)) {
     const metadata::PartitionImage* state = image.partition(id);
     if (state == nullptr || !state->has_replica(options_.surroundings.self)) continue;
     look_at_damage(id, *state);
-    Shell here = shell(id);
+    const Shell here = shell(id);
     if (here == nullptr) {
-      if (is_lost(id, *state)) continue;
-      const metadata::TopicImage& topic = *image.topic(id.topic);
-      start(id, topic, metadata::topic_settings(image, topic.name, options_.surroundings.self));
-      here = shell(id);
-      if (here == nullptr) continue;
+      if (!is_lost(id, *state)) queue_creation(id);
+      continue;
     }
-    here->update(*state, own_epoch, epochs);
+    here->update(*state, own_epoch, epochs_);
     leaders_.follow(here, *state);
   }
   const auto not_ours = [&](const TopicPartition& id) {
@@ -192,52 +206,11 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
   std::erase_if(unmade_, not_ours);
   std::erase_if(lost_, [&](const auto& lost) { return not_ours(lost.first); });
   leaders_.commit(image, own_epoch);
+  next_step();
+  run_settle_waiters();
 }
 
-void LocalPartitions::start(const TopicPartition& id, const metadata::TopicImage& topic,
-                            const metadata::TopicSettings& settings) {
-  if (damaged_.contains(id)) return;
-  // What is written down goes by names: of a namesake before it, which a crash or a full disk has
-  // kept there, this one's next start would believe it.
-  const Checkpoints::Name name{topic.name, id.index.value()};
-  const absl::Status forgotten = checkpoints_.forget(std::set<Checkpoints::Name>{name});
-  absl::StatusOr<std::string> path =
-      forgotten.ok() ? directory_.make_partition(topic.name, id.index.value(), topic.id)
-                     : absl::StatusOr<std::string>(forgotten);
-  absl::StatusOr<Shell> opened = path.ok()
-                                     ? open(id, topic.name, *path, /*clean=*/false, {}, settings)
-                                     : absl::StatusOr<Shell>(path.status());
-  if (!opened.ok()) return not_made(id, topic.name, path.ok(), opened.status());
-  if (unmade_.erase(id) > 0) options_.surroundings.proposer.in_service_after_all(id);
-  MutexLock lock(mutex_);
-  partitions_[id] = *std::move(opened);
-}
-
-// Space comes back, and then it is made after all; what else may be wrong does not mend itself.
-void LocalPartitions::not_made(const TopicPartition& id, const std::string& topic,
-                               bool has_directory, const absl::Status& why) {
-  const std::string name = directory_name(topic, id.index);
-  const bool no_space = absl::IsResourceExhausted(why);
-  if (no_space && has_directory) {
-    leftovers_ = true;
-    const absl::Status retired =
-        directory_.retire({name, topic, id.index.value(), id.topic}, /*stray=*/false, *random_);
-    if (!retired.ok()) LOG(ERROR) << "retiring " << name << ": " << retired.message();
-  }
-  if (is_disk_failure(why)) {
-    failed_ = why;
-  } else {
-    options_.surroundings.proposer.out_of_service(id, std::string(why.message()));
-  }
-  if (no_space && !unmade_.insert(id).second) return;  // was said before
-  LOG(ERROR) << "cannot make the replica " << name << " in " << directory_.path() << ": "
-             << why.message()
-             << (no_space ? "; it is made once there is room"
-                          : "; it stays offline on this broker until the next start");
-}
-
-void LocalPartitions::retire(const TopicPartition& id, bool stray,
-                             std::set<Checkpoints::Name>& gone) {
+void LocalPartitions::retire(const TopicPartition& id, bool stray) {
   Shell going;
   {
     MutexLock lock(mutex_);
@@ -257,11 +230,7 @@ void LocalPartitions::retire(const TopicPartition& id, bool stray,
   LOG(INFO) << name
             << (stray ? " is not known to the cluster: it is set aside and kept for a time"
                       : " is deleted on this broker");
-  leftovers_ = true;  // a full disk waits for the space
-  const absl::Status status =
-      directory_.retire({name, going->topic(), id.index.value(), id.topic}, stray, *random_);
-  if (!status.ok()) LOG(ERROR) << "retiring " << name << ": " << status.message();
-  if (status.ok()) gone.insert({going->topic(), id.index.value()});
+  queue_retirement({name, going->topic(), id.index.value(), id.topic}, stray, /*forget=*/true);
 }
 
 // Nor must what could not be opened, and belongs to nobody any more, keep its name from others.
@@ -276,13 +245,7 @@ void LocalPartitions::retire_damaged(const metadata::Image& image, const metadat
     const bool stray = !delta.removed_topics.contains(id.topic) && state == nullptr;
     LOG(INFO) << directory.name << ", which is damaged, is no longer this broker's: it is "
               << (stray ? "set aside and kept for a time" : "deleted");
-    leftovers_ = true;
-    const absl::Status retired = directory_.retire(directory, stray, *random_);
-    if (!retired.ok()) {
-      LOG(ERROR) << "retiring " << directory.name << ": " << retired.message();
-      ++entry;
-      continue;
-    }
+    queue_retirement(directory, stray);
     entry = damaged_.erase(entry);
   }
 }
@@ -300,20 +263,22 @@ void LocalPartitions::look_at_damage(const TopicPartition& id,
   const Shell here = shell(id);
   if (unopened == damaged_.end() && (here == nullptr || !here->damaged())) return;
   if (is_counted_on(state)) return;
-  absl::Status status;
   if (unopened == damaged_.end()) {
-    const std::string mark = damage_mark(directory_name(here->topic(), id.index));
-    if (!disk_.exists(mark)) status = storage::replace_file(disk_, mark, "");
-  } else {
-    reached("broker: a damaged replica is copied anew");
-    LOG(INFO) << unopened->second.name << " is damaged: it is set aside and copied anew from "
-              << state.leader;
-    status = directory_.retire(unopened->second, /*stray=*/true, *random_);
-    damaged_.erase(unopened);
-    // Made like one for which there was no space, and in service again with it.
-    unmade_.insert(id);
+    files_.run([this, mark = damage_mark(directory_name(here->topic(), id.index))]() -> Task {
+      const absl::Status status =
+          disk_.exists(mark) ? absl::OkStatus() : storage::replace_file(disk_, mark, "");
+      if (!status.ok()) LOG(ERROR) << "a damaged replica: " << status.message();
+      return [] {};
+    });
+    return;
   }
-  if (!status.ok()) LOG(ERROR) << "a damaged replica: " << status.message();
+  reached("broker: a damaged replica is copied anew");
+  LOG(INFO) << unopened->second.name << " is damaged: it is set aside and copied anew from "
+            << state.leader;
+  queue_retirement(unopened->second, /*stray=*/true);
+  damaged_.erase(unopened);
+  // Made like one for which there was no space, and in service again with it.
+  unmade_.insert(id);
 }
 
 bool LocalPartitions::is_counted_on(const metadata::PartitionImage& state) const {
@@ -361,14 +326,16 @@ std::set<Checkpoints::Name> LocalPartitions::without_log() const {
   std::set<Checkpoints::Name> names = missing_;
   for (const auto& [id, name] : lost_) names.insert(name);
   for (const auto& [id, directory] : damaged_) names.insert({directory.topic, directory.partition});
+  for (const Retirement& retirement : to_retire_) {
+    names.insert({retirement.directory.topic, retirement.directory.partition});
+  }
   return names;
 }
 
 void LocalPartitions::set_nameless_aside() {
   for (const Directory& directory : std::exchange(nameless_, {})) {
     LOG(WARNING) << directory.name << " does not say which topic it belongs to: it is set aside";
-    const absl::Status status = directory_.retire(directory, /*stray=*/true, *random_);
-    if (!status.ok()) LOG(ERROR) << "retiring " << directory.name << ": " << status.message();
+    queue_retirement(directory, /*stray=*/true);
   }
 }
 

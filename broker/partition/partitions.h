@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -45,6 +46,11 @@ struct PartitionsOptions {
   size_t compaction_keys_bytes = size_t{128} << 20;     // log.cleaner.dedupe.buffer.size
   replication::LostLeaders* lost_leaders = nullptr;     // told of leaders whose connection breaks
   RecoveryProgress* recovery = nullptr;                 // told of each partition that is through
+  // Threads that wait for the disk in place of the metadata loop; nullptr: the loop does the work.
+  Executor* files = nullptr;   // creates and retires replicas, writes checkpoints and log starts
+  Executor* upkeep = nullptr;  // ticks replicas: rolls, retention, removal of deleted files
+  // On the metadata loop: the replicas in `delta.partitions` were created after apply() returned.
+  std::function<void(const metadata::Delta& delta)> opened = nullptr;
 };
 
 // Where other brokers reach that one; nullopt: it has no listener of that name.
@@ -66,9 +72,16 @@ class Partitions {
 
   // On the metadata loop. `delta.whole`: compare everything; strays (a directory whose topic the
   // image does not know) are judged only when `registered` (the image has reached the broker's own
-  // registration, S8), and are renamed, not deleted.
+  // registration, S8), and are renamed, not deleted. New replicas are created in the background,
+  // which reads `image` again: it must stay in place, and each change to it must be applied.
   virtual void apply(const metadata::Image& image, const metadata::Delta& delta,
                      BrokerEpoch own_epoch, bool registered) = 0;
+
+  // On the metadata loop. Runs `then` once the replicas of all images so far are created or
+  // retired, at once if they are. Calls complete in order.
+  virtual void when_settled(Task then) { then(); }
+  // On the metadata loop: how long the files thread has been at its current job.
+  virtual Duration file_wait() const { return Duration::zero(); }
 
   // nullptr: no replica of it here. Thread-safe.
   virtual std::shared_ptr<Partition> find(const metadata::TopicPartition& id) const = 0;

@@ -16,44 +16,74 @@ constexpr Duration kCheckpointsEvery = std::chrono::seconds(5);
 constexpr Duration kLeftoversEvery = std::chrono::seconds(60);
 // Of very many partitions only so many are looked after in one tick, in turn.
 constexpr size_t kTickedAtOnce = 5000;
-constexpr Duration kMoment = std::chrono::milliseconds(20);
+constexpr Duration kMoment = std::chrono::milliseconds(100);
 constexpr size_t kLookedAtOnce = 1000;  // for retention, which may have to read an index
 
 }  // namespace
 
 void LocalPartitions::tick() {
   const std::vector<Shell> here = shells();
-  for (size_t i = 0; i < std::min(here.size(), kTickedAtOnce); ++i) {
-    const Shell& shell = here[next_tick_++ % here.size()];
-    shell->tick();
-    if (failed_.ok()) failed_ = shell->disk_failure();
-    // Where nobody counted on it already, nothing more is committed that would bring it up.
-    if (shell->damaged()) look_at_damage(shell->id(), shell->committed());
-  }
   const Instant now = options_.surroundings.clock.now();
-  remove_deleted(here, now);
-  absl::Status status;
-  if (now - written_ >= kCheckpointsEvery) {
-    written_ = now;
-    status = checkpoints_.write(here, without_log());
-  }
   if (now - leftovers_at_ >= kLeftoversEvery) {
     leftovers_at_ = now;
     leftovers_ = true;
   }
-  look_at_retention(here, now);
+  if (!std::exchange(keeping_up_, true)) {
+    upkeep_.run([this, here, leftovers = std::exchange(leftovers_, false)]() -> Task {
+      return [this, result = keep_up(here, leftovers)] {
+        keeping_up_ = false;
+        leftovers_ |= result.leftovers;
+        if (failed_.ok()) failed_ = result.disk_failure;
+        // Where nobody counted on it already, nothing more is committed that would bring it up.
+        for (const Shell& shell : result.damaged) look_at_damage(shell->id(), shell->committed());
+      };
+    });
+  }
+  write_checkpoints(here, now);
   look_at_compaction(here, now);
-  if (leftovers_ && status.ok()) {
-    status = remove_leftovers();
-  }
-  if (is_disk_failure(status) && failed_.ok()) failed_ = status;
-  if (!status.ok()) {
-    LOG(WARNING) << "checkpoints in " << directory_.path() << ": " << status.message();
-  }
 }
 
-// What retention has set aside goes as fast as it comes, but for a moment only: this loop has
-// heartbeats to send.
+LocalPartitions::Upkeep LocalPartitions::keep_up(const std::vector<Shell>& here, bool leftovers) {
+  Upkeep result;
+  for (size_t i = 0; i < std::min(here.size(), kTickedAtOnce); ++i) {
+    const Shell& shell = here[next_tick_++ % here.size()];
+    shell->tick();
+    result.disk_failure.Update(shell->disk_failure());
+    if (shell->damaged()) result.damaged.push_back(shell);
+  }
+  const Instant now = options_.surroundings.clock.now();
+  remove_deleted(here, now);
+  look_at_retention(here, now);
+  if (!leftovers) return result;
+  const absl::StatusOr<bool> more = remove_leftovers();
+  result.leftovers = more.value_or(true);
+  if (is_disk_failure(more.status())) result.disk_failure.Update(more.status());
+  LOG_IF(WARNING, !more.ok()) << "removing deleted replicas in " << directory_.path() << ": "
+                              << more.status().message();
+  return result;
+}
+
+void LocalPartitions::write_checkpoints(std::vector<Shell> here, Instant now) {
+  if (checkpointing_ || now - written_ < kCheckpointsEvery) return;
+  checkpointing_ = true;
+  files_.run([this, now, here = std::move(here), silent = without_log()]() -> Task {
+    return [this, now, status = checkpoints_.write(here, silent)] {
+      checkpointing_ = false;
+      // On a very slow disk the files thread still gets a pause for its other jobs.
+      written_ = std::max(now, options_.surroundings.clock.now() - kCheckpointsEvery / 2);
+      note_disk_failure(status);
+      LOG_IF(WARNING, !status.ok())
+          << "checkpoints in " << directory_.path() << ": " << status.message();
+    };
+  });
+}
+
+void LocalPartitions::note_disk_failure(const absl::Status& status) {
+  if (is_disk_failure(status) && failed_.ok()) failed_ = status;
+}
+
+// What retention has set aside goes as fast as it comes, but for a moment only: the next tick
+// checks the followers' lag.
 void LocalPartitions::remove_deleted(const std::vector<Shell>& here, Instant begun) {
   const Clock& clock = options_.surroundings.clock;
   for (size_t i = 0; i < std::min(here.size(), kTickedAtOnce); ++i) {
@@ -67,15 +97,16 @@ void LocalPartitions::remove_deleted(const std::vector<Shell>& here, Instant beg
 }
 
 // The rest has time until the next tick.
-absl::Status LocalPartitions::remove_leftovers() {
-  constexpr size_t kFilesAtOnce = 4;
+absl::StatusOr<bool> LocalPartitions::remove_leftovers() {
+  constexpr size_t kFilesAtOnce = 64;
   const Clock& clock = options_.surroundings.clock;
   const Instant begun = clock.now();
+  bool more = false;
   do {
-    ASSIGN_OR_RETURN(leftovers_,
+    ASSIGN_OR_RETURN(more,
                      directory_.remove_leftovers(clock.wall(), options_.stray_keep, kFilesAtOnce));
-  } while (leftovers_ && clock.now() - begun < kMoment);
-  return absl::OkStatus();
+  } while (more && clock.now() - begun < kMoment);
+  return more;
 }
 
 // ---- Log starts ----
@@ -146,11 +177,18 @@ void LocalPartitions::wanted(const TopicPartition& id) {
 }
 
 void LocalPartitions::move_log_starts() {
-  std::set<TopicPartition> wanted;
-  {
-    MutexLock lock(starts_mutex_);
-    wanted.swap(starts_wanted_);
-  }
+  files_.run([this]() -> Task {
+    std::set<TopicPartition> wanted;
+    {
+      MutexLock lock(starts_mutex_);
+      wanted.swap(starts_wanted_);
+    }
+    return [this, status = write_log_starts(wanted)] { note_disk_failure(status); };
+  });
+}
+
+// One job writes and moves: a checkpoint in between would write the old start again.
+absl::Status LocalPartitions::write_log_starts(const std::set<TopicPartition>& wanted) {
   std::map<Checkpoints::Name, Offset> starts;
   std::vector<std::pair<Shell, Offset>> moves;
   for (const TopicPartition& id : wanted) {
@@ -161,26 +199,30 @@ void LocalPartitions::move_log_starts() {
     starts[{here->topic(), id.index.value()}] = *due;
     moves.emplace_back(here, *due);
   }
-  if (moves.empty()) return;
+  if (moves.empty()) return absl::OkStatus();
   if (absl::Status status = checkpoints_.write_starts(starts); !status.ok()) {
-    if (is_disk_failure(status) && failed_.ok()) failed_ = status;
     LOG(WARNING) << "writing down where logs in " << directory_.path()
                  << " start: " << status.message() << "; nothing is deleted until that works";
-    return;
+    return status;
   }
   for (const auto& [here, to] : moves) here->move_log_start(to);
+  return absl::OkStatus();
 }
 
 absl::Status LocalPartitions::stop() {
   stop_compaction();
   leaders_.stop();
+  upkeep_.stop();
+  files_.stop();
+  retire_directories({to_retire_.begin(), to_retire_.end()});
+  to_retire_.clear();
   const std::vector<Shell> here = shells();
+  std::vector<absl::Status> closed(here.size());
+  disk_.overlap(here.size(), [&](size_t i) { closed[i] = here[i]->close(); });
   absl::Status first;
-  for (const Shell& shell : here) {
-    absl::Status status = shell->close();
-    if (first.ok() && !status.ok()) {
-      first = annotate(status, directory_name(shell->topic(), shell->id().index));
-    }
+  for (size_t i = 0; i < here.size() && first.ok(); ++i) {
+    if (closed[i].ok()) continue;
+    first = annotate(closed[i], directory_name(here[i]->topic(), here[i]->id().index));
   }
   absl::Status status = checkpoints_.write(here, without_log());
   if (first.ok()) first = status;

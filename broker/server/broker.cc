@@ -12,6 +12,7 @@
 #include "common/version.h"
 #include "kafka/errors.h"
 #include "metadata/advertised.h"
+#include "metadata/feature_levels.h"
 #include "storage/journal/journal.h"
 
 namespace barnabas::broker {
@@ -212,13 +213,16 @@ void Broker::make_parts() {
   session.clean_stop = directory_->was_clean();
   session.software = kVersion;
   session.describe = [guesses = options_.guesses, unreached = options_.unreached,
-                      disk = disk_state_, begun = seams_.metadata_loop.now(),
+                      disk = disk_state_, this, begun = seams_.metadata_loop.now(),
                       clock = &seams_.metadata_loop.clock()](proto::Heartbeat& out) {
     out.set_uptime_ms(
         std::chrono::duration_cast<std::chrono::milliseconds>(clock->now() - begun).count());
     out.set_disk_free_bytes(static_cast<int64_t>(disk->free_bytes.load()));
     out.set_disk_total_bytes(static_cast<int64_t>(disk->total_bytes.load()));
     out.set_disk_full(disk->full.load());
+    if (metadata::is_finalized(session_->image(), metadata::Level::kBrokerReports)) {
+      out.set_disk_wait_ms(disk->wait_ms.load());
+    }
     for (std::string& host : unreached->unreached(kUnreachedTold, clock->now())) {
       out.add_unreached(std::move(host));
     }
@@ -250,6 +254,12 @@ void Broker::make_parts() {
   partitions.compaction_keys_bytes = config_.compaction_keys_bytes;
   partitions.lost_leaders = &lost_leaders_;
   partitions.recovery = seams_.recovery;
+  partitions.files = seams_.files_loop;
+  partitions.upkeep = seams_.upkeep_loop;
+  partitions.opened = [this](const metadata::Delta& delta) {
+    if (phase_ == Phase::kEnded) return;
+    groups_->image_changed(session_->image(), delta, /*registered=*/true);
+  };
   partitions_ =
       partition::Partitions::make(std::move(partitions), seams_.disk, *directory_, seams_.transport,
                                   seams_.metadata_loop, seams_.io_loops, *random_);
@@ -261,9 +271,11 @@ void Broker::make_parts() {
                                                  seams_.io_loops, *random_);
   remote_offsets_ = std::make_shared<RemoteOffsets>(
       config_.node, seams_.transport, seams_.metadata_loop, config_.inter_broker_listener);
-  services_ = std::make_unique<api::Services>(api::Services{
-      options_, *session_, *partitions_, seams_.metadata_loop.clock(), *fetch_sessions_,
-      *producer_ids_, *auto_creation_, *disk_state_, metrics_, lost_leaders_, *groups_});
+  if (!seams_.read_loops.empty()) readers_ = std::make_unique<api::ReaderPool>(seams_.read_loops);
+  services_ = std::make_unique<api::Services>(
+      api::Services{options_, *session_, *partitions_, seams_.metadata_loop.clock(),
+                    *fetch_sessions_, *producer_ids_, *auto_creation_, *disk_state_, metrics_,
+                    lost_leaders_, *groups_, readers_.get()});
   server_ = std::make_unique<network::Server>(seams_.transport, seams_.io_loops, *services_,
                                               network::ConnectionLimits{});
 }
@@ -280,8 +292,11 @@ absl::Status Broker::registered(const std::string& cluster_id, BrokerEpoch epoch
 
 void Broker::controllers_told(const std::vector<Endpoint>& controllers) {
   // Without it this broker works as long as it runs, and as its configuration is true.
-  const absl::Status kept = directory_->set_controllers(controllers);
-  LOG_IF(WARNING, !kept.ok()) << "cannot keep where the controllers are: " << kept.message();
+  files_.run([this, controllers]() -> Task {
+    const absl::Status kept = directory_->set_controllers(controllers);
+    LOG_IF(WARNING, !kept.ok()) << "cannot keep where the controllers are: " << kept.message();
+    return [] {};
+  });
 }
 
 void Broker::image_changed(const metadata::Image& image, const metadata::Delta& delta, bool own) {
@@ -315,6 +330,8 @@ void Broker::look_at_advertised(const metadata::Image& image) {
   }
   check_advertised(told, seams_.transport, seams_.metadata_loop);
 }
+
+void Broker::when_replicas_open(Task then) { partitions_->when_settled(std::move(then)); }
 
 void Broker::caught_up() {
   if (phase_ != Phase::kStarting) return;
@@ -409,14 +426,29 @@ void Broker::refused(absl::Status why) {
 absl::Status Broker::disk_trouble() const {
   RETURN_IF_ERROR(flusher_->failed());
   RETURN_IF_ERROR(partitions_->failed());
-  const Instant now = seams_.metadata_loop.now();
-  const Duration waited = std::min(flusher_->oldest_wait(now), now - awake_since_);
-  if (waited <= config_.flush_lag_max) return absl::OkStatus();
+  if (disk_watch_.stalled() <= config_.flush_lag_max) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat(
-      "a flush to ", config_.directory, " has not come back for ",
-      std::chrono::duration_cast<std::chrono::milliseconds>(waited).count(),
-      " ms: the disk hangs; what this broker led goes to other replicas; look at the disk (dmesg) "
-      "and start the broker again"));
+      "no sync in ", config_.directory, " has returned for ",
+      in_milliseconds(disk_watch_.stalled()),
+      " ms (flush.lag.max.ms): the disk hangs; what this broker led goes to other replicas; look "
+      "at the disk (dmesg) and start the broker again"));
+}
+
+void Broker::watch_disk(Instant now) {
+  if (now - std::exchange(ticked_, now) > kTick + config_.flush_lag_max / 2) {
+    disk_watch_.excuse_pause();
+  }
+  disk_watch_.step(now, {.syncs = seams_.disk.take_sync_activity(),
+                         .flush_wait = flusher_->oldest_wait(now),
+                         .file_wait = partitions_->file_wait()});
+  const int64_t wait_ms = in_milliseconds(disk_watch_.slow_sync());
+  const bool was_slow = disk_state_->wait_ms.exchange(wait_ms) > 0;
+  LOG_IF(WARNING, wait_ms > 0 && !was_slow)
+      << "the disk is slow: a sync in " << config_.directory << " took " << wait_ms
+      << " ms. The broker keeps serving, and acks=all waits for the disk; check the device "
+         "(iostat -x) and the volume's IOPS limit";
+  LOG_IF(INFO, wait_ms == 0 && was_slow)
+      << "the disk of " << config_.directory << " is no longer slow";
 }
 
 void Broker::look_at_space() {
@@ -441,19 +473,12 @@ void Broker::look_at_space() {
 
 void Broker::tick() {
   if (phase_ == Phase::kStopping || phase_ == Phase::kEnded) return;
-  // A process that stood still (SIGSTOP, a paused virtual machine) could not have seen a flush come
-  // back, and begins to wait for it now.
-  const Instant now = seams_.metadata_loop.now();
-  if (now - std::exchange(ticked_, now) > kTick + config_.flush_lag_max / 2) awake_since_ = now;
+  watch_disk(seams_.metadata_loop.now());
   if (absl::Status trouble = disk_trouble(); !trouble.ok()) return end(std::move(trouble));
   look_at_space();
   if (defaults_due_ && phase_ == Phase::kServing) offer_defaults([] {});
   if (image_counts_ && partitions_->lacks_replicas()) {
     partitions_->apply(session_->image(), {}, epoch_, /*registered=*/true);
-    // Among those that there is room for now may be one whose groups are to be coordinated here.
-    metadata::Delta everything;
-    everything.whole = true;
-    groups_->image_changed(session_->image(), everything, /*registered=*/true);
   }
   partitions_->tick();
   tick_timer_ = seams_.metadata_loop.after(kTick, [this] { tick(); });
@@ -489,6 +514,7 @@ void Broker::close_connections() {
 }
 
 void Broker::close_logs() {
+  files_.stop();
   absl::Status status = partitions_->stop();
   // The marker says "everything is on disk", so it comes last and only if that is so.
   if (status.ok()) status = directory_->mark_clean();

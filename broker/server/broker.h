@@ -24,12 +24,15 @@
 #include "broker/api/auto_creation.h"
 #include "broker/api/fetch_session.h"
 #include "broker/api/producer_ids.h"
+#include "broker/api/reader_pool.h"
 #include "broker/api/services.h"
 #include "broker/config/config.h"
 #include "broker/group/coordinator.h"
 #include "broker/metrics/remote_offsets.h"
 #include "broker/network/server.h"
+#include "broker/partition/file_worker.h"
 #include "broker/partition/partitions.h"
+#include "broker/server/disk_watch.h"
 #include "broker/session/session.h"
 #include "common/executor.h"
 #include "common/random.h"
@@ -50,6 +53,10 @@ struct BrokerSeams {
   partition::RecoveryProgress* recovery = nullptr;  // told how far start() has come
   Executor* background_loop = nullptr;              // compaction; nullptr: none
   bool io_can_write = false;  // without waiting: the disk has a ring for each of io_loops
+  // Threads that wait for the disk (decision 0019). Without them the loops above wait.
+  Executor* files_loop = nullptr;
+  Executor* upkeep_loop = nullptr;
+  std::vector<Executor*> read_loops{};
 };
 
 struct BrokerEvents {
@@ -103,6 +110,7 @@ class Broker final : public SessionEvents {
   absl::Status registered(const std::string& cluster_id, BrokerEpoch epoch) override;
   void controllers_told(const std::vector<Endpoint>& controllers) override;
   void image_changed(const metadata::Image& image, const metadata::Delta& delta, bool own) override;
+  void when_replicas_open(Task then) override;
   void caught_up() override;
   void fenced(bool fenced) override;
   void proposal_answered(const partition::InSyncProposal& proposal,
@@ -115,6 +123,7 @@ class Broker final : public SessionEvents {
   void look_at_advertised(const metadata::Image& image);
   void tick();
   absl::Status disk_trouble() const;
+  void watch_disk(Instant now);
   void look_at_space();
   void close_connections();
   void close_logs();
@@ -140,6 +149,7 @@ class Broker final : public SessionEvents {
   BrokerEpoch epoch_ = kNoBrokerEpoch;
 
   std::unique_ptr<storage::DataDirectory> directory_;
+  partition::FileWorker files_{seams_.files_loop, seams_.metadata_loop};
   std::unique_ptr<storage::FlushScheduler> flusher_;
   std::unique_ptr<Session> session_;
   std::unique_ptr<partition::Partitions> partitions_;
@@ -148,12 +158,13 @@ class Broker final : public SessionEvents {
   std::unique_ptr<api::AutoCreation> auto_creation_;
   std::unique_ptr<group::Coordinator> groups_;
   std::shared_ptr<RemoteOffsets> remote_offsets_;
+  std::unique_ptr<api::ReaderPool> readers_;
   std::unique_ptr<api::Services> services_;
   std::unique_ptr<network::Server> server_;
   std::vector<Endpoint> endpoints_;
   TimerId tick_timer_ = 0;
   Instant ticked_;
-  Instant awake_since_;  // this process has not stood still since
+  DiskWatch disk_watch_;
   TimerId stop_timer_ = 0;
 };
 

@@ -17,6 +17,8 @@ namespace {
 // Named limit: of the files that may be open, so many (or half of them) are never clients'
 // connections. An eighth of those may be other brokers'.
 constexpr size_t kOtherFiles = 8192;
+// Named limit: uncached reads that wait for the disk at the same time.
+constexpr int kReadThreads = 8;
 
 TcpOptions tcp_options(const BrokerConfig& config) {
   TcpOptions tcp;
@@ -45,6 +47,9 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
       metadata_("metadata") {
   // It yields to everybody else: on Linux, 0 is the thread that asks.
   background_.loop().post([] { ::setpriority(PRIO_PROCESS, 0, 10); });
+  for (int i = 0; i < kReadThreads; ++i) {
+    readers_.push_back(std::make_unique<LoopThread>("read-" + std::to_string(i)));
+  }
   for (int i = 0; i < config.network_threads; ++i) {
     io_.push_back(std::make_unique<LoopThread>("io-" + std::to_string(i), [this](EventLoop& loop) {
       std::unique_ptr<storage::WriteRing> ring = storage::WriteRing::make(loop);
@@ -70,7 +75,10 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
 BrokerProcess::~BrokerProcess() {
   port_.reset();
   for (auto& thread : io_) thread->stop();
+  for (auto& thread : readers_) thread->stop();
   metadata_.stop();
+  files_.stop();
+  upkeep_.stop();
   disk_loop_.stop();
   if (broker_ != nullptr) broker_->partitions().stop_compaction();
   background_.stop();
@@ -100,6 +108,9 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
 void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   std::vector<Executor*> io_loops;
   for (auto& thread : io_) io_loops.push_back(&thread->loop());
+  std::vector<Executor*> read_loops;
+  read_loops.reserve(readers_.size());
+  for (auto& thread : readers_) read_loops.push_back(&thread->loop());
   BrokerEvents events;
   events.serving = [this] { events_.serving(broker_->endpoints()); };
   events.ended = [this](const absl::Status& status) { events_.ended(status); };
@@ -107,7 +118,8 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
       Broker::start(std::move(config),
                     BrokerSeams{transport_, disk_, *random_, metadata_.loop(), io_loops,
                                 disk_loop_.loop(), &observation_->recovery(), &background_.loop(),
-                                /*io_can_write=*/rings_.size() == io_.size()},
+                                /*io_can_write=*/rings_.size() == io_.size(), &files_.loop(),
+                                &upkeep_.loop(), read_loops},
                     std::move(events), host);
   if (!started.ok()) return events_.ended(started.status());
   broker_ = *std::move(started);

@@ -73,6 +73,9 @@ class BrokerProcess {
   std::vector<std::unique_ptr<storage::WriteRing>> rings_;  // of io_, if the kernel gives any
   std::unique_ptr<Broker> broker_;  // on the metadata loop, until all loops have stopped
   LoopThread background_;
+  LoopThread files_{"files"};
+  LoopThread upkeep_{"upkeep"};
+  std::vector<std::unique_ptr<LoopThread>> readers_;
   LoopThread metadata_;
   std::shared_ptr<BrokerObservation> observation_;
   std::unique_ptr<http::OperationsPort> port_;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/api/addresses.h"
+#include "broker/api/reader_pool.h"
 #include "kafka/extensions/on_disk.h"
 #include "kafka/records/batch.h"
 
@@ -245,14 +246,15 @@ void FetchCall::run(const FetchRequest& message) {
 }
 
 void FetchCall::go_on() {
-  if (done_) return;
+  if (done_ || on_reader_) return;
   take_news();
-  if (worth_reading()) {
-    read_all();
-    if (!enough()) count_the_rest();
-    if (enough()) return finish();
-    forget_records();
-  }
+  if (!worth_reading()) return wait_for_records();
+  total_bytes_ = 0;
+  urgent_ = false;
+  read_from(0);
+}
+
+void FetchCall::wait_for_records() {
   if (!watch_all()) return park();
   // What came between looking and watching is news. On busy partitions there always is some, and
   // others of this loop are not to wait for the end of that.
@@ -289,10 +291,8 @@ partition::FetchAnswer FetchCall::count_on(FetchItem& item) {
   return answer;
 }
 
-void FetchCall::read_all() {
-  total_bytes_ = 0;
-  urgent_ = false;
-  for (size_t i = 0; i < items_.size(); ++i) {
+void FetchCall::read_from(size_t first) {
+  for (size_t i = first; i < items_.size(); ++i) {
     FetchItem& item = items_[(start_ + i) % items_.size()];
     if (item.at.replica == nullptr) {
       item.answer = {};
@@ -304,10 +304,45 @@ void FetchCall::read_all() {
     const size_t left = max_bytes_ > total_bytes_ ? max_bytes_ - total_bytes_ : 0;
     item.args.max_bytes = std::min(item.max_bytes, left);
     item.args.at_least_one = total_bytes_ == 0;
+    storage::ColdBytes cold;
+    if (services_.readers != nullptr) item.args.cold = &cold;
     item.answer = item.at.replica->fetch(item.args);
-    total_bytes_ += item.answer.records.size();
-    urgent_ |= must_tell_now(item);
+    item.args.cold = nullptr;
+    if (cold.file != nullptr) return read_uncached(i);
+    count_read(item);
   }
+  if (!enough()) count_the_rest();
+  if (enough()) return finish();
+  forget_records();
+  wait_for_records();
+}
+
+void FetchCall::count_read(const FetchItem& item) {
+  total_bytes_ += item.answer.records.size();
+  urgent_ |= must_tell_now(item);
+}
+
+// The reader gets copies: the call ends on its own loop if the client leaves meanwhile. News and
+// the deadline are noticed afterwards, by enough() and watch_all().
+void FetchCall::read_uncached(size_t turn) {
+  on_reader_ = true;
+  responder_.keep(shared_from_this());
+  const size_t place = (start_ + turn) % items_.size();
+  const std::weak_ptr<FetchCall> call = weak_from_this();
+  const auto answer = std::make_shared<partition::FetchAnswer>();
+  services_.readers->run(
+      [call, answer, replica = items_[place].at.replica, args = items_[place].args] {
+        if (!call.expired()) *answer = replica->fetch(args);
+      },
+      *connection_->loop,
+      [call, answer, place, turn] {
+        const std::shared_ptr<FetchCall> self = call.lock();
+        if (self == nullptr) return;
+        self->on_reader_ = false;
+        self->items_[place].answer = std::move(*answer);
+        self->count_read(self->items_[place]);
+        self->read_from(turn + 1);
+      });
 }
 
 // Whole batches hardly ever fill a limit, and one read may end before the log does. What is there

@@ -70,7 +70,11 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   bool worth_reading();
   // Adds what lies behind `counted`, without reading it.
   partition::FetchAnswer count_on(FetchItem& item);
-  void read_all();
+  // Reads the items from the `first` in turn on, and then responds or waits for more.
+  void read_from(size_t first);
+  void read_uncached(size_t turn);
+  void count_read(const FetchItem& item);
+  void wait_for_records();
   void count_the_rest();
   void forget_records();
   bool must_tell_now(const FetchItem& item) const;
@@ -109,8 +113,9 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   bool urgent_ = false;  // an error or a divergence is to be told at once
   std::shared_ptr<partition::Waiter> waiter_;
   TimerId timer_ = 0;
-  Instant parked_{};      // since then it waits
-  bool goes_on_ = false;  // soon, by itself
+  Instant parked_{};        // since then it waits
+  bool goes_on_ = false;    // soon, by itself
+  bool on_reader_ = false;  // an item is being read from the disk, on another thread
   bool done_ = false;
 
   std::deque<std::string> texts_;

@@ -19,6 +19,7 @@
 #include "metadata/records.h"
 #include "proto/metadata.pb.h"
 #include "storage/directory/data_directory.h"
+#include "storage/testing/disk_thread.h"
 #include "storage/testing/memory_disk.h"
 
 namespace barnabas::partition {
@@ -65,6 +66,10 @@ class OneBroker : public ::testing::Test {
                               .inter_broker_listener = "INTERNAL"};
     options.retention_check = std::chrono::seconds(10);
     options.background = loop;
+    if (use_threads) {
+      options.files = &files.emplace(*loop, disk);
+      options.upkeep = &upkeep.emplace(*loop, disk);
+    }
     options.stray_keep = std::chrono::hours(1);
     partitions =
         Partitions::make(std::move(options), disk, *directory, *transport, *loop, {loop}, *random);
@@ -73,6 +78,8 @@ class OneBroker : public ::testing::Test {
   void down() {
     simulation.kill("broker");
     partitions.reset();
+    files.reset();
+    upkeep.reset();
     flusher.reset();
     directory.reset();
     transport.reset();
@@ -158,6 +165,7 @@ class OneBroker : public ::testing::Test {
     for (Duration passed{}; passed < time; passed += std::chrono::seconds(1)) {
       run(std::chrono::seconds(1));
       partitions->tick();
+      run(Duration(1));
     }
   }
   void run(Duration time = std::chrono::milliseconds(5)) { simulation.run_for(time); }
@@ -178,6 +186,9 @@ class OneBroker : public ::testing::Test {
   std::unique_ptr<SimTransport> transport;
   std::unique_ptr<storage::DataDirectory> directory;
   std::unique_ptr<storage::FlushScheduler> flusher;
+  bool use_threads = false;  // the next two, from the next start on
+  std::optional<storage::DiskThread> files;
+  std::optional<storage::DiskThread> upkeep;
   std::unique_ptr<Partitions> partitions;
   metadata::Image image;
   LogIndex index{0};
