@@ -20,10 +20,12 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.path.insert(0, os.path.join(ROOT, "deploy", "cluster"))
 
 import ports  # noqa: E402
+import slow_disk  # noqa: E402
 from cluster import Cluster, ClusterError  # noqa: E402,F401
 
 # A daemon that is killed has said everything up to then.
 os.environ["GLOG_logbuflevel"] = "-1"
+slow_disk.apply_if_requested()
 
 BINARIES = {"barnabas-controller": "controller", "barnabas-broker": "broker", "barnabas": "cli",
             "ledger": "tests/tools"}

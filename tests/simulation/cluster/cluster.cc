@@ -43,7 +43,7 @@ Cluster::~Cluster() {
 
 std::unique_ptr<storage::MemoryDisk> Cluster::new_disk() const {
   auto disk = std::make_unique<storage::MemoryDisk>();
-  disk->set_sync_latency(options_.sync_latency);
+  disk->set_latency(options_.sync_latency);
   return disk;
 }
 

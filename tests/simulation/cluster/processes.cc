@@ -79,24 +79,38 @@ absl::StatusOr<std::unique_ptr<ControllerProcess>> ControllerProcess::start(
   return process;
 }
 
-BrokerProcess::BrokerProcess(SimNetwork& network, SimExecutor& loop, std::unique_ptr<Random> random,
+BrokerProcess::BrokerProcess(SimNetwork& network, SimExecutor& loop,
+                             const storage::MemoryDisk& disk, std::unique_ptr<Random> random,
                              Exited exited)
-    : transport_(network, loop.name()), random_(std::move(random)), exited_(std::move(exited)) {}
+    : transport_(network, loop.name()),
+      random_(std::move(random)),
+      exited_(std::move(exited)),
+      files_(loop, disk),
+      upkeep_(loop, disk),
+      reader_(loop, disk) {}
 
 absl::StatusOr<std::unique_ptr<BrokerProcess>> BrokerProcess::start(
-    broker::BrokerConfig config, SimNetwork& network, SimExecutor& loop, storage::Disk& disk,
+    broker::BrokerConfig config, SimNetwork& network, SimExecutor& loop, storage::MemoryDisk& disk,
     std::unique_ptr<Random> random, Exited exited) {
   std::unique_ptr<BrokerProcess> process(
-      new BrokerProcess(network, loop, std::move(random), std::move(exited)));
+      new BrokerProcess(network, loop, disk, std::move(random), std::move(exited)));
   broker::BrokerEvents events;
   events.ended = [p = process.get()](absl::Status why) { p->exited_(std::move(why)); };
-  ASSIGN_OR_RETURN(
-      process->broker_,
-      broker::Broker::start(
-          std::move(config),
-          broker::BrokerSeams{
-              process->transport_, disk, *process->random_, loop, {&loop}, loop, nullptr, &loop},
-          std::move(events), /*reachable_host=*/"localhost"));
+  ASSIGN_OR_RETURN(process->broker_,
+                   broker::Broker::start(std::move(config),
+                                         broker::BrokerSeams{process->transport_,
+                                                             disk,
+                                                             *process->random_,
+                                                             loop,
+                                                             {&loop},
+                                                             loop,
+                                                             nullptr,
+                                                             &loop,
+                                                             /*io_can_write=*/false,
+                                                             &process->files_,
+                                                             &process->upkeep_,
+                                                             {&process->reader_}},
+                                         std::move(events), /*reachable_host=*/"localhost"));
   return process;
 }
 

@@ -19,6 +19,7 @@
 #include "storage/directory/data_directory.h"
 #include "storage/disk/disk.h"
 #include "storage/kv/metadata_store.h"
+#include "storage/testing/disk_thread.h"
 #include "tests/simulation/cluster/admin_service.h"
 
 namespace barnabas::simulation {
@@ -68,18 +69,21 @@ class ControllerProcess {
 class BrokerProcess {
  public:
   static absl::StatusOr<std::unique_ptr<BrokerProcess>> start(
-      broker::BrokerConfig config, SimNetwork& network, SimExecutor& loop, storage::Disk& disk,
-      std::unique_ptr<Random> random, Exited exited);
+      broker::BrokerConfig config, SimNetwork& network, SimExecutor& loop,
+      storage::MemoryDisk& disk, std::unique_ptr<Random> random, Exited exited);
 
   broker::Broker& broker() { return *broker_; }
 
  private:
-  BrokerProcess(SimNetwork& network, SimExecutor& loop, std::unique_ptr<Random> random,
-                Exited exited);
+  BrokerProcess(SimNetwork& network, SimExecutor& loop, const storage::MemoryDisk& disk,
+                std::unique_ptr<Random> random, Exited exited);
 
   SimTransport transport_;
   std::unique_ptr<Random> random_;
   Exited exited_;
+  storage::DiskThread files_;
+  storage::DiskThread upkeep_;
+  storage::DiskThread reader_;
   std::unique_ptr<broker::Broker> broker_;
 };
 

@@ -271,9 +271,9 @@ bool FaultDriver::strike(const PlannedFault& fault) {
     case Fault::kSlowDisk: {
       const Duration latency(static_cast<int64_t>(1000 + random->below(200'000)));
       note(fault, absl::StrCat(anybody, ": ", latency.count(), " us"));
-      cluster_.disk(anybody).set_sync_latency(latency);
+      cluster_.disk(anybody).set_latency(latency);
       later(fault.length, [this, name = anybody] {
-        cluster_.disk(name).set_sync_latency(options_.cluster.sync_latency);
+        cluster_.disk(name).set_latency(options_.cluster.sync_latency);
       });
       return true;
     }

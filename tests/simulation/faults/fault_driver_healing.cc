@@ -76,7 +76,7 @@ void FaultDriver::repair() {
   for (const std::string& name : cluster_.names()) {
     cluster_.resume(name);
     storage::MemoryDisk& disk = cluster_.disk(name);
-    disk.set_sync_latency(options_.cluster.sync_latency);
+    disk.set_latency(options_.cluster.sync_latency);
     disk.hold_syncs(false);
     disk.fail_syncs(0);
     disk.set_capacity(UINT64_MAX);

@@ -1,0 +1,65 @@
+// Preloaded into the daemons to make their disk slow; see slow_disk.py.
+//
+//   BARNABAS_SLOW_SYNC_MS    added to each fsync and fdatasync. Concurrent calls overlap
+//   BARNABAS_SLOW_READ_MS    added to each pread of a file whose path contains
+//   BARNABAS_SLOW_READ_PATH  this text. Such a file is never found in the page cache
+//
+// Journal writes (io_uring, O_DSYNC) are not delayed.
+
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <climits>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <ctime>
+
+namespace {
+
+void delay(const char* variable) {
+  const char* const value = std::getenv(variable);
+  if (value == nullptr) return;
+  const long milliseconds = std::strtol(value, nullptr, 10);
+  timespec left{milliseconds / 1000, milliseconds % 1000 * 1'000'000};
+  while (::nanosleep(&left, &left) != 0 && errno == EINTR) {
+  }
+}
+
+bool has_slow_reads(int descriptor) {
+  const char* const part = std::getenv("BARNABAS_SLOW_READ_PATH");
+  if (part == nullptr) return false;
+  char link[32];
+  char path[PATH_MAX] = {};
+  return std::snprintf(link, sizeof link, "/proc/self/fd/%d", descriptor) > 0 &&
+         ::readlink(link, path, sizeof path - 1) > 0 && std::strstr(path, part) != nullptr;
+}
+
+}  // namespace
+
+// NOLINTBEGIN(readability-inconsistent-declaration-parameter-name): glibc's names are reserved
+extern "C" int fsync(int descriptor) {
+  delay("BARNABAS_SLOW_SYNC_MS");
+  return static_cast<int>(::syscall(SYS_fsync, descriptor));
+}
+
+extern "C" int fdatasync(int descriptor) {
+  delay("BARNABAS_SLOW_SYNC_MS");
+  return static_cast<int>(::syscall(SYS_fdatasync, descriptor));
+}
+
+extern "C" ssize_t pread(int descriptor, void* into, size_t size, off_t at) {
+  if (has_slow_reads(descriptor)) delay("BARNABAS_SLOW_READ_MS");
+  return ::syscall(SYS_pread64, descriptor, into, size, at);
+}
+
+extern "C" ssize_t preadv2(int descriptor, const iovec* into, int count, off_t at, int flags) {
+  if ((flags & RWF_NOWAIT) != 0 && has_slow_reads(descriptor)) {
+    errno = EAGAIN;
+    return -1;
+  }
+  return ::syscall(SYS_preadv2, descriptor, into, count, at, 0L, flags);
+}
+// NOLINTEND(readability-inconsistent-declaration-parameter-name)
