@@ -363,7 +363,7 @@ void FetchCall::forget_records() {
 
 bool FetchCall::must_tell_now(const FetchItem& item) const {
   return item.answer.error != ErrorCode::kNone || item.answer.diverging.has_value() ||
-         item.answer.preferred != kNoBroker || must_follow(item);
+         item.answer.preferred != kNoBroker || item.answer.in_older_segment || must_follow(item);
 }
 
 bool FetchCall::nothing_asked() const {
