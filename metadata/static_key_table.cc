@@ -57,7 +57,9 @@ constexpr ConfigKey kStaticKeys[] = {
         "together; 0: sync each partition separately.",
         0, int64_t{1} << 30),
     key("flush.lag.max.ms", KeyType::kLong, "10000",
-        "Flush duration after which the disk counts as failed.", 100),
+        "How long a flush may wait without any sync call returning. Then the disk counts as "
+        "failed and the broker exits.",
+        100),
     key("group.initial.rebalance.delay.ms", KeyType::kInt, "3000",
         "How long an empty group waits for more members before its first rebalance.", 0,
         kStaticIntMax),

@@ -58,6 +58,9 @@ void BrokerMetrics::show_disk(Exposition& into) const {
                static_cast<double>(flushes.failures.value()));
   into.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Offline log directories",
              flushes.failures.value() > 0);
+  into.gauge("barnabas_disk_slow_sync_seconds",
+             "Slowest sync of the last minute while syncs repeatedly take 0.5 s or more; else 0",
+             static_cast<double>(sources_.disk.wait_ms.load()) / 1000);
   into.gauge("barnabas_disk_free_bytes", "Free space on the data file system",
              static_cast<double>(sources_.disk.free_bytes.load()));
   into.gauge("barnabas_disk_total_bytes", "Size of the data file system",

@@ -132,6 +132,17 @@ void print_unreached(const Output& output, const proto::DescribeClusterAnswer& c
   }
 }
 
+// A warning that leaves the verdict alone: the broker serves.
+void print_slow_disks(const Output& output, const proto::DescribeClusterAnswer& cluster) {
+  for (const proto::BrokerView& broker : cluster.brokers()) {
+    if (broker.disk_wait_ms() <= 0) continue;
+    output.out << "  - "
+               << output.painted(absl::StrCat("the disk of broker ", broker.id(), " is slow"),
+                                 kYellow)
+               << ": a sync took " << broker.disk_wait_ms() << " ms\n";
+  }
+}
+
 // Without an active controller records still flow, and nobody can say how the partitions are.
 int without_cluster(const Output& output, const Problem& problem,
                     const Result<proto::DescribeQuorumAnswer>& quorum) {
@@ -179,6 +190,7 @@ int status(AdminClient& client, const Output& output) {
              << "   committed " << quorum.value().commit() << '\n';
   for (const std::string& reason : health.reasons) output.out << "  - " << reason << '\n';
   print_unreached(output, cluster);
+  print_slow_disks(output, cluster);
   print_nodes(output, cluster, &quorum.value());
   if (output.wide()) print_told(output, cluster);
   return health.level;

@@ -66,6 +66,16 @@ groups:
             Reading goes on. Lower retention, or trim or delete topics: produce resumes by itself
             once a tenth more than log.dirs.free.min.bytes is free.
 
+      - alert: DiskSlow
+        expr: barnabas_disk_slow_sync_seconds > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "a sync on {{ $labels.instance }} takes up to {{ $value }} s"
+          description: >-
+            acks=all waits for this disk, and its replicas may leave the ISR. Check the device with
+            iostat -x, and the IOPS limit of the volume.
+
       - alert: DiskFillingIn4h
         expr: >-
           predict_linear(barnabas_disk_free_bytes[1h], 4 * 3600) < 0

@@ -157,6 +157,25 @@ tests:
                 Reading goes on. Lower retention, or trim or delete topics: produce resumes by itself
                 once a tenth more than log.dirs.free.min.bytes is free.
 
+  - name: one disk stays slow, one recovers
+    interval: 1m
+    input_series:
+      - series: barnabas_disk_slow_sync_seconds{instance="slow"}
+        values: 0.6x10
+      - series: barnabas_disk_slow_sync_seconds{instance="recovered"}
+        values: 0.6x2 0x8
+    alert_rule_test:
+      - { eval_time: 4m, alertname: DiskSlow, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: DiskSlow
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: slow }
+            exp_annotations:
+              summary: "a sync on slow takes up to 0.6 s"
+              description: >-
+                acks=all waits for this disk, and its replicas may leave the ISR. Check the device with
+                iostat -x, and the IOPS limit of the volume.
+
   - name: a group falls behind, one keeps up, one stands still far behind
     interval: 1m
     input_series:
