@@ -358,7 +358,8 @@ void LocalPartitions::update_settings(const metadata::Image& image, const metada
     if (known == settings.end()) {
       known = settings
                   .emplace(shell->topic(), metadata::topic_settings(image, shell->topic(),
-                                                                    options_.surroundings.self))
+                                                                    options_.surroundings.self,
+                                                                    options_.topic_defaults))
                   .first;
     }
     shell->update_settings(known->second);

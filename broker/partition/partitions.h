@@ -45,6 +45,7 @@ struct PartitionsOptions {
   Duration compaction_pause{std::chrono::seconds(15)};  // log.cleaner.backoff.ms
   size_t compaction_keys_bytes = size_t{128} << 20;     // log.cleaner.dedupe.buffer.size
   replication::LostLeaders* lost_leaders = nullptr;     // told of leaders whose connection breaks
+  metadata::ConfigMap topic_defaults = {};              // from this broker's file
   RecoveryProgress* recovery = nullptr;                 // told of each partition that is through
   // Threads that wait for the disk in place of the metadata loop; nullptr: the loop does the work.
   Executor* files = nullptr;   // creates and retires replicas, writes checkpoints and log starts

@@ -113,7 +113,8 @@ void LocalPartitions::begin_creations() {
     const bool same_topic = !step.empty() && step.back().id.topic == creation.id.topic;
     metadata::TopicSettings settings =
         same_topic ? step.back().settings
-                   : metadata::topic_settings(*image_, topic, options_.surroundings.self);
+                   : metadata::topic_settings(*image_, topic, options_.surroundings.self,
+                                              options_.topic_defaults);
     step.push_back({.id = creation.id, .topic = topic, .settings = std::move(settings)});
   }
   files_.run([this, step = std::move(step)]() mutable -> Task {
@@ -169,7 +170,8 @@ void LocalPartitions::created(const std::vector<NewReplica>& step) {
     const Shell& here = *replica.opened;
     const auto [known, is_new] = settings.try_emplace(replica.id.topic);
     if (is_new) {
-      known->second = metadata::topic_settings(image, replica.topic, options_.surroundings.self);
+      known->second = metadata::topic_settings(image, replica.topic, options_.surroundings.self,
+                                               options_.topic_defaults);
     }
     const metadata::PartitionImage& state = *image.partition(replica.id);
     here->update_settings(known->second);

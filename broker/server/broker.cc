@@ -248,6 +248,7 @@ void Broker::make_parts() {
   partitions.fetch_bytes = config_.replica_fetch_bytes;
   partitions.fetch_response_bytes = config_.replica_fetch_response_bytes;
   partitions.retention_check = config_.retention_check;
+  partitions.topic_defaults = config_.topic_defaults;
   partitions.stray_keep = config_.stray_keep;
   partitions.background = config_.compaction ? seams_.background_loop : nullptr;
   partitions.compaction_pause = config_.compaction_pause;

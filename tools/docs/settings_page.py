@@ -19,7 +19,7 @@ INTRODUCTION = """\
 SCOPES = {
     "topic": ("Topic settings", "Set these per topic, at runtime. The name in parentheses is the broker-level key "
               "for the default of all topics, where it differs."),
-    "broker": ("Cluster defaults", "Set these at runtime with `barnabas config set --cluster`."),
+    "broker": ("Cluster defaults", "Set these at runtime with `barnabas config set --cluster`, or in a broker's file."),
     "file": ("Broker settings", "A broker reads these from its properties file at startup."),
     "controller": ("Controller settings", "A controller reads these from its properties file at startup. It also "
                    "reads the broker keys for node id, listener, voters, data directory and metrics address, and "

@@ -188,7 +188,9 @@ void FetchCall::find_replicas(size_t first) {
       // KIP-110: where the topic itself says zstd. Where producers choose, the client may well know
       // it: aiokafka before 0.14 reads zstd and speaks version 4.
       if (version_ < 10 && topic != nullptr &&
-          metadata::topic_settings(image, topic->name).compression_type == "zstd") {
+          metadata::topic_settings(image, topic->name, services_.options.self,
+                                   services_.options.topic_defaults)
+                  .compression_type == "zstd") {
         item.at.error = ErrorCode::kUnsupportedCompressionType;
       }
       if (item.at.error == ErrorCode::kNone) find_nearby(image, item);

@@ -45,14 +45,13 @@ class ConfigCheck(unittest.TestCase):
         self.assertIn("3 settings, 0 errors, 0 remarks", ran.stdout)
 
     def test_every_mistake_is_found_with_its_line(self):
-        errors = self.errors(GOOD + "num.network.threads=0\nno.such.key=1\nnode.id=2\n"
+        errors = self.errors(GOOD + "num.network.threads=0\nno.such.key=1\nbroker.id=2\n"
                                     "listeners=PLAINTEXT://0.0.0.0:9092\nssl.key.password=hunter2\n"
                                     "auto.create.topic.enable=true\nlog.retention.ms=\\u00g0\n")
         self.assertEqual([e["line"] for e in errors], [4, 5, 6, 7, 8, 9, 10])
         text = json.dumps(errors)
         self.assertNotIn("hunter2", text)
         self.assertIn("is auto.create.topics.enable meant?", text)
-        self.assertIn("'node.id' is set twice", text)
         self.assertIn("four hexadecimal digits", text)
         ran = self.check()
         self.assertEqual(ran.returncode, 1)
@@ -72,6 +71,17 @@ class ConfigCheck(unittest.TestCase):
         findings = self.findings(GOOD + "num.io.threads=8\nzookeeper.connect=localhost:2181\n")
         self.assertEqual([f["severity"] for f in findings], ["remark"])
         self.assertIn("num.io.threads, zookeeper.connect", findings[0]["text"])
+
+    def test_a_line_without_effect_is_a_warning_with_its_line(self):
+        findings = self.findings(GOOD + "create.topic.policy.class.name=a.B\nnode.id=2\n"
+                                        "auto.leader.rebalance.enable=false\n")
+        self.assertEqual([(f["severity"], f["line"]) for f in findings],
+                         [("warning", 4), ("warning", 5), ("warning", 6)])
+        self.assertIn("0 errors, 3 warnings", self.check().stdout)
+
+    def test_a_file_saved_on_windows_is_read(self):
+        for encoding in ("utf-8-sig", "utf-16"):
+            self.assertEqual(self.findings(GOOD.replace("\n", "\r\n").encode(encoding)), [])
 
     def test_contradictions_quote_both_lines(self):
         (error,) = self.errors(GOOD + "broker.id=7\n")

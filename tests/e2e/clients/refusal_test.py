@@ -52,12 +52,6 @@ class Refusals(harness.ClusterTest):
                             "is controller.quorum.voters meant?")
 
     def test_a_contradiction_is_refused_with_both_lines(self):
-        for node in self.nodes():
-            line = len({**self.cluster.properties_of(node), **self.spare()}) + 1
-            # The cause, each of the two lines as it stands in the file, and the way out.
-            self.assert_refused(self.run_daemon(node, self.spare(), "node.id=2\n"),
-                                "'node.id' is set twice: ", "refused.properties:1: node.id=1 and ",
-                                f"refused.properties:{line}: node.id=2: remove one of the two lines\n")
         broker, _ = self.nodes()
         self.assert_refused(
             self.run_daemon(broker, {**self.spare(), "message.max.bytes": 5_000_000,
