@@ -82,6 +82,10 @@ constexpr ConfigKey kStaticKeys[] = {
         "Memory for keys in one compaction pass.", 1 << 20),
     key("log.cleaner.enable", KeyType::kBool, "true",
         "Enables compaction on this broker; if false, __consumer_offsets is not compacted either."),
+    key("log.cleaner.io.max.bytes.per.second", KeyType::kDouble, "1.7976931348623157E308",
+        "Average rate of compaction's reads and writes. Compaction pauses between partitions, not "
+        "within one.",
+        1),
     key("log.dir", KeyType::kString, kNone, "An older name of log.dirs."),
     key("log.dirs", KeyType::kList, kNone, "Data directory; only one is supported."),
     key("log.dirs.free.min.bytes", KeyType::kLong, "-1",
@@ -148,6 +152,8 @@ constexpr ConfigKey kStaticKeys[] = {
         "they read from the leader."),
     key("security.inter.broker.protocol", KeyType::kString, "PLAINTEXT",
         "Security protocol between brokers.", INT64_MIN, INT64_MAX, "PLAINTEXT"),
+    key("socket.receive.buffer.bytes", KeyType::kInt, "-1",
+        "SO_RCVBUF of accepted connections; -1: the kernel adapts it.", -1, kStaticIntMax),
     key("socket.request.max.bytes", KeyType::kInt, "104857600",
         "Maximum request size; a larger request closes its connection.", 1024, kStaticIntMax),
     key("socket.request.receive.timeout.ms", KeyType::kInt, "60000",
@@ -157,6 +163,8 @@ constexpr ConfigKey kStaticKeys[] = {
         "Closes a connection that reads none of its queued responses for this long; 0 or -1: "
         "never.",
         -1, kStaticIntMax),
+    key("socket.send.buffer.bytes", KeyType::kInt, "-1",
+        "SO_SNDBUF of accepted connections; -1: the kernel adapts it.", -1, kStaticIntMax),
     key("unflushed.bytes.max", KeyType::kLong, "268435456",
         "Unflushed bytes above which produce requests are rejected.", 1 << 20, int64_t{1} << 40),
 };

@@ -6,6 +6,7 @@
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <set>
 #include <utility>
@@ -336,6 +337,18 @@ void read_selector(ConfigReader& reader, BrokerConfig& out) {
   }
 }
 
+// A double in Kafka, whose default is the largest one.
+void read_cleaner_rate(ConfigReader& reader, BrokerConfig& out) {
+  constexpr std::string_view kKey = "log.cleaner.io.max.bytes.per.second";
+  if (!reader.has(kKey)) return;
+  double rate = 0;
+  if (!absl::SimpleAtod(reader.text(kKey, ""), &rate) || std::isnan(rate) || rate < 1) {
+    return reader.fail(kKey, "must be a number of 1 or more");
+  }
+  if (rate < static_cast<double>(INT64_MAX))
+    out.compaction_bytes_per_second = static_cast<int64_t>(rate);
+}
+
 void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
   const auto size = [&](std::string_view key, size_t otherwise, int64_t min, int64_t max) {
     return static_cast<size_t>(reader.number(key, static_cast<int64_t>(otherwise), min, max));
@@ -357,6 +370,10 @@ void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
   out.client_limits = read_client_limits(reader, out.max_connections_per_ip);
   out.connections_idle =
       time("connections.max.idle.ms", out.connections_idle, -1, kMillisecondsMax);
+  out.send_buffer_bytes =
+      static_cast<int>(reader.number("socket.send.buffer.bytes", -1, -1, INT32_MAX));
+  out.receive_buffer_bytes =
+      static_cast<int>(reader.number("socket.receive.buffer.bytes", -1, -1, INT32_MAX));
   out.fetch_max_bytes = size("fetch.max.bytes", out.fetch_max_bytes, 1024, INT32_MAX);
   out.fetch_session_slots =
       size("max.incremental.fetch.session.cache.slots", out.fetch_session_slots, 0, 1'000'000);
@@ -379,6 +396,7 @@ void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
       size("log.cleaner.dedupe.buffer.size", out.compaction_keys_bytes, 1 << 20, int64_t{1} << 40);
   out.stray_keep = time("log.dirs.stray.retention.ms", out.stray_keep, 0, kMillisecondsMax);
   read_selector(reader, out);
+  read_cleaner_rate(reader, out);
   out.free_bytes_min = reader.number("log.dirs.free.min.bytes", -1, -1, INT64_MAX / 2);
   if (!reader.boolean("controlled.shutdown.enable", true)) {
     out.controlled_shutdown_limit = Duration::zero();

@@ -53,6 +53,8 @@ struct BrokerConfig {
   size_t max_connections_per_ip = INT32_MAX;
   ClientLimits client_limits;
   Duration connections_idle{std::chrono::minutes(10)};
+  int send_buffer_bytes = -1;  // -1: the kernel adapts it
+  int receive_buffer_bytes = -1;
   size_t fetch_max_bytes = 57'671'680;
   size_t fetch_session_slots = 1'000;
   bool rack_aware_fetch = false;  // replica.selector.class
@@ -69,6 +71,7 @@ struct BrokerConfig {
   Duration stray_keep{std::chrono::hours(24)};
   bool compaction = true;  // log.cleaner.enable
   Duration compaction_pause{std::chrono::seconds(15)};
+  int64_t compaction_bytes_per_second = INT64_MAX;
   size_t compaction_keys_bytes = size_t{128} << 20;
 
   // Produce is refused below this much free space; -1: 256 MiB, or a twentieth of a small disk.

@@ -94,7 +94,8 @@ TEST(BrokerConfig, ReadsTheKeysOfAnOrdinaryServerProperties) {
                                                          {"log.roll.jitter.ms", "3600000"},
                                                          {"min.insync.replicas", "2"}}));
   EXPECT_FALSE(config->compaction);
-  ASSERT_EQ(config->remarks.size(), 3u);
+  EXPECT_EQ(config->send_buffer_bytes, 102400);
+  ASSERT_EQ(config->remarks.size(), 2u);
   EXPECT_EQ(config->remarks[0], "ignored, not needed here: num.io.threads, zookeeper.connect");
 }
 

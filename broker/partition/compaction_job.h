@@ -35,6 +35,13 @@ class CompactionJob {
   void succeeded(Replica& replica, Offset compacted_to) const;
   bool failed(Replica& replica, const absl::Status& status, Outcome& outcome) const;
 
+  // Estimates the bytes that run() reads and writes: each segment once in each direction.
+  uint64_t io_bytes() const {
+    uint64_t bytes = 0;
+    for (const storage::ClosedSegment& segment : plan_.segments) bytes += 2 * segment.size;
+    return bytes;
+  }
+
  private:
   CompactionJob() = default;
 

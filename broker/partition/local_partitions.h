@@ -190,6 +190,7 @@ class LocalPartitions final : public Partitions, private LogStarts {
   bool checkpointing_ = false;
   bool keeping_up_ = false;
   std::optional<Instant> compaction_at_ = Instant();  // none: one is under way
+  size_t next_compacted_ = 0;                         // where a throttled round stopped
   const std::shared_ptr<std::atomic<bool>> no_compaction_ = std::make_shared<std::atomic<bool>>();
   std::shared_ptr<char> alive_ = std::make_shared<char>();
 

@@ -474,7 +474,7 @@ void PartitionShell::delete_deadline_passed() {
 // ---- Compaction ----
 
 void PartitionShell::compact(storage::Disk& disk, size_t keys_bytes_max,
-                             absl::FunctionRef<bool()> stopped) {
+                             absl::FunctionRef<bool()> stopped, uint64_t& io_bytes) {
   Outcome outcome;
   std::optional<CompactionJob> job;
   {
@@ -484,6 +484,7 @@ void PartitionShell::compact(storage::Disk& disk, size_t keys_bytes_max,
   }
   carry_out(std::move(outcome));
   if (!job.has_value()) return;
+  io_bytes += job->io_bytes();
   const auto replace = [&](const storage::ClosedSegment& segment) {
     MutexLock lock(mutex_);
     return job->replace_segment(replica_, segment);

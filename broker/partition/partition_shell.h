@@ -103,7 +103,9 @@ class PartitionShell final : public Partition, public Follower {
 
   // ---- Compaction (a thread that serves nobody) ----
   // Compacts the log if its topic wants that and it pays. `stopped` ends it between two batches.
-  void compact(storage::Disk& disk, size_t keys_bytes_max, absl::FunctionRef<bool()> stopped);
+  // Adds an estimate of its reads and writes to `io_bytes`.
+  void compact(storage::Disk& disk, size_t keys_bytes_max, absl::FunctionRef<bool()> stopped,
+               uint64_t& io_bytes);
 
   // ---- For checkpoints ----
   // What may be written down now. A partition that holds none of it has `valid` unset.

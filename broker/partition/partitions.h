@@ -43,6 +43,7 @@ struct PartitionsOptions {
   // For compaction, which reads and writes files and waits for them; nullptr: nothing is compacted.
   Executor* background = nullptr;
   Duration compaction_pause{std::chrono::seconds(15)};  // log.cleaner.backoff.ms
+  int64_t compaction_bytes_per_second = INT64_MAX;      // log.cleaner.io.max.bytes.per.second
   size_t compaction_keys_bytes = size_t{128} << 20;     // log.cleaner.dedupe.buffer.size
   replication::LostLeaders* lost_leaders = nullptr;     // told of leaders whose connection breaks
   metadata::ConfigMap topic_defaults = {};              // from this broker's file

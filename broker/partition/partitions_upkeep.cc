@@ -132,16 +132,19 @@ struct LocalPartitions::CompactionRound {
   const size_t keys_bytes;
   storage::Disk& disk;
   Executor& loop;
-  Task done;
+  absl::AnyInvocable<void(size_t next, uint64_t io_bytes)> done;
+  const uint64_t io_bytes_max;  // the round pauses after the partition that exceeds this
   size_t next = 0;
+  uint64_t io_bytes = 0;
 
   static void go_on(std::shared_ptr<CompactionRound> self) {
     Executor& loop = self->loop;
     loop.post([self = std::move(self)]() mutable {
       if (*self->stopped) return;
-      if (self->next == self->partitions.size()) return self->done();
-      self->partitions[self->next++]->compact(self->disk, self->keys_bytes,
-                                              [&self] { return self->stopped->load(); });
+      if (self->next >= self->partitions.size()) return self->done(0, self->io_bytes);
+      if (self->io_bytes > self->io_bytes_max) return self->done(self->next, self->io_bytes);
+      self->partitions[self->next++]->compact(
+          self->disk, self->keys_bytes, [&self] { return self->stopped->load(); }, self->io_bytes);
       go_on(std::move(self));
     });
   }
@@ -152,15 +155,23 @@ void LocalPartitions::look_at_compaction(std::vector<Shell> here, Instant now) {
     return;
   }
   compaction_at_.reset();
-  Task done = [this, &loop = loop_, alive = std::weak_ptr<char>(alive_)] {
-    loop.post([this, alive] {
+  auto done = [this, now, &loop = loop_, alive = std::weak_ptr<char>(alive_)](size_t next,
+                                                                              uint64_t io_bytes) {
+    loop.post([this, now, alive, next, io_bytes] {
       if (alive.lock() == nullptr) return;
-      compaction_at_ = options_.surroundings.clock.now() + options_.compaction_pause;
+      next_compacted_ = next;
+      constexpr std::chrono::seconds kLongestThrottle = std::chrono::hours(24 * 365);
+      const std::chrono::seconds throttle(
+          io_bytes / static_cast<uint64_t>(options_.compaction_bytes_per_second));
+      const Duration pause = next == 0 ? options_.compaction_pause : Duration::zero();
+      compaction_at_ = std::max<Instant>(options_.surroundings.clock.now() + pause,
+                                         now + std::min(throttle, kLongestThrottle));
     });
   };
-  CompactionRound::go_on(std::make_shared<CompactionRound>(
-      CompactionRound{std::move(here), no_compaction_, options_.compaction_keys_bytes, disk_,
-                      *options_.background, std::move(done)}));
+  CompactionRound::go_on(std::make_shared<CompactionRound>(CompactionRound{
+      std::move(here), no_compaction_, options_.compaction_keys_bytes, disk_, *options_.background,
+      std::move(done), static_cast<uint64_t>(options_.compaction_bytes_per_second),
+      next_compacted_}));
 }
 
 // Those that come together are written down together.

@@ -252,6 +252,7 @@ void Broker::make_parts() {
   partitions.stray_keep = config_.stray_keep;
   partitions.background = config_.compaction ? seams_.background_loop : nullptr;
   partitions.compaction_pause = config_.compaction_pause;
+  partitions.compaction_bytes_per_second = config_.compaction_bytes_per_second;
   partitions.compaction_keys_bytes = config_.compaction_keys_bytes;
   partitions.lost_leaders = &lost_leaders_;
   partitions.recovery = seams_.recovery;

@@ -32,6 +32,8 @@ TcpOptions tcp_options(const BrokerConfig& config) {
   tcp.reserved_connections = others / 8;
   tcp.max_connections_per_ip = config.max_connections_per_ip;
   tcp.idle_timeout = std::max(config.connections_idle, Duration::zero());
+  tcp.send_buffer_bytes = config.send_buffer_bytes;
+  tcp.receive_buffer_bytes = config.receive_buffer_bytes;
   return tcp;
 }
 

@@ -18,9 +18,6 @@ constexpr std::string_view kNoReporters =
 constexpr std::string_view kNoProviders =
     "has no effect: ${...} in a value is not replaced. Pass such values in KAFKA_* variables";
 constexpr std::string_view kNotTunable = "has no effect: Barnabas does not let you tune this";
-constexpr std::string_view kKernelTunes =
-    "has no effect: the kernel sizes these buffers. Set the sysctls net.ipv4.tcp_rmem and "
-    "net.ipv4.tcp_wmem instead";
 constexpr std::string_view kSnapshotsBySize =
     "has no effect: set metadata.log.max.record.bytes.between.snapshots on the controllers to "
     "limit the metadata log";
@@ -77,7 +74,6 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"leader.imbalance.per.broker.percentage",
      "has no effect: leadership moves back whenever the preferred replica is in sync"},
     {"leader.replication.throttled.*", kNoQuotas},
-    {"log.cleaner.io.max.bytes.per.second", kNoQuotas},
     {"log.dir.failure.timeout.ms", kNotTunable},
     {"log.flush.offset.checkpoint.interval.ms", kNotTunable},
     {"log.flush.start.offset.checkpoint.interval.ms", kNotTunable},
@@ -110,7 +106,8 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"replica.fetch.backoff.ms", kNotTunable},
     {"replica.fetch.min.bytes", kNotTunable},
     {"replica.high.watermark.checkpoint.interval.ms", kNotTunable},
-    {"replica.socket.receive.buffer.bytes", kKernelTunes},
+    {"replica.socket.receive.buffer.bytes",
+     "has no effect: the kernel sizes this buffer. Set the sysctl net.ipv4.tcp_rmem instead"},
     {"replica.socket.timeout.ms", kNotTunable},
     {"replication.quota.window.*", kNoQuotas},
     {"request.timeout.ms", kNotTunable},
@@ -123,8 +120,6 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"socket.connection.setup.timeout.max.ms", kNotTunable},
     {"socket.connection.setup.timeout.ms", kNotTunable},
     {"socket.listen.backlog.size", kNotTunable},
-    {"socket.receive.buffer.bytes", kKernelTunes},
-    {"socket.send.buffer.bytes", kKernelTunes},
     {"telemetry.max.bytes", "has no effect: client telemetry is not supported"},
     {"transaction.*", kNoTransactions},
     {"transactional.id.expiration.ms", kNoTransactions},

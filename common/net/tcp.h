@@ -47,6 +47,9 @@ struct TcpOptions {
   // So many more than max_connections on listeners that are meant for brokers: those whose first
   // channel is not kKafka.
   size_t reserved_connections = 0;
+  // For accepted links: SO_SNDBUF and SO_RCVBUF. 0 or less: the kernel adapts them.
+  int send_buffer_bytes = -1;
+  int receive_buffer_bytes = -1;
   // How long a probe waits before it says "unknown".
   Duration probe_timeout = std::chrono::milliseconds(300);
 };

@@ -164,6 +164,11 @@ absl::StatusOr<std::unique_ptr<Listening>> listen_tcp(const Endpoint& at, Channe
                                                       std::shared_ptr<Admission> admission,
                                                       Transport::Accept accept) {
   ASSIGN_OR_RETURN(Fd socket, listening_socket(at));
+  // Accepted sockets inherit these.
+  for (const auto& [name, bytes] : {std::pair(SO_SNDBUF, options.send_buffer_bytes),
+                                    std::pair(SO_RCVBUF, options.receive_buffer_bytes)}) {
+    if (bytes > 0) ::setsockopt(socket.get(), SOL_SOCKET, name, &bytes, sizeof bytes);
+  }
   Endpoint endpoint = local_address(socket.get()).endpoint();
   if (!at.host.empty()) endpoint.host = at.host;
   auto acceptor = std::make_shared<Acceptor>(std::move(socket), channel, std::move(loops), options,

@@ -33,6 +33,12 @@ class FileSettings(unittest.TestCase):
     def records(self, topic):
         return self.cluster.barnabas("consume", topic, "-o", "start", "-e").stdout.split()
 
+    def wait_for_upkeep(self, topic):
+        """A new record that expires proves that the broker's periodic work has run."""
+        self.cluster.create(topic, replicas=1, retention_ms=100)
+        self.cluster.barnabas("produce", topic, stdin="later\n")
+        wait_until("retention has run", lambda: self.records(topic) == [])
+
     def test_raising_retention_in_the_file_keeps_records(self):
         self.up({"log.retention.ms": 100, "log.roll.ms": 100, "log.retention.check.interval.ms": 100})
         self.cluster.create("kept", replicas=1)
@@ -43,10 +49,7 @@ class FileSettings(unittest.TestCase):
         self.restart("broker")
         self.assertEqual(self.value("retention.ms", "--topic", "kept"), ("-1", "file"))
         self.cluster.barnabas("produce", "kept", stdin="new\n")
-        # A later record that expires proves that retention has run since.
-        self.cluster.create("witness", replicas=1, retention_ms=100)
-        self.cluster.barnabas("produce", "witness", stdin="later\n")
-        wait_until("retention has run", lambda: self.records("witness") == [])
+        self.wait_for_upkeep("witness")
         self.assertEqual(self.records("kept"), ["new"])
         self.assertEqual(self.doctor_warnings(), [])
 
@@ -80,6 +83,17 @@ class FileSettings(unittest.TestCase):
         self.assertIn("another broker's file sets min.insync.replicas=2", warning["cause"])
         self.restart("broker", 2)
         self.assertEqual(self.value("min.insync.replicas", "--topic", "board"), ("1", "file"))
+
+    def test_the_cleaner_waits_until_its_rate_allows_the_next_partition(self):
+        self.up({"log.cleaner.io.max.bytes.per.second": 1.0, "log.cleaner.backoff.ms": 1, "log.roll.ms": 100,
+                 "log.retention.check.interval.ms": 100})
+        self.cluster.create("latest", partitions=2, replicas=1, cleanup_policy="compact")
+        for partition in (0, 1):
+            self.cluster.barnabas("produce", "latest", "-p", partition, "-f", "%k:%v\\n", stdin="k:1\nk:2\n")
+        wait_until("one partition is compacted", lambda: len(self.records("latest")) == 3)
+        self.wait_for_upkeep("first")
+        self.wait_for_upkeep("second")
+        self.assertEqual(len(self.records("latest")), 3)
 
     def test_a_topic_setting_without_effect_gets_a_warning(self):
         self.up({})
