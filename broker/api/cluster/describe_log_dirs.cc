@@ -5,6 +5,7 @@
 #include "kafka/messages/describe_log_dirs.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <memory>
 #include <set>
@@ -14,6 +15,7 @@
 
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
+#include "kafka/extensions/slow_disk.h"
 
 namespace barnabas::api {
 namespace {
@@ -66,6 +68,11 @@ void handle_describe_log_dirs(Services& services, Request request, Responder res
       // How far the log is behind what it knows to be committed.
       out.offset_lag = std::max<int64_t>(distance(view.log_end, view.high_watermark), 0);
     }
+  }
+  std::array<char, sizeof(int64_t)> wait_ms{};
+  if (kafka::slow_disk_field(message.unknown_tags).has_value()) {
+    store_big_endian<int64_t>(wait_ms.data(), services.disk.wait_ms.load());
+    response.unknown_tags.add({kafka::kSlowDiskTag, {wait_ms.data(), wait_ms.size()}});
   }
   responder.send(response, 0, 256 + 64 * replicas.size());
 }

@@ -12,6 +12,7 @@
 #include "cli/commands/doctor/doctor_advice.h"
 #include "cli/commands/doctor/doctor_report.h"
 #include "cli/commands/doctor/doctor_settings.h"
+#include "cli/commands/doctor/doctor_slow_disk.h"
 #include "cli/commands/doctor/doctor_talk.h"
 #include "cli/commands/table.h"
 #include "client/addresses.h"
@@ -193,6 +194,9 @@ class Doctor {
     }
     report_.ok("node", absl::StrCat("node ", node.id, " at ", to_string(node.at)));
     shadowed_.ask(broker, node.id, step_deadline());
+    if (const auto slow = advise_slow_disk(broker, node.id, step_deadline())) {
+      report_.warn("disk", *slow);
+    }
     return true;
   }
 

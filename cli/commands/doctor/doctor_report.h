@@ -15,7 +15,7 @@ class DoctorReport {
   explicit DoctorReport(const Output& output) : output_(output) {}
 
   // `step` is a stable word for programs: resolve, connect, api_versions, metadata, node, leaders,
-  // quorum, settings.
+  // quorum, settings, disk.
   void ok(const std::string& step, const std::string& text);
   void fail(const std::string& step, const std::string& what, const Advice& advice);
   // Needs attention, but changes neither the verdict nor the exit code.

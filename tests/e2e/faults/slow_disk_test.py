@@ -70,6 +70,8 @@ class VerySlowSyncs(SlowDisk):
             self.cluster.asked("status")["cluster"]["brokers"][0]["disk_wait_ms"]) >= 600)
         self.assertIn("the disk is slow", self.cluster.log_of(self.broker))
         self.assertIn("the disk of broker 1 is slow", self.cluster.barnabas("status").stdout)
+        self.assertIn("the disk of broker 1 is slow", subprocess.check_output(
+            self.cluster.tool("barnabas", "doctor", self.cluster.bootstrap), text=True, timeout=60))
         self.assert_undisturbed()
 
 
