@@ -89,7 +89,7 @@ class FileSettings(unittest.TestCase):
                  "log.retention.check.interval.ms": 100})
         self.cluster.create("latest", partitions=2, replicas=1, cleanup_policy="compact")
         for partition in (0, 1):
-            self.cluster.barnabas("produce", "latest", "-p", partition, "-f", "%k:%v\\n", stdin="k:1\nk:2\n")
+            self.cluster.barnabas("produce", "latest", "-p", partition, "-k", ":", stdin="k:1\nk:2\n")
         wait_until("one partition is compacted", lambda: len(self.records("latest")) == 3)
         self.wait_for_upkeep("first")
         self.wait_for_upkeep("second")
