@@ -48,6 +48,7 @@ void Brokers::passive() {
   loop_.cancel(timer_);
   timer_ = 0;
   applied_.clear();
+  probe_addresses_.clear();
   about_.clear();
   stop_after_.clear();
   returning_since_.clear();
@@ -116,6 +117,12 @@ void Brokers::commit_registration(BrokerId broker, const Registration& decided) 
     ledger_.commit(decided.decision, [](Fate) {});
     // Refused, because too much is in flight: again with the next commit.
     if (!ledger_.is_active() || ledger_.working().index() < index) return;
+    if (decided.registers) {
+      LOG(INFO) << "broker " << broker << " registers with epoch " << index
+                << " and is back on an earlier data directory";
+      liveness_.registered({broker, BrokerEpoch{index.value()}}, now());
+      arm();
+    }
     loop_.post([this, alive = std::weak_ptr(alive_), broker] {
       if (!alive.expired() && ledger_.is_active()) try_register(broker);
     });
@@ -218,6 +225,7 @@ proto::HeartbeatAnswer Brokers::heartbeat(Incarnation who, const proto::Heartbea
   } else {
     liveness_.heard(who, now());
   }
+  if (heartbeat.ready() && !heartbeat.want_shutdown()) test_listeners(*broker);
   change(who, heartbeat);
   // What was proposed may have failed, and this node lead no more, or it has been committed at
   // once.
@@ -334,17 +342,34 @@ void Brokers::fence(const std::vector<Incarnation>& gone, const char* why) {
 
 void Brokers::probe(Incarnation who, absl::AnyInvocable<void(Probe)> done) {
   const BrokerImage* broker = ledger_.working().broker(who.broker);
-  if (broker == nullptr || broker->listeners.empty()) return;
-  const metadata::ListenerAddress& listener = broker->listeners.front();
-  const Endpoint at{listener.host.empty() ? broker->peer_host : listener.host, listener.port};
-  if (at.host.empty()) return;
-  transport_.probe(
-      at, loop_,
-      [this, alive = std::weak_ptr(alive_), done = std::move(done)](Probe result) mutable {
-        if (alive.expired() || !ledger_.is_active()) return;
-        done(result);
-        arm();
-      });
+  if (broker == nullptr) return;
+  const std::vector<Endpoint> addresses =
+      probe_addresses_.to_probe(*broker, liveness_.is_attached(who));
+  struct Round {
+    size_t pending;
+    absl::AnyInvocable<void(Probe)> done;
+    Probe result = Probe::kRefused;  // unless one address does something else
+  };
+  const auto round = std::make_shared<Round>(Round{addresses.size(), std::move(done)});
+  for (const Endpoint& at : addresses) {
+    transport_.probe(at, loop_, [this, alive = std::weak_ptr(alive_), round](Probe result) {
+      if (result != Probe::kRefused && round->result != Probe::kAccepted) round->result = result;
+      if (--round->pending > 0 || alive.expired() || !ledger_.is_active()) return;
+      round->done(round->result);
+      arm();
+    });
+  }
+}
+
+void Brokers::test_listeners(const BrokerImage& broker) {
+  const Incarnation who = incarnation_of(broker);
+  for (const Endpoint& at : probe_addresses_.to_test(broker, now())) {
+    transport_.probe(at, loop_, [this, alive = std::weak_ptr(alive_), who, at](Probe result) {
+      // A broker that has died since its heartbeat says nothing about the address.
+      if (alive.expired() || !liveness_.is_attached(who)) return;
+      probe_addresses_.tested(who, at, result);
+    });
+  }
 }
 
 void Brokers::arm() {

@@ -21,6 +21,7 @@
 #include "common/executor.h"
 #include "common/transport.h"
 #include "controller/brokers/liveness.h"
+#include "controller/brokers/probe_addresses.h"
 #include "controller/decide/decided.h"
 #include "controller/decide/registration.h"
 #include "controller/state/ledger.h"
@@ -98,6 +99,7 @@ class Brokers {
   void change(Incarnation who, const proto::Heartbeat& heartbeat);
   void take_out_of_service(Incarnation who, const proto::Heartbeat& heartbeat);
   void probe(Incarnation who, absl::AnyInvocable<void(Probe)> done);
+  void test_listeners(const metadata::BrokerImage& broker);
   void arm();
   void on_timer();
   Instant now() const { return loop_.now(); }
@@ -109,6 +111,7 @@ class Brokers {
   const Options options_;
   std::string cluster_id_;
   Liveness liveness_;
+  ProbeAddresses probe_addresses_;
   std::map<BrokerId, Waiting> waiting_;
   std::map<Incarnation, LogIndex> applied_;     // by their heartbeats
   std::map<Incarnation, About> about_;          // likewise

@@ -33,6 +33,8 @@ class Builder {
     elect();
     keep_eligible();
     if (next_.leader != now_.leader || unclean_) next_.leader_epoch = now_.leader_epoch.next();
+    remember_absent();
+    take_back();
     return next_;
   }
 
@@ -66,8 +68,38 @@ class Builder {
 
   void place() {
     if (!wish_.new_directory) return;
+    set_directory(*wish_.distrusted, *wish_.new_directory);
+  }
+
+  void set_directory(BrokerId broker, const Uuid& directory) {
     for (size_t i = 0; i < next_.replicas.size(); ++i) {
-      if (next_.replicas[i] == wish_.distrusted) next_.directories[i] = *wish_.new_directory;
+      if (next_.replicas[i] == broker) next_.directories[i] = directory;
+    }
+  }
+
+  void remember_absent() {
+    if (!wish_.absent || next_.leader != kNoBroker) return;
+    set_directory(*wish_.distrusted, absence_marker(*wish_.absent, next_.leader_epoch));
+  }
+
+  // The broker is still fenced. It is elected, as any eligible replica is, when it is unfenced.
+  void take_back() {
+    if (!wish_.returned) return;
+    const BrokerId back = wish_.returned->broker;
+    set_directory(back, wish_.returned->directory);
+    if (next_.leader != kNoBroker ||
+        static_cast<int32_t>(next_.in_sync.size()) >= rules_.min_in_sync) {
+      return;
+    }
+    const auto with_it = [&](const Brokers& set) {
+      return in_preference(
+          [&](BrokerId broker) { return broker == back || contains(set, broker); });
+    };
+    if (wish_.returned->intact) {
+      next_.eligible = with_it(next_.eligible);
+      next_.last_known_eligible.clear();
+    } else if (next_.in_sync.empty() && next_.eligible.empty()) {
+      next_.last_known_eligible = with_it(next_.last_known_eligible);
     }
   }
 

@@ -22,6 +22,7 @@
 #include <optional>
 #include <vector>
 
+#include "controller/decide/absent_replica.h"
 #include "metadata/config_keys.h"
 #include "metadata/image.h"
 #include "proto/metadata.pb.h"
@@ -53,6 +54,16 @@ struct PartitionWish {
   std::optional<BrokerId> distrusted;
   // Its directory of this partition is another one now, so it holds nothing.
   std::optional<Uuid> new_directory;
+  // The directory that it had, to be remembered if this change leaves no leader.
+  std::optional<AbsentReplica> absent;
+  // A remembered directory is back; `intact`: with everything that it promised.
+  struct Returned {
+    BrokerId broker;
+    Uuid directory;
+    bool intact = false;
+    friend bool operator==(const Returned&, const Returned&) = default;
+  };
+  std::optional<Returned> returned;
   bool min_in_sync_changed = false;  // S19
   bool recovered = false;            // the leader has finished after an unclean election
   bool durable = false;              // S11

@@ -8,6 +8,7 @@
 #include "common/probe.h"
 #include "controller/decide/features.h"
 #include "controller/decide/partition_sweep.h"
+#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -47,43 +48,94 @@ Failure check_directories(const Image& image, const proto::Register& command) {
   return {};
 }
 
+template <class T>
+bool lists(const std::vector<T>& list, const T& item) {
+  return std::find(list.begin(), list.end(), item) != list.end();
+}
+
+const Uuid& directory_entry(const PartitionImage& partition, BrokerId broker) {
+  const auto at = std::find(partition.replicas.begin(), partition.replicas.end(), broker);
+  return partition.directories[static_cast<size_t>(at - partition.replicas.begin())];
+}
+
 // How the new incarnation stands to what the old one promised.
 class Trust {
  public:
-  Trust(const BrokerImage* before, const proto::Register& command) : command_(command) {
+  Trust(const Image& image, const BrokerImage* before, const proto::Register& command)
+      : command_(command),
+        before_(before),
+        remembers_(before != nullptr &&
+                   metadata::is_finalized(image, metadata::Level::kBrokerReports)) {
     for (const std::string& bytes : command.directories()) {
       directories_.push_back(*Uuid::from_bytes(bytes));
     }
-    // An epoch in which the broker never served promised nothing, so that a start which was killed
-    // before it wrote its epoch down does no harm.
-    same_ = before != nullptr && command.last_epoch() >= before->served.value() &&
-            command.last_epoch() <= before->epoch.value();
   }
-
-  const std::vector<Uuid>& directories() const { return directories_; }
 
   PartitionWish wish(const PartitionImage& partition, BrokerId broker) const {
     PartitionWish wish;
-    const auto at = std::find(partition.replicas.begin(), partition.replicas.end(), broker) -
-                    partition.replicas.begin();
-    const Uuid& directory = partition.directories[static_cast<size_t>(at)];
+    const Uuid& entry = directory_entry(partition, broker);
+    // An entry can be an outdated marker. The replica is then where the broker last registered.
     const bool there =
-        std::find(directories_.begin(), directories_.end(), directory) != directories_.end();
-    const bool kept = command_.clean_stop() || partition.durability == Durability::kDurable;
+        lists(directories_, entry) || (remembers_ && before_->directories == directories_);
     if (planted("controller: trusts a wiped directory")) return wish;
-    if (!there || !same_ || !kept) {
+    if (!there || before_ == nullptr || !is_intact(partition, before_->served)) {
       reached("controller: what a broker came back with is not trusted");
       wish.distrusted = broker;
     }
-    if (!there) wish.new_directory = directories_.front();
+    if (there) return wish;
+    if (remembers_ && (partition.is_in_sync(broker) || lists(partition.eligible, broker))) {
+      const Uuid& held = lists(before_->directories, entry) ? entry : before_->directories.front();
+      wish.absent = AbsentReplica{held, before_->served};
+    } else if (remembers_ && partition.leader == kNoBroker &&
+               !lists(partition.last_known_eligible, broker) &&
+               !lists(before_->directories, entry)) {
+      return wish;  // keeps the marker of an earlier directory
+    }
+    wish.new_directory = directories_.front();
     return wish;
   }
 
+  // Set if the partition remembers one of this broker's directories.
+  std::optional<PartitionWish::Returned> returned(const PartitionImage& partition,
+                                                  BrokerId broker) const {
+    if (!remembers_ || partition.leader != kNoBroker) return std::nullopt;
+    for (const Uuid& directory : directories_) {
+      const std::optional<BrokerEpoch> served = read_absence_marker(
+          directory_entry(partition, broker), directory, partition.leader_epoch);
+      if (served) return PartitionWish::Returned{broker, directory, is_intact(partition, *served)};
+    }
+    return std::nullopt;
+  }
+
  private:
+  // An epoch in which the broker never served promised nothing, so that a start which was killed
+  // before it wrote its epoch down does no harm.
+  bool is_intact(const PartitionImage& partition, BrokerEpoch served) const {
+    return command_.last_epoch() >= served.value() &&
+           command_.last_epoch() <= before_->epoch.value() &&
+           (command_.clean_stop() || partition.durability == Durability::kDurable);
+  }
+
   const proto::Register& command_;
+  const BrokerImage* const before_;
+  const bool remembers_;
   std::vector<Uuid> directories_;
-  bool same_ = false;
 };
+
+// Runs after the registration: before it, the incarnation with the other directory could be
+// elected.
+proto::Decision take_back_replicas(const Image& image, const Trust& trust, BrokerId id,
+                                   const Limits& limits) {
+  proto::Decision decision;
+  const auto standing = standings_in(image);
+  PartitionSweep sweep(image, standing, limits.max_changes, decision);
+  for (const TopicPartition& partition : image.partitions_of(id)) {
+    PartitionWish wish;
+    wish.returned = trust.returned(*image.partition(partition), id);
+    if (wish.returned && !sweep.add(partition, wish)) break;
+  }
+  return decision;
+}
 
 void add_record(const proto::Register& command, proto::Decision& decision) {
   proto::RegisterBroker* record = decision.add_records()->mutable_register_broker();
@@ -136,12 +188,14 @@ Registration decide_registration(const Image& image, const proto::Register& comm
   if (out.failure.failed()) return out;
   const BrokerId id{command.broker()};
   const BrokerImage* before = image.broker(id);
+  const Trust trust(image, before, command);
   if (before != nullptr && before->incarnation.view() == command.incarnation()) {
     reached("controller: a registration was asked for twice");
-    out.known = before->epoch;
+    out.decision = take_back_replicas(image, trust, id, limits);
+    out.again = !out.decision.records().empty();
+    if (!out.again) out.known = before->epoch;
     return out;
   }
-  const Trust trust(before, command);
   const auto standing = [&](BrokerId broker) {
     const bool keeps = planted("controller: a new incarnation keeps its leaderships");
     return broker == id ? Standing{.may_lead = keeps, .may_be_in_sync = true}
@@ -149,7 +203,9 @@ Registration decide_registration(const Image& image, const proto::Register& comm
   };
   PartitionSweep sweep(image, standing, limits.max_changes, out.decision);
   for (const TopicPartition& partition : image.partitions_of(id)) {
-    if (!sweep.add(partition, trust.wish(*image.partition(partition), id))) break;
+    const PartitionImage& state = *image.partition(partition);
+    if (trust.returned(state, id)) out.again = true;
+    if (!sweep.add(partition, trust.wish(state, id))) break;
   }
   if (!sweep.complete()) {
     // Too much for one batch. What fits is committed by itself: it is right with or without the
@@ -159,6 +215,7 @@ Registration decide_registration(const Image& image, const proto::Register& comm
     return out;
   }
   add_record(command, out.decision);
+  out.registers = true;
   return out;
 }
 

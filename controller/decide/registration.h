@@ -8,6 +8,8 @@
 //                                                         leads again only once it is unfenced
 //   otherwise                                          -> leaves both sets
 //   directory of a partition gone (wiped)              -> leaves both, and gets a new directory
+//   that directory is back, and no replica has led
+//     since it went (absent_replica.h)                 -> judged as above, and eligible again
 
 #pragma once
 
@@ -22,8 +24,10 @@ struct Registration {
   Failure failure;
   // The same incarnation is registered already; its epoch.
   std::optional<BrokerEpoch> known;
-  // The rest did not fit, the registration itself included: commit this, and decide again.
+  // More is to be done before the broker gets its epoch: commit this, and decide again.
   bool again = false;
+  // The decision contains the registration itself.
+  bool registers = false;
 };
 
 // The caller has made sure that the incarnation before it is gone (S12).

@@ -4,6 +4,11 @@
 #include <glog/logging.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <map>
+#include <string>
+#include <vector>
+
 #include "tests/simulation/scenarios/scenario.h"
 
 namespace barnabas::simulation {
@@ -206,6 +211,36 @@ TEST_F(Scenario, S10_AWipedDiskUnderAnOldIdIsNotElected) {
   cluster().start("b2");
   cluster().start("b3");
   ASSERT_TRUE(more_is_acknowledged(seconds(15))) << run_->report();
+  finish();
+}
+
+// The volumes were not mounted. Each round brings the real disks back in another order.
+TEST_F(Scenario, S10_BrokersThatStartedOnceOnEmptyDirectoriesLeadAgainWithTheirData) {
+  set_up(calm_options(23));
+  std::vector<std::string> names = cluster().broker_names();
+  for (int round = 0; round < 3; ++round) {
+    pass(seconds(1));
+    ASSERT_TRUE(reaches([this] { return all_in_sync(); }, seconds(15))) << run_->report();
+    std::map<std::string, storage::MemoryDisk::Image> volumes;
+    for (const std::string& name : names) {
+      cluster().cut_power(name);
+      volumes[name] = cluster().disk(name).image();
+      cluster().wipe(name);
+    }
+    cluster().start_all();
+    pass(seconds(5));
+    for (int i = 0; i < 3; ++i)
+      EXPECT_EQ(leader_of(i), "") << "an empty disk leads partition " << i;
+    std::ranges::rotate(names, names.begin() + 1);
+    for (const std::string& name : names) {
+      cluster().kill(name);
+      cluster().disk(name).restore(volumes.at(name));
+      cluster().start(name);
+      pass(seconds(round));
+    }
+    ASSERT_TRUE(more_is_acknowledged(seconds(15))) << run_->report();
+    for (int i = 0; i < 3; ++i) EXPECT_EQ(partition(i)->lineage, Lineage{0});
+  }
   finish();
 }
 
