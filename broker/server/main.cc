@@ -4,10 +4,8 @@
 #include <glog/logging.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstdio>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -15,6 +13,7 @@
 #include "broker/server/process.h"
 #include "common/config/properties.h"
 #include "common/net/event_loop.h"
+#include "common/process/cpu_limit.h"
 #include "common/process/logging.h"
 #include "common/process/process.h"
 #include "common/process/service_manager.h"
@@ -68,8 +67,7 @@ int run(const std::string& file) {
         "no configuration was given: start it as barnabas-broker --config=FILE, or set KAFKA_* "
         "variables (KAFKA_NODE_ID for node.id, and so on)"));
   }
-  auto config = parse_config(*properties,
-                             static_cast<int>(std::max(1U, std::thread::hardware_concurrency())));
+  auto config = parse_config(*properties, usable_cores());
   if (!config.ok()) return fail(config.status());
 
   LoggingOptions logging;
