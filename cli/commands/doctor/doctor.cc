@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cli/commands/doctor/doctor_advice.h"
+#include "cli/commands/doctor/doctor_lost_replicas.h"
 #include "cli/commands/doctor/doctor_report.h"
 #include "cli/commands/doctor/doctor_settings.h"
 #include "cli/commands/doctor/doctor_slow_disk.h"
@@ -202,7 +203,8 @@ class Doctor {
 
   // Whether the cluster can do what clients want of it.
   bool examine_work(Connection& broker, const ClusterView& view) {
-    bool works = true;
+    bool works = view.lost.empty();
+    if (!works) report_.fail("leaders", "", advise_lost_replicas(view, given_));
     if (!view.leaderless.empty()) {
       works = false;
       constexpr size_t kShown = 3;

@@ -52,13 +52,20 @@ Answered ask_metadata(Connection& broker, Deadline deadline, ClusterView& into) 
     into.nodes.push_back(
         {node.node_id, {std::string(node.host), static_cast<uint16_t>(node.port)}});
   }
+  const auto runs = [&](int32_t id) {
+    return std::ranges::find(into.nodes, id, &AdvertisedNode::id) != into.nodes.end();
+  };
   into.topics = response.topics.size();
   for (const auto& topic : response.topics) {
     into.partitions += topic.partitions.size();
     for (const auto& partition : topic.partitions) {
       if (partition.leader_id >= 0) continue;
-      into.leaderless.push_back(
-          absl::StrCat(std::string(topic.name.value_or("?")), "-", partition.partition_index));
+      std::string name(topic.name.value_or("?"));
+      if (!partition.replica_nodes.empty() && std::ranges::all_of(partition.replica_nodes, runs)) {
+        into.lost.emplace_back(std::move(name), partition.partition_index);
+      } else {
+        into.leaderless.push_back(absl::StrCat(name, "-", partition.partition_index));
+      }
     }
   }
   return {};

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "client/connection.h"
@@ -27,7 +28,10 @@ struct ClusterView {
   std::vector<AdvertisedNode> nodes;
   size_t topics = 0;
   size_t partitions = 0;
-  std::vector<std::string> leaderless;  // "topic-0"
+  // Partitions without a leader: those with a stopped broker ("topic-0"), and those whose brokers
+  // all run.
+  std::vector<std::string> leaderless;
+  std::vector<std::pair<std::string, int32_t>> lost;
 };
 
 // Why an answer is not there, besides the wire: the broker's own error, or bytes that do not
