@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/server/tcp_limits.h"
 #include "common/process/process.h"
 #include "common/status.h"
 #include "metadata/feature_levels.h"
@@ -34,6 +35,7 @@ TcpOptions tcp_options(const BrokerConfig& config) {
   tcp.idle_timeout = std::max(config.connections_idle, Duration::zero());
   tcp.send_buffer_bytes = config.send_buffer_bytes;
   tcp.receive_buffer_bytes = config.receive_buffer_bytes;
+  apply_client_limits(config.client_limits, tcp);
   return tcp;
 }
 

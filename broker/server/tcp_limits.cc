@@ -1,0 +1,46 @@
+#include "broker/server/tcp_limits.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+
+#include "common/net/socket_address.h"
+
+namespace barnabas::broker {
+
+void apply_client_limits(const ClientLimits& limits, TcpOptions& tcp) {
+  tcp.max_unfinished_bytes_per_ip = limits.request_bytes_per_ip > 0
+                                        ? static_cast<size_t>(limits.request_bytes_per_ip)
+                                        : tcp.max_unfinished_bytes / 2;
+  tcp.receive_timeout = limits.receive_timeout;
+  tcp.send_timeout = limits.send_timeout;
+  for (const auto& [host, count] : limits.connections_by_host) {
+    const auto addresses = look_up_addresses({host, 0});
+    if (!addresses.ok()) {
+      LOG(WARNING) << "an entry of max.connections.per.ip.overrides is NOT ENFORCED until the "
+                   << "next start: " << addresses.status().message();
+      continue;
+    }
+    for (const SocketAddress& address : *addresses) {
+      tcp.max_connections_by_ip[address.endpoint().host] = count;
+    }
+  }
+}
+
+void collect_tcp_stats(const TcpStats& stats, Exposition& into) {
+  for (const auto& [limit, count] : {std::pair{"max.connections", stats.over_max_connections},
+                                     {"max.connections.per.ip", stats.over_max_connections_per_ip},
+                                     {"socket.request.receive.timeout.ms", stats.receive_timeouts},
+                                     {"socket.response.send.timeout.ms", stats.send_timeouts},
+                                     {"queued.max.request.bytes", stats.stalled_with_memory}}) {
+    into.counter("barnabas_connections_limited_total",
+                 "Connections refused or closed, by the setting that limits them",
+                 static_cast<double>(count), {{"limit", limit}});
+  }
+  into.gauge("barnabas_request_memory_bytes", "Memory charged to partly received requests",
+             static_cast<double>(stats.unfinished_bytes));
+  into.counter("barnabas_request_memory_waits_total", "Requests that had to wait for memory",
+               static_cast<double>(stats.memory_waits));
+}
+
+}  // namespace barnabas::broker
