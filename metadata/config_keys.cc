@@ -13,6 +13,7 @@
 #include "common/nearest.h"
 #include "common/status.h"
 #include "metadata/default_layers.h"
+#include "metadata/discarded_offsets.h"
 #include "metadata/key_tables.h"
 
 namespace barnabas::metadata {
@@ -276,6 +277,7 @@ std::string tidied(const ConfigKey& key, std::string_view value) {
 }
 
 absl::Status check_topic_config(std::string_view key, std::string_view value) {
+  if (key == kDiscardDamagedOffsets) RETURN_IF_ERROR(parse_discarded_offsets(value).status());
   const ConfigKey* found = find_topic_key(key);
   return found == nullptr ? unknown_key(topic_keys(), "topic configuration", key)
                           : check_value(*found, value);

@@ -34,6 +34,10 @@ constexpr ConfigKey kTopicKeys[] = {
      "compression.zstd.level", -131072, 22},
     {"delete.retention.ms", KeyType::kLong, "86400000",
      "How long a compacted topic keeps tombstones.", "log.cleaner.delete.retention.ms", 0},
+    {"discard.damaged.offsets", KeyType::kList, "",
+     "Ranges, as PARTITION:FIRST-LAST, in which damaged records without a good copy are given up. "
+     "Intact records are kept.",
+     ""},
     {"file.delete.delay.ms", KeyType::kLong, "60000",
      "How long a deleted segment's files stay on disk.", "log.segment.delete.delay.ms", 0},
     {"flush.messages", KeyType::kLong, kLongMaxText,

@@ -95,6 +95,11 @@ constexpr ConfigKey kStaticKeys[] = {
         "How long the files of a stray partition are kept.", 0),
     key("log.retention.check.interval.ms", KeyType::kLong, "300000",
         "Interval between retention checks.", 1),
+    key("log.scrub.bytes.per.second", KeyType::kLong, "4194304",
+        "Rate at which the scrubber reads segments to find damage; 0: only reads find it.", 0,
+        int64_t{1} << 40),
+    key("log.scrub.interval.ms", KeyType::kLong, "30000",
+        "Pause between two passes of the scrubber over all replicas.", 100),
     key("max.connections", KeyType::kInt, "2147483647",
         "Maximum number of connections; ulimit -Hn also applies. A separate inter-broker listener "
         "has a reserve beyond this limit.",

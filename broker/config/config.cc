@@ -395,6 +395,9 @@ void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
   out.compaction_keys_bytes =
       size("log.cleaner.dedupe.buffer.size", out.compaction_keys_bytes, 1 << 20, int64_t{1} << 40);
   out.stray_keep = time("log.dirs.stray.retention.ms", out.stray_keep, 0, kMillisecondsMax);
+  out.scrub_bytes_per_second =
+      size("log.scrub.bytes.per.second", out.scrub_bytes_per_second, 0, int64_t{1} << 40);
+  out.scrub_interval = time("log.scrub.interval.ms", out.scrub_interval, 100, kMillisecondsMax);
   read_selector(reader, out);
   read_cleaner_rate(reader, out);
   out.free_bytes_min = reader.number("log.dirs.free.min.bytes", -1, -1, INT64_MAX / 2);

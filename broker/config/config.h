@@ -69,6 +69,8 @@ struct BrokerConfig {
   Duration producer_expiry{std::chrono::hours(24)};
   Duration retention_check{std::chrono::minutes(5)};
   Duration stray_keep{std::chrono::hours(24)};
+  size_t scrub_bytes_per_second = size_t{4} << 20;  // 0: no background checks
+  Duration scrub_interval{std::chrono::seconds(30)};
   bool compaction = true;  // log.cleaner.enable
   Duration compaction_pause{std::chrono::seconds(15)};
   int64_t compaction_bytes_per_second = INT64_MAX;

@@ -42,6 +42,8 @@ constexpr std::string_view kEffective[] = {
     "log.dirs.free.min.bytes",
     "log.dirs.stray.retention.ms",
     "log.retention.check.interval.ms",
+    "log.scrub.bytes.per.second",
+    "log.scrub.interval.ms",
     "max.connections",
     "max.connections.per.ip",
     "max.connections.per.ip.overrides",

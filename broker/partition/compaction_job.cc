@@ -1,7 +1,9 @@
 #include "broker/partition/compaction_job.h"
 
+#include <absl/strings/match.h>
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "storage/log/compaction.h"
@@ -17,9 +19,13 @@ std::optional<CompactionJob> CompactionJob::plan(Replica& replica, const Produce
                 .lag_max_ms = replica.settings().max_compaction_lag_ms,
                 .tombstone_keep_ms = replica.settings().delete_retention_ms};
   // What is not committed may be cut off, and must have replaced nothing.
+  Offset limit = replica.committed_end();
+  // A damaged record may be the one that a later tombstone has to remove.
+  if (const auto gap = replica.log().next_gap(Offset{0}))
+    limit = std::min(limit, gap->begin.offset);
   absl::StatusOr<std::optional<storage::CompactionPlan>> plan =
-      replica.log().compaction_plan(job.rules_, replica.committed_end(), replica.clock().wall());
-  if (!plan.ok()) replica.log_failed(plan.status(), "planning compaction", outcome);
+      replica.log().compaction_plan(job.rules_, limit, replica.clock().wall());
+  if (!plan.ok()) replica.read_failed(plan.status(), "planning compaction", outcome);
   if (!plan.ok() || !plan->has_value()) return std::nullopt;
   job.plan_ = **std::move(plan);
   job.producer_ends_ = producers.ends();
@@ -62,7 +68,12 @@ bool CompactionJob::failed(Replica& replica, const absl::Status& status, Outcome
   if (replica.in_trouble() || !replica.log().is_valid(plan_) || absl::IsNotFound(status)) {
     return false;
   }
-  replica.log_failed(status, "compaction", outcome);
+  for (const storage::ClosedSegment& segment : plan_.segments) {
+    if (absl::IsDataLoss(status) && absl::StrContains(status.message(), segment.path)) {
+      replica.log().suspect(segment.base);
+    }
+  }
+  replica.read_failed(status, "compaction", outcome);
   return true;
 }
 

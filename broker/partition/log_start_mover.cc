@@ -74,7 +74,7 @@ void LogStartMover::look_at_retention(Outcome& outcome) {
         {replica_.settings().retention_ms, replica_.settings().retention_bytes},
         replica_.committed_end(), replica_.clock().wall());
     if (!to.ok()) {
-      replica_.log_failed(to.status(), "looking for old records", outcome);
+      replica_.read_failed(to.status(), "looking for old records", outcome);
     } else if (*to > log().start()) {
       LOG(INFO) << replica_.context() << ": records " << log().start() << " to " << *to
                 << " are no longer kept (retention.ms=" << replica_.settings().retention_ms

@@ -17,6 +17,7 @@
 
 #include <absl/container/inlined_vector.h>
 #include <absl/functional/any_invocable.h>
+#include <absl/functional/function_ref.h>
 
 #include <cstdint>
 #include <map>
@@ -179,6 +180,17 @@ class LogStarts {
   ~LogStarts() = default;
 };
 
+// Locates and repairs damage (broker/scrub).
+class DamageListener {
+ public:
+  // A read has met damage; Log::take_suspects() says where. Called from any thread under the
+  // partition's lock, so it must only post.
+  virtual void read_failed(const metadata::TopicPartition& id) = 0;
+
+ protected:
+  ~DamageListener() = default;
+};
+
 // What a partition needs from its broker.
 struct Surroundings {
   BrokerId self;
@@ -193,6 +205,7 @@ struct Surroundings {
   RecoveryPoints* recovery_points = nullptr;           // nullptr: none are written down
   LogStarts* log_starts = nullptr;                     // nullptr: they move at once
   storage::LogOptions log_options{};                   // what topics do not decide
+  DamageListener* damage = nullptr;                    // nullptr: damage takes the replica offline
 };
 
 class Partition : public storage::FlushClient, public std::enable_shared_from_this<Partition> {
@@ -251,6 +264,12 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
 
   // ---- Replication ----
   virtual DurableReportAnswer report(const ReplicaIdentity& from, const DurableReport& report) = 0;
+
+  // ---- Scrubbing and repair ----
+  // Both run `use` under the partition's lock, unless the replica is out of service.
+  virtual void with_log(absl::FunctionRef<void(storage::Log&)> /*use*/) {}
+  // Also flushes the log afterwards. An error other than a full disk takes the replica offline.
+  virtual void change_log(absl::FunctionRef<absl::Status(storage::Log&)> /*use*/) {}
 
   // ---- Stop ----
   // Flushes, writes producer snapshot and indexes; for a clean stop. Waits.

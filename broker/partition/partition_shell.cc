@@ -504,6 +504,26 @@ void PartitionShell::compact(storage::Disk& disk, size_t keys_bytes_max,
   carry_out(std::move(failure));
 }
 
+// ---- Scrubbing and repair ----
+
+void PartitionShell::with_log(absl::FunctionRef<void(storage::Log&)> use) {
+  MutexLock lock(mutex_);
+  if (!replica_.in_trouble()) use(replica_.log());
+}
+
+void PartitionShell::change_log(absl::FunctionRef<absl::Status(storage::Log&)> use) {
+  Outcome outcome;
+  {
+    MutexLock lock(mutex_);
+    if (replica_.in_trouble()) return;
+    const absl::Status status = use(replica_.log());
+    if (!status.ok()) replica_.log_failed(status, "repairing", outcome);
+    outcome.dirty = true;
+    settle(outcome);
+  }
+  carry_out(std::move(outcome));
+}
+
 // ---- Stop ----
 
 absl::Status PartitionShell::close() {

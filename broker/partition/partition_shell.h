@@ -73,6 +73,8 @@ class PartitionShell final : public Partition, public Follower {
   EpochEndAnswer epoch_end(LeaderEpoch asked, LeaderEpoch current) override;
   absl::StatusOr<Buffer> read_log(Offset from, size_t max_bytes, Offset below) override;
   DurableReportAnswer report(const ReplicaIdentity& from, const DurableReport& report) override;
+  void with_log(absl::FunctionRef<void(storage::Log&)> use) override;
+  void change_log(absl::FunctionRef<absl::Status(storage::Log&)> use) override;
   absl::Status close() override;
   void abandon() override;
   const metadata::TopicPartition& id() const override { return context_.id; }

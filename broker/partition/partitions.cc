@@ -20,6 +20,7 @@ absl::StatusOr<LocalPartitions::Shell> LocalPartitions::open(
     Checkpoints::Known known, const metadata::TopicSettings& settings) {
   storage::LogOptions log_options = options_.surroundings.log_options;
   storage::RecoveryHints hints{clean, known.recovery_point, known.log_start};
+  hints.keep_gaps = options_.surroundings.damage != nullptr;
   const auto journaled = journaled_.find({id.topic, id.index});
   if (journaled != journaled_.end()) hints.journaled = &journaled->second;
   // Of a run before the last one, when this log could not be opened.

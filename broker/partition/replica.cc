@@ -159,6 +159,18 @@ void Replica::log_failed(const absl::Status& status, const char* doing, Outcome&
   fence(absl::StrCat(doing, ": ", status.message()), outcome);
 }
 
+ErrorCode Replica::read_failed(const absl::Status& status, const char* doing, Outcome& outcome) {
+  if (!absl::IsDataLoss(status) || surroundings().damage == nullptr) {
+    log_failed(status, doing, outcome);
+    return ErrorCode::kKafkaStorageError;
+  }
+  reached("partition: a read found damage");
+  // Clients retry KAFKA_STORAGE_ERROR silently, and report CORRUPT_MESSAGE.
+  if (storage::is_lost(status)) return ErrorCode::kCorruptMessage;
+  surroundings().damage->read_failed(context_.id);
+  return ErrorCode::kKafkaStorageError;
+}
+
 void Replica::flush_failed(const absl::Status& status, Outcome& outcome) {
   CHECK(!status.ok());
   if (core_.role() == Role::kFenced) return;

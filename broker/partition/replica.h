@@ -82,6 +82,8 @@ class Replica {
   void fence(const std::string& trouble, Outcome& outcome);
   // After a log operation failed: a full disk passes by itself, everything else fences.
   void log_failed(const absl::Status& status, const char* doing, Outcome& outcome);
+  // As log_failed(), but damage is left to the scrubber. Returns the error for the client.
+  kafka::ErrorCode read_failed(const absl::Status& status, const char* doing, Outcome& outcome);
   void flush_failed(const absl::Status& status, Outcome& outcome);
   // The disk has space, so the next full disk is logged again.
   void append_succeeded() { full_said_ = false; }

@@ -124,6 +124,11 @@ absl::Status look_into_log(const storage::Log& log, const FetchArgs& args, Offse
   return absl::OkStatus();
 }
 
+bool starts_in_gap(const storage::Log& log, Offset offset) {
+  const std::optional<storage::Gap> gap = log.next_gap(offset);
+  return gap.has_value() && gap->begin.offset <= offset;
+}
+
 }  // namespace
 
 bool serve_fetch(Replica& replica, const FetchArgs& args, storage::ColdBytes* cold,
@@ -163,8 +168,14 @@ bool serve_fetch(Replica& replica, const FetchArgs& args, storage::ColdBytes* co
   const absl::Status status = look_into_log(log, args, answer.readable_end, answer, cold);
   if (cold != nullptr && cold->file != nullptr) return false;  // nobody's yet: it is asked again
   if (!status.ok()) {
-    replica.log_failed(status, "reading", outcome);
-    answer = failed_fetch(replica, ErrorCode::kKafkaStorageError);
+    // An ISR member lacks these records, so they are not committed and a new leader may drop them.
+    if (follower && absl::IsDataLoss(status) && args.offset >= core.high_watermark() &&
+        core.state().is_in_sync(args.replica->broker) && starts_in_gap(log, args.offset)) {
+      replica.log_failed(status, "reading", outcome);
+      answer = failed_fetch(replica, ErrorCode::kKafkaStorageError);
+    } else {
+      answer = failed_fetch(replica, replica.read_failed(status, "reading", outcome));
+    }
   }
   if (follower && answer.error == ErrorCode::kNone) {
     const bool proved = args.last_fetched_epoch != kNoLeaderEpoch || args.offset <= log.start() ||
@@ -247,8 +258,7 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ListOffsetsArgs& ar
       break;
   }
   if (!hit.ok()) {
-    replica.log_failed(hit.status(), "looking for a timestamp", outcome);
-    answer.error = ErrorCode::kKafkaStorageError;
+    answer.error = replica.read_failed(hit.status(), "looking for a timestamp", outcome);
     return answer;
   }
   if (!hit->has_value()) {
@@ -273,9 +283,9 @@ absl::StatusOr<Buffer> serve_read_log(Replica& replica, Offset from, size_t max_
                                       storage::ColdBytes* cold, Outcome& outcome) {
   absl::StatusOr<Buffer> got =
       replica.log().read(from, max_bytes, below, /*at_least_one=*/true, cold);
-  // What is damaged is nobody's to load from: another replica is to lead (S25).
+  // A coordinator loads nothing from damaged batches (S25). It retries until they are repaired.
   if (absl::IsDataLoss(got.status()) && !replica.in_trouble()) {
-    replica.log_failed(got.status(), "reading", outcome);
+    replica.read_failed(got.status(), "reading", outcome);
   }
   return got;
 }

@@ -8,6 +8,7 @@
 
 #include "broker/config/self_check.h"
 #include "broker/config/topic_defaults.h"
+#include "broker/scrub/broker_peers.h"
 #include "common/status.h"
 #include "common/version.h"
 #include "kafka/errors.h"
@@ -222,6 +223,9 @@ void Broker::make_parts() {
     out.set_disk_full(disk->full.load());
     if (metadata::is_finalized(session_->image(), metadata::Level::kBrokerReports)) {
       out.set_disk_wait_ms(disk->wait_ms.load());
+      if (scrubber_ != nullptr) {
+        for (auto& range : scrubber_->report().ranges()) *out.add_damaged() = std::move(range);
+      }
     }
     for (std::string& host : unreached->unreached(kUnreachedTold, clock->now())) {
       out.add_unreached(std::move(host));
@@ -237,6 +241,13 @@ void Broker::make_parts() {
 
   session_ = std::make_unique<Session>(std::move(session), seams_.transport, seams_.metadata_loop,
                                        *random_, *this);
+  if (Executor* loop = seams_.background_loop) {
+    scrubber_ = std::make_unique<scrub::Scrubber>(
+        scrub::ScrubOptions{config_.scrub_bytes_per_second, config_.scrub_interval}, seams_.disk,
+        std::make_unique<scrub::BrokerPeers>(config_.node, *session_, seams_.transport, *loop,
+                                             config_.inter_broker_listener),
+        *loop);
+  }
   partition::PartitionsOptions partitions{
       partition::Surroundings{config_.node, seams_.metadata_loop.clock(), *flusher_, *session_},
       directory_->identity().directory_id, config_.inter_broker_listener};
@@ -244,6 +255,7 @@ void Broker::make_parts() {
   partitions.surroundings.flush_lag_max = config_.flush_lag_max;
   partitions.surroundings.unflushed_bytes_max = config_.unflushed_bytes_max;
   partitions.surroundings.producer_expiry = config_.producer_expiry;
+  partitions.surroundings.damage = scrubber_.get();
   partitions.fetch_wait = config_.replica_fetch_wait;
   partitions.fetch_bytes = config_.replica_fetch_bytes;
   partitions.fetch_response_bytes = config_.replica_fetch_response_bytes;
@@ -374,6 +386,7 @@ void Broker::serve() {
   absl::Status status = open_listeners(/*chosen_by_kernel=*/false);
   if (!status.ok()) return end(std::move(status));
   server_->open();
+  if (scrubber_ != nullptr) scrubber_->start(*partitions_);
   session_->set_ready();
 }
 
@@ -510,6 +523,7 @@ void Broker::close_connections() {
   seams_.metadata_loop.cancel(stop_timer_);
   phase_ = Phase::kEnded;
   groups_->stop();
+  if (scrubber_ != nullptr) scrubber_->stop();
   server_->stop(seams_.metadata_loop, [this, alive = std::weak_ptr<char>(alive_)] {
     if (alive.lock() != nullptr) close_logs();
   });
@@ -528,6 +542,7 @@ void Broker::close_logs() {
 void Broker::end(absl::Status why) {
   if (phase_ == Phase::kEnded) return;
   phase_ = Phase::kEnded;
+  if (scrubber_ != nullptr) scrubber_->stop();
   LOG(ERROR) << "broker " << config_.node << " ends: " << why.message();
   events_.ended(std::move(why));
 }

@@ -32,6 +32,7 @@
 #include "broker/network/server.h"
 #include "broker/partition/file_worker.h"
 #include "broker/partition/partitions.h"
+#include "broker/scrub/scrubber.h"
 #include "broker/server/disk_watch.h"
 #include "broker/session/session.h"
 #include "common/executor.h"
@@ -51,7 +52,7 @@ struct BrokerSeams {
   std::vector<Executor*> io_loops;
   Executor& disk_loop;                              // flushes
   partition::RecoveryProgress* recovery = nullptr;  // told how far start() has come
-  Executor* background_loop = nullptr;              // compaction; nullptr: none
+  Executor* background_loop = nullptr;              // compaction, scrubbing; nullptr: none
   bool io_can_write = false;  // without waiting: the disk has a ring for each of io_loops
   // Threads that wait for the disk (decision 0019). Without them the loops above wait.
   Executor* files_loop = nullptr;
@@ -85,6 +86,8 @@ class Broker final : public SessionEvents {
   Session& session() { return *session_; }
   group::Coordinator& groups() { return *groups_; }
   RemoteOffsets& remote_offsets() { return *remote_offsets_; }
+  // nullptr without a background loop.
+  scrub::Scrubber* scrubber() { return scrubber_.get(); }
   bool is_serving() const { return phase_ == Phase::kServing; }
   bool is_stopping() const { return phase_ == Phase::kStopping || phase_ == Phase::kEnded; }
   bool is_fenced() const { return fenced_; }
@@ -152,6 +155,7 @@ class Broker final : public SessionEvents {
   partition::FileWorker files_{seams_.files_loop, seams_.metadata_loop};
   std::unique_ptr<storage::FlushScheduler> flusher_;
   std::unique_ptr<Session> session_;
+  std::unique_ptr<scrub::Scrubber> scrubber_;
   std::unique_ptr<partition::Partitions> partitions_;
   std::unique_ptr<api::FetchSessions> fetch_sessions_;
   std::unique_ptr<api::ProducerIds> producer_ids_;

@@ -15,6 +15,7 @@ void BrokerObservation::show(Broker& broker) {
   for (size_t i = 1; i < loops_.size(); ++i) io_threads.push_back(loops_[i].name);
   {
     MutexLock lock(mutex_);
+    scrubber_ = broker.scrubber();
     metrics_ = std::make_shared<BrokerMetrics>(
         MetricsSources{self_, broker.metrics(), broker.disk_state(), broker.session(),
                        broker.partitions(), broker.flushes(), broker.groups(),
@@ -49,6 +50,7 @@ void BrokerObservation::collect(const http::MetricsQuery& query, Exposition& int
     MutexLock lock(mutex_);
     facts = facts_;
     metrics = metrics_;
+    if (scrubber_ != nullptr) scrubber_->report().collect(into);
   }
   if (metrics != nullptr) metrics->collect(facts, query, system_clock().now(), into);
 }

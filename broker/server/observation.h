@@ -44,6 +44,7 @@ class BrokerObservation final : public http::Observed {
   // Held for moments only: the metadata loop takes it as well.
   Mutex mutex_;
   SessionFacts facts_ GUARDED_BY(mutex_);
+  const scrub::Scrubber* scrubber_ GUARDED_BY(mutex_) = nullptr;
   std::shared_ptr<BrokerMetrics> metrics_ GUARDED_BY(mutex_);
 };
 

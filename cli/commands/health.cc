@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "cli/commands/doctor/doctor_damage.h"
 #include "cli/output/output.h"
 #include "cli/output/problem_text.h"
 
@@ -35,6 +36,9 @@ Health judge(const proto::DescribeClusterAnswer& cluster,
                           " is full: what it leads takes no records until there is room "
                           "(log.dirs.free.min.bytes)"));
     }
+  }
+  for (const Advice& damage : advise_damage(cluster)) {
+    reason(kStatusDegraded, absl::StrCat(damage.met, "; ", damage.cause, "; ", damage.fix));
   }
   if (running == 0) reason(kStatusDown, "no broker is running");
   if (cluster.leaderless() > 0) {

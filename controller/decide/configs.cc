@@ -13,6 +13,7 @@
 #include "metadata/advertised.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
+#include "metadata/discarded_offsets.h"
 #include "metadata/feature_levels.h"
 
 namespace barnabas::controller {
@@ -146,6 +147,10 @@ Failure apply(const Image& image, const proto::ConfigResource& asked, bool repla
       values[change.key()] = metadata::tidied(*key, change.value());
     } else if (Failure failure = change_list(*key, change, values); failure.failed()) {
       return failure;
+    }
+    if (const absl::Status status = metadata::check_discard_allowed(image, change.key());
+        !status.ok()) {
+      return {ErrorCode::kInvalidConfig, std::string(status.message())};
     }
     std::string& value = values[change.key()];
     Failure failure = check(resource, change.key(), value);

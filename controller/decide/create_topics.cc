@@ -12,6 +12,7 @@
 #include "controller/decide/topic_name.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
+#include "metadata/discarded_offsets.h"
 
 namespace barnabas::controller {
 
@@ -83,6 +84,10 @@ Failure check_configs(const Image& image, const proto::NewTopic& asked, ConfigMa
     const metadata::ConfigKey* const key = metadata::find_topic_key(entry.key());
     const std::string value = key == nullptr ? "" : metadata::tidied(*key, entry.value());
     if (const absl::Status status = metadata::check_topic_config(entry.key(), value);
+        !status.ok()) {
+      return {ErrorCode::kInvalidConfig, std::string(status.message())};
+    }
+    if (const absl::Status status = metadata::check_discard_allowed(image, entry.key());
         !status.ok()) {
       return {ErrorCode::kInvalidConfig, std::string(status.message())};
     }

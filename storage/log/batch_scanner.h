@@ -31,6 +31,8 @@ class BatchScanner {
   // Where the batch that next() returned begins, and behind its end.
   uint64_t position() const { return position_; }
   uint64_t next_position() const { return next_position_; }
+  // The next batch begins at `position`.
+  void skip_to(uint64_t position) { next_position_ = position; }
 
  private:
   absl::Status fill(size_t needed);

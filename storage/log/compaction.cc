@@ -66,7 +66,9 @@ class SegmentReader {
 
   absl::StatusOr<std::optional<kafka::BatchView>> next() {
     absl::StatusOr<std::optional<kafka::BatchView>> batch = batches_.next();
-    if (absl::IsOutOfRange(batch.status())) return damaged(batch.status().message());
+    if (absl::IsOutOfRange(batch.status()) || absl::IsDataLoss(batch.status())) {
+      return damaged(batch.status().message());
+    }
     if (!batch.ok()) return batch;
     if (!batch->has_value()) {
       if (expected_ != segment_.end) return damaged("batches are missing at its end");

@@ -39,6 +39,7 @@
 #include "storage/journal/flush_scheduler.h"
 #include "storage/journal/replay.h"
 #include "storage/log/compaction_plan.h"
+#include "storage/log/gap.h"
 #include "storage/log/retention.h"
 
 namespace barnabas::storage {
@@ -86,6 +87,8 @@ struct RecoveryHints {
   // What the disk's journal holds of this log; after an unclean stop it is put behind what the
   // files hold, where it continues them (S23).
   const JournaledTail* journaled = nullptr;
+  // Damage below the recovery point becomes a gap (gap.h), if its offsets and epoch are certain.
+  bool keep_gaps = false;
 };
 
 // What open() found, for owners that have promised something about the tail (S6, S10).
@@ -228,6 +231,21 @@ class Log {
   virtual bool is_valid(const CompactionPlan& plan) const = 0;
   // The plan is carried out, and on disk, up to `to`.
   virtual void compacted(const CompactionPlan& plan, Offset to) = 0;
+
+  // ---- Damage (see gap.h) ----
+  // The segment that holds `offset` or, below start(), the first readable one.
+  virtual std::optional<SegmentSnapshot> segment_at(Offset offset) const = 0;
+  // False: the segment was replaced, truncated or deleted since.
+  virtual bool is_current(const SegmentSnapshot& snapshot) const = 0;
+  // Base offsets of the segments in which reads have met unknown damage since the last call.
+  virtual std::vector<Offset> take_suspects() = 0;
+  virtual void suspect(Offset base) = 0;
+  // Reads of a gap fail with gap_error(); reads before it stop there. Not stored.
+  virtual void set_gaps(Offset base, std::vector<Gap> gaps) = 0;
+  // The first gap that ends after both `from` and start().
+  virtual std::optional<Gap> next_gap(Offset from) const = 0;
+  // Closes the active segment, unless it is empty or has never been flushed.
+  virtual absl::Status roll_now() = 0;
 
   // ---- Durability (see FlushScheduler) ----
   // `journal_room`: what is small, and nothing but records, may go into the journal. Whoever calls

@@ -85,7 +85,7 @@ absl::StatusOr<Buffer> SegmentedLog::read_segments(const ReadRequest& request) c
   read_ = true;
   for (size_t i = segment_index(request.from); i < segments_.size(); ++i) {
     Segment& segment = *segments_[i];
-    if (segment.size() == 0) continue;
+    if (segment.size() == 0 && i + 1 == segments_.size()) break;
     const auto hint = std::find_if(hints_.begin(), hints_.end(), [&](const Hint& known) {
       return known.offset == request.from && known.segment == &segment;
     });

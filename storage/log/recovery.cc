@@ -25,6 +25,8 @@ class Recovery {
     if (log_.segments.empty()) return start_empty();
     RETURN_IF_ERROR(finish_deletion());
     absl::Status opened = hints_.clean ? open_clean() : scan_from_recovery_point();
+    const bool rescan = hints_.clean && hints_.keep_gaps && absl::IsDataLoss(opened);
+    if (rescan) opened = scan_from_recovery_point();
     if (!opened.ok()) return opened;
     if (!hints_.clean && hints_.journaled != nullptr) RETURN_IF_ERROR(continue_from_journal());
     if (log_.end < hints_.recovery_point) {
@@ -32,8 +34,9 @@ class Recovery {
     }
     log_.start = std::max(log_.segments.front()->base(), hints_.log_start.value_or(Offset{0}));
     if (log_.start > log_.end) RETURN_IF_ERROR(start_over());
+    RETURN_IF_ERROR(close_damaged_segment());
     RETURN_IF_ERROR(correct_epochs());
-    if (!hints_.clean) RETURN_IF_ERROR(make_durable());
+    if (!hints_.clean || rescan) RETURN_IF_ERROR(make_durable());
     return std::move(log_);
   }
 
@@ -184,7 +187,8 @@ class Recovery {
             cut_segments(i, absl::StrCat("has a gap up to segment ", segment.base().value())));
         break;
       }
-      ASSIGN_OR_RETURN(const bool whole, scan(segment));
+      const Segment* next = i + 1 < log_.segments.size() ? log_.segments[i + 1].get() : nullptr;
+      ASSIGN_OR_RETURN(const bool whole, scan(segment, next));
       if (!whole) {
         RETURN_IF_ERROR(cut_segments(i + 1, "is damaged"));
         break;
@@ -201,7 +205,7 @@ class Recovery {
   }
 
   // False: the segment was cut.
-  absl::StatusOr<bool> scan(Segment& segment) {
+  absl::StatusOr<bool> scan(Segment& segment, const Segment* next) {
     const std::string path = segment.path(kLogSuffix);
     const auto read = [&](uint64_t at, absl::Span<char> into) {
       return home_.disk.read_uncached(path, at, into);
@@ -215,11 +219,13 @@ class Recovery {
     while (true) {
       const absl::StatusOr<std::optional<kafka::BatchView>> batch = batches.next();
       wrong = batch.status();
-      if (absl::IsOutOfRange(wrong) || absl::IsDataLoss(wrong)) break;
-      if (!batch.ok()) return batch.status();
-      if (!batch->has_value()) break;
-      wrong = check(**batch);
-      if (!wrong.ok()) break;
+      if (!wrong.ok() && !absl::IsOutOfRange(wrong) && !absl::IsDataLoss(wrong)) return wrong;
+      if (wrong.ok() && batch->has_value()) wrong = check(**batch);
+      if (!wrong.ok() || !batch->has_value()) {
+        ASSIGN_OR_RETURN(const bool passed, pass_gap(read, batches, segment, next));
+        if (passed) continue;
+        break;
+      }
       if (!first_timestamp.has_value()) first_timestamp = (*batch)->max_timestamp();
       index.add(**batch, (*batch)->base_offset(), batches.position(), home_.index_interval_bytes);
       if ((*batch)->leader_epoch() > log_.epochs.last()) {
@@ -239,13 +245,94 @@ class Recovery {
     }
     const std::string where = absl::StrCat("is damaged at byte ", good_bytes, " of ", path,
                                            " (offset ", log_.end.value(), "): ", wrong.message());
-    if (log_.end < hints_.recovery_point) return damage(where);
+    if (hints_.clean || log_.end < hints_.recovery_point) return damage(where);
     reached("storage: recovery cut a torn tail");
     log_.report.cut_at = log_.end;
     log_.report.cut_bytes = segment.size() - good_bytes;
     log_.report.sound_batches_cut = sound_batch_behind(batches);
     RETURN_IF_ERROR(segment.cut_file(good_bytes));
     return false;
+  }
+
+  // Where the log continues after damage, and in which epoch.
+  struct Resumption {
+    Boundary at;
+    LeaderEpoch epoch;
+  };
+
+  absl::StatusOr<std::optional<Resumption>> find_resumption(
+      ReadAt read, Boundary begin, const std::optional<UncheckedHeader>& header,
+      const Segment& segment, const Segment* next) const {
+    const Offset limit = std::min(hints_.recovery_point, next ? next->base() : Offset{INT64_MAX});
+    LeaderEpoch epoch = kNoLeaderEpoch;
+    ASSIGN_OR_RETURN(const std::optional<Boundary> intact,
+                     find_intact_batch(read, begin, segment.size(), [&](Offset at, LeaderEpoch of) {
+                       epoch = of;
+                       return at <= limit && of >= log_.epochs.epoch_at(at);
+                     }));
+    if (intact.has_value()) return Resumption{*intact, epoch};
+    if (next != nullptr && next->base() == limit) {
+      ASSIGN_OR_RETURN(epoch, first_epoch(*next));
+      if (next->size() == 0 && header.has_value()) epoch = header->epoch;
+      return Resumption{{segment.size(), limit}, epoch};
+    }
+    // The last durable batch. Journaled batches after it could not be linked to it.
+    if (!header.has_value() || header->end.offset != limit || journal_goes_beyond(limit)) {
+      return std::nullopt;
+    }
+    return Resumption{header->end, header->epoch};
+  }
+
+  bool journal_goes_beyond(Offset offset) const {
+    if (hints_.journaled == nullptr) return false;
+    for (const JournaledTail::Piece& piece : hints_.journaled->pieces()) {
+      kafka::BatchStream batches(piece.batches.view());
+      while (const auto batch = batches.next()) {
+        if (batch->next_offset() > offset) return true;
+      }
+    }
+    return false;
+  }
+
+  // Moves `batches` past damage below the recovery point. False: it cannot be passed.
+  absl::StatusOr<bool> pass_gap(ReadAt read, BatchScanner& batches, Segment& segment,
+                                const Segment* next) {
+    if (!hints_.keep_gaps || log_.end >= hints_.recovery_point ||
+        (next != nullptr && log_.end >= next->base())) {
+      return false;
+    }
+    const Boundary begin{batches.position(), log_.end};
+    ASSIGN_OR_RETURN(const auto header, read_unchecked_header(read, begin, segment.size()));
+    ASSIGN_OR_RETURN(const auto resumed, find_resumption(read, begin, header, segment, next));
+    if (!resumed.has_value()) return false;
+    // The checkpoint is written lazily, so an epoch may have begun in the gap.
+    const bool known = (hints_.clean && epochs_known_) ||
+                       resumed->at.offset <= log_.epochs.last_start() ||
+                       resumed->epoch == log_.epochs.last();
+    if (!known) {
+      if (!header.has_value() || header->epoch != resumed->epoch ||
+          header->epoch < log_.epochs.last()) {
+        return false;
+      }
+      log_.epochs.begin(header->epoch, begin.offset);
+    }
+    reached("storage: recovery passed a gap");
+    std::vector<Gap> gaps = segment.gaps();
+    gaps.push_back({begin, resumed->at});
+    segment.set_gaps(std::move(gaps));
+    batches.skip_to(resumed->at.position);
+    log_.end = resumed->at.offset;
+    last_.reset();
+    return true;
+  }
+
+  // Appends go to a new segment: one with gaps cannot be activated again.
+  absl::Status close_damaged_segment() {
+    if (log_.segments.back()->gaps().empty()) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const std::vector<FilePtr> stored, log_.segments.back()->close());
+    to_sync_.files.insert(to_sync_.files.end(), stored.begin(), stored.end());
+    log_.segments.push_back(std::make_unique<Segment>(home_, log_.end, 0));
+    return log_.segments.back()->file().status();
   }
 
   // S23: what was acknowledged from the journal follows what the files hold, or is there already.
@@ -322,7 +409,7 @@ class Recovery {
 
   absl::Status cut_segments(size_t from, const std::string& what) {
     if (from >= log_.segments.size()) return absl::OkStatus();
-    if (log_.end < hints_.recovery_point) return damage(what);
+    if (hints_.clean || log_.end < hints_.recovery_point) return damage(what);
     if (log_.report.cut_at == kNoOffset) log_.report.cut_at = log_.end;
     for (size_t i = from; i < log_.segments.size(); ++i) {
       log_.report.cut_bytes += log_.segments[i]->size();

@@ -48,6 +48,8 @@ absl::StatusOr<FilePtr> Segment::index_file(FileCache::Slot& slot, std::string_v
 
 absl::Status Segment::damaged(uint64_t position, absl::string_view what) const {
   const std::string name = path(kLogSuffix);
+  if (const Gap* gap = gap_at_byte(position)) return gap_error(name, *gap);
+  suspect();
   return absl::DataLossError(absl::StrCat(
       name, " is damaged at byte ", position, ": ", what,
       "; usual cause: a failing device, or a file that was changed by hand. This replica must be "
@@ -205,6 +207,7 @@ absl::Status Segment::cut_file(uint64_t size) {
 }
 
 absl::StatusOr<Offset> Segment::truncate(uint64_t size) {
+  if (!gaps_.empty()) return gap_error(path(kLogSuffix), gaps_.front());
   RETURN_IF_ERROR(cut_file(size));
   if (size == 0) first_timestamp_.reset();
   SegmentIndex index(base_);
@@ -236,7 +239,12 @@ absl::StatusOr<SegmentIndex> Segment::rebuild_index() {
   SegmentIndex index(base_);
   BatchScanner batches = scan(0);
   std::optional<Offset> expected = base_;
+  auto gap = gaps_.begin();
   while (true) {
+    for (; gap != gaps_.end() && gap->begin.offset == expected; ++gap) {
+      batches.skip_to(gap->end.position);
+      expected = gap->end.offset;
+    }
     ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, next_sound(batches, expected));
     if (!batch.has_value()) break;
     index.add(*batch, batch->base_offset(), batches.position(), home_.index_interval_bytes);

@@ -26,6 +26,7 @@
 #include "storage/log/batch_scanner.h"
 #include "storage/log/epoch_cache.h"
 #include "storage/log/file_cache.h"
+#include "storage/log/gap.h"
 #include "storage/log/segment_index.h"
 
 namespace barnabas::storage {
@@ -130,8 +131,25 @@ class Segment {
   // Position from which a search for the first record at or after `timestamp` may begin.
   absl::StatusOr<uint64_t> position_for_timestamp(int64_t timestamp);
 
+  // ---- Damage ----
+  uint64_t id() const { return id_; }
+  const std::vector<Gap>& gaps() const { return gaps_; }
+  void set_gaps(std::vector<Gap> gaps) { gaps_ = std::move(gaps); }
+  void suspect() const { suspect_ = true; }
+  bool take_suspicion() { return std::exchange(suspect_, false); }
+
  private:
   struct Walk;
+  struct Stretch {
+    Boundary begin;
+    uint64_t end;
+  };
+
+  static uint64_t next_id();
+  const Gap* gap_at_byte(uint64_t position) const;
+  // The bytes between the gaps on either side of `offset`. Fails if `offset` is in a gap.
+  absl::StatusOr<Stretch> intact_around(Offset offset) const;
+  absl::StatusOr<uint64_t> indexed_position(Offset offset);
 
   absl::StatusOr<std::optional<OffsetEntry>> stored_floor(Offset offset);
   absl::StatusOr<std::optional<TimeEntry>> floor_time(TimeColumn column, int64_t most);
@@ -160,6 +178,9 @@ class Segment {
   std::optional<SegmentIndex> index_;  // if active
   bool index_stored_ = false;          // the files say the same
   bool staged_ = false;
+  const uint64_t id_ = next_id();
+  std::vector<Gap> gaps_;         // in order
+  mutable bool suspect_ = false;  // a read has met damage outside gaps_
   std::optional<int64_t> first_timestamp_;
   std::optional<LargestTimestamp> largest_;  // if closed and asked for
   mutable FileCache::Slot log_slot_;

@@ -55,7 +55,7 @@ absl::StatusOr<std::optional<OffsetEntry>> Segment::stored_floor(Offset offset) 
   return entry;
 }
 
-absl::StatusOr<uint64_t> Segment::position_before(Offset offset) {
+absl::StatusOr<uint64_t> Segment::indexed_position(Offset offset) {
   if (index_.has_value()) {
     const auto entry = index_->floor_offset(distance(base_, offset));
     if (!entry.has_value()) return 0;
@@ -79,7 +79,8 @@ absl::StatusOr<std::optional<Segment::Found>> Segment::find(Offset offset) {
   BatchScanner batches =
       scan(start, static_cast<size_t>(home_.index_interval_bytes) + kLeastReadBytes);
   std::optional<Offset> expected;
-  if (start == 0) expected = base_;
+  ASSIGN_OR_RETURN(const Stretch intact, intact_around(offset));
+  if (start == intact.begin.position) expected = intact.begin.offset;
   while (true) {
     absl::StatusOr<std::optional<kafka::BatchView>> batch = batches.next();
     if (absl::IsOutOfRange(batch.status()) || absl::IsDataLoss(batch.status())) {
@@ -198,14 +199,16 @@ absl::Status Segment::fill(absl::Span<char> into, const FilePtr& log, uint64_t p
 
 absl::StatusOr<Segment::Slice> Segment::read(const ReadRequest& request, uint64_t position,
                                              bool exact, const EpochCache& epochs) {
+  ASSIGN_OR_RETURN(const Stretch intact, intact_around(request.from));
+  position = std::max(position, intact.begin.position);
   ASSIGN_OR_RETURN(const FilePtr log, file());
   const size_t slack = exact ? 0 : static_cast<size_t>(home_.index_interval_bytes);
   size_t wanted = std::max(request.max_bytes + slack, kLeastReadBytes);
   std::optional<Offset> expected;
   if (exact) expected = request.from;
-  if (position == 0) expected = base_;
-  while (position < size_) {
-    wanted = static_cast<size_t>(std::min<uint64_t>(wanted, size_ - position));
+  if (position == intact.begin.position) expected = intact.begin.offset;
+  while (position < intact.end) {
+    wanted = static_cast<size_t>(std::min<uint64_t>(wanted, intact.end - position));
     // Not zeroed: the read fills it.
     auto bytes = std::make_shared_for_overwrite<char[]>(wanted);
     RETURN_IF_ERROR(fill(absl::MakeSpan(bytes.get(), wanted), log, position, request.cold));
@@ -216,7 +219,7 @@ absl::StatusOr<Segment::Slice> Segment::read(const ReadRequest& request, uint64_
       return Slice{Buffer(std::move(bytes), batches), position + found.end, found.next};
     }
     if (found.satisfied) return Slice{};
-    if (position + wanted == size_ && found.cut_size == 0 && found.cut_at == 0) break;
+    if (position + wanted == intact.end && found.cut_size == 0 && found.cut_at == 0) break;
     // The batch that is cut off lies before `from`, or it is the first of the answer and large.
     position += found.cut_at;
     expected = found.expected;

@@ -78,6 +78,14 @@ class SegmentedLog final : public Log {
   }
   void compacted(const CompactionPlan& plan, Offset to) override;
 
+  std::optional<SegmentSnapshot> segment_at(Offset offset) const override;
+  bool is_current(const SegmentSnapshot& snapshot) const override;
+  std::vector<Offset> take_suspects() override;
+  void suspect(Offset base) override { segments_[segment_index(base)]->suspect(); }
+  void set_gaps(Offset base, std::vector<Gap> gaps) override;
+  std::optional<Gap> next_gap(Offset from) const override;
+  absl::Status roll_now() override;
+
   std::optional<FlushWork> begin_flush(size_t journal_room) override;
   bool complete_flush(const FlushTicket& ticket, const absl::Status& status) override;
   bool has_staged_segments() const override { return active().staged(); }

@@ -22,6 +22,7 @@ _FOLDERS = {
         "partition/producers",
         "partition",
         "session",
+        "scrub",
         "coordinator",
         "group/state",
         "group/offsets",

@@ -46,6 +46,10 @@ absl::Status recover_producers(const storage::Log& log, WallTime now, ProducerSt
   if (planted("partition: forgets its producers at a restart")) return absl::OkStatus();
   Offset at = restore_newest(log, now, state);
   while (at < log.end()) {
+    if (const auto gap = log.next_gap(at); gap.has_value() && gap->begin.offset <= at) {
+      at = gap->end.offset;
+      continue;
+    }
     ASSIGN_OR_RETURN(Buffer bytes, log.read(at, kReadBytes, log.end(), /*at_least_one=*/true));
     kafka::BatchStream stream(bytes.view());
     const Offset before = at;

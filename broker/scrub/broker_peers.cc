@@ -1,0 +1,126 @@
+#include "broker/scrub/broker_peers.h"
+
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "broker/partition/partitions.h"
+#include "common/bytes.h"
+#include "common/status.h"
+#include "kafka/errors.h"
+#include "kafka/messages/fetch.h"
+#include "kafka/messages/headers.h"
+#include "kafka/wire/message_writer.h"
+
+namespace barnabas::scrub {
+namespace {
+
+constexpr int16_t kFetchVersion = 13;  // the first with topic ids
+constexpr int16_t kRequestHeader = 2;
+constexpr int16_t kResponseHeader = 1;
+
+BufferChain fetch_request(const metadata::TopicPartition& id, LeaderEpoch epoch, Offset offset) {
+  kafka::FetchRequest request;
+  request.max_wait_ms = 0;
+  request.min_bytes = 1;
+  request.max_bytes = BrokerPeers::kFetchBytes;
+  auto& topic = request.topics.emplace_back();
+  topic.topic_id = id.topic;
+  auto& line = topic.partitions.emplace_back();
+  line.partition = id.index.value();
+  line.current_leader_epoch = epoch.value();
+  line.fetch_offset = offset.value();
+  line.partition_max_bytes = BrokerPeers::kFetchBytes;
+  kafka::RequestHeader header;
+  header.request_api_key = kafka::FetchRequest::kApiKey;
+  header.request_api_version = kFetchVersion;
+  header.client_id = "barnabas-repair";
+  kafka::MessageWriter out(256);
+  absl::Status written = header.write(out, kRequestHeader);
+  if (written.ok()) written = request.write(out, kFetchVersion);
+  CHECK(written.ok()) << written;
+  return out.finish();
+}
+
+absl::StatusOr<std::string> fetched_records(const Buffer& frame) {
+  ByteReader in(frame.view());
+  kafka::ResponseHeader header;
+  kafka::FetchResponse response;
+  RETURN_IF_ERROR(header.read(in, kResponseHeader));
+  RETURN_IF_ERROR(response.read(in, kFetchVersion));
+  if (response.responses.empty() || response.responses[0].partitions.empty()) {
+    return absl::UnavailableError("sent an empty response");
+  }
+  const auto& line = response.responses[0].partitions[0];
+  const auto error = static_cast<kafka::ErrorCode>(line.error_code);
+  if (error != kafka::ErrorCode::kNone) {
+    return absl::AbortedError(absl::StrCat("returned ", std::string(kafka::error_name(error))));
+  }
+  return line.records.has_value() ? std::string(line.records->view()) : std::string();
+}
+
+}  // namespace
+
+BrokerPeers::BrokerPeers(BrokerId self, const broker::ControllerSession& session,
+                         Transport& transport, Executor& loop, std::string listener)
+    : self_(self),
+      session_(session),
+      transport_(transport),
+      loop_(loop),
+      listener_(std::move(listener)) {}
+
+Peers::View BrokerPeers::view(const metadata::TopicPartition& id) {
+  View view;
+  session_.with_image([&](const metadata::Image& image) {
+    const metadata::PartitionImage* state = image.partition(id);
+    if (state == nullptr) return;
+    for (const BrokerId replica : state->replicas) {
+      if (replica == self_) continue;
+      view.replicas.insert(replica == state->leader ? view.replicas.begin() : view.replicas.end(),
+                           replica);
+    }
+    view.discarded = metadata::discarded_offsets(image, image.topic(id.topic)->name, id.index);
+  });
+  return view;
+}
+
+void BrokerPeers::fetch(BrokerId replica, const metadata::TopicPartition& id, Offset offset,
+                        Fetched done) {
+  CHECK(done_ == nullptr) << "a second fetch while one is outstanding";
+  done_ = std::move(done);
+  std::optional<Endpoint> endpoint;
+  session_.with_image([&](const metadata::Image& image) {
+    const metadata::PartitionImage* state = image.partition(id);
+    const metadata::BrokerImage* broker = image.broker(replica);
+    if (state == nullptr || broker == nullptr || broker->fenced) return;
+    endpoint = partition::endpoint_of(*broker, listener_);
+    // With the leader epoch, only a replica that agrees with the current leader responds.
+    request_ = fetch_request(id, state->leader_epoch, offset);
+  });
+  if (!endpoint.has_value()) return finish(absl::UnavailableError("is not running"));
+  timeout_ = loop_.after(kFetchTimeout, [this, alive = std::weak_ptr<char>(alive_)] {
+    if (!alive.expired()) finish(absl::DeadlineExceededError("did not respond"));
+  });
+  link_ = transport_.dial(*endpoint, Channel::kKafka, loop_, *this);
+}
+
+void BrokerPeers::opened() { link_->send(std::move(request_)); }
+
+void BrokerPeers::frame(Buffer bytes) { finish(fetched_records(bytes)); }
+
+void BrokerPeers::closed(Close /*why*/) { finish(absl::UnavailableError("cannot be reached")); }
+
+void BrokerPeers::finish(absl::StatusOr<std::string> result) {
+  if (done_ == nullptr) return;
+  loop_.cancel(std::exchange(timeout_, 0));
+  link_.reset();
+  loop_.post([alive = std::weak_ptr<char>(alive_), done = std::exchange(done_, nullptr),
+              result = std::move(result)]() mutable {
+    if (!alive.expired()) done(std::move(result));
+  });
+}
+
+}  // namespace barnabas::scrub

@@ -1,0 +1,49 @@
+// Peers over the network. It sends consumer Fetch requests, which followers also serve (KIP-392),
+// so a repair works with brokers of any release.
+
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "broker/scrub/peers.h"
+#include "broker/session/controller_session.h"
+#include "common/executor.h"
+#include "common/transport.h"
+
+namespace barnabas::scrub {
+
+class BrokerPeers final : public Peers, private LinkSink {
+ public:
+  // Named limits of one fetch.
+  static constexpr int32_t kFetchBytes = 1 << 20;
+  static constexpr Duration kFetchTimeout = std::chrono::seconds(5);
+
+  // `listener`: the name of the inter-broker listener.
+  BrokerPeers(BrokerId self, const broker::ControllerSession& session, Transport& transport,
+              Executor& loop, std::string listener);
+
+  View view(const metadata::TopicPartition& id) override;
+  void fetch(BrokerId replica, const metadata::TopicPartition& id, Offset offset,
+             Fetched done) override;
+
+ private:
+  void opened() override;
+  void frame(Buffer bytes) override;
+  void closed(Close why) override;
+  // The first result of a fetch counts.
+  void finish(absl::StatusOr<std::string> result);
+
+  const BrokerId self_;
+  const broker::ControllerSession& session_;
+  Transport& transport_;
+  Executor& loop_;
+  const std::string listener_;
+  BufferChain request_;
+  Fetched done_;
+  TimerId timeout_ = 0;
+  LinkPtr link_;
+  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+};
+
+}  // namespace barnabas::scrub

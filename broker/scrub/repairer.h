@@ -1,0 +1,93 @@
+// Repairs damaged segments, one at a time, while their replicas keep serving.
+//
+//   roll the segment -> fetch each gap from the peers -> write a copy -> swap it in
+//
+// A gap that no peer can supply is marked lost and retried. Its bytes are kept until the operator
+// lists it in discard.damaged.offsets, or the log start offset passes it.
+//
+// Runs on the loop that also compacts, so the two never work on a segment at the same time.
+
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/partition/partition.h"
+#include "broker/scrub/damage_report.h"
+#include "broker/scrub/patch.h"
+#include "broker/scrub/peers.h"
+#include "common/executor.h"
+#include "storage/disk/disk.h"
+
+namespace barnabas::scrub {
+
+class Repairer {
+ public:
+  // Named limits.
+  static constexpr size_t kMaxPatchBytes = size_t{64} << 20;  // in memory, for one rewrite
+  static constexpr Duration kFirstRetry = std::chrono::milliseconds(100);
+  static constexpr Duration kLastRetry = std::chrono::seconds(2);
+  // After a failed rewrite, which may have copied a whole segment.
+  static constexpr Duration kRewriteRetry = std::chrono::seconds(30);
+  // A gap is lost once the peers have failed to supply it for this long.
+  static constexpr Duration kPatience = std::chrono::seconds(10);
+
+  Repairer(storage::Disk& disk, Peers& peers, Executor& loop, DamageReport& report,
+           const std::atomic<bool>& stopped);
+
+  // Records the result of a check: `gaps` replace the segment's known gaps. With `refresh`, a
+  // segment without gaps is rewritten from the page cache, because the device's copy is damaged.
+  void checked(const std::shared_ptr<partition::Partition>& replica,
+               const storage::SegmentSnapshot& segment, std::vector<storage::Gap> gaps,
+               bool refresh);
+
+ private:
+  struct Job {
+    std::weak_ptr<partition::Partition> replica;
+    Instant failing_since;
+    Instant due;
+    Duration retry = kFirstRetry;
+    bool refresh = false;
+    std::string detail;  // why the last attempt failed
+  };
+  struct Attempt {
+    SegmentKey key;
+    std::shared_ptr<partition::Partition> replica;
+    storage::SegmentSnapshot segment;
+    Peers::View peers;
+    std::vector<Patch> patches;
+    size_t patch = 0;      // the one being fetched
+    size_t peer = 0;       // the one being asked
+    bool probing = false;  // before a discard: asking for the last offset of the gap
+    size_t bytes = 0;
+    std::map<BrokerId, absl::Status> errors;
+  };
+
+  void schedule();
+  void begin(const SegmentKey& key);
+  void fetch_next();
+  void fetched(const absl::StatusOr<std::string>& batches);
+  void next_patch();
+  bool may_discard(const Patch& patch) const;
+  void conclude();
+  absl::Status rewrite();
+  void mark_lost(const Job& job);
+  // Reports the segment's gaps, and drops the job if nothing is left to do.
+  void publish(const SegmentKey& key);
+
+  storage::Disk& disk_;
+  Peers& peers_;
+  Executor& loop_;
+  DamageReport& report_;
+  const std::atomic<bool>& stopped_;
+  std::map<SegmentKey, Job> jobs_;
+  std::unique_ptr<Attempt> attempt_;
+  TimerId timer_ = 0;
+  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+};
+
+}  // namespace barnabas::scrub

@@ -1,0 +1,38 @@
+// The topic setting discard.damaged.offsets: the operator's consent to give up damaged records
+// that no replica can supply. It never affects intact records.
+
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/ids.h"
+#include "metadata/image.h"
+
+namespace barnabas::metadata {
+
+inline constexpr std::string_view kDiscardDamagedOffsets = "discard.damaged.offsets";
+
+struct DiscardedOffsets {
+  PartitionIndex partition;
+  Offset first;
+  Offset last;
+  friend bool operator==(const DiscardedOffsets&, const DiscardedOffsets&) = default;
+};
+
+// Parses "PARTITION:FIRST-LAST,...".
+absl::StatusOr<std::vector<DiscardedOffsets>> parse_discarded_offsets(std::string_view text);
+
+std::vector<DiscardedOffsets> discarded_offsets(const Image& image, const std::string& topic,
+                                                PartitionIndex partition);
+
+// Fails for this key until the upgrade is finalized: the previous release does not know it.
+absl::Status check_discard_allowed(const Image& image, std::string_view key);
+
+// The command that gives up `ranges`, for advice.
+std::string discard_command(const std::string& topic, const std::vector<DiscardedOffsets>& ranges);
+
+}  // namespace barnabas::metadata
