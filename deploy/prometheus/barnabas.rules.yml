@@ -99,3 +99,12 @@ groups:
           description: >-
             It consumes more slowly than is produced, or not at all. barnabas group describe shows
             its members; barnabas_group_lag_seconds how old what it reads is.
+
+      - alert: ClientsLimited
+        expr: sum by (instance, limit) (rate(barnabas_connections_limited_total[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps closing connections at {{ $labels.limit }}"
+          description: >-
+            The broker's log names the addresses. Fix those clients, or raise the setting.

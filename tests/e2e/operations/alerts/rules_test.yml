@@ -196,3 +196,21 @@ tests:
               description: >-
                 It consumes more slowly than is produced, or not at all. barnabas group describe shows
                 its members; barnabas_group_lag_seconds how old what it reads is.
+
+  - name: one broker keeps closing slow clients, another closed a few once
+    interval: 1m
+    input_series:
+      - series: barnabas_connections_limited_total{instance="busy", limit="max.connections.per.ip"}
+        values: 0+5x30
+      - series: barnabas_connections_limited_total{instance="calm", limit="max.connections.per.ip"}
+        values: 0 0 3x28
+    alert_rule_test:
+      - { eval_time: 5m, alertname: ClientsLimited, exp_alerts: [] }
+      - eval_time: 20m
+        alertname: ClientsLimited
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: busy, limit: max.connections.per.ip }
+            exp_annotations:
+              summary: "busy keeps closing connections at max.connections.per.ip"
+              description: >-
+                The broker's log names the addresses. Fix those clients, or raise the setting.
