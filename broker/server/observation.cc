@@ -4,10 +4,13 @@
 
 #include <utility>
 
+#include "broker/server/tcp_limits.h"
+
 namespace barnabas::broker {
 
-BrokerObservation::BrokerObservation(BrokerId self, std::vector<Loop> loops)
-    : self_(self), loops_(std::move(loops)) {}
+BrokerObservation::BrokerObservation(BrokerId self, std::vector<Loop> loops,
+                                     const TcpTransport* tcp)
+    : self_(self), loops_(std::move(loops)), tcp_(tcp) {}
 
 void BrokerObservation::show(Broker& broker) {
   broker_ = &broker;
@@ -44,6 +47,7 @@ void BrokerObservation::collect(const http::MetricsQuery& query, Exposition& int
              static_cast<double>(recovery_.found.load()));
   into.gauge("barnabas_recovery_partitions_done", "Partitions recovered so far",
              static_cast<double>(recovery_.done.load()));
+  if (tcp_ != nullptr) collect_tcp_stats(tcp_->stats(), into);
   SessionFacts facts;
   std::shared_ptr<BrokerMetrics> metrics;
   {

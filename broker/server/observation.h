@@ -14,13 +14,15 @@
 #include "broker/server/broker.h"
 #include "common/http/operations_port.h"
 #include "common/mutex.h"
+#include "common/net/tcp.h"
 
 namespace barnabas::broker {
 
 class BrokerObservation final : public http::Observed {
  public:
   // `loops`: the metadata loop first, then those of the I/O threads.
-  BrokerObservation(BrokerId self, std::vector<Loop> loops);
+  // `tcp`, if given, must outlive the port.
+  BrokerObservation(BrokerId self, std::vector<Loop> loops, const TcpTransport* tcp = nullptr);
 
   // Filled in by the start of the broker.
   partition::RecoveryProgress& recovery() { return recovery_; }
@@ -38,6 +40,7 @@ class BrokerObservation final : public http::Observed {
 
   const BrokerId self_;
   const std::vector<Loop> loops_;
+  const TcpTransport* const tcp_;
   partition::RecoveryProgress recovery_;
 
   Broker* broker_ = nullptr;  // on the metadata loop

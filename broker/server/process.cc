@@ -101,7 +101,8 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
   for (size_t i = 0; i < io_.size(); ++i) {
     loops.push_back({"io-" + std::to_string(i), &io_[i]->loop()});
   }
-  observation_ = std::make_shared<BrokerObservation>(config.node, std::move(loops));
+  observation_ =
+      std::make_shared<BrokerObservation>(config.node, std::move(loops), &transport_.tcp());
   if (!config.metrics_address.has_value()) return absl::OkStatus();
   ASSIGN_OR_RETURN(port_, http::OperationsPort::start(*config.metrics_address, observation_));
   LOG(INFO) << "metrics and health at http://" << port_->endpoint();
