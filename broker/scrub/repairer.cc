@@ -249,7 +249,6 @@ void Repairer::mark_lost(const Job& job) {
   });
   for (const storage::Gap& gap : attempt.segment.gaps) {
     if (!marked || gap.lost) continue;
-    reached("scrub: no replica has a good copy");
     const Offset first = std::max(gap.begin.offset, attempt.segment.log_start);
     LOG(ERROR) << offsets_of(*attempt.replica, first, gap.end.offset)
                << " are damaged and have no good copy: " << job.detail

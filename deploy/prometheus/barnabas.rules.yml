@@ -76,6 +76,16 @@ groups:
             acks=all waits for this disk, and its replicas may leave the ISR. Check the device with
             iostat -x, and the IOPS limit of the volume.
 
+      - alert: RecordsDamaged
+        expr: barnabas_damaged_ranges > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} damaged offset ranges that are not repaired"
+          description: >-
+            barnabas status and barnabas_damaged_offsets name the partitions and offsets. Start any
+            stopped replica, restore the segment, or give the records up with discard.damaged.offsets.
+
       - alert: DiskFillingIn4h
         expr: >-
           predict_linear(barnabas_disk_free_bytes[1h], 4 * 3600) < 0

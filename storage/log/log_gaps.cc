@@ -30,8 +30,10 @@ std::optional<SegmentSnapshot> SegmentedLog::segment_at(Offset offset) const {
 }
 
 bool SegmentedLog::is_current(const SegmentSnapshot& snapshot) const {
-  return usable().ok() && snapshot.generation == generation_ &&
-         segments_[segment_index(snapshot.base)]->id() == snapshot.id;
+  if (!usable().ok() || snapshot.generation != generation_) return false;
+  const Segment& segment = *segments_[segment_index(snapshot.base)];
+  // The path changes when a staged segment is published.
+  return segment.id() == snapshot.id && segment.path(kLogSuffix) == snapshot.path;
 }
 
 std::vector<Offset> SegmentedLog::take_suspects() {

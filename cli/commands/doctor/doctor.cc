@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cli/commands/doctor/doctor_advice.h"
+#include "cli/commands/doctor/doctor_damage.h"
 #include "cli/commands/doctor/doctor_lost_replicas.h"
 #include "cli/commands/doctor/doctor_report.h"
 #include "cli/commands/doctor/doctor_settings.h"
@@ -164,6 +165,7 @@ class Doctor {
     }
     for (const Advice& advice : shadowed_.advice()) report_.warn("settings", advice);
     const bool works = examine_work(broker, view);
+    const bool intact = examine_damage(view);
     if (unreachable > 0) {
       return end(code(ExitCode::kPartial),
                  absl::StrCat(unreachable, " of ",
@@ -173,6 +175,7 @@ class Doctor {
     if (!works || view.nodes.empty()) {
       return end(code(ExitCode::kPrecondition), "reachable, but not able to work");
     }
+    if (!intact) return end(code(ExitCode::kPrecondition), "some records are damaged");
     return end(0, "all is well, seen from here");
   }
 
@@ -222,7 +225,7 @@ class Doctor {
     }
     bool offered = false;
     int32_t leader = -1;
-    const Answered answered = ask_quorum(broker, step_deadline(), offered, leader);
+    const Answered answered = ask_quorum(broker, step_deadline(), offered, leader, controllers_);
     if (!offered) return works;
     if (!answered.ok() || leader < 0) {
       report_.fail(
@@ -241,9 +244,24 @@ class Doctor {
     return works;
   }
 
+  bool examine_damage(const ClusterView& view) {
+    if (controllers_.empty()) return true;
+    const auto damage = ask_damage(controllers_, view.cluster_id, options_.timeout);
+    if (!damage.has_value()) {
+      report_.warn("damage",
+                   {"damaged records were not looked for",
+                    "the controllers cannot be reached from here; clients do not need them",
+                    "run barnabas status where they can be reached"});
+      return true;
+    }
+    for (const Advice& advice : *damage) report_.fail("damage", "", advice);
+    return damage->empty();
+  }
+
   const DoctorOptions& options_;
   DoctorReport report_;
   Endpoint given_;
+  std::vector<std::string> controllers_;
   ShadowedLines shadowed_;
 };
 

@@ -71,7 +71,8 @@ Answered ask_metadata(Connection& broker, Deadline deadline, ClusterView& into) 
   return {};
 }
 
-Answered ask_quorum(Connection& broker, Deadline deadline, bool& offered, int32_t& leader) {
+Answered ask_quorum(Connection& broker, Deadline deadline, bool& offered, int32_t& leader,
+                    std::vector<std::string>& controllers) {
   const auto version = common_version<kafka::DescribeQuorumRequest>(broker);
   offered = version.ok();
   if (!offered) return {};
@@ -89,6 +90,12 @@ Answered ask_quorum(Connection& broker, Deadline deadline, bool& offered, int32_
   const auto& partition = response.topics[0].partitions[0];
   if (partition.error_code != 0) return {Reach::kOk, code_text(partition.error_code)};
   leader = partition.leader_id;
+  for (const auto& node : response.nodes) {
+    if (node.listeners.empty()) continue;
+    const Endpoint at{std::string(node.listeners[0].host), node.listeners[0].port};
+    controllers.insert(node.node_id == leader ? controllers.begin() : controllers.end(),
+                       to_string(at));
+  }
   return {};
 }
 

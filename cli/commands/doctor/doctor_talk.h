@@ -46,6 +46,7 @@ Answered ask_api_versions(Connection& broker, Deadline deadline);
 Answered ask_metadata(Connection& broker, Deadline deadline, ClusterView& into);
 // The leader of the controllers' quorum; where the broker does not offer that question, `offered`
 // is false.
-Answered ask_quorum(Connection& broker, Deadline deadline, bool& offered, int32_t& leader);
+Answered ask_quorum(Connection& broker, Deadline deadline, bool& offered, int32_t& leader,
+                    std::vector<std::string>& controllers);
 
 }  // namespace barnabas::cli

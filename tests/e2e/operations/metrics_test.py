@@ -201,7 +201,8 @@ class Metrics(Watched):
         alerts = [rule["alert"] for rule in rules]
         self.assertEqual(sorted(alerts), ["ClientsLimited", "DiskFillingIn4h", "DiskFull", "DiskSlow",
                                           "LagGrowing", "NoController",
-                                          "Offline", "QuorumDegraded", "UnderMinIsr", "UnderReplicated"])
+                                          "Offline", "QuorumDegraded", "RecordsDamaged",
+                                          "UnderMinIsr", "UnderReplicated"])
         for rule in rules:
             self.assertEqual(sorted(rule), ["alert", "annotations", "expr", "for", "labels"])
             self.assertIn(rule["labels"]["severity"], ("warning", "critical"))

@@ -136,6 +136,7 @@ SwarmOptions draw(uint64_t seed) {
   if (random->chance(50))
     cluster.network.max_latency = between(*random, microseconds(300), milliseconds(10));
   cluster.broker.replica_lag_max = between(*random, seconds(1), seconds(8));
+  cluster.broker.scrub_interval = seconds(3);
   cluster.broker.flush_lag_max = between(*random, seconds(1), seconds(4));
   cluster.broker.replica_fetch_wait = between(*random, milliseconds(50), milliseconds(500));
   cluster.broker.controlled_shutdown_limit = between(*random, milliseconds(500), seconds(4));

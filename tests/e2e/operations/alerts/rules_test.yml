@@ -176,6 +176,25 @@ tests:
                 acks=all waits for this disk, and its replicas may leave the ISR. Check the device with
                 iostat -x, and the IOPS limit of the volume.
 
+  - name: one broker repairs its damage, one cannot
+    interval: 1m
+    input_series:
+      - series: barnabas_damaged_ranges{instance="lost"}
+        values: 2x10
+      - series: barnabas_damaged_ranges{instance="repaired"}
+        values: 1 0x9
+    alert_rule_test:
+      - { eval_time: 1m, alertname: RecordsDamaged, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: RecordsDamaged
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: lost }
+            exp_annotations:
+              summary: lost has 2 damaged offset ranges that are not repaired
+              description: >-
+                barnabas status and barnabas_damaged_offsets name the partitions and offsets. Start any
+                stopped replica, restore the segment, or give the records up with discard.damaged.offsets.
+
   - name: a group falls behind, one keeps up, one stands still far behind
     interval: 1m
     input_series:

@@ -1,0 +1,182 @@
+"""Damaged segments are found, repaired without a restart, or named together with a remedy."""
+
+import os
+import re
+import subprocess
+import urllib.request
+
+import harness
+import logfiles
+from harness import wait_until
+
+RECORDS = 12  # of 300 kB: three in each segment of 1 MiB
+
+
+def value(offset):
+    return f"record-{offset:04d}-".ljust(300_000, "x")
+
+
+class Damage(harness.ClusterTest):
+    controllers, brokers = 1, 3
+    settings = {"log.scrub.interval.ms": 200, "log.scrub.bytes.per.second": 64 << 20}
+
+    def fill(self, topic, replicas):
+        """Writes one batch for each offset, and returns the brokers, the leader first."""
+        self.cluster.create(topic, replicas=replicas, segment_bytes=1 << 20)
+        self.write(topic, range(RECORDS))
+        partition = self.cluster.partitions(topic)[0]
+        return sorted(partition["replicas"], key=lambda broker: broker != partition["leader"])
+
+    def kcat(self, topic, *words, stdin=None):
+        return subprocess.run(["kcat", "-b", self.cluster.bootstrap, "-t", topic, "-p", "0", *words],
+                              input=stdin, capture_output=True, text=True, timeout=60)
+
+    def write(self, topic, offsets):
+        lines = "".join(value(offset) + "\n" for offset in offsets)
+        self.kcat(topic, "-P", "-X", "batch.num.messages=1", stdin=lines).check_returncode()
+
+    def read(self, topic, start=0):
+        """The offsets that a consumer gets, and its error messages."""
+        ran = self.kcat(topic, "-C", "-q", "-e", "-o", str(start), "-f", "%o %s\n")
+        pairs = [line.split() for line in ran.stdout.splitlines()]
+        self.assertTrue(all(text == value(int(offset)) for offset, text in pairs))
+        return [int(offset) for offset, _ in pairs], ran.stderr
+
+    def segment_with(self, broker, topic, offset):
+        directory = logfiles.partition_directory(self.cluster, broker, topic, 0)
+        return [path for path in logfiles.segments(directory)
+                if int(os.path.basename(path)[:-4]) <= offset][-1]
+
+    def flip(self, broker, topic, offset):
+        with open(self.segment_with(broker, topic, offset), "r+b") as file:
+            file.seek(file.read().index(value(offset)[:12].encode()) + 20)
+            file.write(b"y")
+            file.flush()
+            os.fsync(file.fileno())
+
+    def restart(self, *brokers):
+        """Afterwards no record is in the brokers' own caches."""
+        nodes = [self.cluster.node("broker", broker) for broker in brokers]
+        self.cluster.stop(nodes)
+        for node in nodes:
+            self.cluster.restart(node)
+
+    def wait_log(self, broker, text):
+        node = self.cluster.node("broker", broker)
+        wait_until(f"broker {broker} logs '{text}'", lambda: text in self.cluster.log_of(node),
+                   every=0.1)
+
+    def status(self):
+        return self.cluster.asked("status", check=False)
+
+    def wait_healthy(self):
+        wait_until("the cluster is healthy", lambda: self.status()["verdict"] == "healthy")
+
+    def assert_healed(self, topic):
+        self.wait_healthy()
+        self.assertEqual(logfiles.damage_between(self.cluster, topic), [])
+        self.assertEqual(self.read(topic), (list(range(RECORDS)), ""))
+
+    def wait_lost(self, topic, count=1):
+        """The reasons that `status` gives for ranges without a good copy."""
+        def reasons():
+            return [reason for reason in self.status()["reasons"]
+                    if reason.startswith(f"{topic}-0 ") and "no good copy" in reason]
+
+        wait_until("status names the damage", lambda: len(reasons()) == count, every=0.1)
+        return reasons()
+
+    def follow_advice(self, text):
+        self.cluster.barnabas(*re.search(r"barnabas (topic alter .*)", text)[1].split())
+        self.wait_healthy()
+
+
+class Scrubbed(Damage):
+    def test_replicas_damaged_in_different_places_repair_each_other(self):
+        brokers = self.fill("each", 3)
+        # Two closed segments and the active one.
+        places = dict(zip(brokers, (1, 5, RECORDS - 1)))
+        for broker, offset in places.items():
+            self.flip(broker, "each", offset)
+        for broker, offset in places.items():
+            self.wait_log(broker, f"each-0: offsets {offset} to {offset} were repaired")
+        self.assert_healed("each")
+        self.assertEqual(self.cluster.leader("each"), brokers[0])
+
+    def test_cut_and_deleted_segments_are_copied_again(self):
+        _, cut, deleted = self.fill("files", 3)
+        os.truncate(self.segment_with(cut, "files", 0), 400_000)
+        os.remove(self.segment_with(deleted, "files", 3))
+        self.wait_log(cut, "files-0: offsets 1 to 2 were repaired")
+        self.wait_log(deleted, "files-0: offsets 3 to 5 were repaired")
+        self.assert_healed("files")
+
+    def test_damage_found_by_a_start_keeps_the_partition_online(self):
+        [broker] = self.fill("start", 1)
+        node = self.cluster.node("broker", broker)
+        self.cluster.stop([node])
+        self.flip(broker, "start", RECORDS - 1)
+        self.cluster.restart(node)
+        [reason] = self.wait_lost("start")
+        self.write("start", [RECORDS])
+        self.follow_advice(reason)
+        self.assertEqual(self.read("start")[0], [*range(RECORDS - 1), RECORDS])
+
+
+class AllCopies(Damage):
+    def test_damage_in_all_copies_is_kept_until_the_operator_gives_it_up(self):
+        brokers = self.fill("all", 2)
+        self.cluster.stop([self.cluster.node("broker", broker) for broker in brokers])
+        for broker in brokers:
+            self.flip(broker, "all", 4)
+        self.cluster.up()
+        reasons = self.wait_lost("all", 2)
+        self.assertEqual(self.read("all")[0], [0, 1, 2, 3])
+        self.write("all", [RECORDS])
+        self.follow_advice(reasons[0])
+        self.assertEqual(self.read("all")[0], [0, 1, 2, 3, *range(5, RECORDS + 1)])
+        self.assertEqual(logfiles.damage_between(self.cluster, "all"), [])
+
+
+class FoundByReads(Damage):
+    settings = {"log.scrub.bytes.per.second": 0}
+
+    def test_a_consumer_of_a_damaged_leader_gets_every_record(self):
+        brokers = self.fill("leader", 3)
+        self.restart(*brokers)
+        self.cluster.wait_in_sync("leader")
+        self.flip(self.cluster.leader("leader"), "leader", 4)
+        self.assertEqual(self.read("leader"), (list(range(RECORDS)), ""))
+        self.assert_healed("leader")
+
+    def test_a_sole_replica_serves_around_the_damage_and_names_the_remedy(self):
+        [broker] = self.fill("sole", 1)
+        self.restart(broker)
+        self.flip(broker, "sole", 4)
+        offsets, errors = self.read("sole")
+        self.assertEqual(offsets, [0, 1, 2, 3])
+        self.assertIn("Invalid message", errors)  # librdkafka's text for CORRUPT_MESSAGE
+        consume = self.cluster.barnabas("consume", "sole", "-o", "4", "-e", check=False)
+        self.assertIn("CORRUPT_MESSAGE", consume.stderr)
+        self.write("sole", [RECORDS])
+        self.assertEqual(self.read("sole", 5), (list(range(5, RECORDS + 1)), ""))
+
+        [reason] = self.wait_lost("sole")
+        named = f"sole-0 is damaged on broker {broker} at offsets 4 to 4"
+        self.assertIn(named, reason)
+        self.assertEqual(self.status()["verdict"], "degraded")
+        doctor = self.cluster.barnabas("doctor", self.cluster.bootstrap, check=False)
+        self.assertEqual(doctor.returncode, 8)
+        self.assertIn(named, doctor.stdout)
+        self.wait_log(broker, "barnabas topic alter sole -c discard.damaged.offsets=0:4-4")
+        node = self.cluster.node("broker", broker)
+        with urllib.request.urlopen(f"http://{self.cluster.metrics_of(node)}/metrics") as page:
+            self.assertRegex(page.read().decode(), r'barnabas_damaged_offsets\{topic="sole",'
+                             r'partition="0",first_offset="4",last_offset="4",state="no_good_copy"')
+
+        self.follow_advice(doctor.stdout)
+        self.assertEqual(self.read("sole")[0], [0, 1, 2, 3, *range(5, RECORDS + 1)])
+
+
+if __name__ == "__main__":
+    harness.main()
