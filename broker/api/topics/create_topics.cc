@@ -2,6 +2,7 @@
 
 #include "kafka/messages/create_topics.h"
 
+#include <deque>
 #include <map>
 #include <string>
 #include <string_view>
@@ -53,13 +54,14 @@ void add_configs(const proto::CreatedTopic& topic, const std::vector<ConfigView>
     auto& to = out.configs->emplace_back();
     const auto set = own.find(view.key->name);
     to.name = view.key->name;
-    to.value = set == own.end() ? view.value : set->second;
+    to.value = view.value;
+    if (set != own.end()) to.value = set->second;
     to.config_source = static_cast<int8_t>(set == own.end() ? view.source : ConfigSource::kTopic);
   }
 }
 
 void add(const proto::CreatedTopic& topic, const metadata::Image& image, const Options& options,
-         CreateTopicsResponse& response) {
+         std::deque<std::vector<ConfigView>>& views, CreateTopicsResponse& response) {
   auto& out = response.topics.emplace_back();
   out.name = topic.name();
   out.topic_id = Uuid::from_bytes(topic.id()).value_or(Uuid());
@@ -72,7 +74,7 @@ void add(const proto::CreatedTopic& topic, const metadata::Image& image, const O
   }
   out.num_partitions = topic.partitions();
   out.replication_factor = static_cast<int16_t>(topic.replication_factor());
-  add_configs(topic, topic_configs(image, topic.name(), options), out);
+  add_configs(topic, views.emplace_back(topic_configs(image, topic.name(), options)), out);
 }
 
 // Topics in the order of the request, under their names, all with the same error.
@@ -104,9 +106,10 @@ void handle_create_topics(Services& services, Request request, Responder respond
               return responder.send(response, code(forwarded.error));
             }
             int16_t first_error = 0;
+            std::deque<std::vector<ConfigView>> views;  // the response borrows their values
             services.session.with_image([&](const metadata::Image& image) {
               for (const proto::CreatedTopic& topic : forwarded.answer.create_topics().topics()) {
-                add(topic, image, services.options, response);
+                add(topic, image, services.options, views, response);
                 if (first_error == 0) first_error = response.topics.back().error_code;
               }
               responder.send(response, first_error);
