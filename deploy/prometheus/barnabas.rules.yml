@@ -118,3 +118,13 @@ groups:
           summary: "{{ $labels.instance }} keeps closing connections at {{ $labels.limit }}"
           description: >-
             The broker's log names the addresses. Fix those clients, or raise the setting.
+
+      - alert: UpgradeNotFinalized
+        expr: barnabas_metadata_version_supported > (barnabas_metadata_version > 0)
+        for: 7d
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} runs a release whose upgrade is not finalized"
+          description: >-
+            The new release's features stay off until barnabas upgrade finalize. See barnabas
+            upgrade status.

@@ -19,6 +19,7 @@
 #include "cli/commands/table.h"
 #include "client/addresses.h"
 #include "client/wire.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::cli {
 namespace {
@@ -246,16 +247,26 @@ class Doctor {
 
   bool examine_damage(const ClusterView& view) {
     if (controllers_.empty()) return true;
-    const auto damage = ask_damage(controllers_, view.cluster_id, options_.timeout);
-    if (!damage.has_value()) {
+    const auto cluster = ask_controllers(controllers_, view.cluster_id, options_.timeout);
+    if (!cluster.has_value()) {
       report_.warn("damage",
                    {"damaged records were not looked for",
                     "the controllers cannot be reached from here; clients do not need them",
                     "run barnabas status where they can be reached"});
       return true;
     }
-    for (const Advice& advice : *damage) report_.fail("damage", "", advice);
-    return damage->empty();
+    const auto level = cluster->features().find(metadata::kMetadataVersion);
+    if (level != cluster->features().end() && level->second < metadata::kNewestMetadataVersion) {
+      report_.warn("upgrade",
+                   {absl::StrCat("metadata.version is ", level->second, "; this release has ",
+                                 metadata::kNewestMetadataVersion),
+                    "an upgrade is not finalized, so newer features are off; at level 1 damage "
+                    "shows only in the brokers' logs and metrics",
+                    "barnabas upgrade status, then barnabas upgrade finalize"});
+    }
+    const std::vector<Advice> damage = advise_damage(*cluster);
+    for (const Advice& advice : damage) report_.fail("damage", "", advice);
+    return damage.empty();
   }
 
   const DoctorOptions& options_;

@@ -46,9 +46,9 @@ std::vector<Advice> advise_damage(const proto::DescribeClusterAnswer& cluster) {
   return out;
 }
 
-std::optional<std::vector<Advice>> ask_damage(std::vector<std::string> endpoints,
-                                              const std::string& cluster_id,
-                                              std::chrono::milliseconds timeout) {
+std::optional<proto::DescribeClusterAnswer> ask_controllers(std::vector<std::string> endpoints,
+                                                            const std::string& cluster_id,
+                                                            std::chrono::milliseconds timeout) {
   ConnectionSettings settings;
   settings.controllers = std::move(endpoints);
   proto::AdminRequest request;
@@ -58,7 +58,7 @@ std::optional<std::vector<Advice>> ask_damage(std::vector<std::string> endpoints
   if (!response.ok() || response.value().describe_cluster().cluster_id() != cluster_id) {
     return std::nullopt;
   }
-  return advise_damage(response.value().describe_cluster());
+  return response.value().describe_cluster();
 }
 
 }  // namespace barnabas::cli

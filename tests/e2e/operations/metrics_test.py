@@ -202,7 +202,7 @@ class Metrics(Watched):
         self.assertEqual(sorted(alerts), ["ClientsLimited", "DiskFillingIn4h", "DiskFull", "DiskSlow",
                                           "LagGrowing", "NoController",
                                           "Offline", "QuorumDegraded", "RecordsDamaged",
-                                          "UnderMinIsr", "UnderReplicated"])
+                                          "UnderMinIsr", "UnderReplicated", "UpgradeNotFinalized"])
         for rule in rules:
             self.assertEqual(sorted(rule), ["alert", "annotations", "expr", "for", "labels"])
             self.assertIn(rule["labels"]["severity"], ("warning", "critical"))

@@ -93,6 +93,7 @@ class ReleasedData(unittest.TestCase):
                 self.assert_whole(cluster)
                 self.assertEqual(cluster.asked("upgrade", "status")["finalized"], 1)
                 self.assertEqual(files_of(os.path.dirname(identity))[identity], before)
+                self.assertIn("upgrade finalize", cluster.barnabas("doctor", cluster.bootstrap).stdout)
                 finalized = cluster.asked("upgrade", "finalize")
                 self.assertEqual((finalized["previous"], finalized["finalized"]),
                                  (1, finalized["newest"]))

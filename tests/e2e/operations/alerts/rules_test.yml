@@ -233,3 +233,26 @@ tests:
               summary: "busy keeps closing connections at max.connections.per.ip"
               description: >-
                 The broker's log names the addresses. Fix those clients, or raise the setting.
+
+  - name: an upgrade is finalized on one cluster and forgotten on another
+    interval: 5m
+    input_series:
+      - series: barnabas_metadata_version_supported{instance="forgotten"}
+        values: 2x2100
+      - series: barnabas_metadata_version{instance="forgotten"}
+        values: 1x2100
+      - series: barnabas_metadata_version_supported{instance="done"}
+        values: 2x2100
+      - series: barnabas_metadata_version{instance="done"}
+        values: 1x100 2x2000
+    alert_rule_test:
+      - { eval_time: 6d, alertname: UpgradeNotFinalized, exp_alerts: [] }
+      - eval_time: 7d1h
+        alertname: UpgradeNotFinalized
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: forgotten }
+            exp_annotations:
+              summary: "forgotten runs a release whose upgrade is not finalized"
+              description: >-
+                The new release's features stay off until barnabas upgrade finalize. See barnabas
+                upgrade status.
