@@ -29,10 +29,7 @@ void DiskTrouble::suspend(const absl::Status& status) {
              << ". Usual cause: a full disk. It goes on by itself when there is space";
   reason_ = absl::StrCat("no disk space: ", status.message());
   leave_();
-  resume_timer_ = loop_.after(kResume, [this] {
-    resume_timer_ = 0;
-    restart_();
-  });
+  resume_.after(kResume, [this] { restart_(); });
 }
 
 // P13: an fsync is never tried again; what the disk holds is found out by a new process.
@@ -41,7 +38,7 @@ void DiskTrouble::stop_for_good(const absl::Status& status) {
   fatal_ = status;
   reason_ = std::string(status.message());
   leave_();
-  loop_.post([this] {
+  report_.after(Duration::zero(), [this] {
     if (fatal_handler_) fatal_handler_(fatal_);
   });
 }

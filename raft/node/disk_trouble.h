@@ -11,6 +11,7 @@
 
 #include "common/executor.h"
 #include "common/ids.h"
+#include "raft/node/timer.h"
 
 namespace barnabas::raft {
 
@@ -19,7 +20,6 @@ class DiskTrouble {
   // `leave` takes the node out of the quorum. `restart` recovers from disk and rejoins.
   DiskTrouble(ControllerId self, Executor& loop, Task leave, Task restart)
       : self_(self), loop_(loop), leave_(std::move(leave)), restart_(std::move(restart)) {}
-  ~DiskTrouble() { loop_.cancel(resume_timer_); }
 
   // The core and the links are gone when this returns.
   void storage_failed(const absl::Status& status);
@@ -43,7 +43,8 @@ class DiskTrouble {
   std::string reason_;
   absl::Status fatal_;
   absl::AnyInvocable<void(absl::Status)> fatal_handler_;
-  TimerId resume_timer_ = 0;
+  Timer resume_{loop_};
+  Timer report_{loop_};
 };
 
 }  // namespace barnabas::raft
