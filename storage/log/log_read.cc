@@ -94,6 +94,11 @@ absl::StatusOr<Buffer> SegmentedLog::read_segments(const ReadRequest& request) c
     if (hint != hints_.end()) {
       position = hint->position;
     } else if (!exact) {
+      if (request.cold != nullptr) {
+        *request.cold = segment.cold_part_of_seek(request);
+        if (request.cold->file != nullptr)
+          return absl::UnavailableError("the index is not in memory");
+      }
       ASSIGN_OR_RETURN(position, segment.position_before(request.from));
     }
     ASSIGN_OR_RETURN(Segment::Slice slice, segment.read(request, position, exact, epochs_));

@@ -95,6 +95,8 @@ class Segment {
   // ---- Reading ----
   // Position of the batch that holds `offset`, or of one before it.
   absl::StatusOr<uint64_t> position_before(Offset offset);
+  // The bytes that position_before(request.from) would wait for; without a file if there are none.
+  ColdBytes cold_part_of_seek(const ReadRequest& request) const;
   // The first batch whose last offset is at or above `offset`: its position, base and last offset.
   struct Found {
     uint64_t position;

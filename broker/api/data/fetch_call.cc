@@ -310,7 +310,7 @@ void FetchCall::read_from(size_t first) {
     if (services_.readers != nullptr) item.args.cold = &cold;
     item.answer = item.at.replica->fetch(item.args);
     item.args.cold = nullptr;
-    if (cold.file != nullptr) return read_uncached(i);
+    if (cold.file != nullptr) return read_uncached(i, std::move(cold));
     count_read(item);
   }
   if (!enough()) count_the_rest();
@@ -326,15 +326,18 @@ void FetchCall::count_read(const FetchItem& item) {
 
 // The reader gets copies: the call ends on its own loop if the client leaves meanwhile. News and
 // the deadline are noticed afterwards, by enough() and watch_all().
-void FetchCall::read_uncached(size_t turn) {
+void FetchCall::read_uncached(size_t turn, storage::ColdBytes cold) {
   on_reader_ = true;
   responder_.keep(shared_from_this());
   const size_t place = (start_ + turn) % items_.size();
   const std::weak_ptr<FetchCall> call = weak_from_this();
   const auto answer = std::make_shared<partition::FetchAnswer>();
   services_.readers->run(
-      [call, answer, replica = items_[place].at.replica, args = items_[place].args] {
-        if (!call.expired()) *answer = replica->fetch(args);
+      [call, answer, cold = std::move(cold), replica = items_[place].at.replica,
+       args = items_[place].args] {
+        if (call.expired()) return;
+        cold.fetch();  // if that was an index, fetch() then waits for the records
+        *answer = replica->fetch(args);
       },
       *connection_->loop,
       [call, answer, place, turn] {

@@ -72,7 +72,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   partition::FetchAnswer count_on(FetchItem& item);
   // Reads the items from the `first` in turn on, and then responds or waits for more.
   void read_from(size_t first);
-  void read_uncached(size_t turn);
+  void read_uncached(size_t turn, storage::ColdBytes cold);
   void count_read(const FetchItem& item);
   void wait_for_records();
   void count_the_rest();

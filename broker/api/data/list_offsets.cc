@@ -2,12 +2,14 @@
 
 #include "kafka/messages/list_offsets.h"
 
+#include <memory>
 #include <optional>
 #include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "broker/api/reader_pool.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
 
@@ -104,11 +106,28 @@ ListOffsetsAnswer ask(Sought& at, const ListOffsetsRequest& request,
   return answer;
 }
 
-}  // namespace
+// These search the indexes and the records, which need not be in memory.
+bool reads_log(const ListOffsetsRequest& message) {
+  for (const auto& topic : message.topics) {
+    for (const auto& asked : topic.partitions) {
+      if (asked.timestamp >= 0 || asked.timestamp == kMaxTimestamp) return true;
+    }
+  }
+  return false;
+}
 
-void handle_list_offsets(Services& services, Request request, Responder responder) {
-  ListOffsetsRequest message;
-  if (!decode(request, message, responder)) return;
+struct OffsetsLookup {
+  Request request;  // the message and the response borrow from it
+  Responder responder;
+  ListOffsetsRequest message{};
+  ListOffsetsResponse response{};
+  ErrorCode first_error = ErrorCode::kNone;
+
+  void run(Services& services);  // on any thread
+  void respond() { responder.send(response, code(first_error)); }
+};
+
+void OffsetsLookup::run(Services& services) {
   std::vector<std::vector<Sought>> sought(message.topics.size());
   services.session.with_image([&](const metadata::Image& image) {
     for (size_t t = 0; t < message.topics.size(); ++t) {
@@ -119,8 +138,6 @@ void handle_list_offsets(Services& services, Request request, Responder responde
     }
   });
   const std::set<Place> twice = named_twice(message);
-  ListOffsetsResponse response;
-  ErrorCode first_error = ErrorCode::kNone;
   for (size_t t = 0; t < message.topics.size(); ++t) {
     auto& topic = response.topics.emplace_back();
     topic.name = message.topics[t].name;
@@ -141,7 +158,24 @@ void handle_list_offsets(Services& services, Request request, Responder responde
       if (request.version >= 4) out.leader_epoch = answer.leader_epoch.value();
     }
   }
-  responder.send(response, code(first_error));
+}
+
+}  // namespace
+
+void handle_list_offsets(Services& services, Request request, Responder responder) {
+  const auto lookup =
+      std::make_shared<OffsetsLookup>(OffsetsLookup{std::move(request), std::move(responder)});
+  if (!decode(lookup->request, lookup->message, lookup->responder)) return;
+  if (services.readers == nullptr || !reads_log(lookup->message)) {
+    lookup->run(services);
+    return lookup->respond();
+  }
+  // The second task owns it, so that it ends on the connection's loop.
+  Task read = [&services, &lookup = *lookup] {
+    if (!lookup.responder.abandoned()) lookup.run(services);
+  };
+  services.readers->run(std::move(read), *lookup->request.connection->loop,
+                        [lookup] { lookup->respond(); });
 }
 
 }  // namespace barnabas::api

@@ -6,6 +6,7 @@
 #include "broker/testing/batches.h"
 #include "broker/testing/kafka_port.h"
 #include "kafka/messages/fetch.h"
+#include "kafka/messages/list_offsets.h"
 #include "storage/testing/disk_thread.h"
 
 namespace barnabas::api {
@@ -14,6 +15,7 @@ namespace {
 class UncachedFetch : public testing::Test {
  protected:
   static constexpr int32_t kPartitions = 3;
+  static constexpr int kBatches = 200;  // enough for several index entries
   static constexpr Duration kRead = std::chrono::milliseconds(30);
 
   UncachedFetch() {
@@ -25,7 +27,9 @@ class UncachedFetch : public testing::Test {
     request_.min_bytes = 1;
     for (int32_t index = 0; index < kPartitions; ++index) {
       const auto replica = port_.partitions.find({id, PartitionIndex{index}});
-      replica->produce(batch_, 1, Instant::max(), port_.broker, [](partition::ProduceAnswer) {});
+      for (int i = 0; i < kBatches; ++i) {
+        replica->produce(batch_, 1, Instant::max(), port_.broker, [](partition::ProduceAnswer) {});
+      }
       port_.simulation.run_for(kRead);
       // An idle partition drops its cached tail.
       for (int i = 0; i < 2; ++i) replica->tick();
@@ -49,9 +53,30 @@ TEST_F(UncachedFetch, OnlyTheReaderWaitsAndTheResponseIsCompleteAfterItsDeadline
       port_.call<kafka::FetchResponse>(*client_, request_, 12, std::chrono::seconds(5));
   ASSERT_EQ(response.body.responses.at(0).partitions.size(), size_t{kPartitions});
   for (const auto& partition : response.body.responses[0].partitions) {
-    EXPECT_EQ(partition.records->size(), batch_.size());
+    EXPECT_EQ(partition.records->size(), kBatches * batch_.size());
   }
   EXPECT_GE(thread_.waited(), kPartitions * kRead);
+  EXPECT_EQ(port_.disk.waited(), thread_.waited());
+}
+
+TEST_F(UncachedFetch, OnlyTheReaderWaitsForASeek) {
+  for (auto& asked : request_.topics[0].partitions) asked.fetch_offset = kBatches * 5 - 1;
+  const auto response =
+      port_.call<kafka::FetchResponse>(*client_, request_, 12, std::chrono::seconds(5));
+  EXPECT_EQ(response.body.responses.at(0).partitions.at(0).records->size(), batch_.size());
+  EXPECT_EQ(port_.disk.waited(), thread_.waited());
+}
+
+TEST_F(UncachedFetch, OnlyTheReaderWaitsForALookupByTimestamp) {
+  kafka::ListOffsetsRequest request;
+  request.replica_id = -1;
+  auto& topic = request.topics.emplace_back();
+  topic.name = "cold";
+  topic.partitions.emplace_back().timestamp = 0;
+  const auto response =
+      port_.call<kafka::ListOffsetsResponse>(*client_, request, 7, std::chrono::seconds(5));
+  EXPECT_EQ(response.body.topics.at(0).partitions.at(0).offset, 0);
+  EXPECT_GE(thread_.waited(), kRead);
   EXPECT_EQ(port_.disk.waited(), thread_.waited());
 }
 
