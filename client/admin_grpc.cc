@@ -5,12 +5,22 @@
 #include <chrono>
 #include <thread>
 
+#include "common/net/grpc_target.h"
 #include "common/random.h"
 #include "common/uuid.h"
 #include "proto/admin_service.grpc.pb.h"
 
 namespace barnabas::client {
 namespace {
+
+// Resolves before the call, whose short deadline a slow name server would use up on every attempt.
+// gRPC reports an endpoint that does not resolve.
+std::string resolved_target(const std::string& endpoint) {
+  const auto parsed = parse_endpoint(endpoint);
+  if (!parsed.ok() || parsed->host == "localhost") return endpoint;  // it may mean ::1
+  const auto addresses = look_up_addresses(*parsed);
+  return addresses.ok() ? grpc_target(*addresses) : endpoint;
+}
 
 class GrpcController final : public Controller {
  public:
@@ -23,7 +33,8 @@ class GrpcController final : public Controller {
     arguments.SetInt(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, 64 << 20);
     arguments.SetString(GRPC_ARG_SERVICE_CONFIG, "{}");
     arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);  // no TXT look-ups
-    channel_ = grpc::CreateCustomChannel(endpoint, grpc::InsecureChannelCredentials(), arguments);
+    channel_ = grpc::CreateCustomChannel(resolved_target(endpoint),
+                                         grpc::InsecureChannelCredentials(), arguments);
     stub_ = AdminService::NewStub(channel_);
   }
 

@@ -1,31 +1,13 @@
 #include "common/grpc/grpc_client.h"
 
-#include <absl/strings/str_cat.h>
-
-#include <algorithm>
 #include <utility>
 
 #include "common/grpc/grpc_bundle.h"
 #include "common/grpc/grpc_server.h"
-#include "common/net/socket_address.h"
+#include "common/net/grpc_target.h"
 
 namespace barnabas {
 namespace {
-
-// A target has one address family. If there is an IPv6 address, the IPv4 ones are mapped into it.
-std::string target(const std::vector<SocketAddress>& addresses) {
-  const auto is_ipv6 = [](const SocketAddress& address) {
-    return address.endpoint().host.find(':') != std::string::npos;
-  };
-  const bool any_ipv6 = std::any_of(addresses.begin(), addresses.end(), is_ipv6);
-  std::string text = any_ipv6 ? "ipv6:" : "ipv4:";
-  for (const SocketAddress& address : addresses) {
-    Endpoint endpoint = address.endpoint();
-    if (any_ipv6 && !is_ipv6(address)) endpoint.host.insert(0, "::ffff:");
-    absl::StrAppend(&text, &address == addresses.data() ? "" : ",", to_string(endpoint));
-  }
-  return text;
-}
 
 int milliseconds_of(Duration time) {
   return static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
@@ -74,7 +56,7 @@ GrpcClientStream::GrpcClientStream(std::shared_ptr<GrpcQueue> queue, const GrpcO
                                    Executor& loop, const std::vector<SocketAddress>& to,
                                    Channel channel)
     : GrpcStream(queue, options, loop),
-      channel_(grpc::CreateCustomChannel(target(to), grpc::InsecureChannelCredentials(),
+      channel_(grpc::CreateCustomChannel(grpc_target(to), grpc::InsecureChannelCredentials(),
                                          arguments(options, channel))) {
   context_.set_wait_for_ready(false);
   context_.AddMetadata(kBundleKey, "1");

@@ -23,6 +23,12 @@ Resolver::Done with_fallback(Executor& executor, const std::vector<SocketAddress
 
 }  // namespace
 
+Resolver::~Resolver() {
+  MutexLock lock(mutex_);
+  next_.clear();
+  for (auto& [endpoint, waiters] : waiting_) waiters.clear();
+}
+
 uint64_t Resolver::resolve(const Endpoint& endpoint, Executor& executor, Done done) {
   if (auto numeric = numeric_address(endpoint)) {
     executor.post([done = std::move(done), address = *numeric]() mutable {

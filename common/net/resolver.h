@@ -29,6 +29,8 @@ class Resolver {
   using LookUp = absl::AnyInvocable<Addresses(const Endpoint&) const>;
 
   explicit Resolver(LookUp look_up = look_up_addresses) : look_up_(std::move(look_up)) {}
+  // Waits for running look-ups, and drops their results.
+  ~Resolver();
 
   // Calls `done` on `executor`, never from inside. Thread-safe. Returns an id for cancel().
   uint64_t resolve(const Endpoint& endpoint, Executor& executor, Done done);
