@@ -97,7 +97,9 @@ TEST_F(SegmentRepair, RandomDamageIsRepairedToTheSameBytes) {
     }
     if (random->chance(20)) disk_.zero_tail(file(0), random->below(original.size()));
     if (random->chance(20)) disk_.cut_tail(file(0), 1 + random->below(original.size()));
-    if (random->chance(5)) ASSERT_TRUE(disk_.unlink(file(0)).ok());
+    if (random->chance(5)) {
+      ASSERT_TRUE(disk_.unlink(file(0)).ok());
+    }
     const SegmentSnapshot damaged = check(0);
     EXPECT_EQ(unreadable().empty(), damaged.gaps.empty());
     repair(damaged);

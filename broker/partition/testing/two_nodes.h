@@ -73,6 +73,7 @@ class Node {
     Surroundings around{id_, loop.clock(), *scheduler, proposer};
     around.unflushed_bytes_max = unflushed_max;
     around.log_starts = log_starts;
+    around.damage = damage;
     around.recovery_points = recovery_points;
     auto opened = PartitionShell::open(around, {}, "topic", *std::move(log), high_watermark,
                                        std::nullopt, settings);
@@ -115,6 +116,7 @@ class Node {
   size_t unflushed_max = size_t{256} << 20;
   metadata::TopicSettings settings;
   LogStarts* log_starts = nullptr;
+  DamageListener* damage = nullptr;
   RecoveryPoints* recovery_points = nullptr;
   RecordingProposer proposer;
   std::unique_ptr<storage::FlushScheduler> scheduler;
