@@ -16,6 +16,7 @@ class ApacheKafka:
         self.port = harness.free_ports(2)
         self.properties = os.path.join(directory, "server.properties")
         self.output = os.path.join(directory, "output")
+        self.data = os.path.join(directory, "data")
         self.process = None
         broker, controller = f"127.0.0.1:{self.port}", f"127.0.0.1:{self.port + 1}"
         settings = {
@@ -24,7 +25,7 @@ class ApacheKafka:
             "listeners": f"PLAINTEXT://{broker},CONTROLLER://{controller}",
             "controller.listener.names": "CONTROLLER",
             "controller.quorum.voters": f"1@{controller}",
-            "log.dirs": os.path.join(directory, "data"),
+            "log.dirs": self.data,
             "log.initial.task.delay.ms": 0,
             "log.cleaner.dedupe.buffer.size": 4 << 20,
             **settings,

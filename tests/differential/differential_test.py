@@ -25,7 +25,8 @@ class Differential(harness.ClusterTest):
         self.addCleanup(self.kafka.kill)
         self.kafka.start()
         self.broker = self.cluster.node("broker", 1)
-        self.scenarios = [Scenario(seed, self.kafka.port, self.broker.port)
+        directories = (self.kafka.data, os.path.join(self.cluster.directory, self.broker.name))
+        self.scenarios = [Scenario(seed, self.kafka.port, self.broker.port, directories)
                           for seed in range(int(FIRST), int(LAST or FIRST) + 1)]
 
     def each(self, operation, *arguments):
@@ -46,7 +47,7 @@ class Differential(harness.ClusterTest):
             self.cluster.stop([self.broker])
         self.cluster.restart(self.broker)
         self.kafka.start()
-        self.each(Scenario.wait_ready)
+        self.each(Scenario.restarted)
 
     def test_the_same_operations_give_the_same_results(self):
         self.each(Scenario.create)

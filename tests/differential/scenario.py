@@ -1,21 +1,25 @@
 """The operations of one seed, applied to a topic of the same name on Apache Kafka and on Barnabas."""
 
+import glob
+import os
 import random
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import datapath
 import wire
-from datapath import COMPRESS, EARLIEST, EARLIEST_LOCAL, GZIP, LATEST, LZ4, MAX_TIMESTAMP, NONE, Partition, Record
+from datapath import COMPRESS, EARLIEST, EARLIEST_LOCAL, GZIP, LATEST, LZ4, MAX_TIMESTAMP, Partition, Record
 from harness import wait_until
 
 HOUR = 3_600_000
 UNKNOWN_SERVER_ERROR, CORRUPT_MESSAGE, NOT_LEADER, OUT_OF_ORDER_SEQUENCE, INVALID_RECORD = -1, 2, 6, 45, 87
+CODEC_NAMES = ("uncompressed", "gzip", "snappy", "lz4", "zstd")
 SHORT_WAIT_MS, LONG_WAIT_MS = 100, 5000
 
 
 class Scenario:
-    def __init__(self, seed, kafka_port, barnabas_port):
+    def __init__(self, seed, kafka_port, barnabas_port, directories):
+        self.directories = directories  # of the two brokers
         self.seed = seed
         self.random = random.Random(seed)
         self.kafka = Partition(kafka_port, f"seed-{seed}")
@@ -28,13 +32,15 @@ class Scenario:
         # Rebuilt batches have different sizes on the two brokers, so sizes count only without them.
         self.same_sizes = self.cleanup == "retention.bytes" or self.random.random() < 0.5
         self.cleaning = False
+        self.codec = "producer"
 
     def create(self):
         configs = {"segment.ms": str(2 * HOUR), "retention.ms": "-1", "max.message.bytes": "1500",
                    "message.timestamp.after.max.ms": str(HOUR), "min.cleanable.dirty.ratio": "0",
                    "index.interval.bytes": self.random.choice(("1", "300", "4096"))}
         if not self.same_sizes:
-            configs["compression.type"] = self.random.choice(("producer", "producer", "uncompressed", "gzip", "zstd"))
+            self.codec = self.random.choice(("producer", "producer", "uncompressed", "gzip", "zstd"))
+            configs["compression.type"] = self.codec
         for side, size_key in ((self.kafka, "internal.segment.bytes"), (self.barnabas, "segment.bytes")):
             size = {size_key: "1500"} if self.same_sizes else {}
             with wire.Connection(side.port) as connection:
@@ -46,6 +52,18 @@ class Scenario:
     def wait_ready(self):
         for side in (self.kafka, self.barnabas):
             wait_until(f"{side.topic} has a leader", lambda side=side: side.list_offset(LATEST)[0] == 0, 90, 0.05)
+
+    def restarted(self):
+        self.history.append("restart")
+        # Apache Kafka's snapshot keeps only a producer's last batch; Barnabas recognises all five.
+        del self.idempotent_batches[:-1]
+        self.wait_ready()
+
+    def segments(self):
+        """On each broker, the base offsets of the segments that begin inside the log."""
+        names = (glob.glob(f"{directory}/{self.kafka.topic}-0/*.log") for directory in self.directories)
+        bases = (sorted(int(os.path.basename(name)[:20]) for name in some) for some in names)
+        return [[base for base in some if self.start < base < self.end] for some in bases]
 
     def both(self, operation):
         with ThreadPoolExecutor(2) as pool:
@@ -68,6 +86,7 @@ class Scenario:
         for operation in self.random.choices(list(operations), list(operations.values()), k=steps):
             operation()
         self.read_all()
+        self.check("segments", *self.segments())
 
     def read(self, steps):
         self.read_all()
@@ -95,7 +114,6 @@ class Scenario:
         self.check(f"produce {what}", kafka, barnabas)
         self.history.append(f"produce {what}, {len(batch)} bytes: {kafka}")
         self.end = self.kafka.list_offset(LATEST)[2]
-        return kafka[0] == 0
 
     def produce(self):
         codec = self.random.randrange(5)
@@ -123,8 +141,8 @@ class Scenario:
             "a record without a timestamp": {"records": [*records, Record(len(records), -1, b"k", b"")]},
             "too large a record": {"records": [first._replace(value=self.random.randbytes(1500))]},
         }
-        if codec != NONE and not self.same_sizes:
-            # Apache Kafka renumbers only compressed batches; Barnabas all (decision 0014).
+        if self.codec not in ("producer", CODEC_NAMES[codec]):
+            # Apache Kafka renumbers a batch only when it changes its codec; Barnabas always (decision 0014).
             oddities["all offset deltas 0"] = {"records": [each._replace(offset=0) for each in records]}
             oddities["offset deltas from 1"] = {"records": [each._replace(offset=each.offset + 1) for each in records]}
         if codec in (GZIP, LZ4) and not self.same_sizes:
@@ -137,14 +155,18 @@ class Scenario:
     def produce_idempotent(self):
         kind = self.random.choice(("next", "next", "next", "retry", "gap")) if self.idempotent_batches else "next"
         if kind == "retry":
-            age = self.random.randint(1, min(7, len(self.idempotent_batches)))
-            self.append(f"idempotent, retry of batch -{age}", self.idempotent_batches[-age])
-            return
-        records, sequence = self.records(), self.sequence + (kind == "gap")
-        batch = datapath.batch(records, self.random.randrange(5), producer=(7, 0, sequence))
-        if self.append(f"idempotent, {kind}, sequence {sequence}", batch):
+            records, codec, sequence = self.random.choice(self.idempotent_batches[-7:])
+        else:
+            records, codec, sequence = self.records(), self.random.randrange(5), self.sequence + (kind == "gap")
+        end = self.end
+        batch = datapath.batch(records, codec, producer=(7, 0, sequence))
+        self.append(f"idempotent, {kind}, sequence {sequence}", batch)
+        if self.end > end:
             self.sequence = sequence + len(records)
-            self.idempotent_batches.append(batch)
+            self.idempotent_batches.append((records, codec, sequence))
+        else:
+            # Apache Kafka rolls before it checks the sequence. The same records make Barnabas roll there too.
+            self.append("them again without a producer id", datapath.batch(records, codec))
 
     def trim(self):
         inside = self.start + self.random.randint(0, (self.end - self.start) // 2)
@@ -179,14 +201,15 @@ class Scenario:
     def fetch(self):
         offset, max_bytes = self.offset(), self.random.choice((1, 200, 600, 1 << 20))
 
-        def fetch(side):
-            fetched = side.fetch(offset, max_bytes)
-            if self.same_sizes and not self.cleaning:
-                return fetched
-            # Only Apache Kafka merges compacted segments, so responses may end at different offsets.
-            return *fetched[:3], side.read(offset)[:3]
+        def results():
+            kafka, barnabas = self.both(lambda side: side.fetch(offset, max_bytes))
+            # Responses may end at different offsets: Apache Kafka merges compacted segments, and Barnabas reads
+            # across segments from its cache.
+            exact = self.same_sizes and not self.cleaning
+            count = len(kafka.records) if exact else min(len(kafka.records), len(barnabas.records))
+            return [(*each[:3], each.records[:count], each.next_offset > offset) for each in (kafka, barnabas)]
 
-        self.compare(f"fetch {max_bytes} bytes at {offset}", lambda: self.both(fetch))
+        self.compare(f"fetch {max_bytes} bytes at {offset}", results)
 
     def fetch_waiting(self):
         offset = self.offset()

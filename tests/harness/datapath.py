@@ -22,6 +22,9 @@ class Record(NamedTuple):
     key: bytes | None
     value: bytes | None
 
+    def __repr__(self):
+        return f"{self.offset}@{self.timestamp}:{self.key}={self.value and len(self.value)}"
+
 
 class Fetched(NamedTuple):
     error: int

@@ -94,7 +94,7 @@ class Batches(harness.ClusterTest):
         partition = self.create("boundary", retention_ms=-1, segment_ms=DAY)
         self.write(partition, batch(records_at(NOW - 2 * DAY)), batch(records_at(NOW)))
         # The wait is longer than the connection's timeout.
-        self.assertEqual(partition.fetch(0, min_bytes=100_000, wait_ms=60_000).next_offset, 1)
+        self.assertEqual(partition.fetch(0, min_bytes=100_000, wait_ms=60_000).records[0].offset, 0)
 
     def test_the_max_compaction_lag_holds_across_a_restart(self):
         partition = self.create("erased", cleanup_policy="compact", max_compaction_lag_ms=3000)
