@@ -44,7 +44,7 @@ def running(environment: dict[str, str]) -> Iterator[Any]:
 
 def write_to_all(cluster: Any, topic: str, partitions: int, acks: str) -> float:
     """Seconds until one record in each partition is acknowledged."""
-    producer = Producer({"bootstrap.servers": cluster.bootstrap, "acks": acks})
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "acks": acks, "log_level": 3})
     producer.list_topics(topic, timeout=30)
     errors: list[object] = []
     begun = time.monotonic()
@@ -100,7 +100,7 @@ def create() -> None:
             cluster.create("wide", 10_000)
             time.sleep(15)  # the replicas open, and two checkpoints pass
         with bystander(cluster, "while they are deleted"):
-            cluster.barnabas("topic", "delete", "wide", "--yes")
+            cluster.barnabas("topic", "delete", "wide")
             time.sleep(5)
 
 

@@ -6,6 +6,9 @@
 //
 // Journal writes (io_uring, O_DSYNC) are not delayed.
 
+// Otherwise glibc defines pread inline.
+#undef _FORTIFY_SOURCE
+
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
