@@ -65,7 +65,9 @@ TEST_F(PublishedFiles, AnUpgradeChangesNoEffectiveValue) {
   create({{"log.retention.ms", "5"}}, 1);
   const metadata::ConfigMap edited = {{"log.retention.ms", "-1"}, {"log.retention.bytes", "7"}};
   const metadata::TopicSettings before = settings();
-  EXPECT_TRUE(decide_controller_file(cluster_.image(), edited, {}, {}).decision.records().empty());
+  const ControllerFileChange early = decide_controller_file(cluster_.image(), edited, {}, {});
+  EXPECT_TRUE(early.decision.records().empty());
+  EXPECT_NE(early.warnings.at(1).find("first run `barnabas upgrade finalize`"), std::string::npos);
   EXPECT_NE(publish("1", edited), 0) << "nothing new is stored before finalization";
 
   proto::Decision finalize;
