@@ -34,6 +34,7 @@ TEST(OffsetsCsv, NamesTheLineAndTheCause) {
            {"t,0,1\nt,1,1.000\n", "line 2: the offset '1.000'"},
            {"t;0;1,2E+3\n", "line 1: the offset '1,2E+3'"},
            {"t,0,1\nt,1,1,200\n", "line 2: found 4 fields"},
+           {"t,0,1\n*t*,1,1\n", "line 2: the topic '*t*'"},
            {"t,4294967296,1\n", "line 1: the partition"},
            {"\"a\nb\",t,0,1\nt,0\n", "line 3: expected topic,partition,offset"},
            {"t,0,1\n\"t,1,1\n", "line 2: a quoted field"},

@@ -1,7 +1,6 @@
 #include "cli/kafka_tools/offsets_csv.h"
 
 #include <absl/strings/ascii.h>
-#include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
@@ -163,13 +162,19 @@ absl::Status add_row(const CsvRow& row, const CsvColumns& columns, ResetPlan& pl
   }
   const std::string topic(trim_blanks(name_in(field(columns.topic))));
   if (topic.empty()) return csv_error(row.line, "the topic is missing");
+  const auto is_legal = [](unsigned char c) {
+    return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-';
+  };
+  if (!std::all_of(topic.begin(), topic.end(), is_legal)) {
+    return wrong("topic", columns.topic, "a name of ASCII letters, digits, '.', '_' and '-'");
+  }
   std::optional<std::string> group;
   if (columns.group.has_value()) group = name_in(field(*columns.group));
   const auto [entry, is_new] =
       plan.rows[group].insert({{topic, static_cast<int32_t>(*partition)}, *offset});
   if (is_new || entry->second == *offset) return absl::OkStatus();
-  return csv_error(row.line, absl::StrCat("an earlier line sets ", escape_text(topic), "-",
-                                          *partition, " to ", entry->second, ", not ", *offset));
+  return csv_error(row.line, absl::StrCat("an earlier line sets ", topic, "-", *partition, " to ",
+                                          entry->second, ", not ", *offset));
 }
 
 // A comment, Excel's "sep=;", or the warning that Kafka's tool prints into its export.
