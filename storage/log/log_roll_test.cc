@@ -77,6 +77,7 @@ TEST_F(LogRolling, UnflushedSegmentsAreLimited) {
 }
 
 TEST_F(LogRolling, AnIdleSegmentKeepsItsAgeAcrossARestart) {
+  disk_.set_wall(wall(1050));
   burst(1);
   ASSERT_TRUE(log_->close().ok());
   open({.clean = true, .recovery_point = Offset{1}});

@@ -47,7 +47,7 @@ class RetentionTest(harness.ClusterTest):
                                        "linger.ms": 0, "batch.num.messages": 10})
         for number in range(count):
             producer.produce(topic, f"{number}".rjust(size, "."), partition=0)
-            if number % 10 == 9:  # a segment is not followed by another before it is on disk
+            if number % 10 == 9:
                 self.assertEqual(producer.flush(30), 0)
         self.assertEqual(producer.flush(30), 0)
 
