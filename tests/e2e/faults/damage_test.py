@@ -9,7 +9,7 @@ import harness
 import logfiles
 from harness import wait_until
 
-RECORDS = 12  # of 300 kB: three in each segment of 1 MiB
+RECORDS = 12  # of 300 kB: up to three in each segment of 1 MiB
 
 
 def value(offset):
@@ -63,8 +63,8 @@ class Damage(harness.ClusterTest):
 
     def wait_log(self, broker, text):
         node = self.cluster.node("broker", broker)
-        wait_until(f"broker {broker} logs '{text}'", lambda: text in self.cluster.log_of(node),
-                   every=0.1)
+        wait_until(f"broker {broker} logs '{text}'",
+                   lambda: re.search(text, self.cluster.log_of(node)), every=0.1)
 
     def status(self):
         return self.cluster.asked("status", check=False)
@@ -105,10 +105,11 @@ class Scrubbed(Damage):
 
     def test_cut_and_deleted_segments_are_copied_again(self):
         _, cut, deleted = self.fill("files", 3)
-        os.truncate(self.segment_with(cut, "files", 0), 400_000)
+        os.truncate(self.segment_with(cut, "files", 0), 1000)
         os.remove(self.segment_with(deleted, "files", 3))
-        self.wait_log(cut, "files-0: offsets 1 to 2 were repaired")
-        self.wait_log(deleted, "files-0: offsets 3 to 5 were repaired")
+        # Where a follower's segments end depends on the sizes of its fetches.
+        for broker in (cut, deleted):
+            self.wait_log(broker, r"files-0: offsets \d+ to \d+ were repaired")
         self.assert_healed("files")
 
     def test_damage_found_by_a_start_keeps_the_partition_online(self):
