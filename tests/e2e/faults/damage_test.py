@@ -95,7 +95,7 @@ class Scrubbed(Damage):
     def test_replicas_damaged_in_different_places_repair_each_other(self):
         brokers = self.fill("each", 3)
         # Two closed segments and the active one.
-        places = dict(zip(brokers, (1, 5, RECORDS - 1)))
+        places = dict(zip(brokers, (1, 5, RECORDS - 1), strict=True))
         for broker, offset in places.items():
             self.flip(broker, "each", offset)
         for broker, offset in places.items():
