@@ -1,0 +1,176 @@
+"""Runs a cluster under faults, checks the clients' history, and prints a verdict.
+
+Exit codes: 0 clean, 1 violation, 2 could not run. See docs/guide/chaos.md.
+"""
+
+import argparse
+import contextlib
+import os
+import random
+import shlex
+import shutil
+import signal
+import sys
+import tempfile
+import textwrap
+import traceback
+from pathlib import Path
+from typing import NoReturn, TypeVar
+
+import checks
+import faults
+import harness
+import report
+import workloads
+from history import History
+from host import CannotRun, run
+from runner import Plan, Runner
+
+MAX_MINUTES = 24 * 60
+MAX_RATE = 100_000
+BINARIES = ["barnabas", "barnabas-broker", "barnabas-controller"]
+INTERRUPTS = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
+Item = TypeVar("Item")
+
+
+class Parser(argparse.ArgumentParser):
+    def error(self, message: str) -> NoReturn:
+        raise CannotRun(f"{message} (see --help)")
+
+
+def parse_options() -> argparse.Namespace:
+    lists = [textwrap.fill(f"{kind}: {', '.join(names)}", subsequent_indent="  ", break_on_hyphens=False)
+             for kind, names in (("faults", faults.load()), ("workloads", workloads.load()))]
+    parser = Parser(prog="tests/chaos/run.sh", description=__doc__, epilog="\n".join(lists),
+                    formatter_class=argparse.RawDescriptionHelpFormatter)
+    add = parser.add_argument
+    add("--minutes", type=float, default=1, metavar="N", help="how long to inject faults (default: 1)")
+    add("--seed", type=int, default=random.randrange(1 << 31), metavar="S", help="fault schedule (default: random)")
+    add("--faults", default="kill-leader", metavar="LIST|all", help="comma-separated (default: kill-leader)")
+    add("--workloads", default="all", metavar="LIST|all", help="comma-separated (default: all)")
+    add("--bin", type=Path, metavar="DIR", help="directory with the three binaries (default: build them)")
+    add("--report", type=Path, metavar="FILE.html", help="default: report.html in the run's directory")
+    add("--rate", type=int, default=200, metavar="N", help="records per second of each producer (default: 200)")
+    add("--topic-config", action="append", default=[], metavar="KEY=VALUE", help="for every workload's topic")
+    add("--keep", action="store_true", help="keep the history, logs and data of a clean run too")
+    add("--check", type=Path, metavar="DIR", help="only check the history of a kept run")
+    options = parser.parse_args()
+    if not 0 < options.minutes <= MAX_MINUTES:
+        parser.error(f"--minutes must be above 0 and at most {MAX_MINUTES}")
+    if not 1 <= options.rate <= MAX_RATE:
+        parser.error(f"--rate must be from 1 to {MAX_RATE}")
+    if not all("=" in config for config in options.topic_config):
+        parser.error("--topic-config takes KEY=VALUE")
+    if options.report and (options.report.is_dir() or not os.access(options.report.parent, os.W_OK)):
+        parser.error(f"cannot write the report to {options.report}")
+    for name in BINARIES if options.bin else []:
+        if not os.access(options.bin / name, os.X_OK):
+            parser.error(f"{options.bin} has no executable {name}")
+    return options
+
+
+def choose(kind: str, text: str, known: dict[str, Item]) -> list[Item]:
+    names = set(known if text == "all" else text.split(","))
+    for name in sorted(names - known.keys()):
+        raise CannotRun(f"there is no {kind} {name!r}; choose from all, {', '.join(known)}")
+    return [item for name, item in known.items() if name in names]
+
+
+def make_plan(options: argparse.Namespace) -> Plan:
+    words = ["tests/chaos/run.sh", "--minutes", f"{options.minutes:g}", "--seed", options.seed, "--faults",
+             options.faults, "--workloads", options.workloads, "--rate", options.rate]
+    words += [word for config in options.topic_config for word in ("--topic-config", config)]
+    words += ["--bin", options.bin] if options.bin else []
+    return Plan(options.minutes * 60, options.seed, choose("fault", options.faults, faults.load()),
+                choose("workload", options.workloads, workloads.load()), options.rate,
+                dict(config.split("=", 1) for config in options.topic_config), shlex.join(map(str, words)))
+
+
+def build_binaries(directory: Path) -> Path:
+    import build  # from deploy/cluster, which harness puts on the path
+
+    if os.spawnl(os.P_WAIT, f"{harness.ROOT}/deploy/install_deps.sh", "install_deps.sh", "--no-lint") != 0:
+        raise CannotRun("deploy/install_deps.sh failed")
+    build.build(harness.Cluster(directory), "opt")
+    return directory / "bin"
+
+
+def judge(directory: Path, page: Path) -> tuple[int, str]:
+    history = History(directory / "history")
+    findings = checks.check(history)
+    for name, example in findings.examples.items():
+        print(f"{name} ({findings.counts[name]:,}): {example.text}")
+    page.write_text(report.render(history, findings), encoding="utf-8")
+    print(f"report: {page}")
+    return report.verdict(history, findings)
+
+
+def handle_interrupts(handler: signal.Handlers | None = None) -> None:
+    def interrupt(*_: object) -> None:
+        handle_interrupts(signal.SIG_IGN)  # a second Ctrl-C must not cut the cleanup short
+        raise KeyboardInterrupt
+
+    for number in INTERRUPTS:
+        signal.signal(number, handler or interrupt)
+
+
+def remove_run(directory: Path, but: Path | None = None) -> None:
+    for entry in directory.iterdir():
+        if entry.is_dir():
+            shutil.rmtree(entry)
+        elif entry != but:
+            entry.unlink()
+    with contextlib.suppress(OSError):
+        directory.rmdir()
+
+
+def run_suite(options: argparse.Namespace) -> tuple[int, str]:
+    plan = make_plan(options)
+    print(plan.command, flush=True)
+    directory = Path(tempfile.mkdtemp(prefix="barnabas-chaos-", dir=harness.temporary())).resolve()
+    page = options.report or directory / "report.html"
+    keep = options.keep
+    try:
+        binaries = options.bin.resolve() if options.bin else build_binaries(directory)
+        print(run(binaries / "barnabas", "version").splitlines()[0], flush=True)
+        with contextlib.ExitStack() as cleanup:
+            runner = Runner(plan, directory, binaries, cleanup)
+            keep = True  # from here on, the logs explain a failure
+            runner.run()
+        status, line = judge(directory, page)
+        keep = options.keep or status == 1
+        return status, line
+    except KeyboardInterrupt:
+        keep = options.keep
+        raise
+    finally:
+        if keep:
+            print(f"history, logs and data: {directory}")
+        else:
+            remove_run(directory, but=page)
+
+
+def main() -> int:
+    handle_interrupts()
+    try:
+        options = parse_options()
+        if not options.check:
+            status, line = run_suite(options)
+        elif (options.check / "history" / "run.json").is_file():
+            status, line = judge(options.check, options.report or options.check / "report.html")
+        else:
+            raise CannotRun(f"{options.check} has no history/run.json")
+    except KeyboardInterrupt:
+        status, line = 2, "COULD NOT RUN: interrupted"
+    except (CannotRun, harness.ClusterError) as error:
+        first, _, details = str(error).partition("\n")
+        status, line = 2, f"{details}\nCOULD NOT RUN: {first}".lstrip("\n")
+    except Exception as error:  # exit code 1 is reserved for violations
+        traceback.print_exc()
+        status, line = 2, f"COULD NOT RUN: {error!r}"
+    print(line)
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,19 @@
+"""The checker: reads a saved history and finds anomalies. It uses no Kafka client and no broker code."""
+
+from history import History
+
+from checks import cluster, commits, records, replicas, witness
+from checks.findings import Findings
+
+
+def check(history: History) -> Findings:
+    findings = Findings()
+    for topic in history.topics:  # one topic at a time bounds the memory
+        ends = records.check(history, topic, findings)
+        commits.check(history, topic, findings)
+        replicas.check(history, topic, ends, findings)
+        cluster.check_progress(history, topic, ends, findings)
+    cluster.check_metadata(history, findings)
+    cluster.check_processes(history, findings)
+    witness.add_operations(history, findings)
+    return findings

@@ -1,0 +1,63 @@
+"""Checks metadata changes, process exits, and progress after the last fault."""
+
+import json
+from typing import Any
+
+from history import ACK, COMMIT_ACKED, FINAL, READ, History, operations
+
+from checks.findings import Example, Findings
+
+
+def check_progress(history: History, topic: str, ends: dict[int, int], findings: Findings) -> None:
+    guarantee = history.topics[topic]
+    healed = max((event["time"] for event in history.events("healed")), default=0)
+    wanted = {ACK: "no record was acknowledged", READ: "no record was consumed"}
+    if guarantee.group:
+        wanted[COMMIT_ACKED] = "no offset was committed"
+    seen = {(kind, partition) for client, path in history.clients(topic).items() if client != FINAL
+            for kind, partition, _, at, _, _ in operations(path) if at > healed}
+    for partition in range(guarantee.partitions):
+        missing = [text for kind, text in wanted.items() if (kind, partition) not in seen]
+        if partition not in ends:
+            missing.append("the final read did not reach the end")
+        if missing:
+            findings.add("no progress", Example(f"{topic}-{partition}: {missing[0]} after the last fault",
+                                                steps=[(healed, "all faults were healed")]))
+
+
+def check_metadata(history: History, findings: Findings) -> None:
+    """A topic must be in the state of its last acknowledged change, or of a change with an unknown outcome."""
+    acked: dict[str, dict[str, Any]] = {}
+    pending: dict[str, list[Any]] = {}
+    for event in history.all_events:
+        if event["kind"] == "change sent":
+            pending.setdefault(event["topic"], []).append(event["state"])
+        elif event["kind"] == "change acked":
+            pending[event["topic"]].remove(event["state"])
+            acked[event["topic"]] = event
+            findings.metadata_changes += 1
+    for final in history.events("final topics"):
+        for topic in sorted({*pending, *final["states"]}):
+            state, last = final["states"].get(topic), acked.get(topic)
+            expected = last["state"] if last else None
+            if state != expected and state not in pending.get(topic, []):
+                steps = [(last["time"], f"the change to {describe(expected)} was acknowledged")] if last else []
+                findings.add("lost metadata change", Example(
+                    f"topic {topic} should be {describe(expected)}, but is {describe(state)}",
+                    steps=[*steps, (final["time"], f"the brokers reported {describe(state)}")]))
+    healed = max((event["time"] for event in history.events("healed")), default=0)
+    if pending and not any(event["time"] > healed for event in acked.values()):
+        findings.add("no progress", Example("no admin operation was acknowledged after the last fault"))
+
+
+def describe(state: Any) -> str:
+    return "absent" if state is None else json.dumps(state)
+
+
+def check_processes(history: History, findings: Findings) -> None:
+    for event in history.events("exit"):
+        if not event["expected"]:
+            findings.add("unexpected exit", Example(f"{event['process']} exited with status {event['status']}",
+                                                    steps=[(event["time"], event["log"])]))
+    for event in history.events("stuck"):
+        findings.add("no progress", Example(event["text"], steps=[(event["time"], event["detail"])]))

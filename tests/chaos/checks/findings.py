@@ -1,0 +1,60 @@
+"""The checker's result: counts, and the first example of each anomaly."""
+
+import collections
+import dataclasses
+
+ANOMALIES = {
+    "lost": "An acknowledged or consumed record is missing from the final log.",
+    "duplicated": "One record is stored at two offsets.",
+    "reordered": "A producer's acknowledged records are stored out of order.",
+    "phantom": "A consumer read a record that is corrupt, was never sent, or was rejected.",
+    "offset conflict": "Two different records were seen at one offset.",
+    "skipped read": "The consumers passed over a stored record.",
+    "repeated read": "A consumer went backwards without a rebalance.",
+    "commit went backwards": "A group's offset is older than its last acknowledged commit.",
+    "phantom commit": "A group has an offset that no member committed.",
+    "diverged replicas": "Two replicas differ below the high watermark.",
+    "lost metadata change": "A topic is not in the state of its last acknowledged change.",
+    "unexpected exit": "A node or client exited without a fault that explains it.",
+    "no progress": "The cluster or a client did not recover after all faults were healed.",
+}
+
+
+@dataclasses.dataclass
+class Example:
+    text: str
+    topic: str = ""
+    values: tuple[int, ...] = ()  # the records whose operations explain the anomaly
+    steps: list[tuple[int, str]] = dataclasses.field(default_factory=list)  # time and description
+
+
+@dataclasses.dataclass
+class TopicCounts:
+    sent: int = 0
+    acknowledged: int = 0
+    failed: int = 0
+    stored: int = 0
+    commits: int = 0
+    allowed_losses: int = 0
+    allowed_duplicates: int = 0
+
+    @property
+    def unknown(self) -> int:
+        return self.sent - self.acknowledged - self.failed
+
+
+class Findings:
+    def __init__(self) -> None:
+        self.counts: collections.Counter[str] = collections.Counter()
+        self.examples: dict[str, Example] = {}
+        self.topics: dict[str, TopicCounts] = collections.defaultdict(TopicCounts)
+        self.metadata_changes = 0
+
+    def add(self, anomaly: str, example: Example) -> None:
+        assert anomaly in ANOMALIES, anomaly
+        self.counts[anomaly] += 1
+        self.examples.setdefault(anomaly, example)
+
+    @property
+    def acknowledged(self) -> int:
+        return sum(topic.acknowledged for topic in self.topics.values())

@@ -1,0 +1,80 @@
+"""Starts, watches and stops the workloads' client processes."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import history
+from client_main import KAFKA_ERROR_STATUS
+from host import DIES_WITH_SUITE, CannotRun
+from testbed import STOP_SECONDS, Testbed, log_tail
+from workloads import Workload
+
+
+class Clients:
+    def __init__(self, bed: Testbed) -> None:
+        self.bed = bed
+        self.running: dict[str, subprocess.Popen[bytes]] = {}
+        self.acknowledged = 0
+        self.positions: dict[Path, int] = {}
+        self.latest: dict[tuple[str, int, int], int] = {}  # by topic, kind of operation and partition
+        bed.cleanup.callback(self.kill)
+
+    def log_path(self, name: str) -> Path:
+        return self.bed.path / "log" / f"client-{name}.out"
+
+    def start(self, workload: Workload, rate: int) -> None:
+        program = workload.program() if workload.program else [
+            sys.executable, "-B", str(Path(__file__).with_name("client_main.py"))]
+        partitions = workload.guarantee.partitions if workload.guarantee else 0
+        words = [self.bed.history, self.bed.bootstrap, workload.name, partitions, rate]
+        with open(self.log_path(workload.name), "ab") as output:
+            self.running[workload.name] = subprocess.Popen(
+                [*DIES_WITH_SUITE, *program, *map(str, words)], stdin=subprocess.PIPE, stdout=output, stderr=output,
+                start_new_session=True)
+
+    def note_exits(self) -> None:
+        for name, child in list(self.running.items()):
+            if (status := child.poll()) is None:
+                continue
+            del self.running[name]
+            log = log_tail(self.log_path(name))
+            if status == KAFKA_ERROR_STATUS:
+                self.bed.record("exit", process=f"the {name} client", status=status, expected=False, log=log)
+            elif status != 0:
+                raise CannotRun(f"the {name} client failed with status {status}:\n{log}")
+
+    def follow_history(self) -> None:
+        for path in self.bed.history.glob("*.ops"):
+            topic, position = path.name.split(".")[0], self.positions.get(path, 0)
+            for kind, partition, _, at, _, _ in history.operations(path, position):
+                position += 1
+                self.acknowledged += kind == history.ACK
+                if at > self.latest.get((topic, kind, partition), 0):
+                    self.latest[topic, kind, partition] = at
+            self.positions[path] = position
+
+    def progressed(self, since: int, writes_only: bool = False) -> bool:
+        """Whether every running workload has succeeded on each of its partitions since then."""
+        self.follow_history()
+        for topic, guarantee in self.bed.topics.items():
+            kinds = [history.ACK, history.READ, history.COMMIT_ACKED][:1 if writes_only else 2 + guarantee.group]
+            if topic in self.running and any(self.latest.get((topic, kind, partition), 0) <= since
+                                             for kind in kinds for partition in range(guarantee.partitions)):
+                return False
+        if writes_only or "admin" not in self.running:
+            return True
+        return any(event["time"] > since for event in history.History(self.bed.history).events("change acked"))
+
+    def stop(self) -> None:
+        for child in self.running.values():
+            assert child.stdin
+            child.stdin.close()
+        self.bed.poll_until(lambda: not self.running, STOP_SECONDS)
+        self.kill()
+
+    def kill(self) -> None:
+        for child in self.running.values():
+            child.kill()
+            child.wait()
+        self.running.clear()

@@ -1,0 +1,42 @@
+"""Faults. Each module of this package lists its own in FAULTS, and is found automatically.
+
+A fault is a generator with two steps. It injects the fault and yields a description. When resumed, it
+checks the effect, heals the fault and yields an Effect. If the run is aborted it is not resumed, so
+anything that would outlive the nodes belongs in `bed.cleanup`.
+"""
+
+import dataclasses
+import importlib
+import pkgutil
+import random
+from collections.abc import Callable, Iterator
+from typing import NamedTuple
+
+from testbed import Testbed
+
+
+class Effect(NamedTuple):
+    confirmed: bool
+    evidence: str
+
+
+Steps = Iterator[str | Effect]
+
+
+@dataclasses.dataclass(frozen=True)
+class Fault:
+    name: str
+    run: Callable[[Testbed, random.Random], Steps]
+    needs: str = ""  # "network", "disk" or "clock"
+    probe: Callable[[Testbed], None] | None = None  # raises CannotRun if the machine lacks something else
+    # It removes a copy of the data or a vote. It starts on a healthy cluster, and overlaps neither another
+    # of its kind nor a disk fault: Barnabas promises to survive the loss of only one copy.
+    removes_copy: bool = False
+
+    def conflicts_with(self, other: "Fault") -> bool:
+        return self.name == other.name or all(fault.removes_copy or fault.needs == "disk" for fault in (self, other))
+
+
+def load() -> dict[str, Fault]:
+    modules = [importlib.import_module(f"{__name__}.{module.name}") for module in pkgutil.iter_modules(__path__)]
+    return {fault.name: fault for module in modules for fault in module.FAULTS}

@@ -1,0 +1,40 @@
+"""A slow disk: the node's file system is frozen most of the time, which also delays io_uring writes."""
+
+import os
+import random
+import subprocess
+import sys
+
+from testbed import Testbed
+
+from faults import Effect, Fault, Steps
+
+# A process of its own, so that it thaws the file system even if the suite is killed. It stops when its
+# stdin closes, and prints the number of stalls.
+STALL = """
+import fcntl, select, sys
+FIFREEZE, FITHAW = 0xC0045877, 0xC0045878
+descriptor, seconds, stalls = int(sys.argv[1]), float(sys.argv[2]), 0
+while not select.select([0], [], [], 0.02)[0]:
+    fcntl.ioctl(descriptor, FIFREEZE, 0)
+    select.select([0], [], [], seconds)
+    fcntl.ioctl(descriptor, FITHAW, 0)
+    stalls += 1
+print(stalls)
+"""
+
+
+def slow(bed: Testbed, rng: random.Random) -> Steps:
+    node, seconds = bed.pick(rng, "leader", "controller"), rng.choice([0.1, 0.5, 3])
+    assert node.disk
+    descriptor = node.disk.open()
+    staller = subprocess.Popen([sys.executable, "-c", STALL, str(descriptor), str(seconds)], pass_fds=[descriptor],
+                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True)
+    os.close(descriptor)
+    bed.cleanup.callback(lambda: staller.poll() is None and staller.communicate())
+    yield f"stalled writes to {node.name}'s disk for {seconds:g} s at a time"
+    stalls = int(staller.communicate()[0] or 0)
+    yield Effect(stalls > 0, f"the file system was frozen {stalls} times")
+
+
+FAULTS = [Fault("slow-disk", slow, "disk")]

@@ -1,0 +1,68 @@
+"""Adds the end state to the history: every record as a consumer reads it, and every batch on disk."""
+
+import struct
+import time
+import zlib
+from collections.abc import Iterator
+from pathlib import Path
+
+import history
+import logfiles
+from confluent_kafka import OFFSET_BEGINNING, KafkaError, TopicPartition
+from kafka_clients import Context, record_read
+from testbed import Testbed
+
+IDLE_SECONDS = 30
+BATCH_PREFIX = struct.Struct(">qi")  # base offset, length of the rest
+
+
+def context_of(bed: Testbed, topic: str) -> Context:
+    return Context(bed.history, bed.bootstrap, topic, bed.topics[topic])
+
+
+def read_topic(bed: Testbed, topic: str) -> None:
+    context = context_of(bed, topic)
+    unfinished = set(range(context.guarantee.partitions))
+    consumer = context.consumer(**{"enable.partition.eof": True, "log_level": 0, "fetch.queue.backoff.ms": 10})
+    consumer.assign([TopicPartition(topic, partition, OFFSET_BEGINNING) for partition in unfinished])
+    with context.writer(history.FINAL) as writer:
+        deadline = time.monotonic() + IDLE_SECONDS
+        while unfinished and time.monotonic() < deadline:
+            for message in consumer.consume(10_000, 0.1):
+                if record_read(context, writer, message):
+                    deadline = time.monotonic() + IDLE_SECONDS
+                elif message.error().code() == KafkaError._PARTITION_EOF:
+                    writer.add(history.END, message.partition(), offset=message.offset())
+                    unfinished.discard(message.partition())
+    consumer.close()
+
+
+def read_one(bed: Testbed, topic: str, partition: int, offset: int, client: str, seconds: float) -> None:
+    """Reads the first fetch from an offset. librdkafka verifies no checksum, so damage shows in the history."""
+    context = context_of(bed, topic)
+    consumer = context.consumer(log_level=0)
+    consumer.assign([TopicPartition(topic, partition, offset)])
+    with context.writer(client) as writer:
+        bed.poll_until(lambda: sum(record_read(context, writer, message) for message in consumer.consume(10_000, 0.2)),
+                       seconds)
+    consumer.close()
+
+
+def stored_batches(directory: Path) -> Iterator[tuple[str, int, int, bytes]]:
+    """The file, position, base offset and bytes of each batch of a stopped broker's replica."""
+    for path in logfiles.segments(directory) if directory.exists() else []:
+        size = Path(path).stat().st_size
+        with open(path, "rb") as file:
+            while len(prefix := file.read(BATCH_PREFIX.size)) == BATCH_PREFIX.size:
+                offset, length = BATCH_PREFIX.unpack(prefix)
+                if not 0 < length <= size - file.tell():
+                    break
+                yield path, file.tell() - BATCH_PREFIX.size, offset, prefix + file.read(length)
+
+
+def read_replicas(bed: Testbed, topic: str) -> None:
+    for node in bed.of("broker"):
+        with history.Writer(bed.history, topic, f"{history.REPLICA}{node.number}") as writer:
+            for partition in range(bed.topics[topic].partitions):
+                for _, _, offset, batch in stored_batches(bed.path / node.name / f"{topic}-{partition}"):
+                    writer.add(history.BATCH, partition, zlib.crc32(batch), offset)

@@ -1,0 +1,123 @@
+"""The saved history of a run, which is the checker's only input.
+
+    run.json            the command, and each topic with its guarantee
+    NAME.jsonl          rare events: faults, process exits, admin operations
+    TOPIC.CLIENT.ops    one client's operations, 32 bytes each (OPERATION)
+
+Times are nanoseconds of CLOCK_MONOTONIC, which all clients share. A client flushes SEND and
+COMMIT_SENT before it sends the request, so a killed client leaves no unexplained write.
+ChaosClient.java writes the same format.
+"""
+
+import dataclasses
+import json
+import struct
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+# kind, partition, detail, time, value, offset
+OPERATION = struct.Struct("<BxHiqqq")
+Operation = tuple[int, int, int, int, int, int]
+Event = dict[str, Any]
+
+SEND = 1  # detail: the key. Without a later ACK or FAIL, the outcome is unknown
+ACK = 2  # detail: latency in microseconds. offset: -1 if the client was not told
+FAIL = 3  # certainly not written. detail: the error code
+UNKNOWN = 4  # possibly written. detail: the error code
+READ = 5  # value: CORRUPT if the bytes are not those of any record of this partition
+ASSIGN = 6  # the consumer may restart this partition at any offset
+END = 7  # the final read reached the end of the partition
+COMMIT_SENT = 8  # value: the time at which the request began
+COMMIT_ACKED = 9  # value: that of its COMMIT_SENT
+COMMIT_READ = 10  # value: the time at which the request began. offset: -1 if there is no commit
+BATCH = 11  # a batch on a broker's disk. value: its checksum. offset: its base offset
+
+CORRUPT = -2
+# Client names with a special meaning. A probe reads only a part of a partition.
+FINAL, REPLICA, PROBE = "final", "replica-", "probe-"
+READ_BYTES = OPERATION.size << 15
+
+
+def value_of(producer: int, sequence: int) -> int:
+    return producer << 32 | sequence
+
+
+def value_name(value: int) -> str:
+    return "a corrupt record" if value == CORRUPT else f"record {value >> 32}:{value & 0xFFFFFFFF}"
+
+
+@dataclasses.dataclass(frozen=True)
+class Guarantee:
+    """The promises for one topic. A record that a consumer has read must survive in every topic."""
+
+    partitions: int = 3
+    durable: bool = True  # an acknowledged record survives, at its acknowledged offset
+    unique: bool = True  # a record is stored at most once
+    ordered: bool = True  # a producer's acknowledged records are stored in the order sent
+    compacted: bool = False  # a record may disappear once a later one has its key
+    group: bool = False  # a consumer group commits offsets
+
+
+class Writer:
+    """Appends one client's operations."""
+
+    def __init__(self, directory: Path, topic: str, client: str) -> None:
+        self.file = open(directory / f"{topic}.{client}.ops", "ab")
+
+    def add(self, kind: int, partition: int, value: int = 0, offset: int = -1, detail: int = 0,
+            at: int | None = None) -> None:
+        self.file.write(OPERATION.pack(kind, partition, detail, time.monotonic_ns() if at is None else at,
+                                       value, offset))
+
+    def flush(self) -> None:
+        self.file.flush()
+
+    def __enter__(self) -> "Writer":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.file.close()
+
+
+def add_event(directory: Path, source: str, kind: str, **fields: Any) -> None:
+    with open(directory / f"{source}.jsonl", "a", encoding="utf-8") as file:
+        file.write(json.dumps({"kind": kind, "time": time.monotonic_ns(), **fields}) + "\n")
+
+
+def write_run(directory: Path, topics: dict[str, Guarantee], **fields: Any) -> None:
+    run = {"topics": {name: dataclasses.asdict(guarantee) for name, guarantee in topics.items()}, **fields}
+    (directory / "run.json").write_text(json.dumps(run, indent=1), encoding="utf-8")
+
+
+def operations(path: Path, start: int = 0) -> Iterator[Operation]:
+    """Streams a file from operation number `start`. Ignores a partly written last operation."""
+    with open(path, "rb") as file:
+        file.seek(start * OPERATION.size)
+        while True:
+            data = file.read(READ_BYTES)
+            yield from OPERATION.iter_unpack(data[:len(data) - len(data) % OPERATION.size])
+            if len(data) < READ_BYTES:
+                return
+
+
+class History:
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        self.run: dict[str, Any] = json.loads((directory / "run.json").read_text(encoding="utf-8"))
+        self.topics = {name: Guarantee(**fields) for name, fields in self.run["topics"].items()}
+        lines = [line for path in sorted(directory.glob("*.jsonl"))
+                 for line in path.read_text(encoding="utf-8").split("\n")[:-1]]
+        self.all_events: list[Event] = sorted(map(json.loads, lines), key=lambda event: event["time"])
+        self.start: int = self.all_events[0]["time"] if self.all_events else 0
+
+    def events(self, kind: str) -> list[Event]:
+        return [event for event in self.all_events if event["kind"] == kind]
+
+    def clients(self, topic: str) -> dict[str, Path]:
+        return {path.name[len(topic) + 1:-len(".ops")]: path
+                for path in sorted(self.directory.glob(f"{topic}.*.ops"))}
+
+    def seconds(self, at: int) -> float:
+        return (at - self.start) / 1e9

@@ -1,0 +1,133 @@
+"""Producers and consumers on librdkafka that record their operations in the history."""
+
+import dataclasses
+import threading
+import time
+from pathlib import Path
+from typing import Any
+
+import history
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Message, Producer, TopicPartition
+from history import Guarantee, Writer
+
+TICK_SECONDS = 0.02
+FLUSH_SECONDS = 10
+MAX_PENDING_RECORDS = 20_000
+MAX_LATENCY_US = (1 << 31) - 1
+REPEATS = 6  # of a record's name in its payload
+KEYS_AT_A_TIME, VERSIONS_PER_KEY = 60, 10
+TOMBSTONE_EVERY = 11
+# A broker returns these before it appends. They are definite only if the client made one attempt.
+REJECTIONS = {KafkaError.NOT_ENOUGH_REPLICAS, KafkaError.INVALID_TIMESTAMP, KafkaError.INVALID_RECORD,
+              KafkaError.MSG_SIZE_TOO_LARGE}
+
+
+@dataclasses.dataclass(frozen=True)
+class Context:
+    """Everything that a client needs to know."""
+
+    history: Path
+    bootstrap: str
+    topic: str
+    guarantee: Guarantee
+    rate: int = 0  # records per second
+    stopping: threading.Event = dataclasses.field(default_factory=threading.Event)
+
+    def config(self) -> dict[str, Any]:
+        """Short backoffs, so that write gaps measure the cluster and not the client."""
+        return {"bootstrap.servers": self.bootstrap, "reconnect.backoff.max.ms": 500, "retry.backoff.max.ms": 300,
+                "topic.metadata.refresh.interval.ms": 2000, "socket.connection.setup.timeout.ms": 3000}
+
+    def consumer(self, **settings: Any) -> Consumer:
+        return Consumer({**self.config(), "group.id": "unused", "enable.auto.commit": False, "log_level": 4,
+                         "auto.offset.reset": "earliest", "fetch.wait.max.ms": 100, **settings})
+
+    def writer(self, client: str) -> Writer:
+        return Writer(self.history, self.topic, client)
+
+
+def key_of(value: int) -> int:
+    """The keys change over time, so a compacted topic retains records from the whole run."""
+    sequence = value & 0xFFFFFFFF
+    return sequence // (KEYS_AT_A_TIME * VERSIONS_PER_KEY) * KEYS_AT_A_TIME + sequence % KEYS_AT_A_TIME
+
+
+def encode(context: Context, partition: int, value: int) -> tuple[bytes, bytes | None]:
+    """The key and payload follow from the value, so a reader can check every byte. A header holds the value."""
+    tombstone = context.guarantee.compacted and value % TOMBSTONE_EVERY == 0
+    return b"%d" % key_of(value), None if tombstone else f"{context.topic}:{partition}:{value};".encode() * REPEATS
+
+
+def decode(context: Context, message: Message) -> int:
+    try:
+        ((name, text),) = message.headers()
+        value = int(text)
+    except (TypeError, ValueError, SystemError):
+        return history.CORRUPT
+    intact = name == "id" and (message.key(), message.value()) == encode(context, message.partition(), value)
+    return value if intact and 0 <= value < 1 << 63 else history.CORRUPT
+
+
+def record_read(context: Context, writer: Writer, message: Message | None) -> bool:
+    """Returns whether the result of a poll is a record."""
+    if message is None:
+        return False
+    if error := message.error():
+        if error.fatal():
+            raise KafkaException(error)
+        return False
+    writer.add(history.READ, message.partition(), decode(context, message), message.offset())
+    return True
+
+
+def produce(context: Context, settings: dict[str, Any], number: int = 1) -> None:
+    """Sends numbered records at a steady rate. `number` distinguishes the producers of one topic."""
+    # No record times out: librdkafka would then reset its sequence numbers, and may write duplicates.
+    producer = Producer({**context.config(), "linger.ms": 2, "message.timeout.ms": 0, "log_level": 4, **settings})
+    one_attempt = settings.get("retries") == 0
+    with context.writer(f"producer-{number}") as writer:
+
+        def send(partition: int, value: int, sent: int) -> None:
+            def delivered(error: KafkaError | None, message: Message) -> None:
+                if error:
+                    kind = history.FAIL if one_attempt and error.code() in REJECTIONS else history.UNKNOWN
+                    writer.add(kind, partition, value, detail=error.code())
+                else:
+                    offset = message.offset()
+                    writer.add(history.ACK, partition, value, -1 if offset is None else offset,
+                               min((time.monotonic_ns() - sent) // 1000, MAX_LATENCY_US))
+
+            key, payload = encode(context, partition, value)
+            producer.produce(context.topic, payload, key, partition, delivered, headers=[("id", b"%d" % value)])
+
+        sequence, due, last = 0, 0.0, time.monotonic()
+        while not context.stopping.is_set():
+            now = time.monotonic()
+            due, last = min(due + (now - last) * context.rate, context.rate), now
+            count = max(0, min(int(due), MAX_PENDING_RECORDS - len(producer)))
+            values = [history.value_of(number, sequence + i) for i in range(count)]
+            sequence, due, sent = sequence + count, due - count, time.monotonic_ns()
+            for value in values:
+                writer.add(history.SEND, key_of(value) % context.guarantee.partitions, value, detail=key_of(value))
+            writer.flush()
+            for value in values:
+                send(key_of(value) % context.guarantee.partitions, value, sent)
+            while (left := now + TICK_SECONDS - time.monotonic()) > 0.001:
+                producer.poll(left)
+            producer.poll(0)
+        producer.flush(FLUSH_SECONDS)
+        producer.purge()  # the remaining outcomes stay unknown
+        producer.poll(0)
+
+
+def follow(context: Context) -> None:
+    """Reads all partitions from the beginning, without a group."""
+    consumer = context.consumer()
+    consumer.assign([TopicPartition(context.topic, partition, OFFSET_BEGINNING)
+                     for partition in range(context.guarantee.partitions)])
+    with context.writer("consumer") as writer:
+        while not context.stopping.is_set():
+            for message in consumer.consume(1000, 0.1):
+                record_read(context, writer, message)
+            writer.flush()
+    consumer.close()

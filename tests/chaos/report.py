@@ -1,0 +1,195 @@
+"""The report: one HTML page with no scripts and no external files. All text passes through escape()."""
+
+import collections
+import math
+import statistics
+from collections.abc import Callable, Iterable, Sequence
+from html import escape
+
+from checks.findings import ANOMALIES, Findings
+from history import Event, Guarantee, History
+from timeline import MIN_GAP_NS, Timeline
+
+WIDTH, HEIGHT, LEFT, TOP, BOTTOM = 1000, 170, 64, 8, 22
+LANE = 15
+STYLE = """
+body { font: 15px/1.45 system-ui, sans-serif; color: #1c2430; background: #fff; max-width: 1000px;
+       margin: 24px auto; padding: 0 16px }
+h1 { font-size: 22px; margin: 0 } h2 { font-size: 17px; margin: 22px 0 6px } h3 { font-size: 15px; margin: 14px 0 2px }
+p { margin: 4px 0 } .note { color: #566070; font-size: 13px }
+header { padding: 12px 16px; border-left: 6px solid #1a7f4b; background: #e9f6ee }
+header.bad { border-color: #b42318; background: #fdecea }
+pre { background: #f3f5f8; padding: 8px 12px; margin: 8px 0; white-space: pre-wrap; overflow-wrap: anywhere }
+.table { overflow-x: auto } table { border-collapse: collapse; width: 100%; font-size: 14px }
+th, td { text-align: left; padding: 3px 10px 3px 0; border-bottom: 1px solid #e2e6ec; vertical-align: top }
+td { white-space: pre-wrap } .number { text-align: right; font-variant-numeric: tabular-nums }
+svg { width: 100%; display: block } svg text { font-size: 12px; fill: #566070 } summary { cursor: pointer }
+"""
+
+
+def verdict(history: History, findings: Findings) -> tuple[int, str]:
+    """The exit code and the last line of the output."""
+    faults = history.events("fault")
+    confirmed = sum(fault["confirmed"] for fault in faults)
+    counts = (f"{findings.acknowledged:,} records acknowledged, {confirmed} faults injected, "
+              f"{len(faults) - confirmed} unconfirmed, {len(history.events('skipped'))} skipped")
+    if findings.counts:
+        found = ", ".join(f"{count:,} {name}" for name, count in findings.counts.items())
+        return 1, f"VIOLATION: {found}; {counts}"
+    if not confirmed:
+        return 2, f"COULD NOT RUN: no fault took effect; {counts}"
+    return 0, f"CLEAN: 0 anomalies; {counts}"
+
+
+def table(headings: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
+    """A heading that starts with ">" is right-aligned, with its column."""
+    def row(tag: str, cells: Sequence[object]) -> str:
+        return "<tr>" + "".join(
+            f"<{tag}{' class=number' if heading.startswith('>') else ''}>"
+            f"{escape(f'{cell:,}' if isinstance(cell, int) else str(cell))}</{tag}>"
+            for heading, cell in zip(headings, cells, strict=True)) + "</tr>"
+
+    return (f"<div class=table><table>{row('th', [heading.lstrip('>') for heading in headings])}"
+            f"{''.join(row('td', cells) for cells in rows)}</table></div>")
+
+
+def round_step(span: float, ticks: int) -> float:
+    power = 10.0 ** math.floor(math.log10(span / ticks))
+    return next(power * factor for factor in (1, 2, 5, 10) if power * factor * ticks >= span)
+
+
+class Charts:
+    def __init__(self, history: History, timeline: Timeline) -> None:
+        self.history, self.timeline = history, timeline
+        self.faults = sorted(history.events("fault"), key=lambda fault: fault["began"])
+
+    def x(self, seconds: float) -> float:
+        return LEFT + (WIDTH - LEFT - 16) * seconds / self.timeline.seconds
+
+    def band(self, fault: Event, top: float, height: float, opacity: float) -> str:
+        left, right = (self.x(self.history.seconds(fault[key])) for key in ("began", "time"))
+        return (f'<rect x="{left:.1f}" y="{top}" width="{max(right - left, 1):.1f}" height="{height}" fill="#d9822b" '
+                f'opacity="{opacity}"><title>{escape(fault["name"])}: {escape(fault["text"])}</title></rect>')
+
+    def fault_lanes(self) -> str:
+        """One labelled bar per fault. In a long run the labels do not fit, and only the tooltips remain."""
+        parts, ends = [], []
+        for fault in self.faults:
+            left, right = (self.x(self.history.seconds(fault[key])) for key in ("began", "time"))
+            label = fault["name"] if len(self.faults) <= 50 else ""
+            at = min(left, WIDTH - 7 * len(label))
+            lane = next((number for number, end in enumerate(ends) if end <= at), len(ends))
+            ends[lane:lane + 1] = [max(right, at + 7 * len(label))]
+            parts.append(self.band(fault, lane * LANE, LANE - 2, 0.35) +
+                         f'<text x="{at + 1:.1f}" y="{lane * LANE + 11}" pointer-events="none">{escape(label)}</text>')
+        return f'<svg viewBox="0 0 {WIDTH} {len(ends) * LANE + 1}" role=img aria-label=Faults>{"".join(parts)}</svg>'
+
+    def chart(self, label: str, ticks: dict[float, str], scale: Callable[[float], float],
+              lines: dict[str, list[float | None]]) -> str:
+        """`scale` maps a value to the range 0 to 1. `lines` has the values of each colour."""
+        def y(value: float) -> float:
+            return TOP + (HEIGHT - TOP - BOTTOM) * (1 - min(max(scale(value), 0), 1))
+
+        parts = [self.band(fault, TOP, HEIGHT - TOP - BOTTOM, 0.13) for fault in self.faults]
+        for value, text in ticks.items():
+            parts.append(f'<path d="M{LEFT} {y(value):.1f}H{WIDTH - 16}" stroke="#dde2e9"/>'
+                         f'<text x="{LEFT - 6}" y="{y(value) + 4:.1f}" text-anchor="end">{text}</text>')
+        step = round_step(self.timeline.seconds, 12)
+        for number in range(int(self.timeline.seconds / step) + 1):
+            parts.append(f'<text x="{self.x(number * step):.1f}" y="{HEIGHT - 5}" text-anchor="middle">'
+                         f"{number * step:g} s</text>")
+        for colour, values in lines.items():
+            path, drawing = "", False
+            for point, height in zip(self.timeline.points, values, strict=True):
+                if height is not None:
+                    path += f"{'L' if drawing else 'M'}{self.x(point.seconds):.1f} {y(height):.1f}h0"
+                drawing = height is not None
+            parts.append(f'<path d="{path}" fill="none" stroke="{colour}" stroke-width="1.6" stroke-linecap="round"/>')
+        return f'<svg viewBox="0 0 {WIDTH} {HEIGHT}" role=img aria-label="{label}">{"".join(parts)}</svg>'
+
+    def throughput(self) -> str:
+        values = [point.per_second for point in self.timeline.points]
+        highest = max([*values, 4])
+        step = round_step(highest, 4)
+        count = math.ceil(highest / step)
+        return self.chart("Throughput", {step * i: f"{step * i:,.0f}" for i in range(count + 1)},
+                          lambda value: value / (step * count), {"#1f5fbf": list(values)})
+
+    def latency(self) -> str:
+        points = self.timeline.points
+        ticks = {1.0: "1 ms", 10.0: "10 ms", 100.0: "100 ms", 1e3: "1 s", 1e4: "10 s", 1e5: "100 s"}
+        return self.chart("Latency", ticks, lambda value: math.log10(value) / 5,
+                          {"#8e3bb5": [point.p99_ms for point in points],
+                           "#1f5fbf": [point.p50_ms for point in points]})
+
+
+def anomalies(history: History, findings: Findings) -> str:
+    parts = ["<h2>Anomalies</h2>"] if findings.examples else []
+    for name, example in findings.examples.items():
+        parts.append(f"<h3>{escape(name.capitalize())}: {findings.counts[name]:,}</h3>"
+                     f"<p class=note>{escape(ANOMALIES[name])}</p><p>{escape(example.text)}</p>")
+        if example.steps:
+            parts.append(table([">Time", "Event"],
+                               [(f"{history.seconds(at):.3f}\xa0s", text) for at, text in example.steps]))
+    return "".join(parts)
+
+
+def write_gaps(history: History, timeline: Timeline) -> str:
+    def seconds(gaps: list[float], summary: Callable[[list[float]], float]) -> str:
+        return "" if not gaps else f"{summary(gaps):.2f} s" if summary(gaps) else f"< {MIN_GAP_NS / 1e9:g} s"
+
+    faults = [fault for fault in history.events("fault") if fault["confirmed"]]
+    alone, overlapping = collections.defaultdict(list), collections.defaultdict(list)
+    for fault in faults:
+        overlaps = any(other is not fault and other["began"] < fault["time"] and fault["began"] < other["time"]
+                       for other in history.events("fault"))
+        (overlapping if overlaps else alone)[fault["name"]].append(timeline.write_gap(fault["began"], fault["time"]))
+    return table(["Fault", ">Times alone", ">Median gap", ">Longest gap", ">Times overlapping", ">Longest gap"],
+                 [(name, len(alone[name]), seconds(alone[name], statistics.median), seconds(alone[name], max),
+                   len(overlapping[name]), seconds(overlapping[name], max)) for name in sorted({*alone, *overlapping})])
+
+
+def promises(guarantee: Guarantee) -> str:
+    names = {"no loss": guarantee.durable, "no duplicates": guarantee.unique, "order": guarantee.ordered,
+             "commits": guarantee.group}
+    return ", ".join(name for name, promised in names.items() if promised)
+
+
+def render(history: History, findings: Findings) -> str:
+    status, line = verdict(history, findings)
+    word, _, summary = line.partition(": ")
+    timeline = Timeline(history)
+    charts = Charts(history, timeline)
+    workloads = table(
+        ["Workload", "Guarantee", ">Acknowledged", ">Rejected", ">Unknown", ">Stored", ">Commits", ">Allowed losses",
+         ">Allowed duplicates"],
+        [(name, promises(history.topics[name]), counts.acknowledged, counts.failed, counts.unknown, counts.stored,
+          counts.commits, counts.allowed_losses, counts.allowed_duplicates)
+         for name, counts in findings.topics.items()])
+    skipped = [(event["name"], event["reason"]) for event in history.events("skipped")]
+    log = table([">Start", ">Length", "Fault", "Action", "Evidence"], [
+        (f"{history.seconds(fault['began']):.1f}\xa0s", f"{(fault['time'] - fault['began']) / 1e9:.1f}\xa0s",
+         fault["name"], fault["text"], ("" if fault["confirmed"] else "NOT CONFIRMED: ") + fault["evidence"])
+        for fault in charts.faults])
+    checked = table(["Anomaly", "Meaning", ">Found"],
+                    [(name, text, findings.counts[name]) for name, text in ANOMALIES.items()])
+    return f"""<!doctype html>
+<html lang=en><meta charset=utf-8><meta name=viewport content="width=device-width, initial-scale=1">
+<title>Barnabas chaos run: {escape(word.lower())}</title><style>{STYLE}</style>
+<header class="{'bad' if status else ''}"><h1>Barnabas chaos run: {escape(word.lower())}</h1>
+<p>{escape(summary)}</p></header>
+<p class=note>This command repeats the schedule of faults:</p><pre>{escape(history.run["command"])}</pre>
+{anomalies(history, findings)}
+{"<h2>Skipped</h2>" + table(["Fault or workload", "Reason"], skipped) if skipped else ""}
+<h2>Throughput</h2><p class=note>Records acknowledged per second with acks=all. Orange marks the faults.</p>
+{charts.fault_lanes()}{charts.throughput()}
+<h2>Latency</h2><p class=note>From send to acknowledgement: median in blue, 99th percentile in purple.</p>
+{charts.latency()}
+<h2>Write gaps by fault</h2>
+<p class=note>The longest time that one partition acknowledged no acks=all record, including the time that the fault
+was held.</p>{write_gaps(history, timeline)}
+<h2>Workloads</h2>{workloads}<p class=note>Acknowledged admin operations: {findings.metadata_changes:,}.</p>
+<h2>Checks</h2>{checked}
+<h2>Faults</h2>{log}
+</html>
+"""

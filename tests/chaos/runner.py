@@ -1,0 +1,177 @@
+"""One run: starts the cluster and the clients, injects faults, and records the end state."""
+
+import contextlib
+import dataclasses
+import random
+import time
+from pathlib import Path
+
+import final_state
+import history
+import schedule
+from clients import Clients
+from confluent_kafka import KafkaException
+from faults import Effect, Fault
+from host import CannotRun
+from kafka_clients import Context
+from testbed import NODES_PER_ROLE, RECOVERY_SECONDS, NoTarget, Stuck, Testbed
+from workloads import Workload
+
+TOPIC_CONFIGS = {"min.insync.replicas": "2", "segment.bytes": str(1 << 20), "file.delete.delay.ms": "1000"}
+DISK_BASE_BYTES = 1 << 30
+DISK_BYTES_PER_RECORD = 600
+
+
+@dataclasses.dataclass(frozen=True)
+class Plan:
+    seconds: float
+    seed: int
+    faults: list[Fault]
+    workloads: list[Workload]
+    rate: int
+    topic_configs: dict[str, str]
+    command: str
+
+
+class Runner:
+    def __init__(self, plan: Plan, directory: Path, binaries: Path, cleanup: contextlib.ExitStack) -> None:
+        self.plan = plan
+        self.bed = Testbed(directory, binaries, cleanup)
+        self.bed.history.mkdir()
+        self.bed.record("start")
+        self.began = time.monotonic()
+        records = plan.seconds * plan.rate * len(plan.workloads)
+        self.bed.prepare({fault.needs for fault in plan.faults} - {""},
+                         DISK_BASE_BYTES + int(records * DISK_BYTES_PER_RECORD))
+        self.clients = Clients(self.bed)
+        self.bed.on_poll = self.clients.note_exits
+        self.faults = [fault for fault in plan.faults if self.can_inject(fault)]
+        self.workloads = [workload for workload in plan.workloads if self.can_start(workload)]
+        if not self.faults or not self.workloads:
+            raise CannotRun(f"every chosen {'workload' if self.faults else 'fault'} was skipped")
+
+    def say(self, text: str) -> None:
+        print(f"{time.monotonic() - self.began:6.1f} s {self.clients.acknowledged:>10,} acked  {text}", flush=True)
+
+    def skip(self, name: str, reason: object) -> bool:
+        self.bed.record("skipped", name=name, reason=str(reason))
+        self.say(f"skipped {name}: {reason}")
+        return False
+
+    def can_inject(self, fault: Fault) -> bool:
+        if fault.needs in self.bed.unavailable:
+            return self.skip(fault.name, self.bed.unavailable[fault.needs])
+        try:
+            if fault.probe:
+                fault.probe(self.bed)
+        except (CannotRun, OSError) as error:
+            return self.skip(fault.name, error)
+        return True
+
+    def can_start(self, workload: Workload) -> bool:
+        try:
+            if workload.program:
+                workload.program()
+        except CannotRun as error:
+            return self.skip(workload.name, error)
+        return True
+
+    def run(self) -> None:
+        bed = self.bed
+        self.start()
+        deadline = time.monotonic() + self.plan.seconds
+        try:
+            for injections in schedule.rounds(self.plan.seed, self.faults):
+                self.run_round(injections)
+                if time.monotonic() >= deadline:
+                    break
+        except Stuck as stuck:
+            self.record_stuck(stuck)
+        bed.record("healed")
+        healed = time.monotonic_ns()
+        self.say("waiting for every workload to make progress")
+        bed.poll_until(lambda: self.clients.progressed(healed), RECOVERY_SECONDS, every=0.2)
+        self.clients.stop()
+        self.record_end_state()
+
+    def record_stuck(self, stuck: Stuck) -> None:
+        self.say(stuck.args[0])
+        self.bed.record("stuck", text=stuck.args[0], detail=stuck.args[1])
+
+    def start(self) -> None:
+        bed = self.bed
+        self.say(f"starting {NODES_PER_ROLE} controllers and {NODES_PER_ROLE} brokers in {bed.path}")
+        bed.topics = {workload.name: workload.guarantee for workload in self.workloads if workload.guarantee}
+        history.write_run(bed.history, bed.topics, command=self.plan.command)
+        try:
+            bed.wait_healthy()
+        except Stuck as stuck:
+            raise CannotRun(": ".join(stuck.args)) from None
+        for workload in self.workloads:
+            if workload.guarantee:
+                configs = TOPIC_CONFIGS | workload.topic_configs | self.plan.topic_configs
+                ran = bed.barnabas("topic", "create", workload.name, "-p", workload.guarantee.partitions,
+                                   "-r", NODES_PER_ROLE, *(f"-c{key}={value}" for key, value in configs.items()),
+                                   check=False)
+                if ran.returncode != 0:
+                    raise CannotRun(ran.stderr.strip())
+            self.clients.start(workload, self.plan.rate)
+        if not bed.poll_until(lambda: self.clients.progressed(0), RECOVERY_SECONDS, every=0.2):
+            raise CannotRun("the workloads made no progress before the first fault")
+        self.say("running " + ", ".join(workload.name for workload in self.workloads))
+
+    def run_round(self, injections: list[schedule.Injection]) -> None:
+        bed = self.bed
+        if any(injection.fault.removes_copy for injection in injections):
+            bed.wait_healthy()  # a replica may have left the ISR since the last round
+        bed.find_roles()
+        active = []
+        for injection in injections:
+            name, began = injection.fault.name, time.monotonic_ns()
+            try:
+                steps = injection.fault.run(bed, random.Random(injection.seed))
+                text = next(steps)
+            except NoTarget as reason:
+                self.say(f"{name}: not injected: {reason}")
+            else:
+                self.say(f"{name}: {text}")
+                active.append((injection, steps, {"name": name, "text": text, "began": began}))
+            bed.pass_time(injection.seconds_after_injecting)
+        for injection, steps, fields in reversed(active):
+            effect = Effect(False, "it could not be healed")
+            try:
+                result = next(steps)
+                assert isinstance(result, Effect)
+                effect = result
+            finally:
+                bed.record("fault", **fields, **effect._asdict())
+            self.clients.follow_history()
+            self.say(f"{injection.fault.name}: healed ({'' if effect.confirmed else 'NOT CONFIRMED: '}"
+                     f"{effect.evidence})")
+            bed.pass_time(injection.seconds_after_healing)
+        healed = time.monotonic_ns()
+        bed.wait_healthy()
+        if not bed.poll_until(lambda: self.clients.progressed(healed, writes_only=True), RECOVERY_SECONDS, every=0.2):
+            raise Stuck(f"a producer got no acknowledgement for {RECOVERY_SECONDS} s from a healthy cluster",
+                        "see the clients' logs")
+
+    def record_end_state(self) -> None:
+        bed = self.bed
+        self.say("reading every record and every replica")
+        for topic in bed.topics:
+            final_state.read_topic(bed, topic)
+        try:
+            if not history.History(bed.history).events("stuck"):
+                bed.wait_healthy()
+            for workload in self.workloads:
+                if workload.finish:
+                    workload.finish(Context(bed.history, bed.bootstrap, workload.name, history.Guarantee()))
+        except KafkaException as error:
+            self.record_stuck(Stuck("the end state could not be read", str(error)))
+        except Stuck as stuck:
+            self.record_stuck(stuck)
+        for role in ("broker", "controller"):
+            bed.stop_nodes(bed.of(role))
+        if not history.History(bed.history).events("stuck"):  # otherwise a replica may simply be behind
+            for topic in bed.topics:
+                final_state.read_replicas(bed, topic)

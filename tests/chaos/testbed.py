@@ -1,0 +1,280 @@
+"""The cluster under test: the end-to-end harness's cluster, plus namespaces, loop devices and exit statuses."""
+
+import contextlib
+import json
+import os
+import random
+import signal
+import struct
+import subprocess
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import harness  # also puts deploy/cluster on the path
+import history
+import processes
+import wire
+from cluster import DAEMONS, Cluster, Node
+from disk import Disk
+from host import DIES_WITH_SUITE, CannotRun, Namespaces, run
+from network import CLIENTS, Network
+
+NODES_PER_ROLE = 3
+RECOVERY_SECONDS = 90
+STOP_SECONDS = 30
+POLL_SECONDS = 0.05
+LOG_TAIL_BYTES = 3000
+FIND_COORDINATOR = 10
+
+
+class NoTarget(Exception):
+    """An overlapping fault has already stopped every suitable node."""
+
+
+class Stuck(Exception):
+    """The cluster did not recover. The arguments are a sentence and details."""
+
+
+def log_tail(path: str | Path) -> str:
+    with open(path, "rb") as file:
+        file.seek(max(0, file.seek(0, os.SEEK_END) - LOG_TAIL_BYTES))
+        return file.read().decode(errors="replace")
+
+
+class Server(Node):
+    """A node whose exit status is kept."""
+
+    def __init__(self, role: str, number: int, port: int) -> None:
+        super().__init__(role, number, port)
+        self.address = "127.0.0.1"
+        self.prefix: list[str] = []  # enters its network namespace
+        self.environment: dict[str, str] = {}
+        self.disk: Disk | None = None
+        self.child: subprocess.Popen[bytes] | None = None
+        self.terminating = False  # it was sent SIGTERM, so status 0 is expected
+        self.may_exit = False  # a fault justifies an exit with an error status
+        self.held_down = False  # a fault prevents a restart
+
+    def state(self) -> str:
+        if self.child is None or self.child.poll() is not None:
+            return "stopped"
+        return str(processes.state(self.child.pid, processes.started(self.child.pid)))
+
+
+class Testbed(harness.Barnabas):
+    def __init__(self, directory: Path, binaries: Path, cleanup: contextlib.ExitStack) -> None:
+        Cluster.__init__(self, directory)
+        self.path, self.bin, self.cleanup = directory, str(binaries), cleanup
+        self.history = directory / "history"
+        self.settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,
+                         "auto.create.topics.enable": "false", "offsets.topic.num.partitions": 6,
+                         "group.initial.rebalance.delay.ms": 0, "log.cleaner.backoff.ms": 1000}
+        self.controller_settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,
+                                    "metadata.log.max.record.bytes.between.snapshots": 65536}
+        self.network: Network | None = None
+        self.unavailable: dict[str, str] = {}  # why "network", "disk" or "clock" faults cannot be injected
+        self.topics: dict[str, history.Guarantee] = {}
+        self.leaders: dict[tuple[str, int], int] = {}
+        self.roles: dict[str, list[Server]] = {}
+        self.on_poll: Callable[[], None] = lambda: None
+        (directory / "log").mkdir()
+        first = harness.free_ports(2 * NODES_PER_ROLE)
+        self.nodes: list[Server] = [
+            Server(role, number + 1, first + index * NODES_PER_ROLE + number)
+            for index, role in enumerate(("controller", "broker")) for number in range(NODES_PER_ROLE)]
+
+    def prepare(self, needs: set[str], disk_bytes: int) -> None:
+        """Sets up what the chosen faults need, and notes what this machine lacks."""
+        try:
+            namespaces = Namespaces()
+        except PermissionError as error:
+            self.unavailable = {"network": str(error), "disk": str(error)}
+        steps = {"network": lambda: self.prepare_network(namespaces), "clock": self.prepare_clocks,
+                 "disk": lambda: self.prepare_disks(namespaces, disk_bytes)}
+        for need in sorted(needs - self.unavailable.keys()):
+            try:
+                steps[need]()
+            except (CannotRun, OSError) as error:
+                self.unavailable[need] = str(error)
+        self.cleanup.callback(self.kill_nodes, self.nodes)  # runs before the unmounts
+
+    def prepare_network(self, namespaces: Namespaces) -> None:
+        self.network = Network(namespaces, self.path, self.cleanup)
+        self.network.restore(self.network.drop([([CLIENTS], [CLIENTS])], percent=50))  # probes nftables
+        links = [self.network.add(node.name, number) for number, node in enumerate(self.nodes)]
+        for node, link in zip(self.nodes, links, strict=True):
+            node.address, node.prefix = link
+
+    def prepare_disks(self, namespaces: Namespaces, size: int) -> None:
+        for node in self.nodes:
+            node.disk = Disk(namespaces, self.path / node.name, size)
+            self.cleanup.callback(node.disk.unmount)
+
+    def prepare_clocks(self) -> None:
+        library = self.path / "clock_shift.so"
+        run("cc", "-O2", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("clock_shift.c"))
+        for node in self.nodes:
+            clock = self.path / f"{node.name}.clock"
+            clock.write_bytes(bytes(16))
+            node.environment = {"LD_PRELOAD": str(library), "CHAOS_CLOCK": str(clock)}
+
+    def record(self, kind: str, **fields: Any) -> None:
+        history.add_event(self.history, "suite", kind, **fields)
+
+    # ---- addresses
+
+    @property
+    def bootstrap(self) -> str:
+        return ",".join(f"{node.address}:{node.port}" for node in self.of("broker"))
+
+    @property
+    def controllers(self) -> str:
+        return ",".join(f"{node.address}:{node.port}" for node in self.of("controller"))
+
+    def properties_of(self, node: Server) -> dict[str, Any]:
+        lines: dict[str, Any] = super().properties_of(node)
+        lines["controller.quorum.voters"] = ",".join(f"{voter.number}@{voter.address}:{voter.port}"
+                                                     for voter in self.of("controller"))
+        lines["metrics.address"] = f"{node.address}:0"
+        if node.role == "broker":
+            lines["listeners"] = f"PLAINTEXT://{node.address}:{node.port}"
+        return lines
+
+    # ---- processes
+
+    def start_nodes(self, nodes: list[Server]) -> None:
+        """Starts those that are stopped and may run."""
+        self.note_exits()
+        for node in nodes:
+            if node.child or node.held_down:
+                continue
+            properties = self.path / f"{node.name}.properties"
+            properties.write_text("".join(f"{key}={value}\n" for key, value in self.properties_of(node).items()),
+                                  encoding="utf-8")
+            (self.path / node.name).mkdir(exist_ok=True)
+            # A copy of the log goes outside the data directory, where it survives disk faults.
+            environment = {key: value for key, value in os.environ.items() if not key.startswith("KAFKA_")}
+            environment |= {"GLOG_alsologtostderr": "1", **node.environment}
+            with open(self.output_of(node), "ab") as output:
+                node.child = subprocess.Popen(
+                    [*node.prefix, *DIES_WITH_SUITE, *self.tool(DAEMONS[node.role], "--config", properties)],
+                    stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=environment, start_new_session=True)
+            node.terminating = False
+
+    def kill_nodes(self, nodes: list[Server]) -> list[Server]:
+        """Returns those that died of the SIGKILL."""
+        self.note_exits()
+        children = [(node, node.child) for node in nodes if node.child]
+        for _, child in children:
+            child.kill()
+        killed = [node for node, child in children if child.wait(STOP_SECONDS) == -signal.SIGKILL]
+        for node in killed:
+            node.child = None
+        self.note_exits()
+        return killed
+
+    def terminate(self, node: Server) -> None:
+        if node.child:
+            node.terminating = True
+            node.child.terminate()
+
+    def stop_nodes(self, nodes: list[Server], seconds: float = STOP_SECONDS) -> bool:
+        """Sends SIGTERM, and SIGKILL after `seconds`. Returns whether SIGTERM was enough."""
+        for node in nodes:
+            if not node.terminating:
+                self.terminate(node)
+        self.poll_until(lambda: not any(node.child for node in nodes), seconds)
+        return not self.kill_nodes(nodes)
+
+    def note_exits(self) -> None:
+        for node in self.nodes:
+            if node.child and (status := node.child.poll()) is not None:
+                node.child = None
+                expected = node.terminating and status in (0, -signal.SIGTERM) or node.may_exit and status > 0
+                self.record("exit", process=node.name, status=status, expected=expected,
+                            log="" if expected else log_tail(self.output_of(node)))
+
+    def poll_until(self, condition: Callable[[], object], seconds: float, every: float = POLL_SECONDS) -> bool:
+        deadline = time.monotonic() + seconds
+        while True:
+            self.note_exits()
+            self.on_poll()
+            if condition():
+                return True
+            if time.monotonic() >= deadline:
+                return False
+            time.sleep(every)
+
+    def pass_time(self, seconds: float) -> None:
+        self.poll_until(lambda: False, seconds)
+
+    # ---- the cluster's state
+
+    def query(self, *words: object) -> dict[str, Any]:
+        """The JSON output of a `barnabas` command, which has the key "error" if the command failed."""
+        ran = self.barnabas(*words, "--format", "json", "--timeout", "5s", check=False)
+        try:
+            return dict(json.loads(ran.stdout))
+        except ValueError:
+            return {"error": ran.stderr.strip()}
+
+    def voters(self) -> list[dict[str, Any]]:
+        return list(self.query("quorum", "status").get("voters", []))
+
+    def wait_healthy(self) -> None:
+        """Waits until all nodes run, all replicas are in sync, and all voters have caught up."""
+        status: dict[str, Any] = {}
+
+        def healthy() -> bool:
+            nonlocal status
+            status = self.query("status")
+            voters = (status.get("quorum") or {}).get("voters", [])
+            return (status.get("verdict") == "healthy" and len(voters) == NODES_PER_ROLE
+                    and len(status["cluster"]["brokers"]) == NODES_PER_ROLE
+                    and all(int(voter["lag"]) == 0 for voter in voters) and all(map(self.serves, self.nodes)))
+
+        self.start_nodes(self.nodes)
+        # A node that exits is reported, and started once more, so that the run can go on.
+        for _ in range(2):
+            if not self.poll_until(lambda: not all(node.child for node in self.nodes) or healthy(),
+                                   RECOVERY_SECONDS, every=0.2):
+                break
+            if all(node.child for node in self.nodes):
+                return
+            self.start_nodes(self.nodes)
+        stopped = [f"{node.name}: {self.last_words(node)}" for node in self.nodes if not self.serves(node)]
+        raise Stuck("the cluster did not become healthy",
+                    "\n".join([json.dumps(status.get("reasons", status)), *stopped]))
+
+    def serves(self, node: Server) -> bool:
+        return bool(self.metrics_of(node) and self.ready(node))
+
+    def find_roles(self) -> None:
+        """Notes the leaders, the coordinators and the active controller, while the cluster can still tell."""
+        for topic in self.query("topic", "describe", *self.topics).get("topics", []) if self.topics else []:
+            self.leaders |= {(topic["name"], part["index"]): part["leader"] for part in topic["partitions"]}
+        groups = [topic for topic, guarantee in self.topics.items() if guarantee.group]
+        numbers = {"leader": self.leaders.values() or range(1, NODES_PER_ROLE + 1),
+                   "coordinator": [self.coordinator(group) for group in groups or ["group"]],
+                   "controller": [self.query("quorum", "status").get("leader")]}
+        self.roles = {role: [node for node in self.of("controller" if role == "controller" else "broker")
+                             if node.number in found] for role, found in numbers.items()}
+        self.roles["node"] = self.nodes
+
+    def coordinator(self, group: str) -> int:
+        broker = self.of("broker")[0]
+        with contextlib.suppress(OSError), wire.Connection(broker.port, broker.address) as connection:
+            if response := connection.ask(wire.header(FIND_COORDINATOR, 0) + wire.string(group)):
+                return int(struct.unpack_from(">ihi", response)[2])
+        return -1
+
+    def pick(self, rng: random.Random, *roles: str) -> Server:
+        """A running node with one of the roles: leader, coordinator, controller (the active one) or node."""
+        role = rng.choice(roles)
+        running = [node for node in self.roles[role] if node.child and not node.terminating and not node.may_exit
+                   and node.state() == "running"]
+        if not running:
+            raise NoTarget(f"no {role} is running")
+        return rng.choice(running)

@@ -1,0 +1,25 @@
+"""Workloads. Each module of this package defines one as WORKLOAD, and is found automatically."""
+
+import dataclasses
+import importlib
+import pkgutil
+from collections.abc import Callable, Sequence
+
+from history import Guarantee
+from kafka_clients import Context
+
+
+@dataclasses.dataclass(frozen=True)
+class Workload:
+    name: str  # also the name of its topic and of its group
+    guarantee: Guarantee | None  # None: it has no topic
+    tasks: Sequence[Callable[[Context], None]] = ()  # threads of one client process; they run until told to stop
+    # Instead of tasks: a program that runs until its stdin closes. Raises CannotRun if it is not installed.
+    program: Callable[[], list[str]] | None = None
+    topic_configs: dict[str, str] = dataclasses.field(default_factory=dict)
+    finish: Callable[[Context], None] | None = None  # records the end state, once the clients have stopped
+
+
+def load() -> dict[str, Workload]:
+    modules = [importlib.import_module(f"{__name__}.{module.name}") for module in pkgutil.iter_modules(__path__)]
+    return {module.WORKLOAD.name: module.WORKLOAD for module in modules}

@@ -1,0 +1,84 @@
+"""A consumer group that commits offsets. One member leaves and rejoins, and an observer fetches the offsets."""
+
+import math
+import time
+
+import history
+from confluent_kafka import Consumer, KafkaException, TopicPartition
+from kafka_clients import Context, produce, record_read
+
+from workloads import Workload
+
+COMMIT_SECONDS = 0.2
+MEMBERSHIP_SECONDS = 15
+
+
+def commit(context: Context, writer: history.Writer, consumer: Consumer, offsets: dict[int, int]) -> None:
+    began = time.monotonic_ns()
+    for partition, offset in offsets.items():
+        writer.add(history.COMMIT_SENT, partition, began, offset)
+    writer.flush()
+    try:
+        results = consumer.commit(offsets=[TopicPartition(context.topic, *item) for item in offsets.items()],
+                                  asynchronous=False)
+    except KafkaException:
+        return  # the outcome is unknown
+    for result in results:
+        if not result.error:
+            writer.add(history.COMMIT_ACKED, result.partition, began, offsets[result.partition])
+    writer.flush()
+
+
+def consume(context: Context, writer: history.Writer, seconds: float) -> None:
+    consumer = context.consumer(**{"group.id": context.topic, "session.timeout.ms": 6000,
+                                   "heartbeat.interval.ms": 500})
+    offsets: dict[int, int] = {}
+
+    def rebalanced(_: Consumer, partitions: list[TopicPartition]) -> None:
+        offsets.clear()
+        for assigned in partitions:
+            writer.add(history.ASSIGN, assigned.partition)
+
+    consumer.subscribe([context.topic], on_assign=rebalanced, on_revoke=rebalanced)
+    began = committed = time.monotonic()
+    while not context.stopping.is_set() and time.monotonic() < began + seconds:
+        message = consumer.poll(0.1)
+        if record_read(context, writer, message):
+            offsets[message.partition()] = message.offset() + 1
+        if offsets and time.monotonic() > committed + COMMIT_SECONDS:
+            commit(context, writer, consumer, offsets)
+            offsets.clear()
+            committed = time.monotonic()
+    writer.flush()
+    consumer.close()
+
+
+def member(context: Context, name: str, seconds: float) -> None:
+    with context.writer(name) as writer:
+        while not context.stopping.is_set():
+            consume(context, writer, seconds)
+
+
+def observe(context: Context) -> None:
+    consumer = context.consumer(**{"group.id": context.topic})
+    partitions = [TopicPartition(context.topic, number) for number in range(context.guarantee.partitions)]
+    with context.writer("observer") as writer:
+        while not context.stopping.wait(COMMIT_SECONDS / 2):
+            began = time.monotonic_ns()
+            try:
+                results = consumer.committed(partitions, timeout=2)
+            except KafkaException:
+                continue
+            for result in results:
+                if not result.error:
+                    writer.add(history.COMMIT_READ, result.partition, began, max(result.offset, -1))
+            writer.flush()
+    consumer.close()
+
+
+WORKLOAD = Workload("group", history.Guarantee(group=True), [
+    lambda context: produce(context, {"enable.idempotence": True}),
+    lambda context: member(context, "member-1", math.inf),
+    lambda context: member(context, "member-2", MEMBERSHIP_SECONDS),
+    observe,
+])
