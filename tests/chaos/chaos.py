@@ -10,6 +10,7 @@ import random
 import shlex
 import shutil
 import signal
+import subprocess
 import sys
 import tempfile
 import textwrap
@@ -17,6 +18,7 @@ import traceback
 from pathlib import Path
 from typing import NoReturn, TypeVar
 
+import build
 import checks
 import faults
 import harness
@@ -87,9 +89,7 @@ def make_plan(options: argparse.Namespace) -> Plan:
 
 
 def build_binaries(directory: Path) -> Path:
-    import build  # from deploy/cluster, which harness puts on the path
-
-    if os.spawnl(os.P_WAIT, f"{harness.ROOT}/deploy/install_deps.sh", "install_deps.sh", "--no-lint") != 0:
+    if subprocess.run([f"{harness.ROOT}/deploy/install_deps.sh", "--no-lint"]).returncode != 0:
         raise CannotRun("deploy/install_deps.sh failed")
     build.build(harness.Cluster(directory), "opt")
     return directory / "bin"

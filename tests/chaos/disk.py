@@ -1,24 +1,24 @@
 """A node's data directory as an ext4 file system on a loop device, mounted in the suite's namespace."""
 
+import contextlib
 import fcntl
 import os
 import struct
-import time
 from pathlib import Path
 
-from host import CannotRun, Namespaces, run
+from host import CannotRun, Namespaces, run, unmount
 
 EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
-UNMOUNT_SECONDS = 20
 
 
 class Disk:
-    def __init__(self, _: Namespaces, path: Path, size: int) -> None:
+    def __init__(self, _: Namespaces, path: Path, size: int, cleanup: contextlib.ExitStack) -> None:
         self.path, self.image = path, path.with_suffix(".ext4")
         path.mkdir(exist_ok=True)
         with open(self.image, "wb") as file:
             file.truncate(size)  # sparse
         run("mkfs.ext4", "-q", "-m", 0, "-E", "lazy_itable_init=1,lazy_journal_init=1", self.image)
+        cleanup.callback(unmount, path)
         self.mount()
         (path / "lost+found").rmdir()
 
@@ -26,19 +26,9 @@ class Disk:
         """The kernel frees the loop device on unmount, or when the namespace's last process exits."""
         run("mount", "-o", "loop,noinit_itable", self.image, self.path)
 
-    def unmount(self) -> None:
-        deadline = time.monotonic() + UNMOUNT_SECONDS
-        while str(self.path) in run("findmnt", "--list", "--noheadings", "--output", "TARGET").split("\n"):
-            try:
-                run("umount", self.path)
-            except CannotRun:  # io_uring closes a dead process's files a little later
-                if time.monotonic() > deadline:
-                    raise
-                time.sleep(0.05)
-
     def remount(self) -> None:
         """Discards this file system's cached pages and replays its journal."""
-        self.unmount()
+        unmount(self.path)
         self.mount()
 
     def open(self) -> int:

@@ -37,7 +37,7 @@ BATCH = 11  # a batch on a broker's disk. value: its checksum. offset: its base 
 CORRUPT = -2
 # Client names with a special meaning. A probe reads only a part of a partition.
 FINAL, REPLICA, PROBE = "final", "replica-", "probe-"
-READ_BYTES = OPERATION.size << 15
+READ_BYTES = OPERATION.size << 11
 
 
 def value_of(producer: int, sequence: int) -> int:

@@ -3,9 +3,12 @@
 import ctypes
 import os
 import subprocess
+import time
+from pathlib import Path
 
 CLONE_NEWNS, CLONE_NEWNET = 0x00020000, 0x40000000
 COMMAND_SECONDS = 60
+UNMOUNT_SECONDS = 20
 # The kernel kills such a child when the suite dies, even by SIGKILL. Start it from the main thread.
 DIES_WITH_SUITE = ["setpriv", "--pdeathsig", "KILL"]
 
@@ -25,6 +28,18 @@ def run(*words: object, stdin: str = "") -> str:
     if ran.returncode != 0:
         raise CannotRun(f"{' '.join(command)}: {ran.stderr.strip()}")
     return ran.stdout
+
+
+def unmount(path: Path) -> None:
+    """Does nothing if the path is not a mount point."""
+    deadline = time.monotonic() + UNMOUNT_SECONDS
+    while subprocess.run(["findmnt", "--mountpoint", path], capture_output=True).returncode == 0:
+        try:
+            run("umount", path)
+        except CannotRun:  # io_uring closes a dead process's files a little later
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(0.05)
 
 
 class Namespaces:

@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterable
 from pathlib import Path
 
-from host import Namespaces, run
+from host import Namespaces, run, unmount
 
 CLIENTS = "10.77.0.1"
 
@@ -34,10 +34,10 @@ class Network:
         handle, address = self.directory / f"{name}.netns", f"10.77.0.{10 + number}"
         handle.touch()
         self.cleanup.callback(handle.unlink)
+        self.cleanup.callback(unmount, handle)
         run("unshare", f"--net={handle}", "true")
-        self.cleanup.callback(run, "umount", handle)
-        run("ip", "-batch", "-", stdin=f"link add name {name} type veth peer name eth0 netns {handle}\n"
-            f"link set {name} up\nroute add {address}/32 dev {name} src {CLIENTS}\n")
+        run("ip", "link", "add", "name", name, "type", "veth", "peer", "name", "eth0", "netns", handle)
+        run("ip", "-batch", "-", stdin=f"link set {name} up\nroute add {address}/32 dev {name} src {CLIENTS}\n")
         prefix = ["nsenter", f"--net={handle}"]
         run(*prefix, "ip", "-batch", "-", stdin=f"link set lo up\naddress add {address}/32 dev eth0\n"
             f"link set eth0 up\nroute add default via {CLIENTS} dev eth0 onlink\n")

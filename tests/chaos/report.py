@@ -76,7 +76,7 @@ class Charts:
         parts, ends = [], []
         for fault in self.faults:
             left, right = (self.x(self.history.seconds(fault[key])) for key in ("began", "time"))
-            label = fault["name"] if len(self.faults) <= 50 else ""
+            label = fault["name"] if len(self.faults) <= 60 else ""
             at = min(left, WIDTH - 7 * len(label))
             lane = next((number for number, end in enumerate(ends) if end <= at), len(ends))
             ends[lane:lane + 1] = [max(right, at + 7 * len(label))]

@@ -132,7 +132,7 @@ class Runner:
                 steps = injection.fault.run(bed, random.Random(injection.seed))
                 text = next(steps)
             except NoTarget as reason:
-                self.say(f"{name}: not injected: {reason}")
+                self.skip(name, reason)
             else:
                 self.say(f"{name}: {text}")
                 active.append((injection, steps, {"name": name, "text": text, "began": began}))
@@ -163,6 +163,8 @@ class Runner:
         try:
             if not history.History(bed.history).events("stuck"):
                 bed.wait_healthy()
+                if not bed.poll_until(bed.metadata_is_current, RECOVERY_SECONDS, every=0.2):
+                    raise Stuck("a broker did not apply the latest metadata", str(bed.query("status")))
             for workload in self.workloads:
                 if workload.finish:
                     workload.finish(Context(bed.history, bed.bootstrap, workload.name, history.Guarantee()))

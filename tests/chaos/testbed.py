@@ -25,7 +25,7 @@ NODES_PER_ROLE = 3
 RECOVERY_SECONDS = 90
 STOP_SECONDS = 30
 POLL_SECONDS = 0.05
-LOG_TAIL_BYTES = 3000
+LOG_TAIL_BYTES, LOG_TAIL_LINES = 4000, 15
 FIND_COORDINATOR = 10
 
 
@@ -40,7 +40,7 @@ class Stuck(Exception):
 def log_tail(path: str | Path) -> str:
     with open(path, "rb") as file:
         file.seek(max(0, file.seek(0, os.SEEK_END) - LOG_TAIL_BYTES))
-        return file.read().decode(errors="replace")
+        return "\n".join(file.read().decode(errors="replace").splitlines()[-LOG_TAIL_LINES:])
 
 
 class Server(Node):
@@ -55,12 +55,16 @@ class Server(Node):
         self.child: subprocess.Popen[bytes] | None = None
         self.terminating = False  # it was sent SIGTERM, so status 0 is expected
         self.may_exit = False  # a fault justifies an exit with an error status
+        self.stop_may_fail = False  # a fault justifies an error status, but only after SIGTERM
         self.held_down = False  # a fault prevents a restart
 
     def state(self) -> str:
         if self.child is None or self.child.poll() is not None:
             return "stopped"
         return str(processes.state(self.child.pid, processes.started(self.child.pid)))
+
+    def is_available(self) -> bool:
+        return self.state() == "running" and not self.terminating and not self.may_exit
 
 
 class Testbed(harness.Barnabas):
@@ -109,8 +113,7 @@ class Testbed(harness.Barnabas):
 
     def prepare_disks(self, namespaces: Namespaces, size: int) -> None:
         for node in self.nodes:
-            node.disk = Disk(namespaces, self.path / node.name, size)
-            self.cleanup.callback(node.disk.unmount)
+            node.disk = Disk(namespaces, self.path / node.name, size, self.cleanup)
 
     def prepare_clocks(self) -> None:
         library = self.path / "clock_shift.so"
@@ -139,7 +142,7 @@ class Testbed(harness.Barnabas):
                                                      for voter in self.of("controller"))
         lines["metrics.address"] = f"{node.address}:0"
         if node.role == "broker":
-            lines["listeners"] = f"PLAINTEXT://{node.address}:{node.port}"
+            lines["listeners"] = lines["advertised.listeners"] = f"PLAINTEXT://{node.address}:{node.port}"
         return lines
 
     # ---- processes
@@ -192,7 +195,10 @@ class Testbed(harness.Barnabas):
         for node in self.nodes:
             if node.child and (status := node.child.poll()) is not None:
                 node.child = None
-                expected = node.terminating and status in (0, -signal.SIGTERM) or node.may_exit and status > 0
+                if status > 0:
+                    expected = node.may_exit or node.terminating and node.stop_may_fail
+                else:  # a node that has just started has no signal handler yet
+                    expected = node.terminating and status in (0, -signal.SIGTERM)
                 self.record("exit", process=node.name, status=status, expected=expected,
                             log="" if expected else log_tail(self.output_of(node)))
 
@@ -212,9 +218,9 @@ class Testbed(harness.Barnabas):
 
     # ---- the cluster's state
 
-    def query(self, *words: object) -> dict[str, Any]:
+    def query(self, *words: object, seconds: int = 5) -> dict[str, Any]:
         """The JSON output of a `barnabas` command, which has the key "error" if the command failed."""
-        ran = self.barnabas(*words, "--format", "json", "--timeout", "5s", check=False)
+        ran = self.barnabas(*words, "--format", "json", "--timeout", f"{seconds}s", check=False)
         try:
             return dict(json.loads(ran.stdout))
         except ValueError:
@@ -248,6 +254,11 @@ class Testbed(harness.Barnabas):
         raise Stuck("the cluster did not become healthy",
                     "\n".join([json.dumps(status.get("reasons", status)), *stopped]))
 
+    def metadata_is_current(self) -> bool:
+        """Whether every broker has applied every metadata change."""
+        state = self.query("status").get("cluster")
+        return bool(state and all(int(broker["metadata_index"]) >= int(state["index"]) for broker in state["brokers"]))
+
     def serves(self, node: Server) -> bool:
         return bool(self.metrics_of(node) and self.ready(node))
 
@@ -261,7 +272,6 @@ class Testbed(harness.Barnabas):
                    "controller": [self.query("quorum", "status").get("leader")]}
         self.roles = {role: [node for node in self.of("controller" if role == "controller" else "broker")
                              if node.number in found] for role, found in numbers.items()}
-        self.roles["node"] = self.nodes
 
     def coordinator(self, group: str) -> int:
         broker = self.of("broker")[0]
@@ -271,10 +281,12 @@ class Testbed(harness.Barnabas):
         return -1
 
     def pick(self, rng: random.Random, *roles: str) -> Server:
-        """A running node with one of the roles: leader, coordinator, controller (the active one) or node."""
-        role = rng.choice(roles)
-        running = [node for node in self.roles[role] if node.child and not node.terminating and not node.may_exit
-                   and node.state() == "running"]
-        if not running:
-            raise NoTarget(f"no {role} is running")
-        return rng.choice(running)
+        """A running node with one of the roles: leader, coordinator or controller (the active one)."""
+        order, position = rng.sample(roles, len(roles)), rng.random()
+        for role in order:
+            if role == "controller" and not any(node.is_available() for node in self.roles[role]):
+                elected = self.query("quorum", "status", seconds=2).get("leader")
+                self.roles[role] = [node for node in self.of("controller") if node.number == elected]
+            if available := [node for node in self.roles[role] if node.is_available()]:
+                return available[int(position * len(available))]
+        raise NoTarget(f"other faults have left no {' or '.join(roles)} running")

@@ -25,9 +25,11 @@ def add_operations(history: History, findings: Findings) -> None:
                     example.steps.append((at, f"{client} {phrase}"))
         if example.steps:
             first = min(example.steps)[0]
+            # A record can be lost in a fault that comes after all of its operations.
+            latest = first + RECENT_NS if example.values else max(example.steps)[0]
             faults = [fault for fault in history.events("fault")
-                      if fault["time"] >= first - RECENT_NS and fault["began"] <= first + RECENT_NS]
-            faults.sort(key=lambda fault: abs(fault["began"] - first))
+                      if fault["time"] >= first - RECENT_NS and fault["began"] <= latest]
+            faults.sort(key=lambda fault: max(fault["began"] - first, first - fault["time"]))
             example.steps += [(fault["began"], f"fault {fault['name']}: {fault['text']}")
                               for fault in faults[:MAX_FAULTS]]
         example.steps.sort()

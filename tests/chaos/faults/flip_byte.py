@@ -52,6 +52,7 @@ def flip(bed: Testbed, rng: random.Random) -> Steps:
         return bool(topics and topics[0]["partitions"][partition]["leader"] == node.number)
 
     flipped = is_damaged()
+    node.stop_may_fail = True  # a broker with a damaged replica exits with 1
     bed.start_nodes([node])
     bed.poll_until(leads, LEADERSHIP_SECONDS, every=0.3)
     final_state.read_one(bed, topic, partition, offset, f"{PROBE}{time.monotonic_ns()}", READ_SECONDS)
@@ -65,6 +66,7 @@ def flip(bed: Testbed, rng: random.Random) -> Steps:
                 file.write(intact)
             outcome = "the suite undid the damage"
         bed.start_nodes([node])
+    node.stop_may_fail = False
     yield Effect(flipped, f"the file held the flipped byte; {outcome}" if flipped else "the file did not change")
 
 

@@ -27,10 +27,10 @@ def fill(bed: Testbed, rng: random.Random) -> Steps:
                     raise
                 step //= 2
     result = node.disk.write_error()
-    node.held_down = True
+    node.held_down = node.stop_may_fail = True
     yield f"filled {node.name}'s disk"
     filler.unlink()
-    node.held_down = False
+    node.held_down = node.stop_may_fail = False
     yield Effect(result == errno.ENOSPC, f"a test write returned: {os.strerror(result)}")
 
 

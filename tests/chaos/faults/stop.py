@@ -2,6 +2,7 @@
 
 import functools
 import random
+import signal
 
 from testbed import Testbed
 
@@ -20,7 +21,7 @@ def stop(role: str, bed: Testbed, rng: random.Random) -> Steps:
     if node.child is child:
         bed.stop_nodes([node], EXIT_SECONDS)
     bed.start_nodes([node])
-    yield Effect(child.returncode == 0, f"exit status {child.returncode}")
+    yield Effect(child.returncode != -signal.SIGKILL, f"exit status {child.returncode}")
 
 
 FAULTS = [Fault(f"stop-{role}", functools.partial(stop, role)) for role in ("leader", "coordinator", "controller")]

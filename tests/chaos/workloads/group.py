@@ -38,6 +38,7 @@ def consume(context: Context, writer: history.Writer, seconds: float) -> None:
         offsets.clear()
         for assigned in partitions:
             writer.add(history.ASSIGN, assigned.partition)
+        writer.flush()
 
     consumer.subscribe([context.topic], on_assign=rebalanced, on_revoke=rebalanced)
     began = committed = time.monotonic()

@@ -1,0 +1,371 @@
+"""The checker on written histories: each anomaly is found, and each legal history is clean."""
+
+import itertools
+import json
+import random
+import tempfile
+import tracemalloc
+import unittest
+from pathlib import Path
+
+import checks
+import harness
+import report
+from checks.findings import ANOMALIES
+from history import (
+    ACK,
+    ASSIGN,
+    BATCH,
+    COMMIT_ACKED,
+    COMMIT_READ,
+    COMMIT_SENT,
+    CORRUPT,
+    END,
+    FAIL,
+    READ,
+    SEND,
+    UNKNOWN,
+    Guarantee,
+    History,
+    Writer,
+    write_run,
+)
+
+LAST = 999_999_999  # a record that is written and read after healing
+
+
+class HistoryTest(unittest.TestCase):
+    """Writes a history of one topic with one partition. Each step happens after the one before."""
+
+    def setUp(self):
+        self.begin()
+
+    def begin(self, **guarantee):
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(dir=harness.temporary())))
+        self.guarantee = Guarantee(partitions=1, **guarantee)
+        self.clock, self.writers = itertools.count(1_000_000, 1_000_000), {}
+        write_run(self.directory, {"t": self.guarantee}, command="run.sh")
+        self.event("start")
+
+    def add(self, client, kind, value=0, offset=-1, detail=0, partition=0):
+        if client not in self.writers:
+            self.writers[client] = self.enterContext(Writer(self.directory, "t", client))
+        self.writers[client].add(kind, partition, value, offset, detail, at=next(self.clock))
+
+    def event(self, kind, **fields):
+        with open(self.directory / "suite.jsonl", "a") as file:
+            file.write(json.dumps({"kind": kind, "time": next(self.clock), **fields}) + "\n")
+
+    def fault(self, name="kill-leader", text="killed broker-1", confirmed=True):
+        self.event("fault", name=name, text=text, began=next(self.clock), confirmed=confirmed, evidence=text)
+
+    def send(self, value, outcome=ACK, offset=-1, key=0):
+        self.add("producer", SEND, value, detail=key)
+        if outcome:
+            self.add("producer", outcome, value, offset)
+
+    def commit(self, offset, acked=True):
+        began = next(self.clock)
+        self.add("member", COMMIT_SENT, began, offset)
+        if acked:
+            self.add("member", COMMIT_ACKED, began, offset)
+        return began
+
+    def fetch(self, offset, began=None):
+        self.add("observer", COMMIT_READ, began or next(self.clock), offset)
+
+    def change(self, state, acked=True):
+        for kind in ["change sent", "change acked"][:1 + acked]:
+            self.event(kind, topic="a", state=state)
+
+    def finish(self, log=(), end=True):
+        """Heals, makes progress, and reads `log`: the records from offset 0, with None for a hole."""
+        self.event("healed")
+        self.send(LAST, offset=LAST, key=LAST)
+        self.add("probe-1", READ, LAST, LAST)
+        self.commit(LAST)
+        for offset, value in enumerate(log):
+            if value is not None:
+                self.add("final", READ, value, offset)
+        if end:
+            self.add("final", READ, LAST, LAST)
+            self.add("final", END, offset=LAST + 1)
+
+    def check(self):
+        for writer in self.writers.values():
+            writer.flush()
+        return checks.check(History(self.directory))
+
+    def expect(self, counts):
+        findings = self.check()
+        self.assertEqual(dict(findings.counts), counts, findings.examples)
+        return findings
+
+
+class Records(HistoryTest):
+    def test_an_acknowledged_record_that_is_missing_is_lost(self):
+        self.send(1, offset=0)
+        self.send(2, offset=1)
+        self.fault()
+        self.finish([1])
+        steps = self.expect({"lost": 1}).examples["lost"].steps
+        self.assertEqual([text for _, text in steps], [
+            "producer sent record 0:2", "producer got an acknowledgement of record 0:2 at offset 1",
+            "fault kill-leader: killed broker-1"])
+
+    def test_acks_1_may_lose_a_record_and_reuse_its_offset(self):
+        self.begin(durable=False)
+        self.send(1, offset=0)
+        self.send(2, offset=0)
+        self.finish([2])
+        self.assertEqual(self.expect({}).topics["t"].allowed_losses, 1)
+
+    def test_a_consumed_record_must_survive_even_with_acks_1(self):
+        self.begin(durable=False)
+        self.send(1, UNKNOWN)
+        self.add("consumer", READ, 1, 0)
+        self.finish([])
+        self.expect({"lost": 1})
+
+    def test_an_unknown_outcome_may_be_stored_late_or_not_at_all(self):
+        self.send(1, UNKNOWN)
+        self.send(2, None)
+        self.send(3, UNKNOWN)
+        self.send(4, offset=0)
+        self.finish([4, 1])
+        self.assertEqual(self.expect({}).topics["t"].unknown, 3)
+
+    def test_a_record_at_two_offsets_is_duplicated_unless_retries_allow_it(self):
+        for unique in (True, False):
+            self.begin(unique=unique)
+            self.send(1, offset=1)
+            self.finish([1, 1])
+            self.expect({"duplicated": 1} if unique else {})
+
+    def test_swapped_records_are_reordered_unless_retries_allow_it(self):
+        for ordered in (True, False):
+            self.begin(ordered=ordered)
+            self.send(1, offset=1)
+            self.send(2, offset=0)
+            self.finish([2, 1])
+            self.expect({"reordered": 1} if ordered else {})
+
+    def test_two_producers_may_interleave(self):
+        self.send(2 << 32, offset=0)
+        self.send(1 << 32, offset=1)
+        self.finish([2 << 32, 1 << 32])
+        self.expect({})
+
+    def test_unsent_rejected_corrupt_and_misrouted_records_are_phantoms(self):
+        self.send(1, FAIL)
+        self.add("producer", SEND, 2, partition=1)
+        self.finish([7, 1, CORRUPT, 2])
+        self.expect({"phantom": 4})
+
+    def test_two_records_at_one_offset_conflict(self):
+        self.send(1, offset=0)
+        self.send(2, offset=0)
+        self.finish([2])
+        self.assertEqual(set(self.check().counts), {"offset conflict", "lost"})
+
+    def test_a_consumer_must_not_skip(self):
+        for value in range(3):
+            self.send(value, offset=value)
+        self.add("consumer", READ, 0, 0)
+        self.add("consumer", READ, 2, 2)
+        self.finish([0, 1, 2])
+        self.expect({"skipped read": 1})
+
+    def test_a_consumer_goes_backwards_only_after_a_rebalance(self):
+        for rebalance in (True, False):
+            self.begin()
+            self.send(1, offset=0)
+            self.add("consumer", READ, 1, 0)
+            if rebalance:
+                self.add("consumer", ASSIGN)
+            self.add("consumer", READ, 1, 0)
+            self.finish([1])
+            self.expect({} if rebalance else {"repeated read": 1})
+
+    def test_compaction_removes_only_records_with_a_later_one_of_their_key(self):
+        for log, counts in [([None, 2, 3], {}), ([1, 2, None], {"lost": 1}), ([None, None, 3], {"lost": 1})]:
+            self.begin(compacted=True)
+            for value, key in [(1, 5), (2, 6), (3, 5)]:
+                self.send(value, offset=value - 1, key=key)
+            self.finish(log)
+            self.expect(counts)
+
+    def test_an_unfinished_final_read_proves_loss_only_where_it_read(self):
+        for value in range(3):
+            self.send(value, offset=value)
+        self.finish([None, 1], end=False)
+        self.expect({"lost": 1, "no progress": 1})
+
+    def test_a_partly_written_last_operation_is_ignored(self):
+        self.finish()
+        self.check()
+        with open(self.directory / "t.producer.ops", "ab") as file:
+            file.write(bytes([ACK] * 13))
+        self.expect({})
+
+    def test_random_histories_are_clean_until_one_record_is_removed_or_doubled(self):
+        for seed in range(30):
+            rng, log, acked = random.Random(seed), [], []
+            self.begin()
+            for value in range(300):
+                outcome = rng.choice([ACK, ACK, ACK, FAIL, UNKNOWN, None])
+                self.send(value, outcome, len(log) if outcome == ACK else -1)
+                acked += [len(log)] * (outcome == ACK)
+                log += [value] * (outcome == ACK or outcome != FAIL and rng.random() < 0.5)
+            if seed % 3 == 1:
+                log[rng.choice(acked)] = None
+            elif seed % 3 == 2:
+                log.append(rng.choice(log))
+            self.finish(log)
+            with self.subTest(seed=seed):
+                self.expect([{}, {"lost": 1}, {"duplicated": 1}][seed % 3])
+
+    def test_memory_per_record_allows_10_million_records_in_1_gib(self):
+        count = 20_000
+        for value in range(count):
+            self.send(value, offset=value, key=value)
+            self.add("consumer", READ, value, value)
+        self.finish(range(count))
+        tracemalloc.start()
+        self.addCleanup(tracemalloc.stop)
+        self.expect({})
+        self.assertLess(tracemalloc.get_traced_memory()[1] / count, (1 << 30) / 10_000_000)
+
+
+class Commits(HistoryTest):
+    def setUp(self):
+        self.begin(group=True)
+
+    def test_an_overwritten_or_missing_offset_went_backwards(self):
+        self.fetch(-1)
+        self.commit(5)
+        self.commit(9)
+        self.fetch(9)
+        self.fetch(5)
+        self.fetch(-1)
+        self.finish()
+        self.expect({"commit went backwards": 2})
+
+    def test_a_fetch_that_overlaps_a_commit_may_return_either_offset(self):
+        self.commit(5)
+        began = next(self.clock)
+        self.commit(9)
+        self.fetch(5, began)
+        self.fetch(9, began)
+        self.finish()
+        self.expect({})
+
+    def test_an_unknown_commit_may_take_effect_late(self):
+        self.commit(5, acked=False)
+        self.commit(9)
+        self.fetch(5)
+        self.finish()
+        self.expect({})
+
+    def test_a_member_may_commit_a_lower_offset(self):
+        self.commit(9)
+        self.commit(5)
+        self.fetch(5)
+        self.finish()
+        self.expect({})
+
+    def test_an_offset_that_was_not_yet_committed_is_a_phantom(self):
+        self.fetch(5)
+        self.commit(5)
+        self.finish()
+        self.expect({"phantom commit": 1})
+
+
+class Cluster(HistoryTest):
+    def test_replicas_must_be_equal_below_the_end(self):
+        diverged = {"diverged replicas": 1}
+        for third, counts in [([(0, 7), (1, 8)], {}), ([(0, 7), (1, 8), (LAST + 1, 9)], {}),
+                              ([(0, 7), (1, 9)], diverged), ([(0, 7)], diverged), ([(1, 8)], diverged)]:
+            self.begin()
+            self.finish()
+            for number, batches in enumerate([[(0, 7), (1, 8)], [(0, 7), (1, 8)], third]):
+                for offset, checksum in batches:
+                    self.add(f"replica-{number}", BATCH, checksum, offset)
+            self.expect(counts)
+
+    def test_a_topic_is_in_its_acknowledged_state_or_in_an_unknown_one(self):
+        lost = {"lost metadata change": 1}
+        for states, counts in [({"a": 2}, {}), ({"a": 3}, {}), ({"a": 1}, lost), ({}, lost), ({"a": 2, "b": 1}, lost)]:
+            self.begin()
+            self.finish()
+            self.change(1)
+            self.change(2)
+            self.change(3, acked=False)
+            self.event("final topics", states=states)
+            self.expect(counts)
+
+    def test_a_deleted_topic_must_not_return(self):
+        self.finish()
+        self.change(1)
+        self.change(None)
+        self.event("final topics", states={"a": 1})
+        self.expect({"lost metadata change": 1})
+
+    def test_only_an_unexplained_exit_is_an_anomaly(self):
+        self.event("exit", process="broker-1", status=1, expected=True, log="")
+        self.event("exit", process="broker-2", status=-6, expected=False, log="Check failed")
+        self.finish()
+        self.assertIn("broker-2", self.expect({"unexpected exit": 1}).examples["unexpected exit"].text)
+
+    def test_progress_must_come_after_the_last_fault(self):
+        self.change(1)
+        self.finish()
+        self.event("healed")
+        self.expect({"no progress": 2})  # the topic and the admin client
+
+    def test_a_cluster_that_stays_unhealthy_made_no_progress(self):
+        self.event("stuck", text="not healthy", detail="")
+        self.finish()
+        self.expect({"no progress": 1})
+
+    def test_every_anomaly_has_a_violating_history_in_this_file(self):
+        for anomaly in ANOMALIES:
+            self.assertRegex(Path(__file__).read_text(), f'[{{ ]"{anomaly}"[:,] ')
+
+
+class Report(HistoryTest):
+    def verdict(self):
+        return report.verdict(History(self.directory), self.check())
+
+    def test_a_run_is_clean_only_if_a_fault_took_effect(self):
+        self.fault(confirmed=False)
+        self.finish()
+        self.assertEqual(self.verdict()[0], 2)
+        self.fault()
+        self.assertEqual(self.verdict(), (
+            0, "CLEAN: 0 anomalies; 1 records acknowledged, 1 faults injected, 1 unconfirmed, 0 skipped"))
+        self.send(5, offset=5)
+        self.assertEqual(self.verdict()[0], 1)
+
+    def test_the_page_escapes_text_and_loads_nothing(self):
+        text = '<script src="x">&'
+        write_run(self.directory, {"t": self.guarantee}, command=text)
+        self.fault(name=text, text=text)
+        self.event("skipped", name=text, reason=text)
+        self.event("exit", process=text, status=1, expected=False, log=text)
+        self.finish()
+        page = report.render(History(self.directory), self.check())
+        self.assertIn("&lt;script src=&quot;x&quot;&gt;&amp;", page)
+        self.assertNotRegex(page, r'<script|<link|<img|src="|url\(')
+
+    def test_the_write_gap_of_a_fault_is_the_time_between_two_acknowledgements(self):
+        self.send(1, offset=0)
+        self.fault()
+        self.clock = itertools.count(next(self.clock) + 2_500_000_000, 1000)
+        self.send(2, offset=1)
+        self.finish([1, 2])
+        self.assertRegex(report.render(History(self.directory), self.check()), "kill-leader</td>.{0,50}>2.50 s<")
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,112 @@
+"""run.sh as a user runs it, on real processes."""
+
+import os
+import signal
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+import harness
+
+SCRIPT = os.path.join(harness.ROOT, "tests", "chaos", "run.sh")
+
+
+class SuiteTest(unittest.TestCase):
+    def setUp(self):
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(dir=harness.temporary())))
+
+    def start(self, options):
+        child = subprocess.Popen([SCRIPT, "--bin", harness.binaries(), "--rate", "100", *options.split()], text=True,
+                                 stdout=subprocess.PIPE, env={**os.environ, "TEST_TMPDIR": str(self.directory)})
+        self.addCleanup(child.wait)
+        self.addCleanup(child.kill)
+        return child
+
+    def expect(self, options, status, last_line):
+        child = self.start(options)
+        output = child.communicate()[0]
+        print(output)
+        if "every chosen fault was skipped" in output:
+            self.skipTest(next(line for line in output.splitlines() if "skipped " in line))
+        self.assertRegex(output.splitlines()[-1], last_line)
+        self.assertEqual(child.returncode, status)
+        self.assertEqual(self.leftovers(), [])
+        return output
+
+    def files(self):
+        return sorted(path.name for path in self.directory.glob("*/*"))
+
+    def leftovers(self):
+        """The processes and loop devices that use the run's directory."""
+        found = []
+        for path in [*Path("/proc").glob("[0-9]*/cmdline"), *Path("/sys/block").glob("loop*/loop/backing_file")]:
+            try:
+                if self.directory.name.encode() in path.read_bytes():
+                    found.append(path)
+            except OSError:
+                continue  # it has just ended
+        return found
+
+
+class OneMinute(SuiteTest):
+    def test_a_minute_of_leader_kills_is_clean_and_leaves_only_the_report(self):
+        self.expect("--seed 1", 0, "^CLEAN: 0 anomalies; [1-9].* 0 unconfirmed")
+        self.assertEqual(self.files(), ["report.html"])
+
+
+class PowerCuts(SuiteTest):
+    OPTIONS = "--seed 1 --minutes 0.1 --faults power-cut-all --workloads acks-all"
+
+    def test_nothing_is_lost_by_default(self):
+        self.expect(self.OPTIONS, 0, "^CLEAN")
+
+    def test_replicated_durability_loses_records_and_the_kept_history_shows_it_again(self):
+        output = self.expect(f"{self.OPTIONS} --topic-config acks.durability=replicated", 1, r"^VIOLATION: .*\d lost")
+        self.assertLessEqual({"history", "log", "broker-1.ext4", "report.html"}, set(self.files()))
+        (kept,) = self.directory.iterdir()
+        self.assertEqual(self.expect(f"--check {kept}", 1, "^VIOLATION").splitlines()[-1], output.splitlines()[-1])
+
+
+class Options(SuiteTest):
+    def test_bad_options_exit_with_2(self):
+        for options in ["--faults nothing", "--workloads ,", "--minutes 0", "--minutes nan", "--seed x", "--rate 0",
+                        f"--bin {self.directory}", f"--report {self.directory}/missing/r.html", "--topic-config x",
+                        f"--check {self.directory}", "--unknown"]:
+            with self.subTest(options):
+                self.expect(options, 2, "^COULD NOT RUN: ")
+        self.assertEqual(self.files(), [])
+
+
+class Interrupts(SuiteTest):
+    def interrupt(self, number):
+        """Sends the signal during a fault: a frozen file system, if this machine can inject that."""
+        child = self.start("--seed 1 --workloads acks-all --faults slow-disk,pause-leader")
+        fault = " slow-disk: stalled"
+        for line in child.stdout:
+            if "skipped slow-disk" in line:
+                fault = " pause-leader: paused"
+            if fault in line:
+                break
+        self.assertTrue(self.leftovers())
+        child.send_signal(number)
+        return child
+
+    def test_ctrl_c_removes_everything(self):
+        child = self.interrupt(signal.SIGINT)
+        self.assertEqual(child.communicate()[0].splitlines()[-1], "COULD NOT RUN: interrupted")
+        self.assertEqual(child.returncode, 2)
+        self.assertEqual((self.leftovers(), list(self.directory.iterdir())), ([], []))
+
+    def test_sigkill_leaves_no_process_and_no_loop_device(self):
+        self.interrupt(signal.SIGKILL).communicate()
+        harness.wait_until("all processes and loop devices are gone", lambda: not self.leftovers(), every=0.1)
+
+
+class AllFaults(SuiteTest):
+    def test_four_minutes_of_all_faults_are_clean(self):
+        self.expect("--seed 1 --minutes 4 --faults all", 0, "^CLEAN")
+
+
+if __name__ == "__main__":
+    harness.main()
