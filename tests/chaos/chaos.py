@@ -24,6 +24,7 @@ import faults
 import harness
 import report
 import workloads
+from cluster import Cluster, ClusterError
 from history import History
 from host import CannotRun, run
 from runner import Plan, Runner
@@ -91,7 +92,7 @@ def make_plan(options: argparse.Namespace) -> Plan:
 def build_binaries(directory: Path) -> Path:
     if subprocess.run([f"{harness.ROOT}/deploy/install_deps.sh", "--no-lint"]).returncode != 0:
         raise CannotRun("deploy/install_deps.sh failed")
-    build.build(harness.Cluster(directory), "opt")
+    build.build(Cluster(directory), "opt")
     return directory / "bin"
 
 
@@ -162,7 +163,7 @@ def main() -> int:
             raise CannotRun(f"{options.check} has no history/run.json")
     except KeyboardInterrupt:
         status, line = 2, "COULD NOT RUN: interrupted"
-    except (CannotRun, harness.ClusterError) as error:
+    except (CannotRun, ClusterError) as error:
         first, _, details = str(error).partition("\n")
         status, line = 2, f"{details}\nCOULD NOT RUN: {first}".lstrip("\n")
     except Exception as error:  # exit code 1 is reserved for violations

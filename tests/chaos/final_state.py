@@ -9,10 +9,9 @@ from pathlib import Path
 import history
 import logfiles
 from confluent_kafka import OFFSET_BEGINNING, KafkaError, TopicPartition
-from kafka_clients import Context, record_read
+from kafka_clients import Context, position, record_read
 from testbed import Testbed
 
-IDLE_SECONDS = 30
 BATCH_PREFIX = struct.Struct(">qi")  # base offset, length of the rest
 
 
@@ -20,20 +19,22 @@ def context_of(bed: Testbed, topic: str) -> Context:
     return Context(bed.history, bed.bootstrap, topic, bed.topics[topic])
 
 
-def read_topic(bed: Testbed, topic: str) -> None:
+def read_topic(bed: Testbed, topic: str, idle_seconds: float) -> None:
+    """Reads to the end of each partition, or until no record arrives for `idle_seconds`."""
     context = context_of(bed, topic)
     unfinished = set(range(context.guarantee.partitions))
     consumer = context.consumer(**{"enable.partition.eof": True, "log_level": 0, "fetch.queue.backoff.ms": 10})
     consumer.assign([TopicPartition(topic, partition, OFFSET_BEGINNING) for partition in unfinished])
     with context.writer(history.FINAL) as writer:
-        deadline = time.monotonic() + IDLE_SECONDS
+        deadline = time.monotonic() + idle_seconds
         while unfinished and time.monotonic() < deadline:
             for message in consumer.consume(10_000, 0.1):
                 if record_read(context, writer, message):
-                    deadline = time.monotonic() + IDLE_SECONDS
-                elif message.error().code() == KafkaError._PARTITION_EOF:
-                    writer.add(history.END, message.partition(), offset=message.offset())
-                    unfinished.discard(message.partition())
+                    deadline = time.monotonic() + idle_seconds
+                elif (error := message.error()) and error.code() == KafkaError._PARTITION_EOF:
+                    partition, offset = position(message)
+                    writer.add(history.END, partition, offset=offset)
+                    unfinished.discard(partition)
     consumer.close()
 
 

@@ -58,13 +58,18 @@ def encode(context: Context, partition: int, value: int) -> tuple[bytes, bytes |
     return b"%d" % key_of(value), None if tombstone else f"{context.topic}:{partition}:{value};".encode() * REPEATS
 
 
+def position(message: Message) -> tuple[int, int]:
+    partition, offset = message.partition(), message.offset()
+    assert partition is not None and offset is not None
+    return partition, offset
+
+
 def decode(context: Context, message: Message) -> int:
     try:
-        ((name, text),) = message.headers()
-        value = int(text)
-    except (TypeError, ValueError, SystemError):
+        value = int(dict(message.headers() or [])["id"] or b"")
+    except (KeyError, ValueError, SystemError):
         return history.CORRUPT
-    intact = name == "id" and (message.key(), message.value()) == encode(context, message.partition(), value)
+    intact = (message.key(), message.value()) == encode(context, position(message)[0], value)
     return value if intact and 0 <= value < 1 << 63 else history.CORRUPT
 
 
@@ -76,7 +81,8 @@ def record_read(context: Context, writer: Writer, message: Message | None) -> bo
         if error.fatal():
             raise KafkaException(error)
         return False
-    writer.add(history.READ, message.partition(), decode(context, message), message.offset())
+    partition, offset = position(message)
+    writer.add(history.READ, partition, decode(context, message), offset)
     return True
 
 

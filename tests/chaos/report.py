@@ -73,7 +73,8 @@ class Charts:
 
     def fault_lanes(self) -> str:
         """One labelled bar per fault. In a long run the labels do not fit, and only the tooltips remain."""
-        parts, ends = [], []
+        parts = []
+        ends: list[float] = []  # of each lane
         for fault in self.faults:
             left, right = (self.x(self.history.seconds(fault[key])) for key in ("began", "time"))
             label = fault["name"] if len(self.faults) <= 60 else ""
@@ -139,7 +140,8 @@ def write_gaps(history: History, timeline: Timeline) -> str:
         return "" if not gaps else f"{summary(gaps):.2f} s" if summary(gaps) else f"< {MIN_GAP_NS / 1e9:g} s"
 
     faults = [fault for fault in history.events("fault") if fault["confirmed"]]
-    alone, overlapping = collections.defaultdict(list), collections.defaultdict(list)
+    alone: dict[str, list[float]] = collections.defaultdict(list)
+    overlapping: dict[str, list[float]] = collections.defaultdict(list)
     for fault in faults:
         overlaps = any(other is not fault and other["began"] < fault["time"] and fault["began"] < other["time"]
                        for other in history.events("fault"))

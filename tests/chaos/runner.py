@@ -18,6 +18,8 @@ from testbed import NODES_PER_ROLE, RECOVERY_SECONDS, NoTarget, Stuck, Testbed
 from workloads import Workload
 
 TOPIC_CONFIGS = {"min.insync.replicas": "2", "segment.bytes": str(1 << 20), "file.delete.delay.ms": "1000"}
+IDLE_READ_SECONDS = 30
+STUCK_SECONDS = 5
 DISK_BASE_BYTES = 1 << 30
 DISK_BYTES_PER_RECORD = 600
 
@@ -35,7 +37,7 @@ class Plan:
 
 class Runner:
     def __init__(self, plan: Plan, directory: Path, binaries: Path, cleanup: contextlib.ExitStack) -> None:
-        self.plan = plan
+        self.plan, self.stuck = plan, False
         self.bed = Testbed(directory, binaries, cleanup)
         self.bed.history.mkdir()
         self.bed.record("start")
@@ -90,11 +92,16 @@ class Runner:
         bed.record("healed")
         healed = time.monotonic_ns()
         self.say("waiting for every workload to make progress")
-        bed.poll_until(lambda: self.clients.progressed(healed), RECOVERY_SECONDS, every=0.2)
+        bed.poll_until(lambda: self.clients.progressed(healed), self.patience(RECOVERY_SECONDS), every=0.2)
         self.clients.stop()
         self.record_end_state()
 
+    def patience(self, seconds: float) -> float:
+        """Once the cluster is stuck, the verdict is certain, and further waits are short."""
+        return STUCK_SECONDS if self.stuck else seconds
+
     def record_stuck(self, stuck: Stuck) -> None:
+        self.stuck = True
         self.say(stuck.args[0])
         self.bed.record("stuck", text=stuck.args[0], detail=stuck.args[1])
 
@@ -110,6 +117,9 @@ class Runner:
         for workload in self.workloads:
             if workload.guarantee:
                 configs = TOPIC_CONFIGS | workload.topic_configs | self.plan.topic_configs
+                if configs.get("acks.durability") == "replicated":
+                    # Once every replica has crashed, only an unclean election reveals what was lost.
+                    configs.setdefault("unclean.leader.election.enable", "true")
                 ran = bed.barnabas("topic", "create", workload.name, "-p", workload.guarantee.partitions,
                                    "-r", NODES_PER_ROLE, *(f"-c{key}={value}" for key, value in configs.items()),
                                    check=False)
@@ -159,9 +169,9 @@ class Runner:
         bed = self.bed
         self.say("reading every record and every replica")
         for topic in bed.topics:
-            final_state.read_topic(bed, topic)
+            final_state.read_topic(bed, topic, self.patience(IDLE_READ_SECONDS))
         try:
-            if not history.History(bed.history).events("stuck"):
+            if not self.stuck:
                 bed.wait_healthy()
                 if not bed.poll_until(bed.metadata_is_current, RECOVERY_SECONDS, every=0.2):
                     raise Stuck("a broker did not apply the latest metadata", str(bed.query("status")))
@@ -174,6 +184,6 @@ class Runner:
             self.record_stuck(stuck)
         for role in ("broker", "controller"):
             bed.stop_nodes(bed.of(role))
-        if not history.History(bed.history).events("stuck"):  # otherwise a replica may simply be behind
+        if not self.stuck:  # otherwise a replica may simply be behind
             for topic in bed.topics:
                 final_state.read_replicas(bed, topic)

@@ -8,7 +8,6 @@ began. A commit with an unknown outcome may take effect at any later time.
 import bisect
 import collections
 import dataclasses
-import itertools
 
 from history import COMMIT_ACKED, COMMIT_READ, COMMIT_SENT, History, operations
 
@@ -48,7 +47,9 @@ def check_partition(name: str, commits: list[Request], fetches: list[Request], f
     for commit in commits:
         by_offset[commit.offset].append(commit)
     acked = sorted((commit for commit in commits if commit.ended != NEVER), key=lambda commit: commit.ended)
-    newest = list(itertools.accumulate(acked, lambda a, b: a if a.began > b.began else b))
+    newest: list[Request] = []  # for each prefix of `acked`, the commit that began last
+    for commit in acked:
+        newest.append(newest[-1] if newest and newest[-1].began > commit.began else commit)
     for fetch in fetches:
         sources = [commit for commit in by_offset[fetch.offset] if commit.began <= fetch.ended]
         step = (fetch.ended, f"{fetch.client} fetched committed offset {fetch.offset}")

@@ -12,7 +12,8 @@ from faults import Effect, Fault, Steps
 # A process of its own, so that it thaws the file system even if the suite is killed. It stops when its
 # stdin closes, and prints the number of stalls.
 STALL = """
-import fcntl, select, sys
+import fcntl, select, signal, sys
+signal.signal(signal.SIGPIPE, signal.SIG_DFL)
 FIFREEZE, FITHAW = 0xC0045877, 0xC0045878
 descriptor, seconds, stalls = int(sys.argv[1]), float(sys.argv[2]), 0
 while not select.select([0], [], [], 0.02)[0]:

@@ -5,7 +5,7 @@ import time
 
 import history
 from confluent_kafka import Consumer, KafkaException, TopicPartition
-from kafka_clients import Context, produce, record_read
+from kafka_clients import Context, position, produce, record_read
 
 from workloads import Workload
 
@@ -44,8 +44,9 @@ def consume(context: Context, writer: history.Writer, seconds: float) -> None:
     began = committed = time.monotonic()
     while not context.stopping.is_set() and time.monotonic() < began + seconds:
         message = consumer.poll(0.1)
-        if record_read(context, writer, message):
-            offsets[message.partition()] = message.offset() + 1
+        if message is not None and record_read(context, writer, message):
+            partition, offset = position(message)
+            offsets[partition] = offset + 1
         if offsets and time.monotonic() > committed + COMMIT_SECONDS:
             commit(context, writer, consumer, offsets)
             offsets.clear()
