@@ -7,7 +7,7 @@
 # Installs what is missing. Exits 0 when clean, 1 on a violation, and 2 when it could not run.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-cache=${XDG_CACHE_HOME:-$HOME/.cache}
+cache=${XDG_CACHE_HOME:-~/.cache}
 
 cannot_run() {
   echo "COULD NOT RUN: $1"

@@ -1,8 +1,10 @@
 """run.sh as a user runs it, on real processes."""
 
 import os
+import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -14,11 +16,23 @@ SCRIPT = os.path.join(harness.ROOT, "tests", "chaos", "run.sh")
 
 class SuiteTest(unittest.TestCase):
     def setUp(self):
-        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(dir=harness.temporary())))
+        self.directory = Path(tempfile.mkdtemp(dir=harness.temporary()))
+
+    def tearDown(self):
+        """Preserves the evidence of a failed case."""
+        result = self._outcome.result
+        if not any(case is self for case, _ in result.failures + result.errors):
+            shutil.rmtree(self.directory)
+        elif outputs := os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR"):
+            shutil.copytree(self.directory, Path(outputs, self._testMethodName),
+                            ignore=shutil.ignore_patterns("*.ext4", "*.journal"))
 
     def start(self, options):
+        # With these two set, the script installs nothing.
+        clients = {"BARNABAS_PYTHON": sys.executable, "BARNABAS_CLIENTS": str(self.directory)}
         child = subprocess.Popen([SCRIPT, "--bin", harness.binaries(), "--rate", "100", *options.split()], text=True,
-                                 stdout=subprocess.PIPE, env={**os.environ, "TEST_TMPDIR": str(self.directory)})
+                                 stdout=subprocess.PIPE,
+                                 env={**clients, **os.environ, "TEST_TMPDIR": str(self.directory)})
         self.addCleanup(child.wait)
         self.addCleanup(child.kill)
         return child

@@ -23,6 +23,7 @@ def change(bed: Testbed, rng: random.Random) -> Steps:
         return votes() is True
 
     removed = bed.poll_until(lambda: votes() is False, REMOVAL_SECONDS, every=0.2)
+    bed.roles["controller"] = []  # an overlapping fault must look for the active controller again
     yield f"removed {node.name} from the quorum"
     bed.start_nodes(bed.nodes)
     if not bed.poll_until(added, RECOVERY_SECONDS, every=0.5):
