@@ -80,7 +80,7 @@ class Charts:
             label = fault["name"] if len(self.faults) <= 60 else ""
             at = min(left, WIDTH - 7 * len(label))
             lane = next((number for number, end in enumerate(ends) if end <= at), len(ends))
-            ends[lane:lane + 1] = [max(right, at + 7 * len(label))]
+            ends[lane:lane + 1] = [max(right, at + 7.5 * len(label))]
             parts.append(self.band(fault, lane * LANE, LANE - 2, 0.35) +
                          f'<text x="{at + 1:.1f}" y="{lane * LANE + 11}" pointer-events="none">{escape(label)}</text>')
         return f'<svg viewBox="0 0 {WIDTH} {len(ends) * LANE + 1}" role=img aria-label=Faults>{"".join(parts)}</svg>'

@@ -126,9 +126,9 @@ class Runner:
                 if ran.returncode != 0:
                     raise CannotRun(ran.stderr.strip())
             self.clients.start(workload, self.plan.rate)
+        self.say("starting the workloads: " + ", ".join(workload.name for workload in self.workloads))
         if not bed.poll_until(lambda: self.clients.progressed(0), RECOVERY_SECONDS, every=0.2):
             raise CannotRun("the workloads made no progress before the first fault")
-        self.say("running " + ", ".join(workload.name for workload in self.workloads))
 
     def run_round(self, injections: list[schedule.Injection]) -> None:
         bed = self.bed

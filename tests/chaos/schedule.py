@@ -21,10 +21,11 @@ class Injection:
 
 
 def rounds(seed: int, faults: list[Fault]) -> Iterator[list[Injection]]:
-    """Every fault occurs once before any occurs again. A round's faults heal in reverse order."""
+    """Repeats shuffled passes over all faults. A round's faults heal in reverse order."""
     rng = random.Random(seed)
     while True:
-        deck = rng.sample(faults, len(faults))
+        deck = [fault for fault in faults for _ in range(fault.weight)]
+        rng.shuffle(deck)
         while deck:
             chosen: list[Fault] = []
             size = rng.choice(ROUND_SIZES)

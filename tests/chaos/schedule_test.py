@@ -19,10 +19,11 @@ class Schedule(unittest.TestCase):
         self.assertEqual(first_rounds(1), first_rounds(1))
         self.assertNotEqual(first_rounds(1), first_rounds(2))
 
-    def test_every_fault_occurs_once_before_any_occurs_again(self):
+    def test_the_first_pass_has_every_fault_as_often_as_its_weight(self):
+        expected = [fault.name for fault in FAULTS for _ in range(fault.weight)]
         for seed in range(20):
             names = [injection.fault.name for injections in first_rounds(seed) for injection in injections]
-            self.assertCountEqual(names[:len(FAULTS)], [fault.name for fault in FAULTS])
+            self.assertCountEqual(names[:len(expected)], expected)
 
     def test_faults_occur_alone_and_overlapping(self):
         self.assertEqual({len(injections) for injections in first_rounds(1)}, {1, 2, 3})

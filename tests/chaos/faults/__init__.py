@@ -32,6 +32,7 @@ class Fault:
     # It removes a copy of the data or a vote. It starts on a healthy cluster, and overlaps neither another
     # of its kind nor a disk fault: Barnabas promises to survive the loss of only one copy.
     removes_copy: bool = False
+    weight: int = 1  # how often it occurs in one pass over all faults
 
     def conflicts_with(self, other: "Fault") -> bool:
         return self.name == other.name or all(fault.removes_copy or fault.needs == "disk" for fault in (self, other))

@@ -36,5 +36,5 @@ def cut(everywhere: bool, bed: Testbed, rng: random.Random) -> Steps:
     yield Effect(lost == len(nodes), f"{lost} of {len(nodes)} disks lost an unsynced test file")
 
 
-FAULTS = [Fault("power-cut", functools.partial(cut, False), "disk"),
-          Fault("power-cut-all", functools.partial(cut, True), "disk")]
+FAULTS = [Fault("power-cut", functools.partial(cut, False), "disk", weight=2),
+          Fault("power-cut-all", functools.partial(cut, True), "disk", weight=2)]
