@@ -39,11 +39,10 @@ expect '0 passed, 1 failed' 1 "$scratch/cut"
 expect '0 passed, 1 failed' 1 "$scratch" # a directory
 expect '' 2
 
-# Those that may wait, and those where we are stricter, are counted apart; all the others agree.
+# Skipped vectors are counted apart; all the others agree.
 said=$("$check" kafka/testdata/{scram,record-batches-reject}.jsonl.zst) || failures=$((failures + 1))
 if ! grep -Eq '^[1-9][0-9]* lines skipped: scram exchanges$' <<<"$said" ||
-  ! grep -q '^3 lines refused that the reference appends: ' <<<"$said" ||
-  [[ $(tail -n 1 <<<"$said") != '106 passed, 0 failed' ]]; then
+  [[ $(tail -n 1 <<<"$said") != '109 passed, 0 failed' ]]; then
   echo "FAILED: $said"
   failures=$((failures + 1))
 fi

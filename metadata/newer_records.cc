@@ -15,11 +15,10 @@ absl::Status check_supported(const google::protobuf::RepeatedPtrField<proto::Rec
     }
     if (!record.has_feature_level()) continue;
     const proto::FeatureLevel& feature = record.feature_level();
-    const int32_t newest = feature.name() == kMetadataVersion ? kNewestMetadataVersion : 0;
-    if (feature.level() > newest) {
+    if (feature.name() == kMetadataVersion && feature.level() > kNewestMetadataVersion) {
       return absl::FailedPreconditionError(
           absl::StrCat("the metadata has ", feature.name(), " ", feature.level(),
-                       ", and this release supports up to ", newest, kRemedy));
+                       ", and this release supports up to ", kNewestMetadataVersion, kRemedy));
     }
   }
   return absl::OkStatus();

@@ -9,8 +9,8 @@
 
 namespace barnabas::metadata {
 
-// FailedPrecondition for a record of an unknown kind, an unknown feature, or a `metadata.version`
-// above kNewestMetadataVersion.
+// FailedPrecondition for a record of an unknown kind, or a `metadata.version` above
+// kNewestMetadataVersion. Any other new feature comes with a new level of that one.
 absl::Status check_supported(const google::protobuf::RepeatedPtrField<proto::Record>& records);
 
 }  // namespace barnabas::metadata
