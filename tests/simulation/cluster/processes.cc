@@ -4,6 +4,7 @@
 
 #include "common/status.h"
 #include "controller/server/hand_over.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::simulation {
 
@@ -48,6 +49,7 @@ absl::StatusOr<std::unique_ptr<ControllerProcess>> ControllerProcess::start(
   RETURN_IF_ERROR(process->controller_->load());
 
   raft::Options quorum;
+  quorum.max_level = metadata::kNewestMetadataVersion;
   quorum.self = settings.id;
   for (const auto& [id, endpoint] : settings.quorum) quorum.peers.push_back({id, Uuid(), endpoint});
   quorum.directory = process->directory_->path();

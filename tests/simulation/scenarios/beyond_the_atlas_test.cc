@@ -57,7 +57,9 @@ TEST(BeyondTheAtlas, S25_DamageThatIsServedIsSeen) {
   const Planted planted("storage: a cold read is not verified");
   std::string found;
   for (uint64_t seed = 1; seed <= 25 && found.empty(); ++seed) {
-    simulation::Run run(draw_beyond_the_atlas(seed));
+    SwarmOptions options = draw_beyond_the_atlas(seed);
+    options.cluster.broker.scrub_bytes_per_second = 0;  // it would repair the damage first
+    simulation::Run run(options);
     found = run.execute();
   }
   EXPECT_NE(found.find("does not match its checksum"), std::string::npos) << found;
