@@ -299,9 +299,27 @@ void Broker::make_parts() {
 absl::Status Broker::registered(const std::string& cluster_id, BrokerEpoch epoch) {
   epoch_ = epoch;
   image_counts_ = false;
-  RETURN_IF_ERROR(directory_->join_cluster(cluster_id));
+  // Writes nothing: it only refuses the directory of another cluster.
+  if (!options_.cluster_id.empty()) RETURN_IF_ERROR(directory_->join_cluster(cluster_id));
   options_.cluster_id = cluster_id;
-  return directory_->set_broker_epoch(epoch);
+  files_.run([this, cluster_id, epoch]() -> Task {
+    absl::Status status = directory_->join_cluster(cluster_id);
+    if (status.ok()) status = directory_->set_broker_epoch(epoch);
+    return [this, status] { epoch_written(status); };
+  });
+  return absl::OkStatus();
+}
+
+// S10: no replica acts in this epoch until it is durable. Heartbeats have gone out meanwhile.
+void Broker::epoch_written(const absl::Status& status) {
+  if (!status.ok()) return end(status);
+  epoch_durable_ = true;
+  if (image_reached_) {
+    metadata::Delta everything;
+    everything.whole = true;
+    image_changed(session_->image(), everything, /*own=*/true);
+  }
+  for (Task& then : std::exchange(awaiting_epoch_, {})) when_replicas_open(std::move(then));
 }
 
 void Broker::controllers_told(const std::vector<Endpoint>& controllers) {
@@ -315,9 +333,10 @@ void Broker::controllers_told(const std::vector<Endpoint>& controllers) {
 
 void Broker::image_changed(const metadata::Image& image, const metadata::Delta& delta, bool own) {
   if (phase_ == Phase::kEnded) return;
-  image_counts_ = own;
-  partitions_->apply(image, delta, epoch_, own);
-  groups_->image_changed(image, delta, own);
+  image_reached_ = own;
+  image_counts_ = own && epoch_durable_;
+  partitions_->apply(image, delta, epoch_, image_counts_);
+  groups_->image_changed(image, delta, image_counts_);
   if (delta.whole || delta.features ||
       (!delta.configs.empty() && delta.configs.rbegin()->first != metadata::ResourceType::kTopic)) {
     defaults_due_ = true;
@@ -345,7 +364,10 @@ void Broker::look_at_advertised(const metadata::Image& image) {
   check_advertised(told, seams_.transport, seams_.metadata_loop);
 }
 
-void Broker::when_replicas_open(Task then) { partitions_->when_settled(std::move(then)); }
+void Broker::when_replicas_open(Task then) {
+  if (!epoch_durable_) return awaiting_epoch_.push_back(std::move(then));
+  partitions_->when_settled(std::move(then));
+}
 
 void Broker::caught_up() {
   if (phase_ != Phase::kStarting) return;

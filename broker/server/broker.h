@@ -109,6 +109,7 @@ class Broker final : public SessionEvents {
   void serve();
   std::vector<metadata::ListenerAddress> registered_listeners() const;
   void make_parts();
+  void epoch_written(const absl::Status& status);
 
   absl::Status registered(const std::string& cluster_id, BrokerEpoch epoch) override;
   void controllers_told(const std::vector<Endpoint>& controllers) override;
@@ -139,7 +140,10 @@ class Broker final : public SessionEvents {
   std::unique_ptr<Random> random_;
   std::shared_ptr<char> alive_ = std::make_shared<char>();
   Phase phase_ = Phase::kStarting;
-  bool image_counts_ = false;  // it has reached this registration (S8)
+  bool image_reached_ = false;  // it has reached this registration (S8)
+  bool epoch_durable_ = false;
+  bool image_counts_ = false;  // both
+  std::vector<Task> awaiting_epoch_;
   bool fenced_ = true;
   bool defaults_due_ = false;          // the file's topic defaults may need publishing
   std::vector<std::string> shadowed_;  // warnings about them that were logged

@@ -77,7 +77,7 @@ struct SessionOptions {
 // What the session tells its broker; on the session's loop.
 class SessionEvents {
  public:
-  // Committed. The epoch must be durable before this returns (S10); an error ends the broker.
+  // Committed. The epoch must be durable before a replica uses it (S10); an error ends the broker.
   virtual absl::Status registered(const std::string& cluster_id, BrokerEpoch epoch) = 0;
   // The controllers said that these are all there are; whenever it is news.
   virtual void controllers_told(const std::vector<Endpoint>& controllers) = 0;

@@ -41,7 +41,7 @@ class SlowDisk(harness.ClusterTest):
 
     def assert_undisturbed(self):
         self.assertTrue(self.broker.alive())
-        self.assertNotIn("was fenced", self.cluster.log_of(self.broker))
+        self.assertNotIn(") is fenced", self.cluster.log_of(self.cluster.node("controller", 1)))
 
 
 class ManyPartitions(SlowDisk):
