@@ -29,7 +29,7 @@ absl::StatusOr<size_t> SegmentWalk::read_strictly(uint64_t at, absl::Span<char> 
 
 // A missing file reads as empty and a bad sector as zeros, so both become gaps.
 absl::StatusOr<size_t> SegmentWalk::read(uint64_t at, absl::Span<char> into) {
-  const absl::StatusOr<size_t> whole = read_strictly(at, into);
+  absl::StatusOr<size_t> whole = read_strictly(at, into);
   if (absl::IsNotFound(whole.status())) return 0;
   if (!absl::IsInternal(whole.status())) return whole;
   size_t done = 0;
@@ -62,7 +62,7 @@ absl::StatusOr<std::optional<kafka::BatchView>> SegmentWalk::next() {
     source_ = Source::kPageCache;
     restart_scanner();
   }
-  const absl::StatusOr<std::optional<kafka::BatchView>> read = batches_->next();
+  absl::StatusOr<std::optional<kafka::BatchView>> read = batches_->next();
   if (!read.ok() && !absl::IsOutOfRange(read.status()) && !absl::IsDataLoss(read.status())) {
     return read;
   }
