@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/partition/refused_sequences.h"
+#include "common/sim/probes.h"
 #include "tests/simulation/clients/group_member.h"
 #include "tests/simulation/clients/producer.h"
 #include "tests/simulation/scenarios/scenario.h"
@@ -116,6 +117,7 @@ TEST_F(OldLeaderOfAProducer, TakesForAGapWhatItsSuccessorHasAcknowledged) {
   EXPECT_NE(producer_->trouble().find("where 1 is next"), std::string::npos)
       << producer_->trouble();
   EXPECT_EQ(findings_.text(), "");
+  EXPECT_EQ(reached_branches().count("partition: a sequence was refused"), 1U);
   heal();
   EXPECT_TRUE(is_acknowledged(3, seconds(10))) << producer_->trouble();
 }
