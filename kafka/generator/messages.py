@@ -263,7 +263,8 @@ def read_value(out, message, field, versions, nullable, in_tag):
     elif field.struct and nullable:
         presence = "in.read_uvarint() != 0" if in_tag else "read_presence(in)"
         with out.block(f"if ({presence})"):
-            out(f"{target}.emplace().read_fields(in, version);")
+            # Clang takes a nested struct for one without a default constructor.
+            out(f"{target}.emplace(decltype({target})::value_type{{}}).read_fields(in, version);")
         with out.block("else"):
             out(f"{target}.reset();")
     elif field.struct:
