@@ -15,10 +15,16 @@ enum class Level : int32_t {
   kInitial = 1,
   // Brokers publish their file settings, and report damage and slow disks in heartbeats.
   kBrokerReports = 2,
+  // Logs hold transactional batches, markers and `.txnindex` files.
+  kTransactions = 3,
+  // Partitions move between brokers, and brokers are decommissioned.
+  kReassignments = 4,
+  // The quorum stores ACLs, SCRAM credentials and client quotas.
+  kSecurity = 5,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);
-inline constexpr int32_t kNewestMetadataVersion = static_cast<int32_t>(Level::kBrokerReports);
+inline constexpr int32_t kNewestMetadataVersion = static_cast<int32_t>(Level::kSecurity);
 
 inline bool is_finalized(const Image& image, Level level) {
   return image.feature_level(kMetadataVersion) >= static_cast<int32_t>(level);

@@ -18,6 +18,7 @@
 #include "common/bytes.h"
 #include "common/clock.h"
 #include "common/executor.h"
+#include "common/principal.h"
 #include "common/transport.h"
 #include "kafka/api_table.h"
 #include "kafka/messages/headers.h"
@@ -32,6 +33,8 @@ struct ConnectionFacts {
   Executor* loop = nullptr;
   Instant opened{};
   mutable EarlyRefusals early_refusals;
+  // Set by the TLS handshake or SASL before the first request that needs it. It never changes.
+  Principal principal;
 };
 
 struct Request {

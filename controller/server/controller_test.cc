@@ -18,7 +18,7 @@ TEST_F(ControllerTest, S2_AControllerThatIsNotActiveDecidesNothing) {
 TEST_F(ControllerTest, TheFirstActiveControllerFinalizesTheFeatureLevel) {
   node_->lead();
   run(milliseconds(10));
-  EXPECT_EQ(image().feature_level("metadata.version"), 2);
+  EXPECT_EQ(image().feature_level("metadata.version"), kNewestMetadataVersion);
 }
 
 TEST_F(ControllerTest, S1_OneDecisionIsOneEntry) {
