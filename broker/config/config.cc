@@ -507,6 +507,7 @@ BrokerConfig check_config(const Properties& properties, int cores,
   read_controllers(reader, out);
   read_limits(reader, cores, out);
   read_groups(reader, out);
+  out.transactions = read_transaction_settings(reader);
   out.topic_defaults = metadata::read_topic_defaults(reader, out.topic_default_lines);
   check_topic_defaults(reader, out);
   metadata::warn_if_controller_security(reader);

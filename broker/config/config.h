@@ -18,6 +18,7 @@
 #include "broker/config/advertised_map.h"
 #include "broker/config/client_limits.h"
 #include "broker/config/host_facts.h"
+#include "broker/config/transaction_settings.h"
 #include "common/clock.h"
 #include "common/config/properties.h"
 #include "common/ids.h"
@@ -95,6 +96,8 @@ struct BrokerConfig {
   Duration group_min_session_timeout{std::chrono::seconds(6)};
   Duration group_max_session_timeout{std::chrono::minutes(30)};
   int32_t group_max_size = INT32_MAX;
+
+  TransactionSettings transactions;
 
   // By their broker-level keys. Values that were set at runtime override them.
   metadata::ConfigMap topic_defaults;

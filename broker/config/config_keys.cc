@@ -73,6 +73,15 @@ constexpr std::string_view kEffective[] = {
     "socket.send.buffer.bytes",
     "socket.request.receive.timeout.ms",
     "socket.response.send.timeout.ms",
+    "transaction.max.partitions",
+    "transaction.max.timeout.ms",
+    "transaction.remove.expired.transaction.cleanup.interval.ms",
+    "transaction.state.log.min.isr",
+    "transaction.state.log.num.partitions",
+    "transaction.state.log.replication.factor",
+    "transaction.state.log.segment.bytes",
+    "transaction.state.max.ids.per.partition",
+    "transactional.id.expiration.ms",
     "unflushed.bytes.max",
 };
 

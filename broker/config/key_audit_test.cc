@@ -105,7 +105,7 @@ TEST(KeyAudit, WarningsSayWhatIsNotEnforcedAndWhereAKeyBelongs) {
            {"auto.leader.rebalance.enable=false", "every controller's file"},
            {"broker.session.timeout.ms=9000", "every controller's file"},
            {"producer.id.expiration.check.interval.ms=1000", "has no effect"},
-           {"transaction.state.log.min.isr=1", "transactions are not supported"}}) {
+           {"transaction.partition.verification.enable=false", "always verified"}}) {
     const Audited result = audit(line + "\n");
     EXPECT_FALSE(result.refused) << line;
     EXPECT_THAT(result.warnings, testing::HasSubstr(warning)) << line;

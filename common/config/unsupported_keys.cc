@@ -9,7 +9,6 @@ constexpr std::string_view kNoQuotas = "NOT ENFORCED: Barnabas has no quotas or 
 constexpr std::string_view kNoTiering =
     "NOT ENFORCED: Barnabas has no tiered storage. All records stay on the local disk until "
     "log.retention.ms or log.retention.bytes deletes them";
-constexpr std::string_view kNoTransactions = "has no effect: transactions are not supported";
 constexpr std::string_view kClassicGroupsOnly =
     "has no effect: only the classic consumer group protocol is supported";
 constexpr std::string_view kNoReporters =
@@ -28,7 +27,8 @@ struct UnsupportedKey {
 };
 
 constexpr UnsupportedKey kUnsupportedKeys[] = {
-    {"add.partitions.to.txn.*", kNoTransactions},
+    {"add.partitions.to.txn.*",
+     "has no effect: a request waits for the previous transaction's markers without polling"},
     {"alter.config.policy.class.name", kNoPolicy},
     {"alter.log.dirs.replication.quota.window.*", kNoQuotas},
     {"broker.heartbeat.interval.ms",
@@ -121,8 +121,11 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"socket.connection.setup.timeout.ms", kNotTunable},
     {"socket.listen.backlog.size", kNotTunable},
     {"telemetry.max.bytes", "has no effect: client telemetry is not supported"},
-    {"transaction.*", kNoTransactions},
-    {"transactional.id.expiration.ms", kNoTransactions},
+    {"transaction.abort.timed.out.transaction.cleanup.interval.ms",
+     "has no effect: each transaction is aborted as soon as its timeout ends"},
+    {"transaction.partition.verification.enable", "has no effect: partitions are always verified"},
+    {"transaction.state.log.load.buffer.size", kNotTunable},
+    {"transaction.two.phase.commit.enable", "has no effect: two-phase commit is not supported"},
     {"unstable.api.versions.enable", "has no effect: there are no unstable APIs"},
     {"unstable.feature.versions.enable", "has no effect: there are no unstable features"},
 };

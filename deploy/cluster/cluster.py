@@ -189,6 +189,7 @@ class Cluster:
             brokers = len(self.of("broker"))
             if brokers < 3:
                 lines["offsets.topic.replication.factor"] = brokers
+                lines["transaction.state.log.replication.factor"] = brokers
             lines.update(self.settings)
         else:
             lines.update(self.controller_settings)

@@ -166,6 +166,7 @@ absl::Status make_configs(const DevOptions& options, DevPlan& plan) {
     broker.set("listeners", absl::StrCat("PLAINTEXT://127.0.0.1:", plan.kafka_port + i));
     if (metrics) broker.set("metrics.address", "127.0.0.1:0");
     broker.set("offsets.topic.replication.factor", copies);
+    broker.set("transaction.state.log.replication.factor", copies);
     broker.set("group.initial.rebalance.delay.ms", "0");
     for (const auto& [key, value] : options.settings) broker.set(key, value);
     auto broker_config = broker::parse_config(broker, /*cores=*/1);
