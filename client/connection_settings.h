@@ -9,12 +9,15 @@
 #include <string>
 #include <vector>
 
+#include "common/sasl/settings.h"
+
 namespace barnabas::client {
 
 struct ConnectionSettings {
   std::string bootstrap = {};                 // brokers, as "HOST:PORT,..."
   std::vector<std::string> controllers = {};  // HOST:PORT each
   std::string client_id = "barnabas-cli";     // Kafka's client.id
+  sasl::ClientSettings sasl = {};
 };
 
 }  // namespace barnabas::client

@@ -84,6 +84,8 @@ class Link {
   virtual bool send(BufferChain frame) = 0;
   // While muted no frame() is delivered and the kernel's buffers push back on the peer.
   virtual void mute(bool muted) = 0;
+  // For accepted Kafka links: lowers the limit on later frames. SIZE_MAX restores the transport's.
+  virtual void limit_frames(size_t /*bytes*/) {}
   // Sends what is queued, then closes; closed(kLocal) follows.
   virtual void close() = 0;
   virtual Endpoint local() const = 0;

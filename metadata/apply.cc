@@ -8,6 +8,7 @@
 
 #include "metadata/image.h"
 #include "metadata/records.h"
+#include "metadata/scram_records.h"
 
 namespace barnabas::metadata {
 
@@ -39,6 +40,9 @@ class Applier {
         return apply(record.partition_change());
       case proto::Record::kConfig:
         return apply(record.config());
+      case proto::Record::kScramCredential:
+        delta_.users.insert(record.scram_credential().user());
+        return apply_scram_record(record.scram_credential(), image_.users_);
       case proto::Record::kProducerIds:
         return apply(record.producer_ids());
       case proto::Record::kRequests:

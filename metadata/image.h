@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "common/ids.h"
+#include "common/scram_credential.h"
 #include "common/uuid.h"
 #include "metadata/partition_image.h"
 #include "metadata/partition_list.h"
@@ -99,6 +100,7 @@ struct Delta {
   std::map<Uuid, std::string> new_topics;      // id -> name
   std::map<Uuid, std::string> removed_topics;  // id -> name
   std::set<std::pair<ResourceType, std::string>> configs;
+  std::set<std::string> users;  // whose SCRAM credentials changed
   bool features = false;
   bool producer_ids = false;
   std::vector<Uuid> requests;  // clients whose remembered request is new, or forgotten now
@@ -147,6 +149,8 @@ class Image {
     return configs_;
   }
 
+  const ScramUsers& users() const { return users_; }
+
   int32_t feature_level(std::string_view name) const;  // 0: not finalized
   const std::map<std::string, int32_t>& features() const { return features_; }
   ProducerId next_producer_id() const { return next_producer_id_; }
@@ -178,6 +182,7 @@ class Image {
   std::map<BrokerId, absl::btree_map<Uuid, size_t>> by_broker_;
   size_t partition_count_ = 0;
   std::map<std::pair<ResourceType, std::string>, ConfigMap> configs_;
+  ScramUsers users_;
   std::map<std::string, int32_t> features_;
   ProducerId next_producer_id_{0};
   std::map<Uuid, RememberedRequest> requests_;

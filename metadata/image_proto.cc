@@ -5,6 +5,7 @@
 
 #include "metadata/image.h"
 #include "metadata/records.h"
+#include "metadata/scram_records.h"
 
 namespace barnabas::metadata {
 namespace {
@@ -50,6 +51,7 @@ void Image::for_each_record(absl::FunctionRef<void(const proto::Record&)> each) 
       each(record);
     }
   }
+  for (const auto& [name, user] : users_) for_each_scram_record(name, user, each);
   if (next_producer_id_ != ProducerId{0}) {
     record.mutable_producer_ids()->set_next(next_producer_id_.value());
     each(record);

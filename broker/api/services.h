@@ -25,6 +25,10 @@ namespace barnabas::group {
 class Coordinator;
 }
 
+namespace barnabas::sasl {
+class Authenticator;
+}
+
 namespace barnabas::api {
 
 class AutoCreation;
@@ -78,6 +82,7 @@ struct Services {
   replication::LostLeaders& lost_leaders;
   group::Coordinator& groups;
   ReaderPool* readers = nullptr;  // nullptr: handlers wait for uncached reads themselves
+  sasl::Authenticator* authenticator = nullptr;  // nullptr: no listener requires SASL
 };
 
 }  // namespace barnabas::api

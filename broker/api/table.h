@@ -70,6 +70,14 @@ void handle_list_config_resources(Services&, Request, Responder);
 void handle_describe_topic_partitions(Services&, Request, Responder);
 void handle_delete_groups(Services&, Request, Responder);
 void handle_offset_delete(Services&, Request, Responder);
+void handle_sasl_handshake(Services&, Request, Responder);
+void handle_sasl_authenticate(Services&, Request, Responder);
+void handle_describe_user_scram_credentials(Services&, Request, Responder);
+void handle_alter_user_scram_credentials(Services&, Request, Responder);
+void handle_create_delegation_token(Services&, Request, Responder);
+void handle_renew_delegation_token(Services&, Request, Responder);
+void handle_expire_delegation_token(Services&, Request, Responder);
+void handle_describe_delegation_token(Services&, Request, Responder);
 void handle_durable_report(Services&, Request, Responder);
 
 }  // namespace barnabas::api

@@ -22,6 +22,7 @@
 #include "common/clock.h"
 #include "common/config/properties.h"
 #include "common/ids.h"
+#include "common/sasl/settings.h"
 #include "common/transport.h"
 #include "metadata/image.h"
 
@@ -40,6 +41,7 @@ struct BrokerConfig {
   std::string rack;
   std::vector<ListenerConfig> listeners;
   std::string inter_broker_listener;
+  sasl::ServerSettings sasl;
   // Of advertised.listeners; empty: auto. Same names as `listeners`.
   std::vector<metadata::ListenerAddress> advertised;
   std::vector<AdvertisedRule> advertised_map;

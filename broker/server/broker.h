@@ -58,6 +58,7 @@ struct BrokerSeams {
   Executor* files_loop = nullptr;
   Executor* upkeep_loop = nullptr;
   std::vector<Executor*> read_loops{};
+  sasl::Authenticator* authenticator = nullptr;  // needed if a listener requires SASL
 };
 
 struct BrokerEvents {

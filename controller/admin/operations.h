@@ -72,6 +72,8 @@ QueryHandler handle_describe_upgrade;
 QueryHandler handle_describe_topics;
 QueryHandler handle_describe_cluster;
 QueryHandler handle_describe_configs;
+ChangeHandler handle_alter_users;
+QueryHandler handle_describe_users;
 
 inline constexpr Operation kOperations[] = {
     {.kind = proto::AdminRequest::kCreateTopics, .change = handle_create_topics},

@@ -13,6 +13,7 @@
 #include "common/clock.h"
 #include "common/config/properties.h"
 #include "common/ids.h"
+#include "common/sasl/settings.h"
 #include "common/transport.h"
 
 namespace barnabas::controller {
@@ -24,6 +25,7 @@ struct ControllerConfig {
   std::string directory;                    // log.dirs
   // metrics.address: where metrics and health are served over HTTP; nullopt: nowhere.
   std::optional<Endpoint> metrics_address;
+  sasl::ServerSettings sasl;
   Duration session_timeout{std::chrono::seconds(2)};
   Duration quorum_heartbeat{std::chrono::milliseconds(200)};
   Duration election_timeout_min{std::chrono::milliseconds(800)};

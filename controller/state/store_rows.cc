@@ -6,6 +6,7 @@
 #include "common/status.h"
 #include "metadata/newer_records.h"
 #include "metadata/records.h"
+#include "metadata/scram_records.h"
 
 namespace barnabas::controller {
 
@@ -68,6 +69,13 @@ class Pieces {
       record->set_value(value);
     }
     put(config_key(type, name));
+  }
+
+  void add_user(const std::string& name, const ScramUser& user) {
+    piece_.Clear();
+    metadata::for_each_scram_record(
+        name, user, [this](const proto::Record& record) { *piece_.add_records() = record; });
+    put("s" + name);
   }
 
   void add_features(const Image& image) {
@@ -133,6 +141,7 @@ void StoreRows::after(const Image&, const proto::Decision&, const metadata::Delt
   for (const auto& [id, name] : delta.new_topics) topics_.insert(id);
   for (const TopicPartition& id : delta.partitions) partitions_.insert(partitions_.end(), id);
   configs_.insert(delta.configs.begin(), delta.configs.end());
+  users_.insert(delta.users.begin(), delta.users.end());
   requests_.insert(delta.requests.begin(), delta.requests.end());
   features_ |= delta.features;
   producer_ids_ |= delta.producer_ids;
@@ -140,7 +149,7 @@ void StoreRows::after(const Image&, const proto::Decision&, const metadata::Delt
 
 bool StoreRows::empty() const {
   return brokers_.empty() && topics_.empty() && partitions_.empty() && configs_.empty() &&
-         requests_.empty() && !features_ && !producer_ids_;
+         users_.empty() && requests_.empty() && !features_ && !producer_ids_;
 }
 
 std::vector<storage::StoreWrite> StoreRows::made(const Image& image) const {
@@ -163,6 +172,10 @@ std::vector<storage::StoreWrite> StoreRows::made(const Image& image) const {
   for (const auto& [type, name] : configs_) {
     const metadata::ConfigMap* values = image.configs(type, name);
     values == nullptr ? pieces.remove(config_key(type, name)) : pieces.add(type, name, *values);
+  }
+  for (const std::string& name : users_) {
+    const auto user = image.users().find(name);
+    user == image.users().end() ? pieces.remove("s" + name) : pieces.add_user(name, user->second);
   }
   if (features_) pieces.add_features(image);
   if (producer_ids_) pieces.add_producer_ids(image.next_producer_id());
@@ -188,6 +201,7 @@ std::vector<storage::StoreWrite> rows_of(const Image& image) {
   for (const auto& [resource, values] : image.all_configs()) {
     pieces.add(resource.first, resource.second, values);
   }
+  for (const auto& [name, user] : image.users()) pieces.add_user(name, user);
   pieces.add_features(image);
   if (image.next_producer_id() != ProducerId{0}) pieces.add_producer_ids(image.next_producer_id());
   for (const auto& [client, request] : image.requests()) pieces.add(client, request);

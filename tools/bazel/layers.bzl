@@ -8,7 +8,7 @@
 # Each component's folders from the bottom up. A folder is visible to the ones after it. A new
 # folder gets a place here; `testing` folders need none.
 _FOLDERS = {
-    "common": ["", "config", "metrics", "net", "process", "http", "grpc"],
+    "common": ["", "config", "metrics", "net", "process", "sasl", "http", "grpc"],
     "proto": [""],
     "kafka": ["", "wire", "messages", "records", "extensions", "vectors"],
     "storage": ["disk", "directory", "kv", "journal", "log", "format"],
@@ -34,6 +34,7 @@ _FOLDERS = {
         "api/data",
         "api/groups",
         "api/topics",
+        "api/users",
         "api/dispatch",
         "network",
         "metrics",
@@ -52,6 +53,7 @@ _FOLDERS = {
         "commands/node",
         "commands/records",
         "commands/upgrade",
+        "commands/user",
         "commands/log",
         "commands/dev",
         "commands/doctor",

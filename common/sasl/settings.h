@@ -1,0 +1,66 @@
+// SASL settings of a server and of a client. server_config.h and client_config.h read them.
+
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/clock.h"
+
+namespace barnabas::sasl {
+
+enum class Mechanism { kPlain, kScramSha256, kScramSha512, kOAuthBearer };
+
+// Which OAUTHBEARER tokens are valid.
+struct TokenSettings {
+  std::string jwks_url;                // empty: tokens are not accepted
+  std::string jwks_ca_file;            // empty: the system's CAs
+  std::string issuer;                  // empty: any
+  std::vector<std::string> audiences;  // empty: the token must name no audience
+  std::string subject_claim = "sub";
+  Duration clock_skew = std::chrono::seconds(30);
+  Duration jwks_refresh = std::chrono::hours(1);
+  friend bool operator==(const TokenSettings&, const TokenSettings&) = default;
+};
+
+struct ListenerSettings {
+  std::vector<Mechanism> mechanisms;
+  // PLAIN passwords from the JAAS line. If it has none, PLAIN checks the stored credentials.
+  std::map<std::string, std::string> plain_users;
+  TokenSettings tokens;
+  std::map<Mechanism, Duration> max_session;  // connections.max.reauth.ms; absent: no limit
+  friend bool operator==(const ListenerSettings&, const ListenerSettings&) = default;
+};
+
+struct ServerSettings {
+  std::map<std::string, ListenerSettings> listeners;  // those that require SASL, by name
+  // For the `authorization` header of gRPC and HTTP calls, which also accepts stored credentials.
+  ListenerSettings header;
+  // Limits on connections that have not logged in yet.
+  size_t max_request_bytes = 20 * 1024;
+  size_t max_pending_connections = 4096;
+  Duration login_timeout = std::chrono::seconds(10);
+  Duration failure_delay = std::chrono::milliseconds(100);
+  friend bool operator==(const ServerSettings&, const ServerSettings&) = default;
+};
+
+// Where a client gets its OAUTHBEARER token.
+struct TokenSource {
+  std::string url = {};  // file: holds the token; http: and https: are OAuth token endpoints
+  std::string client_id = {};
+  std::string client_secret = {};
+  std::string scope = {};
+  std::string ca_file = {};  // empty: the system's CAs
+};
+
+struct ClientSettings {
+  std::optional<Mechanism> mechanism = {};  // nullopt: no SASL
+  std::string username = {};
+  std::string password = {};
+  TokenSource token = {};
+};
+
+}  // namespace barnabas::sasl
