@@ -155,6 +155,8 @@ struct PartitionView {  // for tools and metrics
   uint64_t size_bytes = 0;
   std::string trouble;  // why the replica is offline or fenced; empty: it is not
   TrafficView traffic;
+  LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the log
+  Lineage lineage{0};                       // of the high watermark
 };
 
 // The recovery points that are written down (DataDirectory). Below its recovery point a log is

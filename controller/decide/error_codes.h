@@ -40,6 +40,7 @@ enum class ErrorCode : int32_t {
   kIneligibleReplica = 107,
   kUnknownControllerId = 116,
   kInvalidRegistration = 119,
+  kInvalidVoterKey = 125,
   kDuplicateVoter = 126,
   kVoterNotFound = 127,
 };

@@ -159,10 +159,11 @@ class RealDataDirectory final : public DataDirectory {
     if (!stray && planted("storage: a namesake takes over what was deleted")) {
       return absl::OkStatus();
     }
-    const std::string end =
-        absl::StrCat(".", Uuid::make(random).text(), stray ? kStraySuffix : kDeleteSuffix);
-    const std::string name = directory.name.substr(0, kMaxNameBytes - end.size());
-    return disk_.rename(file(directory.name), file(name + end));
+    return set_aside(directory, stray ? kStraySuffix : kDeleteSuffix, random);
+  }
+
+  absl::Status keep(const PartitionDirectory& directory, Random& random) override {
+    return set_aside(directory, kKeptSuffix, random);
   }
 
   absl::StatusOr<bool> remove_leftovers(WallTime now, Duration stray_keep,
@@ -172,6 +173,12 @@ class RealDataDirectory final : public DataDirectory {
 
  private:
   std::string file(const std::string& name) const { return absl::StrCat(path_, "/", name); }
+
+  absl::Status set_aside(const PartitionDirectory& directory, const char* suffix, Random& random) {
+    const std::string end = absl::StrCat(".", Uuid::make(random).text(), suffix);
+    const std::string name = directory.name.substr(0, kMaxNameBytes - end.size());
+    return disk_.rename(file(directory.name), file(name + end));
+  }
 
   // A full disk must not be in the way of what makes room: the start that is written down before
   // old records go, and the epoch of a broker that was restarted. So there is a file that may go.

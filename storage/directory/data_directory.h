@@ -96,6 +96,8 @@ class DataDirectory {
   // and strays that have been kept for long enough, a few files at a time; true if there is more
   // (storage/directory/leftovers.h).
   virtual absl::Status retire(const PartitionDirectory& directory, bool stray, Random& random) = 0;
+  // Renames to "<name>.<uuid>-kept". Only an operator removes such a directory.
+  virtual absl::Status keep(const PartitionDirectory& directory, Random& random) = 0;
   virtual absl::StatusOr<bool> remove_leftovers(WallTime now, Duration stray_keep,
                                                 size_t at_most) = 0;
 };

@@ -18,6 +18,7 @@ namespace barnabas::storage {
 
 inline constexpr char kDeleteSuffix[] = "-delete";
 inline constexpr char kStraySuffix[] = "-stray";
+inline constexpr char kKeptSuffix[] = "-kept";  // never removed
 inline constexpr char kStraySinceName[] = "stray-since";
 
 // Of the directories in `path`. Removes at most `at_most` files; true if there is more to remove
