@@ -3,10 +3,11 @@
 //	goclient CLIENT produce BOOTSTRAP TOPIC CODEC KEY:TIMESTAMP_MS...
 //	goclient CLIENT consume BOOTSTRAP TOPIC COUNT
 //	goclient CLIENT group   BOOTSTRAP TOPIC COUNT GROUP
+//	goclient franz-go copy  BOOTSTRAP INPUT OUTPUT TRANSACTIONAL_ID
 //
 // CLIENT is kafka-go, sarama or, for produce only, kafka-go-conn (kafka-go's low-level API, which
 // has its own batch encoder). consume and group print "OFFSET KEY TIMESTAMP_MS" for each record.
-// group commits what it has printed.
+// group commits what it has printed. copy runs until it is killed.
 package main
 
 import (
@@ -129,7 +130,7 @@ func saramaGroup(brokers []string, topic, group string, count int) {
 }
 
 func main() {
-	time.AfterFunc(timeout, func() { log.Fatal("not finished after ", timeout) })
+	deadline := time.AfterFunc(timeout, func() { log.Fatal("not finished after ", timeout) })
 	client, action, topic, rest := os.Args[1], os.Args[2], os.Args[4], os.Args[5:]
 	brokers := strings.Split(os.Args[3], ",")
 	switch client + " " + action {
@@ -145,6 +146,9 @@ func main() {
 		saramaConsume(brokers, topic, must(strconv.Atoi(rest[0])))
 	case "sarama group":
 		saramaGroup(brokers, topic, rest[1], must(strconv.Atoi(rest[0])))
+	case "franz-go copy":
+		deadline.Stop()
+		franzCopy(brokers, topic, rest[0], rest[1])
 	default:
 		log.Fatal("unknown client or action: ", client, " ", action)
 	}

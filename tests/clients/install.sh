@@ -2,7 +2,7 @@
 # Fetches what others wrote and the tests use: kafkajs by npm, Apache Kafka's Java client and console
 # tools by Maven, each in the one version whose hash stands here; grpcurl by Go, which compares it with
 # the public record of hashes; promtool from Debian's package, which is not installed: it is a server.
-# Builds goclient, with kafka-go and Sarama in the versions that go.sum pins.
+# Builds goclient, with kafka-go, Sarama and franz-go in the versions that go.sum pins.
 #
 #   tests/clients/install.sh DIR     # DIR/node_modules/kafkajs, DIR/java/*.jar and *.class,
 #                                    # DIR/grpcurl, DIR/goclient, DIR/promtool
@@ -16,7 +16,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 dir=$1
 state=$(cat "$here"/* | sha256sum)
 if [[ $(cat "$dir/stamp" 2>/dev/null) == "$state" ]]; then exit 0; fi
-echo "install.sh: fetching kafkajs, Apache Kafka's client, kafka-go, Sarama, grpcurl and promtool into $dir"
+echo "install.sh: fetching kafkajs, Apache Kafka's client, kafka-go, Sarama, franz-go, grpcurl and promtool into $dir"
 rm -rf "$dir"
 mkdir -p "$dir/java"
 complete=1

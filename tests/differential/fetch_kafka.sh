@@ -1,5 +1,5 @@
 #!/bin/bash
-# Fetches the Apache Kafka server's jars from Maven Central and checks their hashes.
+# Fetches the jars of Apache Kafka (server, tools, Streams and Connect) from Maven Central and checks their hashes.
 #
 #   tests/differential/fetch_kafka.sh DIR
 set -euo pipefail

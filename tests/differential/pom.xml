@@ -4,11 +4,31 @@
   <artifactId>apache-kafka</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
-  <!-- The Apache Kafka server with its dependencies, and a logging backend. -->
+  <!-- The Apache Kafka server, its tools, Streams and Connect with their dependencies, and a logging backend. -->
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka_2.13</artifactId>
+      <version>4.3.1</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-tools</artifactId>
+      <version>4.3.1</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-streams</artifactId>
+      <version>4.3.1</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>connect-runtime</artifactId>
+      <version>4.3.1</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>connect-file</artifactId>
       <version>4.3.1</version>
     </dependency>
     <dependency>
