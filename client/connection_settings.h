@@ -6,10 +6,13 @@
 
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "common/sasl/settings.h"
+#include "common/security_protocol.h"
+#include "common/tls_settings.h"
 
 namespace barnabas::client {
 
@@ -18,6 +21,12 @@ struct ConnectionSettings {
   std::vector<std::string> controllers = {};  // HOST:PORT each
   std::string client_id = "barnabas-cli";     // Kafka's client.id
   sasl::ClientSettings sasl = {};
+  SecurityProtocol protocol = SecurityProtocol::kPlaintext;  // security.protocol
+  // controller.security.protocol, for clusters whose controllers differ from their brokers.
+  std::optional<SecurityProtocol> controller_protocol = {};
+  TlsSettings tls = {};  // filled by apply_tls_setting()
+
+  bool controllers_use_tls() const { return uses_tls(controller_protocol.value_or(protocol)); }
 };
 
 }  // namespace barnabas::client

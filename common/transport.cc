@@ -36,6 +36,14 @@ absl::StatusOr<Endpoint> parse_endpoint(std::string_view text) {
   return Endpoint{std::string(host), static_cast<uint16_t>(port)};
 }
 
+absl::StatusOr<std::unique_ptr<Listening>> Transport::listen_as(const std::string& /*name*/,
+                                                                const Endpoint& at,
+                                                                std::vector<Channel> channels,
+                                                                std::vector<Executor*> loops,
+                                                                Accept accept) {
+  return listen(at, std::move(channels), std::move(loops), std::move(accept));
+}
+
 const char* to_string(Close why) {
   switch (why) {
     case Close::kPeer:

@@ -29,6 +29,7 @@
 
 #include "common/buffer.h"
 #include "common/executor.h"
+#include "common/principal.h"
 
 namespace barnabas {
 
@@ -90,6 +91,10 @@ class Link {
   virtual void close() = 0;
   virtual Endpoint local() const = 0;
   virtual Endpoint peer() const = 0;
+  // From the peer's verified TLS certificate; anonymous without one. Known when the link is
+  // accepted or opened. Over TLS, `node` is a broker on Kafka links and on an accepted kController
+  // link, and a controller on the other gRPC links.
+  virtual Principal principal() const { return {}; }
 };
 using LinkPtr = std::unique_ptr<Link>;
 
@@ -114,6 +119,13 @@ class Transport {
                                                             std::vector<Channel> channels,
                                                             std::vector<Executor*> loops,
                                                             Accept accept) = 0;
+
+  // listen() for the Kafka listener `name`, with TLS if the transport has a context for that name.
+  virtual absl::StatusOr<std::unique_ptr<Listening>> listen_as(const std::string& name,
+                                                               const Endpoint& at,
+                                                               std::vector<Channel> channels,
+                                                               std::vector<Executor*> loops,
+                                                               Accept accept);
 
   // Starts to connect; `sink` hears of it on `loop` and must outlive the link.
   virtual LinkPtr dial(const Endpoint& to, Channel channel, Executor& loop, LinkSink& sink) = 0;

@@ -19,6 +19,7 @@
 #include "common/clock.h"
 #include "common/executor.h"
 #include "common/principal.h"
+#include "common/security_protocol.h"
 #include "common/transport.h"
 #include "kafka/api_table.h"
 #include "kafka/messages/headers.h"
@@ -35,6 +36,7 @@ struct ConnectionFacts {
   mutable EarlyRefusals early_refusals;
   // Set by the TLS handshake or SASL before the first request that needs it. It never changes.
   Principal principal;
+  SecurityProtocol protocol = SecurityProtocol::kPlaintext;  // of the listener
 };
 
 struct Request {

@@ -186,13 +186,15 @@ void read_listeners(ConfigReader& reader, BrokerConfig& out) {
           "listeners", absl::StrCat("the listener ", listener.name, " has no protocol: add ",
                                     listener.name, ":PLAINTEXT to listener.security.protocol.map"));
     }
-    listener.protocol = protocol->second;
-    if (listener.protocol != "PLAINTEXT") {
-      reader.fail("listeners",
-                  absl::StrCat("the listener ", listener.name, " wants ", listener.protocol,
-                               ", this version speaks PLAINTEXT only"));
+    const auto known = parse_security_protocol(protocol->second);
+    if (!known.has_value()) {
+      return reader.fail(
+          "listener.security.protocol.map",
+          absl::StrCat(protocol->second, " is not PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"));
     }
-    if (is_loopback(listener.bind.host)) continue;
+    listener.protocol = *known;
+    if (listener.protocol != SecurityProtocol::kPlaintext || is_loopback(listener.bind.host))
+      continue;
     if (!out.allow_insecure_listener) {
       reader.fail("listeners",
                   absl::StrCat("whoever reaches ", host, ":", listener.bind.port,

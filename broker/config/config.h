@@ -23,6 +23,8 @@
 #include "common/config/properties.h"
 #include "common/ids.h"
 #include "common/sasl/settings.h"
+#include "common/security_protocol.h"
+#include "common/tls_settings.h"
 #include "common/transport.h"
 #include "metadata/image.h"
 
@@ -30,8 +32,9 @@ namespace barnabas::broker {
 
 struct ListenerConfig {
   std::string name;
-  std::string protocol;  // PLAINTEXT: the only one there is yet
+  SecurityProtocol protocol = SecurityProtocol::kPlaintext;
   Endpoint bind;         // an empty host for all addresses, of IPv6 too
+  TlsSettings tls = {};  // if the protocol uses TLS
   friend bool operator==(const ListenerConfig&, const ListenerConfig&) = default;
 };
 
@@ -46,6 +49,7 @@ struct BrokerConfig {
   std::vector<metadata::ListenerAddress> advertised;
   std::vector<AdvertisedRule> advertised_map;
   std::vector<Endpoint> controllers;
+  std::optional<TlsSettings> controller_tls;  // nullopt: sessions are plaintext
   int network_threads = 1;
 
   bool auto_create_topics = true;
@@ -54,6 +58,7 @@ struct BrokerConfig {
   int64_t queued_request_bytes = int64_t{1} << 30;  // 0 or less: no limit, as in Kafka
   size_t max_connections = INT32_MAX;               // and never all files that may be open
   size_t max_connections_per_ip = INT32_MAX;
+  size_t max_unauthenticated_connections = 1024;
   ClientLimits client_limits;
   Duration connections_idle{std::chrono::minutes(10)};
   int send_buffer_bytes = -1;  // -1: the kernel adapts it
@@ -84,6 +89,7 @@ struct BrokerConfig {
   bool allow_insecure_listener = false;
   // metrics.address: where metrics and health are served over HTTP; nullopt: nowhere.
   std::optional<Endpoint> metrics_address;
+  std::optional<TlsSettings> metrics_tls;  // nullopt: plain HTTP
   Duration controlled_shutdown_limit{std::chrono::seconds(5)};
 
   // Consumer groups, and the topic in which their state lies.

@@ -8,7 +8,7 @@ namespace {
 std::vector<std::string> doubts(const std::string& bind, const std::string& told,
                                 const std::string& gateway = "") {
   BrokerConfig config;
-  config.listeners = {{"PLAINTEXT", "PLAINTEXT", {bind, 9092}}};
+  config.listeners = {{"PLAINTEXT", SecurityProtocol::kPlaintext, {bind, 9092}}};
   config.advertised = {{"PLAINTEXT", told, 9092, ""}};
   config.host.container_gateway = gateway;
   return doubts_about(config);
@@ -32,7 +32,7 @@ TEST(SelfCheck, AContainersNameIsDoubted) {
 
 TEST(SelfCheck, AutoIsNotDoubted) {
   BrokerConfig config;
-  config.listeners = {{"PLAINTEXT", "PLAINTEXT", {"0.0.0.0", 9092}}};
+  config.listeners = {{"PLAINTEXT", SecurityProtocol::kPlaintext, {"0.0.0.0", 9092}}};
   EXPECT_TRUE(doubts_about(config).empty());
 }
 

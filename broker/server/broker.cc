@@ -161,7 +161,7 @@ std::vector<metadata::ListenerAddress> Broker::registered_listeners() const {
     for (metadata::ListenerAddress& listener : out) {
       for (size_t i = 0; i < endpoints_.size(); ++i) {
         if (config_.listeners[i].name != listener.name) continue;
-        listener.protocol = config_.listeners[i].protocol;
+        listener.protocol = to_string(config_.listeners[i].protocol);
         if (listener.port == 0) listener.port = endpoints_[i].port;
       }
     }
@@ -171,7 +171,7 @@ std::vector<metadata::ListenerAddress> Broker::registered_listeners() const {
   for (size_t i = 0; i < endpoints_.size(); ++i) {
     metadata::ListenerAddress& listener = out.emplace_back();
     listener.name = config_.listeners[i].name;
-    listener.protocol = config_.listeners[i].protocol;
+    listener.protocol = to_string(config_.listeners[i].protocol);
     const std::string& bound = config_.listeners[i].bind.host;
     listener.host = is_any_address(bound) ? reachable_host_ : bound;
     // Who listens for IPv4 only is not to be called by IPv6; empty: where it comes from.

@@ -52,7 +52,7 @@ class BrokerTest : public testing::Test {
     BrokerConfig config;
     config.node = BrokerId{node};
     config.directory = "/data";
-    config.listeners = {{"PLAINTEXT", "PLAINTEXT", endpoint_}};
+    config.listeners = {{"PLAINTEXT", SecurityProtocol::kPlaintext, endpoint_}};
     config.inter_broker_listener = "PLAINTEXT";
     config.controllers = {controller_.endpoint()};
     config.topic_defaults = topic_defaults_;

@@ -22,6 +22,7 @@
 #include <string>
 #include <vector>
 
+#include "common/caller.h"
 #include "common/transport.h"
 
 namespace grpc {
@@ -29,6 +30,10 @@ class Service;
 }
 
 namespace barnabas {
+
+namespace tls {
+class Context;
+}
 
 struct GrpcOptions {
   // A frame above this is not sent, and refused if it arrives: closed(kProtocol).
@@ -43,6 +48,10 @@ struct GrpcOptions {
   // time. Below a second gRPC does not ask.
   Duration keep_alive_after = std::chrono::seconds(1);
   Duration keep_alive_timeout = std::chrono::seconds(3);
+  // With a context, listeners accept TLS, and the transport's channels need a node's certificate.
+  std::shared_ptr<tls::Context> accept_tls = nullptr;
+  bool also_accept_plaintext = false;                // on the same port
+  std::shared_ptr<tls::Context> dial_tls = nullptr;  // nullptr: dials in plaintext
 };
 
 class GrpcTransport final : public Transport {
@@ -64,7 +73,8 @@ class GrpcTransport final : public Transport {
   // answers "aborted" when it is destroyed.
   using Respond = absl::AnyInvocable<void(absl::StatusOr<std::string>)>;
   // `method` is the name behind the service, as in "CreateTopic".
-  using Unary = absl::AnyInvocable<void(const std::string& method, Buffer request, Respond)>;
+  using Unary = absl::AnyInvocable<void(const Caller& caller, const std::string& method,
+                                        Buffer request, Respond)>;
   // From the next listen() on: calls of "/<service>/<method>" reach `handler` on `loop`. Clients
   // may use the stub that is generated for the service.
   void serve(const std::string& service, Executor& loop, Unary handler);

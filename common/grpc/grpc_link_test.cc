@@ -199,7 +199,8 @@ TEST_F(Grpc, UnaryCallsReachTheirHandlerOnItsLoopAndErrorsKeepTheirCode) {
   GrpcTransport transport;
   std::vector<GrpcTransport::Respond> late;
   transport.serve("barnabas.Admin", loop_,
-                  [&](const std::string& method, Buffer request, GrpcTransport::Respond respond) {
+                  [&](const Caller&, const std::string& method, Buffer request,
+                      GrpcTransport::Respond respond) {
                     EXPECT_TRUE(loop_.here());
                     if (method == "Echo") return respond("echo " + std::string(request.view()));
                     if (method == "Fail") return respond(absl::NotFoundError("no such topic"));

@@ -29,6 +29,16 @@ Endpoint peer_of(const std::string& text) {
   return parse_endpoint(address).value_or(Endpoint{text, 0});
 }
 
+Caller caller_of(const GrpcCall& call) {
+  Caller caller;
+  caller.peer = peer_of(call.context.peer());
+  const auto& headers = call.context.client_metadata();
+  if (const auto found = headers.find("authorization"); found != headers.end()) {
+    caller.authorization.assign(found->second.data(), found->second.size());
+  }
+  return caller;
+}
+
 class GrpcServerStream final : public GrpcStream {
  public:
   GrpcServerStream(std::shared_ptr<GrpcQueue> queue, const GrpcOptions& options, Executor& loop,
@@ -71,11 +81,12 @@ class GrpcServerStream final : public GrpcStream {
 class UnaryCall final : public std::enable_shared_from_this<UnaryCall> {
  public:
   UnaryCall(std::shared_ptr<GrpcQueue> queue, std::unique_ptr<GrpcCall> call, UnaryService service,
-            std::string method)
+            std::string method, Caller caller)
       : queue_(std::move(queue)),
         call_(std::move(call)),
         service_(std::move(service)),
-        method_(std::move(method)) {}
+        method_(std::move(method)),
+        caller_(std::move(caller)) {}
   ~UnaryCall() {
     if (!answered_) call_->context.TryCancel();
   }
@@ -85,8 +96,8 @@ class UnaryCall final : public std::enable_shared_from_this<UnaryCall> {
         [self = shared_from_this()](bool ok) {
           if (!ok) return self->no_more();
           self->service_.loop->post([self] {
-            (*self->service_.handler)(self->method_, to_buffer(std::exchange(self->request_, {})),
-                                      Answer(self));
+            (*self->service_.handler)(self->caller_, self->method_,
+                                      to_buffer(std::exchange(self->request_, {})), Answer(self));
           });
         },
         [this](void* tag) { call_->stream.Read(&request_, tag); });
@@ -149,6 +160,7 @@ class UnaryCall final : public std::enable_shared_from_this<UnaryCall> {
   const std::unique_ptr<GrpcCall> call_;
   const UnaryService service_;
   const std::string method_;
+  const Caller caller_;
   grpc::ByteBuffer request_;
   bool answered_ = false;
 };
@@ -253,7 +265,9 @@ class GrpcListening final : public Listening {
       const auto found = unary_.find(method.substr(1, slash - 1));
       if (found != unary_.end()) {
         std::string name = method.substr(slash + 1);
-        std::make_shared<UnaryCall>(queue_, std::move(call), found->second, std::move(name))
+        Caller caller = caller_of(*call);
+        std::make_shared<UnaryCall>(queue_, std::move(call), found->second, std::move(name),
+                                    std::move(caller))
             ->read();
         return;
       }

@@ -182,12 +182,12 @@ class Health : public std::enable_shared_from_this<Health> {
 
 void serve_grpc_health(GrpcTransport& transport, Executor& loop, IsServing is_serving) {
   const auto health = std::make_shared<Health>(loop, std::move(is_serving));
-  transport.serve(
-      kHealth, loop,
-      [health](const std::string& method, const Buffer& request, GrpcTransport::Respond respond) {
-        if (method == "Check") return respond(health->check(request));
-        respond(absl::UnimplementedError(absl::StrCat("no method ", method, " here")));
-      });
+  transport.serve(kHealth, loop,
+                  [health](const Caller&, const std::string& method, const Buffer& request,
+                           GrpcTransport::Respond respond) {
+                    if (method == "Check") return respond(health->check(request));
+                    respond(absl::UnimplementedError(absl::StrCat("no method ", method, " here")));
+                  });
   transport.watch(absl::StrCat("/", kHealth, "/Watch"), loop,
                   [health](const Buffer& request, std::shared_ptr<GrpcTransport::Watcher> watcher) {
                     health->watch(request, std::move(watcher));
@@ -205,7 +205,8 @@ void serve_grpc_reflection(GrpcTransport& transport, Executor& loop,
   for (const char* const service : {kReflection, kReflectionAlpha}) {
     transport.converse(
         service, loop,
-        [services](const std::string& method, const Buffer& bytes, GrpcTransport::Respond respond) {
+        [services](const Caller&, const std::string& method, const Buffer& bytes,
+                   GrpcTransport::Respond respond) {
           reflection::ServerReflectionRequest request;
           if (method != "ServerReflectionInfo") {
             return respond(absl::UnimplementedError(absl::StrCat("no method ", method, " here")));

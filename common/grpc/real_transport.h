@@ -17,6 +17,12 @@ class RealTransport final : public Transport {
                                                     std::vector<Channel> channels,
                                                     std::vector<Executor*> loops,
                                                     Accept accept) override;
+  absl::StatusOr<std::unique_ptr<Listening>> listen_as(const std::string& name, const Endpoint& at,
+                                                       std::vector<Channel> channels,
+                                                       std::vector<Executor*> loops,
+                                                       Accept accept) override {
+    return tcp_.listen_as(name, at, std::move(channels), std::move(loops), std::move(accept));
+  }
   LinkPtr dial(const Endpoint& to, Channel channel, Executor& loop, LinkSink& sink) override {
     return of(channel).dial(to, channel, loop, sink);
   }

@@ -93,7 +93,10 @@ void Connection::take() {
   }
   keep_alive_ = message.keep_alive();
   const auto target = message.target();
-  const Request request = parse_target({target.data(), target.size()});
+  Request request = parse_target({target.data(), target.size()});
+  const auto authorization = message[beast_http::field::authorization];
+  request.caller.authorization.assign(authorization.data(), authorization.size());
+  request.caller.peer = peer_address(socket_.get()).endpoint();
   state_ = State::kAnswering;
   const uint64_t serial = ++serial_;
   limit(options_.answer_limit, [this, serial] {

@@ -6,11 +6,14 @@
 #include <string>
 #include <string_view>
 
+#include "common/caller.h"
+
 namespace barnabas::http {
 
 struct Request {
   std::string path;  // decoded
   std::map<std::string, std::string> query;
+  Caller caller = {};
 };
 
 struct Response {

@@ -44,6 +44,14 @@ absl::StatusOr<std::unique_ptr<Listening>> TcpTransport::listen(const Endpoint& 
                     shared_->admission, std::move(accept));
 }
 
+absl::StatusOr<std::unique_ptr<Listening>> TcpTransport::listen_as(const std::string& /*name*/,
+                                                                   const Endpoint& at,
+                                                                   std::vector<Channel> channels,
+                                                                   std::vector<Executor*> loops,
+                                                                   Accept accept) {
+  return listen(at, std::move(channels), std::move(loops), std::move(accept));
+}
+
 LinkPtr TcpTransport::dial(const Endpoint& to, Channel, Executor& executor, LinkSink& sink) {
   auto link = std::make_unique<TcpLink>(event_loop(executor), shared_->options, to, sink);
   if (const auto numeric = numeric_address(to)) {

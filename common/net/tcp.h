@@ -15,6 +15,10 @@
 
 namespace barnabas {
 
+namespace tls {
+class Context;
+}
+
 struct TcpOptions {
   // For accepted links: a frame above this is refused when its length arrives, closed(kProtocol).
   // What comes on a dialled link was asked for.
@@ -52,6 +56,13 @@ struct TcpOptions {
   int receive_buffer_bytes = -1;
   // How long a probe waits before it says "unknown".
   Duration probe_timeout = std::chrono::milliseconds(300);
+  // By listener name, for listen_as(). A link is accepted once its handshake is complete.
+  std::map<std::string, std::shared_ptr<tls::Context>> accept_tls = {};
+  std::shared_ptr<tls::Context> dial_tls;  // nullptr: dials in plaintext
+  Duration handshake_timeout = std::chrono::seconds(10);
+  // Links whose frames are limited (Link::limit_frames) are waiting for a login. Beyond this many,
+  // the oldest is closed. Half as many TLS handshakes run at once, and others wait.
+  size_t max_unauthenticated = 1024;
 };
 
 // How often the limits on accepted links took effect.
@@ -61,6 +72,7 @@ struct TcpStats {
   uint64_t receive_timeouts = 0;
   uint64_t send_timeouts = 0;
   uint64_t stalled_with_memory = 0;
+  uint64_t over_max_unauthenticated = 0;
   uint64_t memory_waits = 0;
   size_t unfinished_bytes = 0;  // held now
 };
@@ -74,6 +86,10 @@ class TcpTransport final : public Transport {
                                                     std::vector<Channel> channels,
                                                     std::vector<Executor*> loops,
                                                     Accept accept) override;
+  absl::StatusOr<std::unique_ptr<Listening>> listen_as(const std::string& name, const Endpoint& at,
+                                                       std::vector<Channel> channels,
+                                                       std::vector<Executor*> loops,
+                                                       Accept accept) override;
   LinkPtr dial(const Endpoint& to, Channel channel, Executor& loop, LinkSink& sink) override;
   void probe(const Endpoint& to, Executor& loop, ProbeDone done) override;
 

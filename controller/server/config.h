@@ -14,6 +14,7 @@
 #include "common/config/properties.h"
 #include "common/ids.h"
 #include "common/sasl/settings.h"
+#include "common/tls_settings.h"
 #include "common/transport.h"
 
 namespace barnabas::controller {
@@ -25,6 +26,11 @@ struct ControllerConfig {
   std::string directory;                    // log.dirs
   // metrics.address: where metrics and health are served over HTTP; nullopt: nowhere.
   std::optional<Endpoint> metrics_address;
+  std::optional<TlsSettings> metrics_tls;  // nullopt: plain HTTP
+  // Of the listener; nullopt: it accepts plaintext only.
+  std::optional<TlsSettings> tls;
+  bool accepts_plaintext = true;
+  bool dials_tls = false;  // to the other controllers
   sasl::ServerSettings sasl;
   Duration session_timeout{std::chrono::seconds(2)};
   Duration quorum_heartbeat{std::chrono::milliseconds(200)};

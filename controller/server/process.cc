@@ -171,7 +171,8 @@ absl::Status ControllerProcess::load_store() {
 void ControllerProcess::serve_admin() {
   transport_.grpc().serve(
       kAdminService, thread_.loop(),
-      [this](const std::string& method, const Buffer& bytes, GrpcTransport::Respond respond) {
+      [this](const Caller& /*caller*/, const std::string& method, const Buffer& bytes,
+             GrpcTransport::Respond respond) {
         proto::AdminRequest request;
         if (method != "Call") {
           return respond(absl::UnimplementedError("the admin service has one method, Call"));

@@ -71,7 +71,7 @@ broker::BrokerConfig Cluster::broker_config(const std::string& name) const {
   broker::BrokerConfig config = options_.broker;
   config.node = BrokerId(number(name));
   config.directory = "/broker";
-  config.listeners = {{kListener, kListener, endpoint(name)}};
+  config.listeners = {{kListener, SecurityProtocol::kPlaintext, endpoint(name)}};
   config.inter_broker_listener = kListener;
   config.controllers.clear();
   // Those that vote only later, too: who changes the voters keeps the brokers' files in step, or a
