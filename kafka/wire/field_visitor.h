@@ -68,7 +68,7 @@ class FieldVisitor {
       value.reset();
       return;
     }
-    if (!value.has_value()) value.emplace();
+    if (!value.has_value()) value.emplace(T{});
     value->visit(*this, version);
     leave();
   }
