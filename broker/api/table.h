@@ -78,6 +78,8 @@ void handle_create_delegation_token(Services&, Request, Responder);
 void handle_renew_delegation_token(Services&, Request, Responder);
 void handle_expire_delegation_token(Services&, Request, Responder);
 void handle_describe_delegation_token(Services&, Request, Responder);
+void handle_write_txn_markers(Services&, Request, Responder);
+void handle_describe_producers(Services&, Request, Responder);
 void handle_durable_report(Services&, Request, Responder);
 
 }  // namespace barnabas::api

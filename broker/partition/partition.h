@@ -19,6 +19,7 @@
 #include <absl/functional/any_invocable.h>
 #include <absl/functional/function_ref.h>
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -30,6 +31,7 @@
 #include "broker/partition/core/replication_types.h"
 #include "broker/partition/refused_sequences.h"
 #include "broker/partition/traffic.h"
+#include "broker/partition/transaction_types.h"
 #include "common/buffer.h"
 #include "common/clock.h"
 #include "common/executor.h"
@@ -40,6 +42,7 @@
 #include "metadata/image.h"
 #include "storage/journal/flush_scheduler.h"
 #include "storage/log/log.h"
+#include "storage/log/txn_index.h"
 
 namespace barnabas::partition {
 
@@ -98,6 +101,8 @@ struct FetchAnswer {
   uint64_t counted_bytes = 0;
   bool in_older_segment = false;  // than readable_end: waiting cannot make the read longer
   Buffer records;                 // owns its bytes
+  // For read_committed: the aborted transactions that have batches in `records`.
+  std::vector<storage::AbortedTransaction> aborted;
 };
 
 // Somebody who waits for records. wake() may come from any thread, under no lock, and more than
@@ -155,6 +160,10 @@ struct PartitionView {  // for tools and metrics
   uint64_t size_bytes = 0;
   std::string trouble;  // why the replica is offline or fenced; empty: it is not
   TrafficView traffic;
+  Offset last_stable_offset;
+  size_t open_transactions = 0;
+  // Of the open transaction that begins first, counted from when this process learned of it.
+  std::chrono::milliseconds oldest_transaction_age{0};
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the log
   Lineage lineage{0};                       // of the high watermark
 };
@@ -208,6 +217,8 @@ struct Surroundings {
   LogStarts* log_starts = nullptr;                     // nullptr: they move at once
   storage::LogOptions log_options{};                   // what topics do not decide
   DamageListener* damage = nullptr;                    // nullptr: damage takes the replica offline
+  // True once the data directory records the level for transactions. nullptr: it does.
+  const std::atomic<bool>* transactions_enabled = nullptr;
 };
 
 class Partition : public storage::FlushClient, public std::enable_shared_from_this<Partition> {
@@ -257,6 +268,35 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
                                                             Executor& loop,
                                                             DeleteRecordsDone done) = 0;
   virtual EpochEndAnswer epoch_end(LeaderEpoch asked, LeaderEpoch current) = 0;
+
+  // ---- Transactions (see transaction_types.h) ----
+  virtual TransactionGuard guard_transaction(ProducerId /*producer*/, ProducerEpoch /*epoch*/) {
+    return {.error = kafka::ErrorCode::kNotLeaderOrFollower};
+  }
+  // As produce(), which refuses transactional batches. The batch has the guard's producer and
+  // epoch. INVALID_PRODUCER_EPOCH: the producer is fenced. CONCURRENT_TRANSACTIONS: the guard is
+  // out of date, and a retry needs a new one. Neither has appended anything.
+  virtual std::optional<ProduceAnswer> produce_transactional(const Buffer& records,
+                                                             const TransactionGuard& /*guard*/,
+                                                             int16_t acks, Instant deadline,
+                                                             Executor& loop, ProduceDone done) {
+    return produce(records, acks, deadline, loop, std::move(done));
+  }
+  // Appends a marker and waits for it like produce() with acks=-1. A stale marker gets
+  // INVALID_PRODUCER_EPOCH or TRANSACTION_COORDINATOR_FENCED, and is not appended.
+  virtual std::optional<ProduceAnswer> append_marker(const MarkerArgs& args, Instant deadline,
+                                                     Executor& loop, ProduceDone done) {
+    return produce(Buffer::own(kafka::marker_batch(args.marker, 0)), -1, deadline, loop,
+                   std::move(done));
+  }
+  // The error that the two above would give now for the guard or the marker. For a coordinator,
+  // which changes its state before it appends, and is the only writer of its partition.
+  virtual kafka::ErrorCode check_guard(const TransactionGuard& guard) { return guard.error; }
+  virtual kafka::ErrorCode check_marker(const MarkerArgs& /*args*/) {
+    return kafka::ErrorCode::kNone;
+  }
+  // Followers respond too.
+  virtual ActiveProducers describe_producers() { return {}; }
 
   // ---- Coordinators ----
   // Whole batches from the one that holds `from`, below `below`, at least one; committed or not,

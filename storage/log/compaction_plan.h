@@ -31,6 +31,8 @@ struct CompactionPlan {
   Offset compacted_to;                  // below it no two records have one key, and that is on disk
   uint64_t generation = 0;              // void when the log has moved on (S17)
   int32_t index_interval_bytes = 4096;
+  // Recovery may replay the log from this producer snapshot on, and needs the markers there.
+  Offset oldest_snapshot{INT64_MAX};
 };
 
 }  // namespace barnabas::storage

@@ -231,6 +231,8 @@ class Log {
   virtual bool is_valid(const CompactionPlan& plan) const = 0;
   // The plan is carried out, and on disk, up to `to`.
   virtual void compacted(const CompactionPlan& plan, Offset to) = 0;
+  // How far passes since the start of this process have come; 0 before the first.
+  virtual Offset compacted_to() const = 0;
 
   // ---- Damage (see gap.h) ----
   // The segment that holds `offset` or, below start(), the first readable one.
@@ -264,6 +266,16 @@ class Log {
       Offset not_after) const = 0;
   // Base offset of the newest segment: a snapshot is due there when it has moved.
   virtual Offset active_segment_base() const = 0;
+
+  // ---- Aborted transactions (the partition's business too), `%020d.txnindex` ----
+  // Base offset of the segment that holds `offset`; of the first one for an offset below it.
+  virtual Offset segment_base(Offset offset) const = 0;
+  // Replaces the file of that segment, without a sync of its own. No bytes: removes it. The file is
+  // also removed with its segment.
+  virtual absl::Status write_txn_index(Offset base, std::string_view bytes) = 0;
+  virtual absl::StatusOr<std::string> read_txn_index(Offset base) const = 0;
+  // The base offsets of the files that exist.
+  virtual std::vector<Offset> txn_indexes() const = 0;
 
   // Everything on disk, indexes and epochs included; for a clean stop. Waits.
   virtual absl::Status close() = 0;

@@ -29,6 +29,7 @@ absl::StatusOr<std::optional<CompactionPlan>> SegmentedLog::compaction_plan(
                       .compacted_to = std::max(compacted_to_, segments_.front()->base()),
                       .generation = generation_,
                       .index_interval_bytes = home_.index_interval_bytes};
+  if (!snapshots_.empty()) plan.oldest_snapshot = snapshots_.front();
   uint64_t bytes = 0;
   uint64_t dirty = 0;
   bool overdue = false;

@@ -171,6 +171,7 @@ absl::Status SegmentedLog::set_aside(const Segment& segment) {
     absl::Status removed = disk_.unlink(segment.path(suffix));
     if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
   }
+  RETURN_IF_ERROR(remove_txn_index(segment.base()));
   directory_dirty_ = true;
   if (!options_.segments_go_in_order) return absl::OkStatus();
   return disk_.sync_and_wait({.files = {}, .directories = {directory()}});
@@ -216,33 +217,29 @@ absl::Status SegmentedLog::begin_epoch(LeaderEpoch epoch) {
   return absl::OkStatus();
 }
 
-absl::Status SegmentedLog::write_epochs() {
-  const std::string path = absl::StrCat(directory(), "/", kEpochCheckpointName.data());
+absl::Status SegmentedLog::write_side_file(const std::string& path, std::string_view bytes) {
   const std::string aside = absl::StrCat(path, kTemporarySuffix.data());
-  const std::string text = epochs_.text();
   ASSIGN_OR_RETURN(const FilePtr file, disk_.open(aside, OpenMode::kCreate));
-  const std::array<std::string_view, 1> pieces = {text};
+  const std::array<std::string_view, 1> pieces = {bytes};
   RETURN_IF_ERROR(file->truncate(0));
   RETURN_IF_ERROR(file->write(0, pieces));
   // Not synced first: a start that finds the file torn derives it again.
   RETURN_IF_ERROR(disk_.rename(aside, path));
   mark_dirty(file);
   directory_dirty_ = true;
+  return absl::OkStatus();
+}
+
+absl::Status SegmentedLog::write_epochs() {
+  RETURN_IF_ERROR(
+      write_side_file(absl::StrCat(directory(), "/", kEpochCheckpointName.data()), epochs_.text()));
   epochs_dirty_ = epochs_owed_ = false;
   return absl::OkStatus();
 }
 
 absl::Status SegmentedLog::write_snapshot(Offset at, std::string_view bytes, Offset committed) {
   RETURN_IF_ERROR(usable());
-  const std::string path = offset_path(directory(), at, kSnapshotSuffix);
-  const std::string aside = absl::StrCat(path, kTemporarySuffix.data());
-  ASSIGN_OR_RETURN(const FilePtr file, disk_.open(aside, OpenMode::kCreate));
-  const std::array<std::string_view, 1> pieces = {bytes};
-  RETURN_IF_ERROR(file->truncate(0));
-  RETURN_IF_ERROR(file->write(0, pieces));
-  RETURN_IF_ERROR(disk_.rename(aside, path));
-  mark_dirty(file);
-  directory_dirty_ = true;
+  RETURN_IF_ERROR(write_side_file(offset_path(directory(), at, kSnapshotSuffix), bytes));
   if (!std::binary_search(snapshots_.begin(), snapshots_.end(), at)) {
     snapshots_.insert(std::upper_bound(snapshots_.begin(), snapshots_.end(), at), at);
   }

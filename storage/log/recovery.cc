@@ -65,6 +65,8 @@ class Recovery {
         log_.segments.push_back(std::make_unique<Segment>(home_, *base, file->size()));
       } else if (const auto at = parse_offset_name(name, kSnapshotSuffix)) {
         log_.snapshots.push_back(*at);
+      } else if (const auto of = parse_offset_name(name, kTxnIndexSuffix)) {
+        log_.txn_indexes.push_back(*of);
       }
     }
     return absl::OkStatus();

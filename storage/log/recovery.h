@@ -27,6 +27,7 @@ struct RecoveredLog {
   std::vector<std::unique_ptr<Segment>> segments;
   EpochCache epochs;
   std::vector<Offset> snapshots;  // ascending
+  std::vector<Offset> txn_indexes;
   Offset start;
   Offset end;                   // all of it is on disk
   bool names_unsynced = false;  // the directory is new: it goes with the first round

@@ -71,6 +71,7 @@ absl::Status SegmentedLog::recover(const RecoveryHints& hints) {
   epochs_dirty_ = !hints.clean;
   epochs_owed_ = found.epochs_owed;
   snapshots_ = std::move(found.snapshots);
+  txn_indexes_.insert(found.txn_indexes.begin(), found.txn_indexes.end());
   report_ = found.report;
   start_ = found.start;
   end_ = durable_end_ = settled_end_ = found.end;
@@ -83,6 +84,8 @@ absl::Status SegmentedLog::recover(const RecoveryHints& hints) {
   } else if (active().size() == 0) {
     early_name_ = {active().base(), Name::kDurable};
   }
+  // Such a snapshot describes batches that were lost. It must not come back over other ones.
+  truncation_pending_ = !snapshots_.empty() && snapshots_.back() > end_;
   RETURN_IF_ERROR(drop_snapshots_above(end_));
   // Of very many logs, hardly any may be appended to.
   const absl::Status dropped = drop_idle_index();

@@ -12,6 +12,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -77,6 +78,7 @@ class SegmentedLog final : public Log {
     return plan.generation == generation_ && !closed_;
   }
   void compacted(const CompactionPlan& plan, Offset to) override;
+  Offset compacted_to() const override { return compacted_to_; }
 
   std::optional<SegmentSnapshot> segment_at(Offset offset) const override;
   bool is_current(const SegmentSnapshot& snapshot) const override;
@@ -94,6 +96,15 @@ class SegmentedLog final : public Log {
   absl::StatusOr<std::optional<std::pair<Offset, std::string>>> latest_snapshot(
       Offset not_after) const override;
   Offset active_segment_base() const override { return active().base(); }
+
+  Offset segment_base(Offset offset) const override {
+    return segments_[segment_index(offset)]->base();
+  }
+  absl::Status write_txn_index(Offset base, std::string_view bytes) override;
+  absl::StatusOr<std::string> read_txn_index(Offset base) const override;
+  std::vector<Offset> txn_indexes() const override {
+    return {txn_indexes_.begin(), txn_indexes_.end()};
+  }
 
   absl::Status close() override;
 
@@ -129,6 +140,9 @@ class SegmentedLog final : public Log {
   absl::Status drop_unreadable();
   void mark_dirty(const FilePtr& file);
   absl::Status set_aside(const Segment& segment);
+  // Through a temporary name, and durable with the next flush round: a crash may leave it torn.
+  absl::Status write_side_file(const std::string& path, std::string_view bytes);
+  absl::Status remove_txn_index(Offset base);
   absl::Status write_epochs();
   absl::Status write_epochs_after_cut();
   absl::Status failed_halfway(const absl::Status& status);
@@ -153,6 +167,7 @@ class SegmentedLog final : public Log {
   bool epochs_dirty_ = false;
   bool epochs_owed_ = false;  // before the next append: the file names epochs that were cut off
   std::vector<Offset> snapshots_;
+  std::set<Offset> txn_indexes_;
   struct Aside {
     std::string path;
     std::optional<Instant> due;  // known from the first look at it on
