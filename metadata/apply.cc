@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include "common/acl/acl_fields.h"
+#include "common/acl/acl_set.h"
 #include "metadata/image.h"
 #include "metadata/records.h"
 #include "metadata/scram_records.h"
@@ -45,6 +47,8 @@ class Applier {
         return apply_scram_record(record.scram_credential(), image_.users_);
       case proto::Record::kProducerIds:
         return apply(record.producer_ids());
+      case proto::Record::kAcl:
+        return apply(record.acl());
       case proto::Record::kRequests:
         for (const proto::RememberedRequest& entry : record.requests().entries()) {
           remember(entry.request(), entry.outcome(), LogIndex{entry.index()});
@@ -236,6 +240,14 @@ class Applier {
         << "entry " << index_ << " would hand out producer ids again";
     image_.next_producer_id_ = ProducerId{record.next()};
     delta_.producer_ids = true;
+  }
+
+  void apply(const proto::AccessControlEntry& record) {
+    std::shared_ptr<acl::AclSet>& acls = image_.acls_;
+    if (acls.use_count() != 1) acls = std::make_shared<acl::AclSet>(*image_.acls());
+    const acl::Acl acl = acl::acl_of(record);
+    CHECK(record.removed() ? acls->erase(acl) : acls->insert(acl))
+        << "entry " << index_ << " does not change the ACL " << to_string(acl);
   }
 
   // Records of one topic mostly follow each other.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/acl/acl_set.h"
+
 namespace barnabas::metadata {
 
 namespace {
@@ -62,6 +64,12 @@ std::vector<TopicPartition> Image::partitions_of(BrokerId broker) const {
 
 const ConfigMap* Image::configs(ResourceType type, std::string_view name) const {
   return find_or_null(configs_, std::make_pair(type, std::string(name)));
+}
+
+std::shared_ptr<const acl::AclSet> Image::acls() const {
+  static const auto& none = *new std::shared_ptr(std::make_shared<const acl::AclSet>());
+  if (acls_ == nullptr) return none;
+  return acls_;
 }
 
 int32_t Image::feature_level(std::string_view name) const {

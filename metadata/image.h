@@ -31,6 +31,10 @@
 #include "metadata/partition_image.h"
 #include "metadata/partition_list.h"
 
+namespace barnabas::acl {
+class AclSet;
+}
+
 namespace barnabas::proto {
 class Decision;
 class Image;
@@ -150,6 +154,8 @@ class Image {
   }
 
   const ScramUsers& users() const { return users_; }
+  // Never null. A set that a caller holds does not change: the image then changes a copy.
+  std::shared_ptr<const acl::AclSet> acls() const;
 
   int32_t feature_level(std::string_view name) const;  // 0: not finalized
   const std::map<std::string, int32_t>& features() const { return features_; }
@@ -183,6 +189,7 @@ class Image {
   size_t partition_count_ = 0;
   std::map<std::pair<ResourceType, std::string>, ConfigMap> configs_;
   ScramUsers users_;
+  std::shared_ptr<acl::AclSet> acls_;  // null until the first ACL
   std::map<std::string, int32_t> features_;
   ProducerId next_producer_id_{0};
   std::map<Uuid, RememberedRequest> requests_;

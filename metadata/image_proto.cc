@@ -3,6 +3,8 @@
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/wire_format_lite.h>
 
+#include "common/acl/acl_fields.h"
+#include "common/acl/acl_set.h"
 #include "metadata/image.h"
 #include "metadata/records.h"
 #include "metadata/scram_records.h"
@@ -52,6 +54,10 @@ void Image::for_each_record(absl::FunctionRef<void(const proto::Record&)> each) 
     }
   }
   for (const auto& [name, user] : users_) for_each_scram_record(name, user, each);
+  for (const acl::Acl* acl : acls()->select()) {
+    acl::write_fields(*acl, *record.mutable_acl());
+    each(record);
+  }
   if (next_producer_id_ != ProducerId{0}) {
     record.mutable_producer_ids()->set_next(next_producer_id_.value());
     each(record);

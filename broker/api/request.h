@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -82,6 +83,12 @@ class Responder {
   template <class Response>
   void send_as(const Response& response, int16_t version, int16_t error,
                size_t expected_size = 256) {
+    if (amend_ != nullptr) [[unlikely]] {
+      const std::shared_ptr<const Amend> amend = std::move(amend_);
+      Response amended = response;
+      const int16_t added = (*amend)(&amended);
+      return send_as(amended, version, error != 0 ? error : added, expected_size);
+    }
     const std::shared_ptr<ResponseSink> sink = sink_.lock();
     if (sink == nullptr) return;
     kafka::MessageWriter out(expected_size);
@@ -96,6 +103,15 @@ class Responder {
     sink->respond(slot_, out.finish(), error);
   }
 
+  // Lets `amend` change the handler's response before it is sent. It returns the error code that it
+  // added, or 0. It may run under the image's reader lock, and the response may borrow from it.
+  template <class Response, class Function>
+  void before_send(Function amend) {
+    amend_ = std::make_shared<const Amend>([amend = std::move(amend)](void* response) -> int16_t {
+      return amend(*static_cast<Response*>(response));
+    });
+  }
+
   void nothing() {
     if (const auto sink = sink_.lock()) sink->respond_nothing(slot_);
   }
@@ -108,11 +124,14 @@ class Responder {
   bool abandoned() const { return sink_.expired(); }
 
  private:
+  using Amend = std::function<int16_t(void* response)>;
+
   std::weak_ptr<ResponseSink> sink_;
   uint64_t slot_;
   int32_t correlation_;
   int16_t api_key_;
   int16_t version_;
+  std::shared_ptr<const Amend> amend_;
 };
 
 // Decodes the body; a message that does not decode closes the connection, as there is nothing

@@ -17,9 +17,14 @@
 #include "broker/partition/partitions.h"
 #include "broker/replication/lost_leaders.h"
 #include "broker/session/controller_session.h"
+#include "common/audit_log.h"
 #include "common/clock.h"
 #include "common/ids.h"
 #include "metadata/image.h"
+
+namespace barnabas::acl {
+class Authorizer;
+}
 
 namespace barnabas::group {
 class Coordinator;
@@ -84,6 +89,8 @@ struct Services {
   group::Coordinator& groups;
   ReaderPool* readers = nullptr;  // nullptr: handlers wait for uncached reads themselves
   sasl::Authenticator* authenticator = nullptr;  // nullptr: no listener requires SASL
+  acl::Authorizer* authorizer = nullptr;         // nullptr: every request is allowed
+  AuditLog* audit = &no_audit_log();             // never null
 };
 
 }  // namespace barnabas::api

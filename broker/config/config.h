@@ -20,6 +20,7 @@
 #include "broker/config/host_facts.h"
 #include "broker/config/transaction_settings.h"
 #include "common/clock.h"
+#include "common/config/access_config.h"
 #include "common/config/properties.h"
 #include "common/ids.h"
 #include "common/sasl/settings.h"
@@ -45,6 +46,8 @@ struct BrokerConfig {
   std::vector<ListenerConfig> listeners;
   std::string inter_broker_listener;
   sasl::ServerSettings sasl;
+  AuthorizerConfig authorizer;
+  AuditConfig audit;
   // Of advertised.listeners; empty: auto. Same names as `listeners`.
   std::vector<metadata::ListenerAddress> advertised;
   std::vector<AdvertisedRule> advertised_map;

@@ -59,6 +59,8 @@ struct BrokerSeams {
   Executor* upkeep_loop = nullptr;
   std::vector<Executor*> read_loops{};
   sasl::Authenticator* authenticator = nullptr;  // needed if a listener requires SASL
+  acl::Authorizer* authorizer = nullptr;         // needed if the config has one
+  AuditLog* audit = &no_audit_log();
 };
 
 struct BrokerEvents {

@@ -12,6 +12,8 @@ enum class ErrorCode : int32_t {
   kUnknownTopicOrPartition = 3,
   kRequestTimedOut = 7,
   kInvalidTopic = 17,
+  kTopicAuthorizationFailed = 29,
+  kClusterAuthorizationFailed = 31,
   kUnsupportedSaslMechanism = 33,
   kUnsupportedVersion = 35,
   kTopicAlreadyExists = 36,

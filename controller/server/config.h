@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/clock.h"
+#include "common/config/access_config.h"
 #include "common/config/properties.h"
 #include "common/ids.h"
 #include "common/sasl/settings.h"
@@ -32,6 +33,8 @@ struct ControllerConfig {
   bool accepts_plaintext = true;
   bool dials_tls = false;  // to the other controllers
   sasl::ServerSettings sasl;
+  AuthorizerConfig authorizer;
+  AuditConfig audit;
   Duration session_timeout{std::chrono::seconds(2)};
   Duration quorum_heartbeat{std::chrono::milliseconds(200)};
   Duration election_timeout_min{std::chrono::milliseconds(800)};

@@ -2,6 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "common/acl/acl_fields.h"
+#include "common/acl/acl_set.h"
 #include "common/bytes.h"
 #include "common/status.h"
 #include "metadata/newer_records.h"
@@ -35,6 +37,12 @@ std::string partition_key(const TopicPartition& id) {
 
 std::string config_key(ResourceType type, const std::string& name) {
   return std::string("v") + static_cast<char>(type) + name;
+}
+
+std::string acl_key(const acl::Acl& acl) {
+  proto::AccessControlEntry record;
+  acl::write_fields(acl, record);
+  return "a" + metadata::serialize(record);
 }
 
 // Makes values, each a piece of a serialized Image. Its memory is used again and again.
@@ -76,6 +84,11 @@ class Pieces {
     metadata::for_each_scram_record(
         name, user, [this](const proto::Record& record) { *piece_.add_records() = record; });
     put("s" + name);
+  }
+
+  void add(const acl::Acl& acl) {
+    acl::write_fields(acl, *fresh().mutable_acl());
+    put(acl_key(acl));
   }
 
   void add_features(const Image& image) {
@@ -136,7 +149,10 @@ void StoreRows::before(const Image& image, const proto::Decision& decision) {
   }
 }
 
-void StoreRows::after(const Image&, const proto::Decision&, const metadata::Delta& delta) {
+void StoreRows::after(const Image&, const proto::Decision& decision, const metadata::Delta& delta) {
+  for (const proto::Record& record : decision.records()) {
+    if (record.has_acl()) acls_.insert(acl::acl_of(record.acl()));
+  }
   brokers_.insert(delta.brokers.begin(), delta.brokers.end());
   for (const auto& [id, name] : delta.new_topics) topics_.insert(id);
   for (const TopicPartition& id : delta.partitions) partitions_.insert(partitions_.end(), id);
@@ -149,7 +165,7 @@ void StoreRows::after(const Image&, const proto::Decision&, const metadata::Delt
 
 bool StoreRows::empty() const {
   return brokers_.empty() && topics_.empty() && partitions_.empty() && configs_.empty() &&
-         users_.empty() && requests_.empty() && !features_ && !producer_ids_;
+         users_.empty() && acls_.empty() && requests_.empty() && !features_ && !producer_ids_;
 }
 
 std::vector<storage::StoreWrite> StoreRows::made(const Image& image) const {
@@ -177,6 +193,9 @@ std::vector<storage::StoreWrite> StoreRows::made(const Image& image) const {
     const auto user = image.users().find(name);
     user == image.users().end() ? pieces.remove("s" + name) : pieces.add_user(name, user->second);
   }
+  for (const acl::Acl& acl : acls_) {
+    image.acls()->contains(acl) ? pieces.add(acl) : pieces.remove(acl_key(acl));
+  }
   if (features_) pieces.add_features(image);
   if (producer_ids_) pieces.add_producer_ids(image.next_producer_id());
   for (const Uuid& client : requests_) {
@@ -202,6 +221,7 @@ std::vector<storage::StoreWrite> rows_of(const Image& image) {
     pieces.add(resource.first, resource.second, values);
   }
   for (const auto& [name, user] : image.users()) pieces.add_user(name, user);
+  for (const acl::Acl* acl : image.acls()->select()) pieces.add(*acl);
   pieces.add_features(image);
   if (image.next_producer_id() != ProducerId{0}) pieces.add_producer_ids(image.next_producer_id());
   for (const auto& [client, request] : image.requests()) pieces.add(client, request);

@@ -6,7 +6,7 @@
 //   "u" topic id(16) index(4) a partition              "v" type(1) name           configuration
 //   "f" name                  a feature level          "w"                        producer ids
 //   "x" client(16)            a remembered request
-//   "s" name                  a user's credentials
+//   "s" name                  a user's credentials     "a" record                 an ACL
 //
 // Numbers are big-endian: key order is the order in which records must be applied.
 
@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/acl/acl.h"
 #include "metadata/image.h"
 #include "proto/metadata.pb.h"
 #include "storage/kv/metadata_store.h"
@@ -43,6 +44,7 @@ class StoreRows {
   absl::btree_set<metadata::TopicPartition> partitions_;
   absl::btree_set<std::pair<metadata::ResourceType, std::string>> configs_;
   absl::btree_set<std::string> users_;
+  absl::btree_set<acl::Acl> acls_;
   absl::btree_set<Uuid> requests_;
   bool features_ = false;
   bool producer_ids_ = false;

@@ -1,0 +1,210 @@
+#include "common/audit/audit_file.h"
+
+#include <absl/container/flat_hash_map.h>
+#include <fcntl.h>
+#include <glog/logging.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "common/audit/audit_line.h"
+#include "common/log_limit.h"
+#include "common/metrics/metrics.h"
+#include "common/mutex.h"
+#include "common/net/event_loop.h"
+#include "common/net/socket_address.h"
+
+namespace barnabas {
+namespace {
+
+constexpr Duration kRateWindow = std::chrono::seconds(1);
+constexpr AuditKind kAuditKinds[] = {AuditKind::kLoginFailed, AuditKind::kDenied,
+                                     AuditKind::kChange};
+
+class AuditFile final : public AuditLog {
+ public:
+  AuditFile(std::string path, std::string node, const Clock& clock, const AuditLimits& limits)
+      : path_(std::move(path)), node_(std::move(node)), clock_(clock), limits_(limits) {}
+  ~AuditFile() override {
+    thread_.stop();
+    flush();
+    report_dropped();
+  }
+
+  void record(AuditKind kind, const AuditSource& source,
+              std::initializer_list<AuditField> fields) override;
+  void collect(Exposition& into) override;
+
+ private:
+  struct Budget {
+    Instant window_end = Instant::min();
+    size_t in_window = 0;
+    absl::flat_hash_map<std::string, size_t> by_host;  // at most in_window entries
+    size_t queued_bytes = 0;
+    size_t queued = 0;
+    uint64_t events = 0;
+    uint64_t dropped = 0;
+    uint64_t unreported = 0;  // dropped since the last "dropped" line
+  };
+
+  Budget& budget(AuditKind kind) REQUIRES(mutex_) { return budgets_[static_cast<size_t>(kind)]; }
+  bool admit(AuditKind kind, std::string_view host) REQUIRES(mutex_);
+  // These run on the log's thread.
+  void flush();
+  void report_dropped();
+  bool append(std::string_view lines);
+  void rotate() const;
+
+  const std::string path_;
+  const std::string node_;
+  const Clock& clock_;
+  const AuditLimits limits_;
+  LogLimit complaints_{std::chrono::minutes(1)};
+  bool ends_mid_line_ = false;  // after a failed write
+
+  Mutex mutex_;
+  std::array<Budget, std::size(kAuditKinds)> budgets_ GUARDED_BY(mutex_);
+  std::string queue_ GUARDED_BY(mutex_);
+  bool report_due_ GUARDED_BY(mutex_) = false;
+  uint64_t write_errors_ GUARDED_BY(mutex_) = 0;
+  LoopThread thread_{"audit"};
+};
+
+bool AuditFile::admit(AuditKind kind, std::string_view host) {
+  Budget& own = budget(kind);
+  if (const Instant now = clock_.now(); now >= own.window_end) {
+    own.window_end = now + kRateWindow;
+    own.in_window = 0;
+    own.by_host.clear();
+  }
+  const bool change = kind == AuditKind::kChange;
+  if (own.queued_bytes >= limits_.queued_bytes ||
+      own.in_window >= (change ? limits_.changes_per_second : limits_.per_second) ||
+      (!change && own.by_host[std::string(host)]++ >= limits_.per_host_per_second)) {
+    return false;
+  }
+  ++own.in_window;
+  return true;
+}
+
+void AuditFile::record(AuditKind kind, const AuditSource& source,
+                       std::initializer_list<AuditField> fields) {
+  {
+    const MutexLock lock(mutex_);
+    ++budget(kind).events;
+    if (!admit(kind, source.host)) {
+      ++budget(kind).dropped;
+      ++budget(kind).unreported;
+      if (std::exchange(report_due_, true)) return;
+      return thread_.loop().post(
+          [this] { thread_.loop().after(kRateWindow, [this] { report_dropped(); }); });
+    }
+  }
+  const std::string line = audit_line(clock_.wall(), node_, name_of(kind), source, fields);
+  const MutexLock lock(mutex_);
+  if (queue_.empty()) thread_.loop().post([this] { flush(); });
+  queue_ += line;
+  budget(kind).queued_bytes += line.size();
+  ++budget(kind).queued;
+}
+
+void AuditFile::flush() {
+  std::string lines;
+  std::array<size_t, std::size(kAuditKinds)> counts{};
+  {
+    const MutexLock lock(mutex_);
+    lines.swap(queue_);
+    for (size_t i = 0; i < counts.size(); ++i) {
+      counts[i] = std::exchange(budgets_[i].queued, 0);
+      budgets_[i].queued_bytes = 0;
+    }
+  }
+  if (lines.empty() || append(lines)) return;
+  const MutexLock lock(mutex_);
+  for (size_t i = 0; i < counts.size(); ++i) budgets_[i].dropped += counts[i];
+}
+
+void AuditFile::report_dropped() {
+  for (const AuditKind kind : kAuditKinds) {
+    uint64_t count = 0;
+    {
+      const MutexLock lock(mutex_);
+      if (kind == kAuditKinds[0]) report_due_ = false;
+      count = std::exchange(budget(kind).unreported, 0);
+    }
+    if (count == 0) continue;
+    append(audit_line(clock_.wall(), node_, "dropped", {},
+                      {{"kind", name_of(kind)}, {"count", std::to_string(count), true}}));
+  }
+}
+
+// Opens the file each time, so an operator may move or delete it at any moment.
+bool AuditFile::append(std::string_view lines) {
+  std::error_code ignored;  // open() reports the cause
+  std::filesystem::create_directories(std::filesystem::path(path_).parent_path(), ignored);
+  struct stat file{};
+  if (::lstat(path_.c_str(), &file) == 0 && S_ISREG(file.st_mode) && file.st_size > 0 &&
+      static_cast<uint64_t>(file.st_size) + lines.size() > limits_.file_bytes) {
+    rotate();
+  }
+  const Fd fd(::open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
+  bool ok = fd.ok() && (!ends_mid_line_ || ::write(fd.get(), "\n", 1) == 1);
+  if (ok) ends_mid_line_ = false;
+  while (ok && !lines.empty()) {
+    const ssize_t written = ::write(fd.get(), lines.data(), lines.size());
+    if (written < 0 && errno == EINTR) continue;
+    ok = written > 0;
+    if (!ok) break;
+    ends_mid_line_ = lines[static_cast<size_t>(written) - 1] != '\n';
+    lines.remove_prefix(static_cast<size_t>(written));
+  }
+  if (ok) return true;
+  const std::string cause = std::generic_category().message(errno);
+  LOG_IF(ERROR, complaints_.admit(clock_.now()).has_value())
+      << "cannot write the audit log " << path_ << ": " << cause
+      << ". Audit events are lost until this is fixed";
+  const MutexLock lock(mutex_);
+  ++write_errors_;
+  return false;
+}
+
+void AuditFile::rotate() const {
+  for (int age = limits_.old_files; age > 0; --age) {
+    const std::string from = age == 1 ? path_ : path_ + "." + std::to_string(age - 1);
+    std::error_code ignored;  // most of these files do not exist yet
+    std::filesystem::rename(from, path_ + "." + std::to_string(age), ignored);
+  }
+}
+
+void AuditFile::collect(Exposition& into) {
+  const MutexLock lock(mutex_);
+  for (const AuditKind kind : kAuditKinds) {
+    const Labels labels = {{"event", std::string(name_of(kind))}};
+    into.counter("barnabas_audit_events_total", "Audit events, including dropped ones",
+                 static_cast<double>(budget(kind).events), labels);
+    into.counter("barnabas_audit_events_dropped_total",
+                 "Audit events that a rate limit or a write error kept out of the audit log",
+                 static_cast<double>(budget(kind).dropped), labels);
+  }
+  into.counter("barnabas_audit_write_errors_total", "Failed writes to the audit log",
+               static_cast<double>(write_errors_));
+}
+
+}  // namespace
+
+std::unique_ptr<AuditLog> open_audit_log(const AuditConfig& config, const std::string& directory,
+                                         std::string node, const Clock& clock,
+                                         const AuditLimits& limits) {
+  if (!config.enabled) return std::make_unique<AuditLog>();
+  return std::make_unique<AuditFile>(
+      config.file.empty() ? directory + "/logs/audit.log" : config.file, std::move(node), clock,
+      limits);
+}
+
+}  // namespace barnabas
