@@ -99,6 +99,8 @@ class Applier {
                                             << broker.epoch << " after " << before->epoch;
         broker.served = before->served;
         broker.draining = before->draining;
+        broker.decommissioning = before->decommissioning;
+        broker.decommission_throttle = before->decommission_throttle;
       }
     }
     delta_.brokers.insert(broker.id);
@@ -127,6 +129,10 @@ class Applier {
       changed.in_controlled_shutdown = record.in_controlled_shutdown();
     }
     if (record.has_draining()) changed.draining = record.draining();
+    if (record.has_decommission()) {
+      changed.decommissioning = record.decommission().active();
+      changed.decommission_throttle = record.decommission().throttle();
+    }
   }
 
   void apply(const proto::UnregisterBroker& record) {
@@ -220,6 +226,8 @@ class Applier {
     if (record.has_recovering()) changed.recovering = record.recovering();
     if (record.has_adding()) changed.adding = brokers_of(record.adding().ids());
     if (record.has_removing()) changed.removing = brokers_of(record.removing().ids());
+    if (record.has_target()) changed.target = brokers_of(record.target().ids());
+    if (record.has_move_throttle()) changed.move_throttle = record.move_throttle();
     check(at, changed);
     delta_.partitions.insert(delta_.partitions.end(), at);
   }
@@ -281,6 +289,7 @@ class Applier {
     CHECK(!partition.replicas.empty())
         << "entry " << index_ << ": " << at.topic << "-" << at.index << " has no replicas";
     CHECK_EQ(partition.directories.size(), partition.replicas.size()) << "entry " << index_;
+    CHECK_LT(partition.adding.size(), partition.replicas.size()) << "entry " << index_;
     for (BrokerId member : partition.in_sync) {
       CHECK(partition.has_replica(member))
           << "entry " << index_ << ": broker " << member << " is in sync but no replica";

@@ -69,6 +69,8 @@ struct BrokerImage {
   bool in_controlled_shutdown = false;
   bool returning = false;  // registered and trusted, and neither unfenced nor fenced since (S10)
   bool draining = false;   // an operator's wish: it leads only what nobody else can
+  bool decommissioning = false;
+  int64_t decommission_throttle = 0;  // bytes per second; 0: no limit
 
   bool may_lead() const { return !fenced && !in_controlled_shutdown; }
   bool may_be_in_sync() const { return (!fenced || returning) && !in_controlled_shutdown; }
@@ -83,7 +85,7 @@ struct TopicImage {
 };
 
 // The first two are numbered as Kafka's config resources. See proto::ResourceType.
-enum class ResourceType { kTopic = 2, kBroker = 4, kBrokerFile = 100 };
+enum class ResourceType { kTopic = 2, kBroker = 4, kBrokerFile = 100, kRetiredBroker = 104 };
 using ConfigMap = std::map<std::string, std::string>;
 
 struct TopicPartition {

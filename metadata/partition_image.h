@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <vector>
 
@@ -25,8 +27,24 @@ struct PartitionImage {
   Durability durability = Durability::kDurable;
   Durability durability_wanted = Durability::kDurable;
   bool recovering = false;
+  // A move is queued while only `target` is set. While it runs, `replicas` is the original
+  // assignment followed by `adding`, and `removing` is `replicas` without `target`.
   std::vector<BrokerId> adding;
   std::vector<BrokerId> removing;
+  std::vector<BrokerId> target = {};
+  int64_t move_throttle = 0;  // bytes per second and broker; 0: no limit
+
+  bool has_move() const { return !target.empty(); }
+  bool is_moving() const { return !adding.empty() || !removing.empty(); }
+  // Replicas that a move has added count only once it completes.
+  size_t replication_factor() const { return replicas.size() - adding.size(); }
+  std::vector<BrokerId> original_replicas() const {
+    return {replicas.begin(), replicas.end() - static_cast<std::ptrdiff_t>(adding.size())};
+  }
+  const std::vector<BrokerId>& final_replicas() const { return has_move() ? target : replicas; }
+  bool is_adding(BrokerId broker) const {
+    return std::find(adding.begin(), adding.end(), broker) != adding.end();
+  }
 
   bool has_replica(BrokerId broker) const;
   bool is_in_sync(BrokerId broker) const;

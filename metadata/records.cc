@@ -78,6 +78,8 @@ void write_partition(const TopicPartition& id, const PartitionImage& partition,
   record.set_recovering(partition.recovering);
   add_brokers(partition.adding, record.mutable_adding());
   add_brokers(partition.removing, record.mutable_removing());
+  add_brokers(partition.target, record.mutable_target());
+  record.set_move_throttle(partition.move_throttle);
 }
 
 proto::Partition partition_record(const TopicPartition& id, const PartitionImage& partition) {
@@ -102,6 +104,8 @@ PartitionImage partition_of(const proto::Partition& record) {
       .recovering = record.recovering(),
       .adding = brokers_of(record.adding()),
       .removing = brokers_of(record.removing()),
+      .target = brokers_of(record.target()),
+      .move_throttle = record.move_throttle(),
   };
 }
 
@@ -126,6 +130,10 @@ proto::RegisterBroker broker_record(const BrokerImage& broker) {
   record.set_in_controlled_shutdown(broker.in_controlled_shutdown);
   record.set_returning(broker.returning);
   record.set_draining(broker.draining);
+  if (broker.decommissioning) {
+    record.mutable_decommission()->set_active(true);
+    record.mutable_decommission()->set_throttle(broker.decommission_throttle);
+  }
   for (const auto& [name, range] : broker.features) {
     proto::FeatureRange& written = (*record.mutable_features())[name];
     written.set_min(range.first);
@@ -150,6 +158,8 @@ BrokerImage broker_of(const proto::RegisterBroker& record, LogIndex index) {
   broker.directories = uuids_of(record.directories());
   broker.software = record.software();
   broker.returning = record.returning();
+  broker.decommissioning = record.decommission().active();
+  broker.decommission_throttle = record.decommission().throttle();
   for (const auto& [name, range] : record.features()) {
     broker.features[name] = {range.min(), range.max()};
   }

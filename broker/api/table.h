@@ -57,6 +57,8 @@ void handle_describe_configs(Services&, Request, Responder);
 void handle_alter_configs(Services&, Request, Responder);
 void handle_create_partitions(Services&, Request, Responder);
 void handle_elect_leaders(Services&, Request, Responder);
+void handle_alter_partition_reassignments(Services&, Request, Responder);
+void handle_list_partition_reassignments(Services&, Request, Responder);
 void handle_incremental_alter_configs(Services&, Request, Responder);
 void handle_describe_quorum(Services&, Request, Responder);
 void handle_delete_records(Services&, Request, Responder);

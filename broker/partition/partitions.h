@@ -21,9 +21,12 @@
 
 namespace barnabas::replication {
 class LostLeaders;
-}
+class RateLimit;
+}  // namespace barnabas::replication
 
 namespace barnabas::partition {
+
+class SizeReporter;
 
 // How far recover() has come; thread-safe.
 struct RecoveryProgress {
@@ -88,6 +91,11 @@ class Partitions {
   // nullptr: no replica of it here. Thread-safe.
   virtual std::shared_ptr<Partition> find(const metadata::TopicPartition& id) const = 0;
   virtual std::vector<std::shared_ptr<Partition>> all() const = 0;
+
+  // The limit on what this broker sends to throttled replicas. Thread-safe.
+  virtual replication::RateLimit* leader_throttle() { return nullptr; }
+  // On the metadata loop.
+  virtual SizeReporter* size_reporter() { return nullptr; }
 
   // Replicas that could not be made for want of space are missing: apply() tries again.
   virtual bool lacks_replicas() const { return false; }
