@@ -85,7 +85,13 @@ struct TopicImage {
 };
 
 // The first two are numbered as Kafka's config resources. See proto::ResourceType.
-enum class ResourceType { kTopic = 2, kBroker = 4, kBrokerFile = 100, kRetiredBroker = 104 };
+enum class ResourceType {
+  kTopic = 2,
+  kBroker = 4,
+  kBrokerFile = 100,
+  kClientQuota = 101,
+  kRetiredBroker = 104
+};
 using ConfigMap = std::map<std::string, std::string>;
 
 struct TopicPartition {

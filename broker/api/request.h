@@ -26,6 +26,10 @@
 #include "kafka/messages/headers.h"
 #include "kafka/wire/message_writer.h"
 
+namespace barnabas::quota {
+class ClientThrottle;
+}
+
 namespace barnabas::api {
 
 struct ConnectionFacts {
@@ -38,6 +42,8 @@ struct ConnectionFacts {
   // Set by the TLS handshake or SASL before the first request that needs it. It never changes.
   Principal principal;
   SecurityProtocol protocol = SecurityProtocol::kPlaintext;  // of the listener
+  // Null until a request arrives while the cluster has a client quota. On `loop` only.
+  mutable std::shared_ptr<quota::ClientThrottle> throttle;
 };
 
 struct Request {
@@ -62,6 +68,8 @@ class ResponseSink {
   virtual void keep(uint64_t slot, std::shared_ptr<void> parked) = 0;
   // Closes the connection; the reason goes to a rate-limited log line.
   virtual void close_because(std::string_view reason) = 0;
+  // Charges a response to the client's quotas, and returns its throttle time in milliseconds.
+  virtual int32_t charge_response(int16_t /*api_key*/, size_t /*bytes*/) { return 0; }
 };
 
 class Responder {
@@ -91,16 +99,22 @@ class Responder {
     }
     const std::shared_ptr<ResponseSink> sink = sink_.lock();
     if (sink == nullptr) return;
-    kafka::MessageWriter out(expected_size);
-    kafka::ResponseHeader header;
-    header.correlation_id = correlation_;
-    absl::Status status = header.write(out, kafka::response_header_version(api_key_, version));
-    if (status.ok()) status = response.write(out, version);
+    BufferChain bytes;
+    absl::Status status = encode(response, version, expected_size, bytes);
+    if constexpr (requires { response.throttle_time_ms; }) {
+      const int32_t throttle_ms = sink->charge_response(api_key_, total_size(bytes));
+      if (throttle_ms > 0 && status.ok()) [[unlikely]] {
+        Response throttled = response;
+        throttled.throttle_time_ms = throttle_ms;
+        // An old version may lack the field. The connection is muted all the same.
+        encode(throttled, version, expected_size, bytes).IgnoreError();
+      }
+    }
     if (!status.ok()) {
       sink->close_because(status.ToString());
       return;
     }
-    sink->respond(slot_, out.finish(), error);
+    sink->respond(slot_, std::move(bytes), error);
   }
 
   // Lets `amend` change the handler's response before it is sent. It returns the error code that it
@@ -125,6 +139,19 @@ class Responder {
 
  private:
   using Amend = std::function<int16_t(void* response)>;
+
+  // Leaves `into` unchanged on failure.
+  template <class Response>
+  absl::Status encode(const Response& response, int16_t version, size_t expected_size,
+                      BufferChain& into) const {
+    kafka::MessageWriter out(expected_size);
+    kafka::ResponseHeader header;
+    header.correlation_id = correlation_;
+    absl::Status status = header.write(out, kafka::response_header_version(api_key_, version));
+    if (status.ok()) status = response.write(out, version);
+    if (status.ok()) into = out.finish();
+    return status;
+  }
 
   std::weak_ptr<ResponseSink> sink_;
   uint64_t slot_;

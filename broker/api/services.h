@@ -30,6 +30,10 @@ namespace barnabas::group {
 class Coordinator;
 }
 
+namespace barnabas::quota {
+class Quotas;
+}
+
 namespace barnabas::sasl {
 class Authenticator;
 }
@@ -91,6 +95,7 @@ struct Services {
   sasl::Authenticator* authenticator = nullptr;  // nullptr: no listener requires SASL
   acl::Authorizer* authorizer = nullptr;         // nullptr: every request is allowed
   AuditLog* audit = &no_audit_log();             // never null
+  quota::Quotas* quotas = nullptr;               // nullptr: no client is throttled
 };
 
 }  // namespace barnabas::api

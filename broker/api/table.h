@@ -76,6 +76,8 @@ void handle_sasl_handshake(Services&, Request, Responder);
 void handle_sasl_authenticate(Services&, Request, Responder);
 void handle_describe_user_scram_credentials(Services&, Request, Responder);
 void handle_alter_user_scram_credentials(Services&, Request, Responder);
+void handle_describe_client_quotas(Services&, Request, Responder);
+void handle_alter_client_quotas(Services&, Request, Responder);
 void handle_create_delegation_token(Services&, Request, Responder);
 void handle_renew_delegation_token(Services&, Request, Responder);
 void handle_expire_delegation_token(Services&, Request, Responder);

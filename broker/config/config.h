@@ -64,6 +64,8 @@ struct BrokerConfig {
   size_t max_unauthenticated_connections = 1024;
   ClientLimits client_limits;
   Duration connections_idle{std::chrono::minutes(10)};
+  // The burst that a client quota allows: (quota.window.num - 1) * quota.window.size.seconds.
+  Duration quota_burst{std::chrono::seconds(10)};
   int send_buffer_bytes = -1;  // -1: the kernel adapts it
   int receive_buffer_bytes = -1;
   size_t fetch_max_bytes = 57'671'680;

@@ -86,6 +86,7 @@ class Broker final : public SessionEvents {
   // Where the listeners really are; where port 0 was asked for too.
   const std::vector<Endpoint>& endpoints() const { return endpoints_; }
   partition::Partitions& partitions() { return *partitions_; }
+  const quota::Quotas& quotas() const { return *quotas_; }
   Session& session() { return *session_; }
   group::Coordinator& groups() { return *groups_; }
   RemoteOffsets& remote_offsets() { return *remote_offsets_; }
@@ -170,6 +171,7 @@ class Broker final : public SessionEvents {
   std::unique_ptr<group::Coordinator> groups_;
   std::shared_ptr<RemoteOffsets> remote_offsets_;
   std::unique_ptr<api::ReaderPool> readers_;
+  std::shared_ptr<quota::Quotas> quotas_;
   std::unique_ptr<api::Services> services_;
   std::unique_ptr<network::Server> server_;
   std::vector<Endpoint> endpoints_;

@@ -74,6 +74,8 @@ QueryHandler handle_describe_cluster;
 QueryHandler handle_describe_configs;
 ChangeHandler handle_alter_users;
 QueryHandler handle_describe_users;
+ChangeHandler handle_alter_quotas;
+QueryHandler handle_describe_quotas;
 
 inline constexpr Operation kOperations[] = {
     {.kind = proto::AdminRequest::kCreateTopics, .change = handle_create_topics},
