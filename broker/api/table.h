@@ -67,6 +67,8 @@ void handle_consumer_group_describe(Services&, Request, Responder);
 void handle_describe_acls(Services&, Request, Responder);
 void handle_describe_cluster(Services&, Request, Responder);
 void handle_unregister_broker(Services&, Request, Responder);
+void handle_add_raft_voter(Services&, Request, Responder);
+void handle_remove_raft_voter(Services&, Request, Responder);
 void handle_update_features(Services&, Request, Responder);
 void handle_list_config_resources(Services&, Request, Responder);
 void handle_describe_topic_partitions(Services&, Request, Responder);

@@ -80,6 +80,7 @@ class LocalPartitions final : public Partitions, private LogStarts {
     bool stray;
     bool forget;  // its lines in the checkpoints
     uint64_t number;
+    bool keep = false;  // until an operator removes it
   };
   // What the image says by now of a replica that is queued for creation.
   enum class Fate { kWanted, kDeleted, kUnknown };
@@ -122,6 +123,7 @@ class LocalPartitions final : public Partitions, private LogStarts {
   void not_made(const Directory& directory, bool exists, const absl::Status& why);
   void run_settle_waiters();
   void retire(const TopicPartition& id, bool stray);
+  void keep_unassigned(const metadata::Image& image);
   void retire_damaged(const metadata::Image& image, const metadata::Delta& delta);
   void look_at_damage(const TopicPartition& id, const metadata::PartitionImage& state);
   // Would it be missed, were it empty?

@@ -158,6 +158,7 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
   if (!std::exchange(judged_, true)) {
     set_nameless_aside();
     find_lost(image);
+    keep_unassigned(image);
   }
   // First what goes: a new topic may have the name of one that was removed.
   for (const Shell& shell : shells()) {

@@ -15,6 +15,7 @@
 #include "broker/partition/local_partitions.h"
 #include "common/status.h"
 #include "metadata/config_keys.h"
+#include "metadata/recovery.h"
 
 namespace barnabas::partition {
 namespace {
@@ -69,6 +70,33 @@ void LocalPartitions::next_step() {
 
 // ---- Retirements ----
 
+// Recovered metadata may be older than this directory, so a replica that it does not assign to this
+// broker may be the only copy of its records.
+void LocalPartitions::keep_unassigned(const metadata::Image& image) {
+  const BrokerId self = options_.surroundings.self;
+  if (!metadata::may_hold_unknown_replicas(image, self)) return;
+  const auto keep = [&](const TopicPartition& id, const Directory& directory) {
+    const metadata::PartitionImage* state = image.partition(id);
+    if (state != nullptr && state->has_replica(self)) return false;
+    LOG(WARNING) << directory.name << " is not assigned to this broker by the recovered metadata: "
+                 << "it is renamed to *-kept, and stays until you remove it";
+    queue_retirement(directory, /*stray=*/true, /*forget=*/true);
+    to_retire_.back().keep = true;
+    return true;
+  };
+  for (const Shell& here : shells()) {
+    const TopicPartition& id = here->id();
+    const std::string& topic = here->topic();
+    if (!keep(id, {directory_name(topic, id.index), topic, id.index.value(), id.topic})) continue;
+    here->abandon();
+    MutexLock lock(mutex_);
+    partitions_.erase(id);
+  }
+  for (auto entry = damaged_.begin(); entry != damaged_.end();) {
+    entry = keep(entry->first, entry->second) ? damaged_.erase(entry) : std::next(entry);
+  }
+}
+
 void LocalPartitions::begin_retirements() {
   stepping_ = true;
   const auto count = static_cast<std::ptrdiff_t>(std::min(to_retire_.size(), kRetirementsPerStep));
@@ -89,7 +117,9 @@ void LocalPartitions::retire_directories(const std::vector<Retirement>& step) {
   std::set<Checkpoints::Name> gone;
   for (const Retirement& retirement : step) {
     const Directory& directory = retirement.directory;
-    const absl::Status status = directory_.retire(directory, retirement.stray, *file_random_);
+    const absl::Status status = retirement.keep
+                                    ? directory_.keep(directory, *file_random_)
+                                    : directory_.retire(directory, retirement.stray, *file_random_);
     // A step that stop() has interrupted is done twice.
     if (status.ok() || absl::IsNotFound(status)) {
       if (retirement.forget) gone.insert({directory.topic, directory.partition});

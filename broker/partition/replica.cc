@@ -126,6 +126,8 @@ PartitionView Replica::view() const {
   out.log_start = log_->start();
   out.durable_end = log_->durable_end();
   out.log_end = log_->end();
+  out.last_epoch = log_->epoch_before(log_->end());
+  out.lineage = core_.lineage().value_or(Lineage{0});
   out.size_bytes = log_->size_bytes();
   return out;
 }

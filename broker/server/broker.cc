@@ -9,11 +9,13 @@
 #include "broker/config/self_check.h"
 #include "broker/config/topic_defaults.h"
 #include "broker/scrub/broker_peers.h"
+#include "broker/server/recovery.h"
 #include "common/status.h"
 #include "common/version.h"
 #include "kafka/errors.h"
 #include "metadata/advertised.h"
 #include "metadata/feature_levels.h"
+#include "metadata/recovery.h"
 #include "storage/journal/journal.h"
 
 namespace barnabas::broker {
@@ -213,6 +215,7 @@ void Broker::make_parts() {
   session.last_epoch = directory_->last_broker_epoch();
   session.clean_stop = directory_->was_clean();
   session.software = kVersion;
+  session.inventory = [this](proto::Inventory& out) { take_inventory(*partitions_, out); };
   session.describe = [guesses = options_.guesses, unreached = options_.unreached,
                       disk = disk_state_, this, begun = seams_.metadata_loop.now(),
                       clock = &seams_.metadata_loop.clock()](proto::Heartbeat& out) {
@@ -221,6 +224,7 @@ void Broker::make_parts() {
     out.set_disk_free_bytes(static_cast<int64_t>(disk->free_bytes.load()));
     out.set_disk_total_bytes(static_cast<int64_t>(disk->total_bytes.load()));
     out.set_disk_full(disk->full.load());
+    out.set_kept_replicas(disk->kept_replicas.load());
     if (metadata::is_finalized(session_->image(), metadata::Level::kBrokerReports)) {
       out.set_disk_wait_ms(disk->wait_ms.load());
       if (scrubber_ != nullptr) {
@@ -408,6 +412,7 @@ void Broker::serve() {
   absl::Status status = open_listeners(/*chosen_by_kernel=*/false);
   if (!status.ok()) return end(std::move(status));
   server_->open();
+  if (metadata::was_recovered(session_->image())) look_for_kept_replicas();
   if (scrubber_ != nullptr) scrubber_->start(*partitions_);
   session_->set_ready();
 }
@@ -508,11 +513,20 @@ void Broker::look_at_space() {
   });
 }
 
+void Broker::look_for_kept_replicas() {
+  files_.run([this]() -> Task {
+    const absl::StatusOr<int32_t> count = count_kept_replicas(seams_.disk, config_.directory);
+    if (count.ok()) disk_state_->kept_replicas = *count;
+    return [] {};
+  });
+}
+
 void Broker::tick() {
   if (phase_ == Phase::kStopping || phase_ == Phase::kEnded) return;
   watch_disk(seams_.metadata_loop.now());
   if (absl::Status trouble = disk_trouble(); !trouble.ok()) return end(std::move(trouble));
   look_at_space();
+  if (disk_state_->kept_replicas > 0) look_for_kept_replicas();
   if (defaults_due_ && phase_ == Phase::kServing) offer_defaults([] {});
   if (image_counts_ && partitions_->lacks_replicas()) {
     partitions_->apply(session_->image(), {}, epoch_, /*registered=*/true);

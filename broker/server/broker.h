@@ -133,6 +133,7 @@ class Broker final : public SessionEvents {
   absl::Status disk_trouble() const;
   void watch_disk(Instant now);
   void look_at_space();
+  void look_for_kept_replicas();
   void close_connections();
   void close_logs();
   void end(absl::Status why);

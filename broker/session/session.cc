@@ -11,6 +11,7 @@
 #include "broker/session/session_errors.h"
 #include "common/utf8.h"
 #include "metadata/feature_levels.h"
+#include "metadata/recovery.h"
 
 namespace barnabas::broker {
 namespace {
@@ -211,6 +212,9 @@ proto::BrokerMessage Session::introduction() const {
   registration.set_last_epoch(options_.last_epoch.value());
   registration.set_clean_stop(options_.clean_stop);
   registration.set_software(options_.software);
+  if (inventory_wanted_ && options_.inventory != nullptr) {
+    options_.inventory(*registration.mutable_inventory());
+  }
   proto::FeatureRange range;
   range.set_min(metadata::kOldestMetadataVersion);
   range.set_max(metadata::kNewestMetadataVersion);
@@ -236,6 +240,11 @@ void Session::attach(ControllerLink& link, const proto::Registered& registered) 
     return fatal(absl::AbortedError(absl::StrCat("registered as epoch ", epoch_.value(),
                                                  ", attached as epoch ", epoch.value(),
                                                  ": this incarnation was replaced")));
+  }
+  if (metadata::predates_recovery(epoch, options_.last_epoch)) {
+    return fatal(absl::FailedPreconditionError(absl::StrCat(
+        "the controller at ", to_string(link.endpoint()),
+        " has metadata from before barnabas quorum recover. Stop it and empty its directory")));
   }
   active_ = std::move(candidates_[link.endpoint()].link);
   give_up_searching();
@@ -277,6 +286,8 @@ void Session::refuse(const proto::Refused& refused) {
   const ErrorCode error = error_of(refused.error());
   const bool final = refused.final() || is_final(error, epoch_ != kNoBrokerEpoch);
   if (!final) {
+    inventory_wanted_ = refused.wants_inventory();
+    said_that_it_searches_ |= inventory_wanted_;
     LOG_EVERY_N(INFO, 50) << "the controller does not register this broker yet: "
                           << kafka::error_name(error) << ": " << refused.error().message();
     return;  // the controller closes the link, and we try again

@@ -192,6 +192,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   std::string cluster_id_;
   BrokerEpoch epoch_ = kNoBrokerEpoch;
   LogIndex registered_at_{0};
+  bool inventory_wanted_ = false;
   bool caught_up_ = false;
   bool ready_ = false;
   bool want_shutdown_ = false;

@@ -5,6 +5,7 @@
 
 #pragma once
 
+#include <absl/status/status.h>
 #include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/grpcpp.h>
 
@@ -58,6 +59,13 @@ struct GrpcCall {
   GrpcCall(const GrpcCall&) = delete;
   GrpcCall& operator=(const GrpcCall&) = delete;
   void begun() { began_ = true; }
+  // The status to finish with. The payloads of `status` are added as trailing metadata.
+  grpc::Status finish_status(const absl::Status& status) {
+    status.ForEachPayload([this](absl::string_view key, const absl::Cord& value) {
+      context.AddTrailingMetadata(std::string(key), std::string(value));
+    });
+    return {static_cast<grpc::StatusCode>(status.code()), std::string(status.message())};
+  }
 
   const std::shared_ptr<GrpcCallEnd> end = std::make_shared<GrpcCallEnd>();
   grpc::GenericServerContext context;

@@ -70,7 +70,7 @@ class GrpcTransport final : public Transport {
   void probe(const Endpoint& to, Executor& loop, ProbeDone done) override;
 
   // Answers one call, with the serialized response or an error; from any thread. Not calling it
-  // answers "aborted" when it is destroyed.
+  // answers "aborted" when it is destroyed. The payloads of an error become trailing metadata.
   using Respond = absl::AnyInvocable<void(absl::StatusOr<std::string>)>;
   // `method` is the name behind the service, as in "CreateTopic".
   using Unary = absl::AnyInvocable<void(const Caller& caller, const std::string& method,
@@ -89,6 +89,9 @@ class GrpcTransport final : public Transport {
     virtual void tell(std::string state) = 0;
     virtual void end(absl::Status status) = 0;  // after what was told last
     virtual bool is_gone() const = 0;
+    // True while another tell() would replace the previous one.
+    virtual bool has_unsent() const = 0;
+    virtual const Caller& caller() const = 0;
   };
   using Watch = absl::AnyInvocable<void(Buffer request, std::shared_ptr<Watcher>)>;
   // From the next listen() on: calls of `method`, as in "/<service>/<method>", whose answers are a

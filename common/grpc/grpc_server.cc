@@ -148,10 +148,7 @@ class UnaryCall final : public std::enable_shared_from_this<UnaryCall> {
                           to_byte_buffer({Buffer::own(*std::move(response))}), {}, grpc::Status::OK,
                           tag);
                     } else {
-                      const absl::Status& error = response.status();
-                      call_->stream.Finish(grpc::Status(static_cast<grpc::StatusCode>(error.code()),
-                                                        std::string(error.message())),
-                                           tag);
+                      call_->stream.Finish(call_->finish_status(response.status()), tag);
                     }
                   });
   }
@@ -258,7 +255,9 @@ class GrpcListening final : public Listening {
       if (method == method_of(channel)) return accept(channel, std::move(call));
     }
     if (const auto found = watched_.find(method); found != watched_.end()) {
-      return GrpcWatch::begin(queue_, std::move(call), *found->second.loop, found->second.handler);
+      Caller caller = caller_of(*call);
+      return GrpcWatch::begin(queue_, std::move(call), std::move(caller), *found->second.loop,
+                              found->second.handler);
     }
     const size_t slash = method.rfind('/');
     if (slash != std::string::npos && slash > 0) {

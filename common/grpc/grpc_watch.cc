@@ -7,9 +7,11 @@
 namespace barnabas {
 
 void GrpcWatch::begin(std::shared_ptr<GrpcQueue> queue, std::unique_ptr<GrpcCall> call,
-                      Executor& loop, std::shared_ptr<GrpcTransport::Watch> handler) {
+                      Caller caller, Executor& loop,
+                      std::shared_ptr<GrpcTransport::Watch> handler) {
   const std::shared_ptr<GrpcCallEnd> end = call->end;
-  const std::shared_ptr<GrpcWatch> watch(new GrpcWatch(std::move(queue), std::move(call)));
+  const std::shared_ptr<GrpcWatch> watch(
+      new GrpcWatch(std::move(queue), std::move(call), std::move(caller)));
   watch->read(loop, std::move(handler));
   end->when_over([weak = std::weak_ptr(watch)] {
     if (const auto watch = weak.lock()) watch->client_left();
@@ -51,6 +53,11 @@ bool GrpcWatch::is_gone() const {
   return gone_;
 }
 
+bool GrpcWatch::has_unsent() const {
+  const MutexLock lock(mutex_);
+  return news_.has_value();
+}
+
 void GrpcWatch::go_on() {
   if (busy_ || gone_) return;
   const auto completion = [self = shared_from_this()](bool ok) { self->done(ok); };
@@ -61,8 +68,7 @@ void GrpcWatch::go_on() {
         completion, [&](void* tag) NO_THREAD_SAFETY_ANALYSIS { call_->stream.Write(bytes, tag); });
   } else if (end_.has_value() && !finished_) {
     finished_ = true;
-    const grpc::Status status(static_cast<grpc::StatusCode>(end_->code()),
-                              std::string(end_->message()));
+    const grpc::Status status = call_->finish_status(*end_);
     busy_ = queue_->start(completion, [&](void* tag) NO_THREAD_SAFETY_ANALYSIS {
       call_->stream.Finish(status, tag);
     });

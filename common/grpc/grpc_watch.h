@@ -22,17 +22,19 @@ namespace barnabas {
 class GrpcWatch final : public GrpcTransport::Watcher,
                         public std::enable_shared_from_this<GrpcWatch> {
  public:
-  static void begin(std::shared_ptr<GrpcQueue> queue, std::unique_ptr<GrpcCall> call,
+  static void begin(std::shared_ptr<GrpcQueue> queue, std::unique_ptr<GrpcCall> call, Caller caller,
                     Executor& loop, std::shared_ptr<GrpcTransport::Watch> handler);
   ~GrpcWatch() override;
 
   void tell(std::string state) override;
   void end(absl::Status status) override;
   bool is_gone() const override;
+  bool has_unsent() const override;
+  const Caller& caller() const override { return caller_; }
 
  private:
-  GrpcWatch(std::shared_ptr<GrpcQueue> queue, std::unique_ptr<GrpcCall> call)
-      : queue_(std::move(queue)), call_(std::move(call)) {}
+  GrpcWatch(std::shared_ptr<GrpcQueue> queue, std::unique_ptr<GrpcCall> call, Caller caller)
+      : queue_(std::move(queue)), caller_(std::move(caller)), call_(std::move(call)) {}
 
   void read(Executor& loop, std::shared_ptr<GrpcTransport::Watch> handler);
   // Starts what is to be done next, if nothing is under way.
@@ -42,6 +44,7 @@ class GrpcWatch final : public GrpcTransport::Watcher,
   void release() REQUIRES(mutex_);
 
   const std::shared_ptr<GrpcQueue> queue_;
+  const Caller caller_;
   mutable Mutex mutex_;
   std::unique_ptr<GrpcCall> call_ GUARDED_BY(mutex_);  // nullptr: over
   grpc::ByteBuffer request_;

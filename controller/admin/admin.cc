@@ -22,10 +22,10 @@ namespace {
 // Decides and sets the answer's own part; `index` is where the decision will stand.
 proto::Decision decide(const metadata::Image& image, const AdminRequest& request, Random& random,
                        const Limits& limits, LogIndex next, const raft::Node& quorum,
-                       AdminAnswer& answer) {
+                       const AdminState& state, AdminAnswer& answer) {
   const Operation* operation = find_operation(request);
   CHECK(operation != nullptr && operation->change != nullptr);
-  return operation->change({image, random, limits, next, quorum}, request, answer);
+  return operation->change({image, random, limits, next, quorum, state}, request, answer);
 }
 
 // What is left of a request to create topics.
@@ -127,7 +127,20 @@ void Admin::call(const AdminRequest& request, Answered answered) {
   if (!ledger_.is_active()) return answered(without(Fate::kNotActive));
   if (is_quorum_change(request)) return change_quorum(request, std::move(answered));
   if (is_change(request)) return change(request, std::move(answered));
+  if (request.has_list_events()) return wait_for_events(request, std::move(answered));
   question(request, std::move(answered));
+}
+
+void Admin::wait_for_events(const AdminRequest& request, Answered answered) {
+  if (!state_.events.has_room_to_wait()) {
+    return answered(
+        failed({ErrorCode::kThrottlingQuotaExceeded,
+                absl::StrCat(EventLog::kMaxWaiters, " requests already wait for events.")}));
+  }
+  state_.events.when_ready(request.list_events(),
+                           [this, request, answered = std::move(answered)]() mutable {
+                             question(request, std::move(answered));
+                           });
 }
 
 void Admin::change_quorum(const AdminRequest& request, Answered answered) {
@@ -155,7 +168,7 @@ void Admin::question(const AdminRequest& request, Answered answered) {
           failed({ErrorCode::kInvalidRequest, "This controller does not know such a request."}));
     }
     AdminAnswer answer;
-    operation->query({ledger_.committed(), brokers_, self_, *node_}, request, answer);
+    operation->query({ledger_.committed(), brokers_, self_, *node_, state_}, request, answer);
     answered(std::move(answer));
   });
 }
@@ -185,7 +198,7 @@ Failure Admin::repeated(const AdminRequest& request, const std::string** outcome
 void Admin::create_topics(AdminRequest request, AdminAnswer answer, Answered answered) {
   AdminAnswer next;
   proto::Decision decision = decide(ledger_.working(), without_answered(request, answer), random_,
-                                    limits_, ledger_.next_index(), *node_, next);
+                                    limits_, ledger_.next_index(), *node_, state_, next);
   answer.mutable_create_topics()->MergeFrom(next.create_topics());
   remember(request, answer, decision);
   const bool complete = without_answered(request, answer).create_topics().topics().empty();
@@ -215,7 +228,7 @@ void Admin::change(const AdminRequest& request, Answered answered) {
     }
     if (outcome == nullptr) {
       decision = decide(ledger_.working(), request, random_, limits_, ledger_.next_index(), *node_,
-                        answer);
+                        state_, answer);
       remember(request, answer, decision);
     }
   }

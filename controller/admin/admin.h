@@ -18,6 +18,7 @@
 
 #include "common/executor.h"
 #include "common/random.h"
+#include "controller/admin/admin_state.h"
 #include "controller/admin/quorum_changes.h"
 #include "controller/brokers/brokers.h"
 #include "controller/decide/decided.h"
@@ -39,7 +40,8 @@ class Admin {
         limits_(limits),
         self_(self),
         endpoint_of_(std::move(endpoint_of)),
-        quorum_(self, loop) {}
+        quorum_(self, loop),
+        state_(loop) {}
   void attach(raft::Node& node) {
     node_ = &node;
     quorum_.attach(node);
@@ -48,6 +50,8 @@ class Admin {
   using Answered = absl::AnyInvocable<void(proto::AdminAnswer)>;
   void call(const proto::AdminRequest& request, Answered answered);
 
+  AdminState& state() { return state_; }
+  const AdminState& state() const { return state_; }
   proto::LeaderHint leader_hint() const;
   // Where the voters are, as far as that is known.
   std::vector<std::string> voter_endpoints() const;
@@ -55,6 +59,7 @@ class Admin {
  private:
   std::string endpoint_of(ControllerId id) const;
   void change_quorum(const proto::AdminRequest& request, Answered answered);
+  void wait_for_events(const proto::AdminRequest& request, Answered answered);
   void question(const proto::AdminRequest& request, Answered answered);
   void change(const proto::AdminRequest& request, Answered answered);
   // `answer`: what has been done of it so far, in earlier decisions.
@@ -71,6 +76,7 @@ class Admin {
   const EndpointOf endpoint_of_;
   raft::Node* node_ = nullptr;
   QuorumChanges quorum_;
+  AdminState state_;
 };
 
 }  // namespace barnabas::controller

@@ -10,6 +10,7 @@
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
+#include "metadata/recovery.h"
 
 namespace barnabas::controller {
 
@@ -81,6 +82,23 @@ void describe_topic(const Image& image, const TopicImage& topic, bool partitions
   }
 }
 
+// A page token is the name of the last topic of the previous page.
+void list_topics(const Image& image, const proto::DescribeTopicsRequest& request,
+                 proto::DescribeTopicsAnswer& page) {
+  constexpr int kPartitionsPerPage = 10'000;
+  const auto& topics = image.topics_by_name();
+  int partitions = 0;
+  for (auto next = topics.upper_bound(request.page_token()); next != topics.end(); ++next) {
+    if (request.page_size() > 0 &&
+        (page.topics_size() == request.page_size() || partitions >= kPartitionsPerPage)) {
+      return page.set_next_page_token(page.topics().rbegin()->name());
+    }
+    proto::TopicView* view = page.add_topics();
+    describe_topic(image, *image.topic(next->second), request.partitions(), view);
+    partitions += view->partitions_size();
+  }
+}
+
 const char* state_of(const BrokerImage& broker, bool heard) {
   if (broker.fenced) return heard ? "starting" : "fenced";
   return broker.in_controlled_shutdown ? "stopping" : "running";
@@ -96,11 +114,7 @@ std::string shown(const metadata::ListenerAddress& listener, const BrokerImage& 
 proto::DescribeTopicsAnswer describe_topics(const Image& image,
                                             const proto::DescribeTopicsRequest& request) {
   proto::DescribeTopicsAnswer answer;
-  if (request.names().empty()) {
-    for (const auto& [name, id] : image.topics_by_name()) {
-      describe_topic(image, *image.topic(id), request.partitions(), answer.add_topics());
-    }
-  }
+  if (request.names().empty()) list_topics(image, request, answer);
   for (const std::string& name : request.names()) {
     proto::TopicView* view = answer.add_topics();
     view->set_name(name);
@@ -152,6 +166,7 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
   answer.set_cluster_id(cluster_id);
   answer.set_controller(controller.value());
   answer.set_index(image.index().value());
+  if (metadata::is_recovery_pending(image)) answer.set_recovery_pending(true);
   std::map<BrokerId, int32_t> leaders;
   for (const auto& [name, id] : image.topics_by_name()) {
     const metadata::TopicSettings settings = metadata::topic_settings(image, name);
@@ -195,6 +210,7 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
       view->set_disk_free_bytes(about.disk_free_bytes);
       view->set_disk_total_bytes(about.disk_total_bytes);
       view->set_disk_full(about.disk_full);
+      if (about.kept_replicas > 0) view->set_kept_replicas(about.kept_replicas);
       view->set_disk_wait_ms(about.disk_wait_ms);
       view->mutable_damaged()->Add(about.damaged.begin(), about.damaged.end());
       view->mutable_told()->Add(about.told.begin(), about.told.end());

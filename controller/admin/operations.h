@@ -14,12 +14,15 @@
 
 namespace barnabas::controller {
 
+struct AdminState;
+
 struct ChangeContext {
   const metadata::Image& image;  // includes decisions that are not committed yet
   Random& random;
   const Limits& limits;
   LogIndex next;  // the log index that this decision will get
   const raft::Node& quorum;
+  const AdminState& state;
 
   // Moves the response into `field`, sets its `index`, and returns the records to commit.
   template <class Answer>
@@ -44,6 +47,7 @@ struct QueryContext {
   const Brokers& brokers;
   ControllerId self;
   const raft::Node& quorum;
+  AdminState& state;
 };
 
 // Fills the response and returns the records to commit. It must change no state itself. The
@@ -68,6 +72,10 @@ ChangeHandler handle_elect_leaders;
 ChangeHandler handle_unregister_broker;
 ChangeHandler handle_drain_broker;
 ChangeHandler handle_finalize_upgrade;
+ChangeHandler handle_resume_cluster;
+QueryHandler handle_may_restart;
+QueryHandler handle_list_events;
+QueryHandler handle_backup_metadata;
 QueryHandler handle_describe_upgrade;
 QueryHandler handle_describe_topics;
 QueryHandler handle_describe_cluster;
@@ -86,6 +94,10 @@ inline constexpr Operation kOperations[] = {
     {.kind = proto::AdminRequest::kUnregisterBroker, .change = handle_unregister_broker},
     {.kind = proto::AdminRequest::kDrainBroker, .change = handle_drain_broker},
     {.kind = proto::AdminRequest::kFinalizeUpgrade, .change = handle_finalize_upgrade},
+    {.kind = proto::AdminRequest::kResumeCluster, .change = handle_resume_cluster},
+    {.kind = proto::AdminRequest::kMayRestart, .query = handle_may_restart},
+    {.kind = proto::AdminRequest::kListEvents, .query = handle_list_events},
+    {.kind = proto::AdminRequest::kBackupMetadata, .query = handle_backup_metadata},
     {.kind = proto::AdminRequest::kDescribeUpgrade, .query = handle_describe_upgrade},
     {.kind = proto::AdminRequest::kDescribeTopics, .query = handle_describe_topics},
     {.kind = proto::AdminRequest::kDescribeCluster, .query = handle_describe_cluster},

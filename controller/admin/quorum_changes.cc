@@ -87,6 +87,18 @@ Failure check_removal(const QuorumChange& change, const raft::Status& status) {
   return {};
 }
 
+Failure check_directory(const proto::AddVoterRequest& request, const raft::Status& status) {
+  if (request.directory().empty()) return {};
+  for (const ProgressView& member : status.members) {
+    if (member.id.value() != request.id() || member.kind == MemberKind::kVoter) continue;
+    if (member.directory.view() == request.directory()) continue;
+    return {ErrorCode::kInvalidVoterKey,
+            absl::StrCat("Controller ", request.id(),
+                         " has another directory id: ", member.directory.text(), ".")};
+  }
+  return {};
+}
+
 // Not failed: after this removal a majority would be there that has been heard from within `since`.
 Failure check_majority(const QuorumChange& change, const raft::Status& status, ControllerId self,
                        Duration since) {
@@ -156,6 +168,10 @@ void QuorumChanges::call(const proto::AdminRequest& request, Answered answered) 
   if (change->kind == QuorumChange::Kind::kRemove) {
     const Failure failure = check_removal(*change, node_->status());
     if (failure.failed()) return refuse(failure.code, failure.message);
+  }
+  if (const Failure failure = check_directory(request.add_voter(), node_->status());
+      failure.failed()) {
+    return refuse(failure.code, failure.message);
   }
   LOG(INFO) << "asked by " << (request.client_host().empty() ? "gRPC" : request.client_host())
             << ": " << to_string(*change);

@@ -213,7 +213,8 @@ proto::HeartbeatAnswer Brokers::heartbeat(Incarnation who, const proto::Heartbea
                  {heartbeat.told().begin(), heartbeat.told().end()},
                  {heartbeat.unreached().begin(), heartbeat.unreached().end()},
                  heartbeat.disk_wait_ms(),
-                 {heartbeat.damaged().begin(), heartbeat.damaged().end()}};
+                 {heartbeat.damaged().begin(), heartbeat.damaged().end()},
+                 heartbeat.kept_replicas()};
   if (broker->returning && !heartbeat.ready() &&
       now() - returning_since_.try_emplace(who, now()).first->second > options_.return_limit) {
     fence({who}, "it has not become ready in time");

@@ -72,6 +72,7 @@ class Brokers {
     std::vector<std::string> unreached;
     int64_t disk_wait_ms = 0;
     std::vector<proto::DamagedRange> damaged;
+    int32_t kept_replicas = 0;
   };
   struct View {
     Duration since_heartbeat;

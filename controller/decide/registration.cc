@@ -137,7 +137,10 @@ proto::Decision take_back_replicas(const Image& image, const Trust& trust, Broke
   return decision;
 }
 
-void add_record(const proto::Register& command, proto::Decision& decision) {
+}  // namespace
+
+proto::RegisterBroker& add_registration_record(const proto::Register& command,
+                                               proto::Decision& decision) {
   proto::RegisterBroker* record = decision.add_records()->mutable_register_broker();
   record->set_id(command.broker());
   record->set_incarnation(command.incarnation());
@@ -150,9 +153,8 @@ void add_record(const proto::Register& command, proto::Decision& decision) {
   *record->mutable_features() = command.features();
   record->set_fenced(true);
   record->set_returning(true);
+  return *record;
 }
-
-}  // namespace
 
 Failure check_registration(const Image& image, const proto::Register& command,
                            const std::string& cluster_id) {
@@ -214,7 +216,7 @@ Registration decide_registration(const Image& image, const proto::Register& comm
     out.again = true;
     return out;
   }
-  add_record(command, out.decision);
+  add_registration_record(command, out.decision);
   out.registers = true;
   return out;
 }

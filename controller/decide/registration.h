@@ -38,4 +38,8 @@ Registration decide_registration(const metadata::Image& image, const proto::Regi
 Failure check_registration(const metadata::Image& image, const proto::Register& command,
                            const std::string& cluster_id);
 
+// Only the record of the new incarnation, without the changes to its partitions.
+proto::RegisterBroker& add_registration_record(const proto::Register& command,
+                                               proto::Decision& decision);
+
 }  // namespace barnabas::controller

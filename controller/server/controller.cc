@@ -38,6 +38,7 @@ void Controller::attach(raft::Node& node) {
 void Controller::committed(LogIndex index, Term term, std::string_view payload,
                            const metadata::Delta& delta) {
   feed_.add(index, term, payload);
+  admin_.state().events.add(index, term, payload, delta);
   if (delta.features) report_level();
   file_due_ |= delta.features;
   if (is_active() && options_.balance_leaders) balance_.committed(delta);
@@ -64,6 +65,7 @@ std::optional<Duration> Controller::silence(BrokerId broker) const {
 
 void Controller::replaced() {
   feed_.restart(ledger_.committed().index());
+  admin_.state().events.restart(ledger_.committed().index(), ledger_.committed_term());
   report_level();
 }
 
@@ -138,6 +140,7 @@ void Controller::passive() {
   balance_.passive();
   brokers_.passive();
   sessions_.passive();
+  admin_.state().inventories.clear();
 }
 
 }  // namespace barnabas::controller

@@ -69,6 +69,7 @@ class Controller final : private Ledger::Watcher {
   const std::string& store_trouble() const { return ledger_.trouble(); }
   // How long a broker has been silent; nothing: since this controller became active.
   std::optional<Duration> silence(BrokerId broker) const;
+  std::optional<WallTime> last_backup() const { return admin_.state().backups.last_completed(); }
   size_t sessions() const { return sessions_.size(); }
 
  private:

@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "metadata/feature_levels.h"
+#include "metadata/recovery.h"
 
 namespace barnabas::controller {
 namespace {
@@ -35,6 +36,7 @@ ClusterFacts look_at_cluster(const metadata::Image& image) {
   ClusterFacts out;
   out.topics = static_cast<int64_t>(image.topics_by_name().size());
   out.partitions = static_cast<int64_t>(image.partition_count());
+  out.recovery_pending = metadata::is_recovery_pending(image);
   out.metadata_index = image.index().value();
   out.metadata_version = image.feature_level(metadata::kMetadataVersion);
   for (const auto& [name, id] : image.topics_by_name()) {
@@ -86,6 +88,13 @@ void ControllerMetrics::collect(const ControllerFacts& facts, Instant now, Expos
   into.gauge("barnabas_metadata_version_supported",
              "The newest level of metadata.version that this controller supports",
              metadata::kNewestMetadataVersion);
+  into.gauge("barnabas_recovery_pending", "1: a disaster recovery waits for barnabas quorum resume",
+             facts.cluster.recovery_pending);
+  into.gauge(
+      "barnabas_quorum_last_backup_timestamp_seconds",
+      "When this process last served a metadata backup; 0: never",
+      std::chrono::duration<double>(facts.last_backup.value_or(WallTime()).time_since_epoch())
+          .count());
   show_quorum(facts, now, into);
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(directory_, error);

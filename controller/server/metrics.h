@@ -25,6 +25,7 @@ struct ClusterFacts {
   int64_t brokers_fenced = 0;
   int64_t metadata_index = 0;
   int32_t metadata_version = 0;
+  bool recovery_pending = false;
 };
 
 // Walks the image: on the loop that owns it.
@@ -48,6 +49,7 @@ struct ControllerFacts {
   bool active = false;
   int64_t sessions = 0;  // brokers that are attached
   int64_t unclean_elections = 0;
+  std::optional<WallTime> last_backup;
   ClusterFacts cluster;
   raft::Status quorum;
 };

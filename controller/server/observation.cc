@@ -21,6 +21,7 @@ void ControllerObservation::look() {
   facts.cluster = look_at_cluster(controller_->committed_image());
   unclean_elections_.look(controller_->committed_image());
   facts.unclean_elections = unclean_elections_.count();
+  facts.last_backup = controller_->last_backup();
   facts.quorum = node_->status();
   if (facts.quorum.trouble.empty()) facts.quorum.trouble = controller_->store_trouble();
   MutexLock lock(mutex_);

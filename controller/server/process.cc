@@ -7,6 +7,7 @@
 
 #include "common/process/process.h"
 #include "common/status.h"
+#include "controller/rpc/admin_service.h"
 #include "controller/server/grpc_tools.h"
 #include "controller/server/hand_over.h"
 #include "metadata/feature_levels.h"
@@ -18,8 +19,6 @@
 
 namespace barnabas::controller {
 namespace {
-
-constexpr char kAdminService[] = "barnabas.AdminService";
 
 Options controller_options(const ControllerConfig& config, storage::DataDirectory& directory) {
   Options options;
@@ -169,22 +168,10 @@ absl::Status ControllerProcess::load_store() {
 }
 
 void ControllerProcess::serve_admin() {
-  transport_.grpc().serve(
-      kAdminService, thread_.loop(),
-      [this](const Caller& /*caller*/, const std::string& method, const Buffer& bytes,
-             GrpcTransport::Respond respond) {
-        proto::AdminRequest request;
-        if (method != "Call") {
-          return respond(absl::UnimplementedError("the admin service has one method, Call"));
-        }
-        if (!request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-          return respond(absl::InvalidArgumentError("the request is no AdminRequest"));
-        }
-        controller_->call(request,
-                          [respond = std::move(respond)](const proto::AdminAnswer& answer) mutable {
-                            respond(answer.SerializeAsString());
-                          });
-      });
+  serve_admin_service(
+      transport_.grpc(), thread_.loop(),
+      [this](const Caller& /*caller*/, const proto::AdminRequest& request,
+             Admin::Answered answered) { controller_->call(request, std::move(answered)); });
 }
 
 void ControllerProcess::stop() {

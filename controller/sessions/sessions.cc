@@ -8,6 +8,7 @@
 #include "controller/decide/alter_partition.h"
 #include "controller/decide/producer_ids.h"
 #include "metadata/records.h"
+#include "metadata/recovery.h"
 
 namespace barnabas::controller {
 
@@ -163,6 +164,16 @@ void Sessions::register_broker(Session& session, proto::Register command) {
   for (proto::Listener& listener : *command.mutable_listeners()) {
     if (listener.host().empty()) listener.set_host(command.peer_host());
   }
+  Inventories& inventories = admin_.state().inventories;
+  if (metadata::is_recovery_pending(ledger_.committed())) {
+    ControllerMessage message;
+    *message.mutable_refused() =
+        take_report(ledger_.committed(), brokers_.cluster_id(), std::move(command), inventories);
+    send(session, message);
+    session.closing = true;
+    return session.link->close();
+  }
+  inventories.clear();
   const BrokerId broker{command.broker()};
   brokers_.register_broker(
       command, [this, id = session.id, broker](std::optional<Brokers::Outcome> outcome) {
@@ -181,6 +192,13 @@ void Sessions::attach(Session& session, const proto::Attach& command) {
         session,
         {ErrorCode::kInconsistentClusterId, absl::StrCat("This is cluster ", brokers_.cluster_id(),
                                                          ", not ", command.cluster_id(), ".")},
+        /*final=*/true);
+  }
+  if (metadata::is_recovery_pending(ledger_.committed())) {
+    return refuse(
+        session,
+        {ErrorCode::kStaleBrokerEpoch,
+         "The metadata was replaced by barnabas quorum recover. Start this broker again."},
         /*final=*/true);
   }
   const metadata::BrokerImage* broker = ledger_.committed().broker(BrokerId{command.broker()});
@@ -309,13 +327,14 @@ void Sessions::allocate_producer_ids(Session& session, const proto::AllocateProd
 
 void Sessions::forward_admin(Session& session, const proto::ForwardedAdmin& command) {
   admin_.call(command.request(), [this, id = session.id,
+                                  adds_voter = command.request().has_add_voter(),
                                   correlation = command.correlation()](proto::AdminAnswer answer) {
     Session* found = find(id);
     if (found == nullptr) return;
     // An unknown outcome is no answer (P32): the broker asks the next active controller, under the
-    // same client and sequence.
+    // same client and sequence. A new voter that times out has a known outcome: it was not added.
     const auto code = static_cast<ErrorCode>(answer.error().code());
-    if (code == ErrorCode::kRequestTimedOut || code == ErrorCode::kNotController) {
+    if ((code == ErrorCode::kRequestTimedOut && !adds_voter) || code == ErrorCode::kNotController) {
       return turn_away(*found);
     }
     ControllerMessage message;

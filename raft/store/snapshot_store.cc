@@ -78,7 +78,30 @@ absl::StatusOr<SnapshotOffer> parse_header(std::string_view bytes) {
   return offer;
 }
 
+std::string snapshot_path(const std::string& directory, const EntryId& last) {
+  return absl::StrCat(directory,
+                      absl::StrFormat("/%020d-%010d", last.index.value(), last.term.value()),
+                      absl::string_view(kSnapshotSuffix.data(), kSnapshotSuffix.size()));
+}
+
 }  // namespace
+
+absl::StatusOr<std::pair<EntryId, std::string>> read_snapshot_file(storage::Disk& disk,
+                                                                   const std::string& path) {
+  ASSIGN_OR_RETURN(std::string bytes, storage::read_file(disk, path));
+  ASSIGN_OR_RETURN(const SnapshotOffer offer, parse_header(bytes));
+  bytes.erase(0, header_of(offer).size());
+  if (bytes.size() != offer.size || crc32c(bytes) != offer.checksum) {
+    return absl::DataLossError("its checksum does not match");
+  }
+  return std::pair(offer.last, std::move(bytes));
+}
+
+absl::Status write_snapshot_file(storage::Disk& disk, const std::string& directory,
+                                 const EntryId& last, std::string_view content) {
+  const std::string header = header_of({last, content.size(), crc32c(content), {}});
+  return storage::replace_file(disk, snapshot_path(directory, last), header + std::string(content));
+}
 
 SnapshotStore::SnapshotStore(storage::Disk& disk, Executor& loop, std::string directory)
     : disk_(disk), loop_(loop), directory_(std::move(directory)) {}
@@ -86,9 +109,7 @@ SnapshotStore::SnapshotStore(storage::Disk& disk, Executor& loop, std::string di
 SnapshotStore::~SnapshotStore() { *self_ = nullptr; }
 
 std::string SnapshotStore::path(const EntryId& last) const {
-  return absl::StrCat(directory_,
-                      absl::StrFormat("/%020d-%010d", last.index.value(), last.term.value()),
-                      absl::string_view(kSnapshotSuffix.data(), kSnapshotSuffix.size()));
+  return snapshot_path(directory_, last);
 }
 
 absl::StatusOr<std::unique_ptr<SnapshotStore>> SnapshotStore::open(storage::Disk& disk,

@@ -29,12 +29,20 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "common/executor.h"
 #include "raft/core/message.h"
 #include "storage/disk/disk.h"
 
 namespace barnabas::raft {
+
+// For tools that work on a stopped node. The reader returns the last entry and the verified
+// content.
+absl::StatusOr<std::pair<EntryId, std::string>> read_snapshot_file(storage::Disk& disk,
+                                                                   const std::string& path);
+absl::Status write_snapshot_file(storage::Disk& disk, const std::string& directory,
+                                 const EntryId& last, std::string_view content);
 
 class SnapshotStore {
  public:

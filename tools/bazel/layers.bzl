@@ -14,7 +14,7 @@ _FOLDERS = {
     "storage": ["disk", "directory", "kv", "journal", "log", "format"],
     "raft": ["core", "formation", "store", "transport", "node"],
     "metadata": [""],
-    "controller": ["decide", "state", "brokers", "admin", "sessions", "server", ""],
+    "controller": ["decide", "state", "brokers", "events", "recovery", "admin", "sessions", "rpc", "server", ""],
     "broker": [
         "config",
         "replication",
@@ -49,6 +49,7 @@ _FOLDERS = {
         "kafka_tools",
         "commands/config",
         "commands/quorum",
+        "commands/recovery",
         "commands/group",
         "commands/topic",
         "commands/node",
@@ -67,7 +68,8 @@ _FOLDERS = {
 _USERS = {
     "common": ["kafka", "storage", "raft", "metadata", "controller", "broker", "client", "cli"],
     "proto": ["raft", "metadata", "controller", "broker", "client", "cli"],
-    "kafka": ["broker", "client", "cli"],
+    "kafka": ["controller/rpc", "broker", "client", "cli"],
+    "controller/recovery": ["cli"],
     "kafka/records": ["storage", "raft"],
     "storage": ["raft", "metadata", "controller", "broker", "cli"],
     "raft": ["controller"],

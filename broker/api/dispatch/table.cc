@@ -45,6 +45,8 @@ constexpr Api kApis[] = {
     {69, "ConsumerGroupDescribe", 0, 1, 0, true, handle_consumer_group_describe},
     {74, "ListConfigResources", 0, 1, 0, true, handle_list_config_resources},
     {75, "DescribeTopicPartitions", 0, 0, 0, true, handle_describe_topic_partitions},
+    {80, "AddRaftVoter", 0, 1, 0, true, handle_add_raft_voter},
+    {81, "RemoveRaftVoter", 0, 0, 0, true, handle_remove_raft_voter},
     {15000, "DurableReport", 0, 0, 0, false, handle_durable_report},
 };
 

@@ -1,0 +1,20 @@
+// The state that admin operations keep in memory, outside the metadata.
+
+#pragma once
+
+#include "common/executor.h"
+#include "controller/events/event_log.h"
+#include "controller/recovery/backup.h"
+#include "controller/recovery/resume.h"
+
+namespace barnabas::controller {
+
+struct AdminState {
+  explicit AdminState(Executor& loop) : events(loop), backups(loop) {}
+
+  EventLog events;
+  BackupPages backups;
+  Inventories inventories;  // while a disaster recovery is pending
+};
+
+}  // namespace barnabas::controller
