@@ -69,6 +69,14 @@ class OneMinute(SuiteTest):
         self.assertEqual(self.files(), ["report.html"])
 
 
+class Restarts(SuiteTest):
+    def test_killing_every_node_and_stopping_leaders_loses_nothing(self):
+        output = self.expect("--seed 1 --minutes 0.4 --faults kill-all,stop-leader --workloads idempotent,admin", 0,
+                             "^CLEAN")
+        self.assertIn("kill-all: healed (6 of 6", output)
+        self.assertIn("stop-leader: healed (exit status 0)", output)
+
+
 class PowerCuts(SuiteTest):
     OPTIONS = "--seed 1 --minutes 0.1 --faults power-cut-all --workloads acks-all"
 

@@ -1,7 +1,7 @@
 """An end-to-end test: a Python file that starts real processes (see run.sh and tests/harness)."""
 
 def e2e_test(src, size = "medium", data = [], tags = [], **kwargs):
-    """The test is named after its file: faults/all_killed_test.py is :all_killed_test."""
+    """The test is named after its file: faults/damage_test.py is :damage_test."""
     native.sh_test(
         name = src.split("/")[-1][:-len(".py")],
         size = size,
