@@ -39,6 +39,9 @@ struct ConnectionFacts {
   Executor* loop = nullptr;
   Instant opened{};
   mutable EarlyRefusals early_refusals;
+  // The newest Produce request that waits for a transaction coordinator. Later ones queue behind
+  // it.
+  mutable std::weak_ptr<void> waiting_produce;
   // Set by the TLS handshake or SASL before the first request that needs it. It never changes.
   Principal principal;
   SecurityProtocol protocol = SecurityProtocol::kPlaintext;  // of the listener

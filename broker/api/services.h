@@ -44,6 +44,7 @@ class AutoCreation;
 class FetchSessions;
 class ProducerIds;
 class ReaderPool;
+class TransactionVerifier;
 
 struct Options {
   BrokerId self;
@@ -91,7 +92,8 @@ struct Services {
   RequestMetrics& metrics;
   replication::LostLeaders& lost_leaders;
   group::Coordinator& groups;
-  ReaderPool* readers = nullptr;  // nullptr: handlers wait for uncached reads themselves
+  ReaderPool* readers = nullptr;            // nullptr: handlers wait for uncached reads themselves
+  TransactionVerifier* verifier = nullptr;  // nullptr: no coordinator can be reached
   sasl::Authenticator* authenticator = nullptr;  // nullptr: no listener requires SASL
   acl::Authorizer* authorizer = nullptr;         // nullptr: every request is allowed
   AuditLog* audit = &no_audit_log();             // never null
