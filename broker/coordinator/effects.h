@@ -5,15 +5,18 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
+#include "broker/partition/transaction_types.h"
 #include "common/clock.h"
 
 namespace barnabas::coordinator {
 
 // By which an answer finds its request; chosen by the caller, opaque here, unique while open.
 using Token = uint64_t;
-// Counts the batches that one shard wants appended, upwards from 1 and never used twice.
+// Counts the batches that one shard wants appended, upwards from 1. Only the id of a refused
+// append (StateMachine::append_refused) is used again.
 using AppendId = uint64_t;
 
 // Both times of one moment: every decision is by `steady`, `wall` only goes into records and is
@@ -34,6 +37,9 @@ struct Append {
   AppendId id = 0;
   WallTime at;  // the records' timestamp
   std::vector<LogRecord> records;
+  // A guard makes the batch part of a producer's transaction, and a marker, which has no records,
+  // ends one. Such an append must be the only one of its step.
+  std::variant<std::monostate, partition::TransactionGuard, partition::MarkerArgs> transaction{};
 };
 
 template <class Result>

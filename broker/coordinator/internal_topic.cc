@@ -98,6 +98,7 @@ void InternalTopic::ask() {
   add_config(topic, "compression.type", "producer");
   add_config(topic, "segment.bytes", std::to_string(options_.segment_bytes));
   add_config(topic, "max.message.bytes", std::to_string(options_.max_batch_bytes));
+  for (const auto& [key, value] : options_.configs) add_config(topic, key.c_str(), value);
   session_.admin(
       std::move(request), kDeadline,
       [this, replication](absl::StatusOr<proto::AdminAnswer> answer) {

@@ -13,7 +13,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/session/controller_session.h"
@@ -35,6 +37,7 @@ struct InternalTopicOptions {
   int32_t replication = 3;
   int64_t segment_bytes = 104'857'600;
   int64_t max_batch_bytes = 16'777'216;  // the members of one large group go into one record
+  std::vector<std::pair<std::string, std::string>> configs{};  // further topic settings
 };
 
 // The partition that stores a key. COORDINATOR_NOT_AVAILABLE: no such topic, or no leader.
@@ -51,7 +54,7 @@ Place place_of(const metadata::Image& image, std::string_view name, std::string_
 class InternalTopic {
  public:
   InternalTopic(Names names, InternalTopicOptions options, broker::ControllerSession& session)
-      : names_(names), options_(options), session_(session) {}
+      : names_(names), options_(std::move(options)), session_(session) {}
 
   // So long after its own registration a broker waits for others.
   static constexpr Duration kGathering = std::chrono::seconds(3);

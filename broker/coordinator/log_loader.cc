@@ -8,6 +8,7 @@
 #include "common/status.h"
 #include "kafka/records/batch.h"
 #include "kafka/records/compression.h"
+#include "kafka/records/marker.h"
 #include "kafka/records/record.h"
 
 namespace barnabas::coordinator {
@@ -41,7 +42,12 @@ absl::Status LogLoader::take(std::string_view batches, Sink sink) {
   while (std::optional<kafka::BatchView> batch = stream.next()) {
     next_ = Offset{batch->base_offset().value() + batch->last_offset_delta() + 1};
     bytes_ += batch->bytes().size();
-    if (batch->control()) continue;
+    if (batch->control()) {
+      const std::optional<kafka::TransactionMarker> marker = kafka::read_marker(*batch);
+      if (marker.has_value()) sink.marker(marker->producer, marker->commit);
+      continue;
+    }
+    const ProducerId transaction = batch->transactional() ? batch->producer_id() : kNoProducerId;
     std::string decompressed;
     std::string_view records = batch->payload();
     if (batch->compressed()) {
@@ -53,7 +59,7 @@ absl::Status LogLoader::take(std::string_view batches, Sink sink) {
     kafka::RecordReader reader(*batch, records);
     while (std::optional<kafka::RecordView> record = reader.next()) {
       ++records_;
-      if (record->key.has_value()) sink(*record->key, record->value);
+      if (record->key.has_value()) sink.record(transaction, *record->key, record->value);
     }
     RETURN_IF_ERROR(reader.status());
   }

@@ -32,8 +32,14 @@ class LogLoader {
     kAwaiting,    // everything was read; the high watermark is below its end
     kLoaded,
   };
-  // What a tombstone has in place of a value is nullopt.
-  using Sink = absl::FunctionRef<void(std::string_view key, std::optional<std::string_view> value)>;
+  struct Sink {
+    // `transaction`: the producer of a transactional record, else kNoProducerId. A tombstone has no
+    // value.
+    absl::FunctionRef<void(ProducerId transaction, std::string_view key,
+                           std::optional<std::string_view> value)>
+        record;
+    absl::FunctionRef<void(ProducerId producer, bool commit)> marker;
+  };
 
   LogLoader(std::shared_ptr<partition::Partition> replica, LeaderEpoch epoch)
       : replica_(std::move(replica)), epoch_(epoch) {}

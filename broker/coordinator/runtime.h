@@ -64,6 +64,8 @@ class Runtime {
   // `done` runs on `from`, once: with the shard's answer, or NOT_COORDINATOR where another broker
   // leads, or COORDINATOR_NOT_AVAILABLE where nobody does.
   void ask(Command command, Executor& from, Done done);
+  // For a command without a key. COORDINATOR_LOAD_IN_PROGRESS unless the shard is active here.
+  void ask_partition(int32_t partition, Command command, Executor& from, Done done);
   // All of them at once; `then` gets the answers in the order of the commands.
   void ask_all(std::vector<Command> commands, Executor& from, AllDone then);
   // Sends the command to every shard on this broker. `done` runs on `from`.
@@ -213,7 +215,12 @@ void Runtime<Machine>::ask(Command command, Executor& from, Done done) {
     });
     return;
   }
-  const int32_t partition = place.partition.index.value();
+  ask_partition(place.partition.index.value(), std::move(command), from, std::move(done));
+}
+
+template <class Machine>
+void Runtime<Machine>::ask_partition(int32_t partition, Command command, Executor& from,
+                                     Done done) {
   const Shards& shards = shards_of(partition);
   shards->loop().post(
       [shards, partition, command = std::move(command), &from, done = std::move(done)]() mutable {

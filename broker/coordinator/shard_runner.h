@@ -49,6 +49,10 @@ struct RunnerOptions {
 
 // Encodes the records as one record batch.
 Buffer batch_of(const Append& append);
+// Appends with acks=all, and responds as Partition::produce() does.
+std::optional<partition::ProduceAnswer> append_to(partition::Partition& replica,
+                                                  const Append& append, Instant deadline,
+                                                  Executor& loop, partition::ProduceDone done);
 
 template <class Machine>
 class ShardRunner final : public partition::Waiter,
@@ -160,6 +164,7 @@ void ShardRunner<Machine>::begin_loading() {
   phase_ = Phase::kLoading;
   loader_ = std::make_unique<LogLoader>(replica_, epoch_);
   loading_since_ = loop_.now();
+  shard_.loading(epoch_);
   load();
 }
 
@@ -181,10 +186,16 @@ template <class Machine>
 void ShardRunner<Machine>::load() {
   if (phase_ != Phase::kLoading || loader_ == nullptr) return;
   absl::Status damage;
-  const auto sink = [&](std::string_view key, std::optional<std::string_view> value) {
-    if (damage.ok()) damage = shard_.replay(key, value);
+  const auto record = [&](ProducerId transaction, std::string_view key,
+                          std::optional<std::string_view> value) {
+    if (!damage.ok()) return;
+    damage = transaction == kNoProducerId ? shard_.replay(key, value)
+                                          : shard_.replay_transactional(transaction, key, value);
   };
-  absl::StatusOr<LogLoader::Progress> progress = loader_->step(kLoadBytes, sink);
+  const auto marker = [&](ProducerId producer, bool commit) {
+    if (damage.ok()) shard_.replay_marker(producer, commit);
+  };
+  absl::StatusOr<LogLoader::Progress> progress = loader_->step(kLoadBytes, {record, marker});
   if (progress.ok() && !damage.ok()) progress = damage;
   if (!progress.ok()) {
     // To serve from half of the state would be to lose the other half.
@@ -328,9 +339,9 @@ void ShardRunner<Machine>::carry_out(Effects effects) {
 template <class Machine>
 void ShardRunner<Machine>::append(const Append& append, Effects& consequences) {
   DCHECK_GT(append.id, last_append_) << "appends are out of order";
-  last_append_ = append.id;
-  std::optional<partition::ProduceAnswer> answer = replica_->produce(
-      batch_of(append), /*acks=*/-1, loop_.now() + options_.commit_timeout, loop_,
+  const AppendId before = std::exchange(last_append_, append.id);
+  std::optional<partition::ProduceAnswer> answer = append_to(
+      *replica_, append, loop_.now() + options_.commit_timeout, loop_,
       [weak = this->weak_from_this(), id = append.id](const partition::ProduceAnswer& late) {
         const auto self = weak.lock();
         if (self == nullptr) return;
@@ -338,7 +349,15 @@ void ShardRunner<Machine>::append(const Append& append, Effects& consequences) {
         self->appended(id, late.error, late.message, effects);
         self->carry_out(std::move(effects));
       });
-  if (answer.has_value()) appended(append.id, answer->error, answer->message, consequences);
+  if (!answer.has_value()) return;
+  // After an immediate error nothing is in the log, unless a write has failed halfway.
+  const bool refused = answer->error != kafka::ErrorCode::kNone &&
+                       answer->error != kafka::ErrorCode::kKafkaStorageError;
+  if (refused && !std::holds_alternative<std::monostate>(append.transaction)) {
+    last_append_ = before;
+    return shard_.append_refused(append.id, answer->error, consequences);
+  }
+  appended(append.id, answer->error, answer->message, consequences);
 }
 
 template <class Machine>

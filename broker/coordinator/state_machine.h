@@ -31,6 +31,7 @@
 
 #include "broker/coordinator/effects.h"
 #include "common/clock.h"
+#include "common/ids.h"
 #include "kafka/errors.h"
 
 namespace barnabas::coordinator {
@@ -67,6 +68,17 @@ class StateMachine {
 
   // ---- Optional ----
 
+  // The runtime is about to replay the log from its start, as the leader in this epoch.
+  virtual void loading(LeaderEpoch) {}
+  // As replay(), for a record of a producer's transaction, and for the marker that ends it.
+  virtual absl::Status replay_transactional(ProducerId, std::string_view /*key*/,
+                                            std::optional<std::string_view> /*value*/) {
+    return absl::OkStatus();
+  }
+  virtual void replay_marker(ProducerId, bool /*commit*/) {}
+  // The partition has refused the newest append, which was transactional or a marker. It is not in
+  // the log, so a fenced producer cannot force a reload. See Uncommitted::retract().
+  virtual void append_refused(AppendId, kafka::ErrorCode, Effects&) {}
   // True if the command must see the appends that are in flight when it arrives. The runtime holds
   // it back until they complete.
   virtual bool waits_for_appends(const Command&) const { return false; }

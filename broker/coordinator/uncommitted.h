@@ -7,6 +7,7 @@
 #pragma once
 
 #include <absl/functional/any_invocable.h>
+#include <glog/logging.h>
 
 #include <deque>
 #include <utility>
@@ -33,6 +34,8 @@ class Uncommitted {
   bool commit_through(AppendId id, Now now, Effects& effects);
   // Forgets all appends; gives the answers that waited for them.
   std::vector<Answer> drop();
+  // Forgets the newest append, which never reached the log, and frees its id. Returns its answers.
+  std::vector<Answer> retract(AppendId id);
   bool knows(AppendId id) const { return waits(id) && id < next_; }
   size_t size() const { return queue_.size(); }
 
@@ -83,6 +86,15 @@ auto Uncommitted<Effects>::drop() -> std::vector<Answer> {
     for (Answer& answer : waiting.answers) answers.push_back(std::move(answer));
   }
   queue_.clear();
+  return answers;
+}
+
+template <class Effects>
+auto Uncommitted<Effects>::retract(AppendId id) -> std::vector<Answer> {
+  CHECK(!queue_.empty() && queue_.back().id == id) << "only the newest append can be retracted";
+  std::vector<Answer> answers = std::move(queue_.back().answers);
+  queue_.pop_back();
+  --next_;
   return answers;
 }
 

@@ -18,7 +18,11 @@ class Coordination {
   enum class Phase { kLoading, kActive, kResigned };
 
   Coordination(Options options, Random& random)
-      : table(options), membership(table, random), offsets(table), groups(table, membership) {}
+      : table(options),
+        membership(table, random),
+        transactional(table),
+        offsets(table, transactional),
+        groups(table, membership) {}
 
   // What commands are answered in this phase; nullopt: they are carried out.
   std::optional<kafka::ErrorCode> closed() const;
@@ -27,6 +31,7 @@ class Coordination {
 
   GroupTable table;
   Membership membership;
+  TransactionalOffsets transactional;
   OffsetCommands offsets;
   GroupCommands groups;
   std::optional<Timers::Handle> retention;

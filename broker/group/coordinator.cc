@@ -22,4 +22,17 @@ void Coordinator::list(ListGroupsCommand command, Executor& from,
                  });
 }
 
+void Coordinator::write_marker(int32_t index, const partition::MarkerArgs& args, Executor& from,
+                               absl::AnyInvocable<void(kafka::ErrorCode)> done) {
+  using kafka::ErrorCode;
+  ask_partition(index, MarkerCommand{args}, from,
+                [done = std::move(done)](const Result& result) mutable {
+                  const ErrorCode error = std::get<MarkerAnswer>(result).error;
+                  const bool inactive = error == ErrorCode::kNotCoordinator ||
+                                        error == ErrorCode::kCoordinatorNotAvailable ||
+                                        error == ErrorCode::kCoordinatorLoadInProgress;
+                  done(inactive ? ErrorCode::kNotLeaderOrFollower : error);
+                });
+}
+
 }  // namespace barnabas::group

@@ -26,6 +26,10 @@ class Coordinator : public coordinator::Runtime<GroupMachine> {
   // error and the groups of the other shards. Thread-safe; `done` runs on `from`.
   void list(ListGroupsCommand command, Executor& from,
             absl::AnyInvocable<void(ListGroupsAnswer)> done);
+  // Writes a transaction marker to a partition of __consumer_offsets, and commits or drops the
+  // producer's pending offsets. The errors are a partition's. Thread-safe; `done` runs on `from`.
+  void write_marker(int32_t index, const partition::MarkerArgs& args, Executor& from,
+                    absl::AnyInvocable<void(kafka::ErrorCode)> done);
 };
 
 }  // namespace barnabas::group

@@ -89,6 +89,11 @@ ErrorCode GroupCommands::remove_one(const std::string& name, Now now, Effects& e
       [&](const std::string& topic, int32_t partition, const StoredOffset&) {
         offsets.push_back({topic, partition, std::nullopt});
       });
+  table_.pending_offsets.each(name, [&](const std::string& topic, int32_t partition) {
+    if (!group->offsets.working_has(topic, partition)) {
+      offsets.push_back({topic, partition, std::nullopt});
+    }
+  });
   const bool stored = group->record_appended;
   const bool committed = group->record_committed;
   group->deleted = true;

@@ -45,6 +45,7 @@ void GroupMachine::drop_deleted_topics(const coordinator::TopicExists& exists, N
   shard_.each_offset([&](std::string_view, std::string_view topic, int32_t, int64_t) {
     if (!topics.contains(topic)) topics.emplace(topic);
   });
+  shard_.each_pending_topic([&](const std::string& topic) { topics.insert(topic); });
   for (const std::string& topic : topics) {
     if (!exists(topic)) topic_deleted(topic, now, effects);
   }

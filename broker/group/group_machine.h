@@ -53,6 +53,14 @@ class GroupMachine final : public coordinator::StateMachine<Command, Effects, Co
   absl::Status replay(std::string_view key, std::optional<std::string_view> value) override {
     return shard_.replay(key, value);
   }
+  void loading(LeaderEpoch /*epoch*/) override { shard_.loading(); }
+  absl::Status replay_transactional(ProducerId producer, std::string_view key,
+                                    std::optional<std::string_view> value) override {
+    return shard_.replay_transactional(producer, key, value);
+  }
+  void replay_marker(ProducerId producer, bool commit) override {
+    shard_.replay_marker(producer, commit);
+  }
   void loaded(Now now, Effects& effects) override { shard_.loaded(now, effects); }
   void handle(Token token, Command command, Now now, Effects& effects) override;
   void committed(AppendId id, Now now, Effects& effects) override {
@@ -61,9 +69,12 @@ class GroupMachine final : public coordinator::StateMachine<Command, Effects, Co
   void append_failed(AppendId id, kafka::ErrorCode error, Effects& effects) override {
     shard_.append_failed(id, error, effects);
   }
+  void append_refused(AppendId id, kafka::ErrorCode error, Effects& effects) override {
+    shard_.append_refused(id, error, effects);
+  }
   void resign(Effects& effects) override { shard_.resign(effects); }
 
-  // OffsetFetch sees every commit that arrived before it, so it is stable in the sense of KIP-447.
+  // OffsetFetch sees every commit that arrived before it, pending ones included (KIP-447).
   bool waits_for_appends(const Command& command) const override {
     return std::holds_alternative<FetchOffsetsCommand>(command);
   }

@@ -54,6 +54,7 @@ Result refused_one(const ListGroupsCommand&, ErrorCode error) {
 Result refused_one(const DescribeGroupCommand&, ErrorCode error) {
   return with_error<DescribeGroupAnswer>(error);
 }
+Result refused_one(const MarkerCommand&, ErrorCode error) { return MarkerAnswer{error}; }
 
 }  // namespace
 
@@ -63,7 +64,8 @@ std::string_view group_of(const Command& command) {
         using Kind = std::decay_t<decltype(one)>;
         if constexpr (std::is_same_v<Kind, DeleteGroupsCommand>) {
           return one.groups.empty() ? std::string_view() : std::string_view(one.groups[0]);
-        } else if constexpr (std::is_same_v<Kind, ListGroupsCommand>) {
+        } else if constexpr (std::is_same_v<Kind, ListGroupsCommand> ||
+                             std::is_same_v<Kind, MarkerCommand>) {
           return {};
         } else {
           return one.group;
@@ -98,6 +100,8 @@ void hand_over(Shard& shard, Token token, Command command, Now now, Effects& eff
           shard.delete_groups(token, one, now, effects);
         } else if constexpr (std::is_same_v<Kind, ListGroupsCommand>) {
           shard.list_groups(token, one, effects);
+        } else if constexpr (std::is_same_v<Kind, MarkerCommand>) {
+          shard.write_marker(token, one, now, effects);
         } else {
           shard.describe_group(token, one, effects);
         }

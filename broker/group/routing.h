@@ -11,11 +11,13 @@
 
 namespace barnabas::group {
 
-using Command = std::variant<JoinCommand, SyncCommand, HeartbeatCommand, LeaveCommand,
-                             CommitOffsetsCommand, FetchOffsetsCommand, DeleteOffsetsCommand,
-                             DeleteGroupsCommand, ListGroupsCommand, DescribeGroupCommand>;
+using Command =
+    std::variant<JoinCommand, SyncCommand, HeartbeatCommand, LeaveCommand, CommitOffsetsCommand,
+                 FetchOffsetsCommand, DeleteOffsetsCommand, DeleteGroupsCommand, ListGroupsCommand,
+                 DescribeGroupCommand, MarkerCommand>;
 
-// Of DeleteGroups the first: it is asked for one group at a time. Of ListGroups nothing.
+// Of DeleteGroups the first: it is asked for one group at a time. Of ListGroups and markers
+// nothing.
 std::string_view group_of(const Command& command);
 
 // The answer of that command's kind that says `error`, wherever that kind has it: at the top, or at

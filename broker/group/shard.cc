@@ -43,6 +43,7 @@ void Coordination::drop(ErrorCode error, Effects& effects) {
     }
   }
   table.clear();
+  transactional.clear();
   retention.reset();
 }
 
@@ -57,6 +58,7 @@ absl::Status Shard::replay(std::string_view key, std::optional<std::string_view>
   if (!record.ok()) return record.status();
   GroupTable& table = coordination_->table;
   if (auto* offset = std::get_if<OffsetRecord>(&*record)) {
+    table.pending_offsets.supersede(offset->group, offset->change);
     table.find_or_create(offset->group).offsets.commit(std::move(offset->change), 0);
   } else if (auto* stored = std::get_if<GroupRecord>(&*record)) {
     Group& group = table.find_or_create(stored->group);
@@ -67,6 +69,22 @@ absl::Status Shard::replay(std::string_view key, std::optional<std::string_view>
     }
   }
   return absl::OkStatus();
+}
+
+void Shard::loading() { coordination_->table.pending_offsets.clear(); }
+
+absl::Status Shard::replay_transactional(ProducerId producer, std::string_view key,
+                                         std::optional<std::string_view> value) {
+  absl::StatusOr<DecodedRecord> record = decode_record(key, value);
+  if (!record.ok()) return record.status();
+  if (auto* offset = std::get_if<OffsetRecord>(&*record)) {
+    coordination_->table.pending_offsets.add(producer, offset->group, std::move(offset->change));
+  }
+  return absl::OkStatus();
+}
+
+void Shard::replay_marker(ProducerId producer, bool commit) {
+  coordination_->transactional.apply_marker(producer, commit);
 }
 
 void Shard::loaded(Now now, Effects& effects) {
@@ -149,6 +167,11 @@ void Shard::describe_group(Token token, const DescribeGroupCommand& command, Eff
   coordination_->groups.describe(token, command, effects);
 }
 
+void Shard::write_marker(Token token, const MarkerCommand& command, Now now, Effects& effects) {
+  if (refused(*coordination_, token, command, effects)) return;
+  coordination_->transactional.write_marker(token, command, now, effects);
+}
+
 void Shard::partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects) {
   if (active()) coordination_->offsets.partitions_deleted(deleted, now, effects);
 }
@@ -168,6 +191,10 @@ void Shard::append_failed(AppendId id, ErrorCode error, Effects& effects) {
                       effects);
   coordination_->phase = Coordination::Phase::kLoading;
   effects.reload = true;
+}
+
+void Shard::append_refused(AppendId id, ErrorCode error, Effects& effects) {
+  coordination_->transactional.refused(id, error, effects);
 }
 
 void Shard::resign(Effects& effects) {
@@ -228,6 +255,11 @@ void Shard::each_offset(absl::FunctionRef<void(std::string_view group, std::stri
       }
     }
   }
+}
+
+void Shard::each_pending_topic(absl::FunctionRef<void(const std::string& topic)> visit) const {
+  coordination_->table.pending_offsets.each_of_all(
+      [&](const std::string&, const std::string& topic, int32_t) { visit(topic); });
 }
 
 std::string Shard::stored_state() const {

@@ -60,6 +60,11 @@ class Shard {
   // Every record of the partition in order, compacted or not; no value: a tombstone. Kinds of
   // records that this version does not know are passed over. DATA_LOSS: the record is damaged.
   absl::Status replay(std::string_view key, std::optional<std::string_view> value);
+  // A replay begins: forgets the pending offsets that a failed replay has left.
+  void loading();
+  absl::Status replay_transactional(ProducerId producer, std::string_view key,
+                                    std::optional<std::string_view> value);
+  void replay_marker(ProducerId producer, bool commit);
   // The log has been replayed to its end, and the high watermark has passed that end. Sessions of
   // all members begin now.
   void loaded(Now now, Effects& effects);
@@ -75,6 +80,7 @@ class Shard {
   void delete_groups(Token token, const DeleteGroupsCommand& command, Now now, Effects& effects);
   void list_groups(Token token, const ListGroupsCommand& command, Effects& effects);
   void describe_group(Token token, const DescribeGroupCommand& command, Effects& effects);
+  void write_marker(Token token, const MarkerCommand& command, Now now, Effects& effects);
   // These partitions are no more: what is committed for them goes too. No partitions: all of the
   // topic. Nobody is answered.
   void partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects);
@@ -85,6 +91,8 @@ class Shard {
   // It was refused, or nobody knows. NOT_LEADER_OR_FOLLOWER is passed on as NOT_COORDINATOR, all
   // else as COORDINATOR_NOT_AVAILABLE: the outcome is unknown, and a retry finds it out.
   void append_failed(AppendId id, kafka::ErrorCode error, Effects& effects);
+  // The newest append, a transactional commit or a marker, is not in the log.
+  void append_refused(AppendId id, kafka::ErrorCode error, Effects& effects);
   // Leadership is lost, or the broker stops.
   void resign(Effects& effects);
 
@@ -106,6 +114,8 @@ class Shard {
   void each_offset(absl::FunctionRef<void(std::string_view group, std::string_view topic,
                                           int32_t partition, int64_t offset)>
                        visit) const;
+  // The topic of every offset that waits for a transaction marker.
+  void each_pending_topic(absl::FunctionRef<void(const std::string& topic)> visit) const;
   // All that a later replay must give again, as text: one line per offset and group, in order. Of
   // a group whose rebalance is under way only its offsets: its members are not stored yet.
   std::string stored_state() const;

@@ -40,6 +40,8 @@ ErrorCode OffsetCommands::check_commit(const CommitOffsetsCommand& command, Grou
   const bool empty = group->state == GroupState::kEmpty;
   if (command.generation < 0 && empty) return ErrorCode::kNone;
   if (command.generation < 0 && command.member_id.empty() && !command.instance_id.has_value()) {
+    // Before KIP-447, the producer's epoch alone fenced a transactional commit.
+    if (command.transaction.has_value()) return ErrorCode::kNone;
     // Not a member: only where no member's work can be overwritten.
     return ErrorCode::kUnknownMemberId;
   }
@@ -50,7 +52,10 @@ ErrorCode OffsetCommands::check_commit(const CommitOffsetsCommand& command, Grou
     return ErrorCode::kIllegalGeneration;
   }
   // It has heard of the new generation, so what it commits may be another's by now.
-  if (group->state == GroupState::kCompletingRebalance) return ErrorCode::kRebalanceInProgress;
+  // Producers do not expect this error, and their pending offsets hold the new owner back.
+  if (group->state == GroupState::kCompletingRebalance && !command.transaction.has_value()) {
+    return ErrorCode::kRebalanceInProgress;
+  }
   return ErrorCode::kNone;
 }
 
@@ -97,6 +102,11 @@ void OffsetCommands::commit(Token token, CommitOffsetsCommand command, Now now, 
     return table_.reply(known, token, refusal(command, ErrorCode::kInvalidCommitOffsetSize),
                         effects);
   }
+  if (command.transaction.has_value()) {
+    return transactional_.commit({token, std::move(answer)}, *command.transaction,
+                                 std::move(command.group), std::move(changes), std::move(records),
+                                 now, effects);
+  }
   table_.counted.offset_commits += records.size();
   Group& to = table_.find_or_create(command.group);
   const AppendId id =
@@ -128,6 +138,7 @@ void OffsetCommands::fetch(Token token, const FetchOffsetsCommand& command, Effe
       }
     }
   }
+  if (command.require_stable) transactional_.hide_unstable(command.group, answer);
   if (planted("group: reads what is not committed") && group != nullptr) {
     group->offsets.each_working(
         [&](const std::string& name, int32_t partition, const StoredOffset& offset) {
@@ -166,7 +177,8 @@ void OffsetCommands::remove(Token token, const DeleteOffsetsCommand& command, No
     for (const int32_t partition : asked.partitions) {
       errors.partitions.push_back(
           {partition, used ? ErrorCode::kGroupSubscribedToTopic : ErrorCode::kNone});
-      if (!used && group->offsets.working_has(asked.topic, partition)) {
+      if (!used && (group->offsets.working_has(asked.topic, partition) ||
+                    table_.pending_offsets.contains(command.group, asked.topic, partition))) {
         deleted.push_back({asked.topic, partition, std::nullopt});
       }
     }
@@ -177,18 +189,20 @@ void OffsetCommands::remove(Token token, const DeleteOffsetsCommand& command, No
 }
 
 void OffsetCommands::partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects) {
+  const auto is_deleted = [&](const std::string& topic, int32_t partition) {
+    return topic == deleted.topic &&
+           (deleted.partitions.empty() ||
+            std::ranges::find(deleted.partitions, partition) != deleted.partitions.end());
+  };
   for (const auto& [name, group] : table_.groups()) {
     std::vector<OffsetChange> changes;
     group->offsets.each_working(
         [&](const std::string& topic, int32_t partition, const StoredOffset&) {
-          if (topic != deleted.topic) return;
-          const bool named = deleted.partitions.empty() ||
-                             std::find(deleted.partitions.begin(), deleted.partitions.end(),
-                                       partition) != deleted.partitions.end();
-          if (named) changes.push_back({topic, partition, std::nullopt});
+          if (is_deleted(topic, partition)) changes.push_back({topic, partition, std::nullopt});
         });
     table_.append_tombstones(*group, std::move(changes), false, now, effects);
   }
+  transactional_.delete_pending(is_deleted, now, effects);
 }
 
 void OffsetCommands::expire(Now now, Effects& effects) {
@@ -196,7 +210,9 @@ void OffsetCommands::expire(Now now, Effects& effects) {
   groups.reserve(table_.groups().size());
   for (const auto& [name, group] : table_.groups()) groups.push_back(group.get());
   for (Group* group : groups) {
-    if (!group->deleted) expire_group(*group, now, effects);
+    // A tombstone would also delete an offset that a transaction is about to commit.
+    if (!group->deleted && !transactional_.involves(group->id()))
+      expire_group(*group, now, effects);
   }
 }
 

@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "broker/group/offsets/transactional_offsets.h"
 #include "broker/group/state/commands.h"
 #include "broker/group/state/effects.h"
 #include "broker/group/state/group.h"
@@ -18,7 +19,8 @@ namespace barnabas::group {
 
 class OffsetCommands {
  public:
-  explicit OffsetCommands(GroupTable& table) : table_(table) {}
+  OffsetCommands(GroupTable& table, TransactionalOffsets& transactional)
+      : table_(table), transactional_(transactional) {}
 
   void commit(Token token, CommitOffsetsCommand command, Now now, Effects& effects);
   void fetch(Token token, const FetchOffsetsCommand& command, Effects& effects);
@@ -32,6 +34,7 @@ class OffsetCommands {
   void expire_group(Group& group, Now now, Effects& effects);
 
   GroupTable& table_;
+  TransactionalOffsets& transactional_;
 };
 
 }  // namespace barnabas::group

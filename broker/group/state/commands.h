@@ -151,6 +151,17 @@ struct CommitOffsetsCommand {
   // ILLEGAL_GENERATION.
   bool knows_group_id_not_found = false;
   std::vector<TopicOffsetsToCommit> topics;
+  // TxnOffsetCommit: the offsets are pending until the producer's marker arrives.
+  std::optional<partition::TransactionGuard> transaction{};
+};
+
+// A transaction marker for the shard's partition of __consumer_offsets.
+struct MarkerCommand {
+  partition::MarkerArgs args;
+};
+
+struct MarkerAnswer {
+  kafka::ErrorCode error = kafka::ErrorCode::kNone;
 };
 
 struct PartitionError {
@@ -267,8 +278,9 @@ struct DescribeGroupAnswer {
   int64_t offsets_expire_ms = -1;
 };
 
-using Result = std::variant<JoinAnswer, SyncAnswer, HeartbeatAnswer, LeaveAnswer,
-                            CommitOffsetsAnswer, FetchOffsetsAnswer, DeleteOffsetsAnswer,
-                            DeleteGroupsAnswer, ListGroupsAnswer, DescribeGroupAnswer>;
+using Result =
+    std::variant<JoinAnswer, SyncAnswer, HeartbeatAnswer, LeaveAnswer, CommitOffsetsAnswer,
+                 FetchOffsetsAnswer, DeleteOffsetsAnswer, DeleteGroupsAnswer, ListGroupsAnswer,
+                 DescribeGroupAnswer, MarkerAnswer>;
 
 }  // namespace barnabas::group

@@ -23,6 +23,11 @@ Group& GroupTable::find_or_create(const std::string& name) {
   return *place;
 }
 
+Group& GroupTable::lookup_or_create(const std::string& name) {
+  Group* group = lookup(name);
+  return group != nullptr ? *group : find_or_create(name);
+}
+
 void GroupTable::erase_if_unused(Group& group) {
   const bool used = group.state != GroupState::kEmpty || group.size() > 0 ||
                     !group.pending().empty() || group.record_appended ||
@@ -41,6 +46,7 @@ bool GroupTable::visible(const Group& group) {
 void GroupTable::clear() {
   groups_.clear();
   timers.clear();
+  pending_offsets.clear();
 }
 
 void GroupTable::reply(const Group* group, Token token, Result result, Effects& effects) {
@@ -84,7 +90,10 @@ AppendId GroupTable::append_offsets(Group& group, std::vector<OffsetChange> chan
   return uncommitted.append(
       std::move(records), now.wall,
       [this, &group, id, whole_group, changes = std::move(changes)](Now, Effects&) mutable {
-        for (OffsetChange& change : changes) group.offsets.commit(std::move(change), id);
+        for (OffsetChange& change : changes) {
+          pending_offsets.supersede(group.id(), change);
+          group.offsets.commit(std::move(change), id);
+        }
         if (whole_group) group.record_committed = false;
         erase_if_unused(group);
       },

@@ -20,6 +20,7 @@
 #include "broker/group/state/effects.h"
 #include "broker/group/state/group.h"
 #include "broker/group/state/options.h"
+#include "broker/group/state/pending_offsets.h"
 #include "broker/group/state/statistics.h"
 
 namespace barnabas::group {
@@ -34,6 +35,7 @@ class GroupTable {
   Options options;
   Timers timers;
   coordinator::Uncommitted<Effects> uncommitted;
+  PendingOffsets pending_offsets;
   Statistics counted;  // only what is counted, not the sizes
 
   const Groups& groups() const { return groups_; }
@@ -42,6 +44,8 @@ class GroupTable {
   // For decisions: one whose deletion is appended is not there.
   Group* find(std::string_view name);
   Group& find_or_create(const std::string& name);
+  // Unlike find_or_create(), leaves a group deleted if its deletion is appended.
+  Group& lookup_or_create(const std::string& name);
   void erase_if_unused(Group& group);
   // Is there anything of it for others to see?
   static bool visible(const Group& group);

@@ -54,6 +54,8 @@ DescribeGroupAnswer refusal(const DescribeGroupCommand&, ErrorCode error) {
   return answer;
 }
 
+MarkerAnswer refusal(const MarkerCommand&, ErrorCode error) { return {error}; }
+
 namespace {
 
 struct Failure {
@@ -80,6 +82,7 @@ struct Failure {
     for (DeletedGroup& group : answer.groups) group.error = error;
     return answer;
   }
+  Result operator()(const MarkerAnswer&) const { return MarkerAnswer{error}; }
   Result operator()(const ListGroupsAnswer&) const { return ListGroupsAnswer{error, {}}; }
   Result operator()(const DescribeGroupAnswer&) const {
     return refusal(DescribeGroupCommand(), error);

@@ -16,6 +16,7 @@ DeleteOffsetsAnswer refusal(const DeleteOffsetsCommand& command, kafka::ErrorCod
 DeleteGroupsAnswer refusal(const DeleteGroupsCommand& command, kafka::ErrorCode error);
 ListGroupsAnswer refusal(const ListGroupsCommand& command, kafka::ErrorCode error);
 DescribeGroupAnswer refusal(const DescribeGroupCommand& command, kafka::ErrorCode error);
+MarkerAnswer refusal(const MarkerCommand& command, kafka::ErrorCode error);
 
 // What a command is answered whose outcome is not known: of `decided` only the shape remains.
 Result failure(const Result& decided, kafka::ErrorCode error);

@@ -1,0 +1,55 @@
+// Offsets that are committed in a producer's transaction: TxnOffsetCommit and markers.
+//
+// The partition may refuse either append. So both change state only when they are committed, and a
+// refusal has nothing to undo.
+
+#pragma once
+
+#include <absl/functional/function_ref.h>
+
+#include <deque>
+#include <string>
+#include <vector>
+
+#include "broker/group/state/commands.h"
+#include "broker/group/state/effects.h"
+#include "broker/group/state/group_table.h"
+
+namespace barnabas::group {
+
+class TransactionalOffsets {
+ public:
+  explicit TransactionalOffsets(GroupTable& table) : table_(table) {}
+
+  // Appends offsets that the group has accepted, and sends `answer` when they are pending.
+  void commit(Answer answer, const partition::TransactionGuard& guard, std::string group,
+              std::vector<OffsetChange> changes, std::vector<LogRecord> records, Now now,
+              Effects& effects);
+  void write_marker(Token token, const MarkerCommand& command, Now now, Effects& effects);
+  // The marker is committed or replayed.
+  void apply_marker(ProducerId producer, bool commit);
+  void refused(AppendId id, kafka::ErrorCode error, Effects& effects);
+
+  // For require_stable: gives each partition with a pending offset UNSTABLE_OFFSET_COMMIT.
+  void hide_unstable(const std::string& group, FetchOffsetsAnswer& answer) const;
+  // True if the group has an offset that is pending, or on its way to the log.
+  bool involves(const std::string& group) const;
+  // Appends a tombstone for each such offset of a deleted partition.
+  void delete_pending(
+      absl::FunctionRef<bool(const std::string& topic, int32_t partition)> is_deleted, Now now,
+      Effects& effects);
+  void clear() { in_flight_.clear(); }
+
+ private:
+  struct InFlight {
+    AppendId id;
+    ProducerId producer;
+    std::string group;
+    std::vector<OffsetChange> changes;
+  };
+
+  GroupTable& table_;
+  std::deque<InFlight> in_flight_;  // commits, in log order
+};
+
+}  // namespace barnabas::group
