@@ -38,6 +38,10 @@ namespace barnabas::sasl {
 class Authenticator;
 }
 
+namespace barnabas::transaction {
+class Service;
+}
+
 namespace barnabas::api {
 
 class AutoCreation;
@@ -94,6 +98,7 @@ struct Services {
   group::Coordinator& groups;
   ReaderPool* readers = nullptr;            // nullptr: handlers wait for uncached reads themselves
   TransactionVerifier* verifier = nullptr;  // nullptr: no coordinator can be reached
+  transaction::Service* transactions = nullptr;  // nullptr: this broker coordinates none
   sasl::Authenticator* authenticator = nullptr;  // nullptr: no listener requires SASL
   acl::Authorizer* authorizer = nullptr;         // nullptr: every request is allowed
   AuditLog* audit = &no_audit_log();             // never null

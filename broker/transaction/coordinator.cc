@@ -1,0 +1,3 @@
+#include "broker/transaction/coordinator.h"
+
+template class barnabas::coordinator::Runtime<barnabas::transaction::Machine>;

@@ -1,0 +1,313 @@
+#include "broker/transaction/machine.h"
+
+#include <absl/strings/escaping.h>
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <type_traits>
+
+#include "common/probe.h"
+
+namespace barnabas::transaction {
+
+using kafka::ErrorCode;
+
+void Facts::add(const Facts& other) {
+  for (size_t i = 0; i < kStateCount; ++i) ids_by_state[i] += other.ids_by_state[i];
+  oldest_open_ms = std::min(oldest_open_ms, other.oldest_open_ms);
+  oldest_prepared_ms = std::min(oldest_prepared_ms, other.oldest_prepared_ms);
+  commits += other.commits;
+  aborts += other.aborts;
+  timeouts += other.timeouts;
+  expired_ids += other.expired_ids;
+  marker_retries += other.marker_retries;
+  over_limit += other.over_limit;
+}
+
+std::string_view Machine::key_of(const Command& command) {
+  return std::visit(
+      [](const auto& one) -> std::string_view {
+        if constexpr (std::is_same_v<std::decay_t<decltype(one)>, ListCommand>) {
+          return {};
+        } else {
+          return one.id;
+        }
+      },
+      command);
+}
+
+// ---- Entries ----
+
+Machine::Entry* Machine::find(std::string_view id) {
+  const auto found = entries_.find(id);
+  return found == entries_.end() ? nullptr : &found->second;
+}
+
+Machine::Entry& Machine::create(std::string id) {
+  const auto [place, inserted] = entries_.try_emplace(std::move(id));
+  CHECK(inserted);
+  Entry& entry = place->second;
+  entry.id = place->first;
+  entry.timer = timers_.add(&entry);
+  return entry;
+}
+
+void Machine::erase(Entry& entry) {
+  timers_.remove(entry.timer);
+  entries_.erase(entries_.find(entry.id));
+}
+
+// ---- Loading ----
+
+void Machine::loading(LeaderEpoch epoch) {
+  leader_epoch_ = epoch;
+  entries_.clear();
+  timers_.clear();
+}
+
+absl::Status Machine::replay(std::string_view key, std::optional<std::string_view> value) {
+  absl::StatusOr<std::optional<Record>> decoded = decode_record(key, value);
+  if (!decoded.ok() || !decoded->has_value()) return decoded.status();
+  Record& record = **decoded;
+  Entry* entry = find(record.id);
+  if (record.metadata.has_value()) {
+    if (entry == nullptr) entry = &create(std::move(record.id));
+    entry->metadata = *std::move(record.metadata);
+  } else if (entry != nullptr) {
+    erase(*entry);
+  }
+  return absl::OkStatus();
+}
+
+void Machine::loaded(Now now, Effects& effects) {
+  closed_ = ErrorCode::kNone;
+  // The first check is early, so that frequent failovers do not keep ids forever.
+  constexpr Duration kFirstExpiry = std::chrono::minutes(1);
+  next_expiry_ = now.steady + std::min<Duration>(options_.id_expiration_check, kFirstExpiry);
+  const int64_t wall = now.wall.time_since_epoch().count();
+  for (auto& [id, entry] : entries_) {
+    const Metadata& metadata = entry.metadata;
+    if (metadata.state == State::kOngoing) {
+      if (planted("txn: a load forgets timeouts")) continue;
+      // The clamp bounds the effect of a difference between the two coordinators' clocks.
+      const int64_t started = std::clamp(metadata.started_ms, wall - metadata.timeout_ms, wall);
+      timers_.set(entry.timer,
+                  now.steady + std::chrono::milliseconds(started + metadata.timeout_ms - wall));
+    } else if (metadata.prepared()) {
+      begin_completion(entry);
+      if (planted("txn: a load forgets the markers of a prepared transaction")) {
+        entry.completion->remaining.clear();
+      }
+      send_markers(entry, effects);
+    }
+  }
+}
+
+void Machine::handle(Token token, Command command, Now now, Effects& effects) {
+  if (closed_ != ErrorCode::kNone) {
+    effects.answers.push_back({token, refused(command, closed_)});
+    return;
+  }
+  std::visit([&](auto& one) { run(token, one, now, effects); }, command);
+}
+
+// ---- The log ----
+
+// The records of one step share a batch, and so a sync: above all a Complete record and the first
+// record of the next transaction.
+AppendId Machine::append(coordinator::LogRecord record, Now now, Effects& effects) {
+  const size_t bytes = size_in_batch(record);
+  if (!effects.appends.empty() && last_append_bytes_ + bytes <= max_append_bytes_) {
+    CHECK_EQ(effects.appends.back().id + 1, uncommitted_.next());
+    last_append_bytes_ += bytes;
+    effects.appends.back().records.push_back(std::move(record));
+    return effects.appends.back().id;
+  }
+  last_append_bytes_ = bytes;
+  std::vector<coordinator::LogRecord> records;
+  records.push_back(std::move(record));
+  return uncommitted_.append(std::move(records), now.wall, [](Now, Effects&) {}, effects);
+}
+
+void Machine::store(Entry& entry, Now now, Effects& effects) {
+  entry.metadata.updated_ms = now.wall.time_since_epoch().count();
+  entry.last_append = append(encode_record(entry.id, &entry.metadata), now, effects);
+}
+
+void Machine::committed(AppendId id, Now now, Effects& effects) {
+  if (!uncommitted_.commit_through(id, now, effects)) return;
+  while (!preparing_.empty() && preparing_.front().first <= id) {
+    send_markers(*preparing_.front().second, effects);
+    preparing_.pop_front();
+  }
+}
+
+void Machine::append_failed(AppendId id, ErrorCode error, Effects& effects) {
+  if (!uncommitted_.knows(id)) return;
+  drop(error == ErrorCode::kNotLeaderOrFollower ? ErrorCode::kNotCoordinator
+                                                : ErrorCode::kCoordinatorNotAvailable,
+       effects);
+  closed_ = ErrorCode::kCoordinatorLoadInProgress;
+  effects.reload = true;
+}
+
+void Machine::resign(Effects& effects) {
+  drop(ErrorCode::kNotCoordinator, effects);
+  closed_ = ErrorCode::kNotCoordinator;
+}
+
+void Machine::drop(ErrorCode error, Effects& effects) {
+  for (const auto& answer : uncommitted_.drop()) {
+    effects.answers.push_back({answer.token, {.error = error}});
+  }
+  for (const auto& [id, entry] : entries_) {
+    if (entry.completion == nullptr) continue;
+    for (const Parked& parked : entry.completion->parked) {
+      effects.answers.push_back({parked.token, {.error = error}});
+    }
+  }
+  preparing_.clear();
+  entries_.clear();
+  timers_.clear();
+}
+
+// ---- Markers ----
+
+void Machine::begin_completion(Entry& entry) {
+  CHECK(entry.completion == nullptr) << "a transaction is prepared twice";
+  entry.completion = std::make_unique<Completion>();
+  entry.completion->remaining = entry.metadata.partitions;
+  entry.completion->stamp = next_stamp();
+}
+
+void Machine::prepare(Entry& entry, bool commit, Now now, Effects& effects) {
+  timers_.cancel(entry.timer);
+  entry.metadata.state = commit ? State::kPrepareCommit : State::kPrepareAbort;
+  begin_completion(entry);
+  if (entry.metadata.partitions.empty()) return complete(entry, now, effects);
+  store(entry, now, effects);
+  if (planted("txn: sends markers before the decision is committed")) {
+    return send_markers(entry, effects);
+  }
+  preparing_.emplace_back(entry.last_append, &entry);
+}
+
+void Machine::send_markers(Entry& entry, Effects& effects) {
+  const Metadata& metadata = entry.metadata;
+  CHECK(metadata.prepared() && !entry.completion->in_flight);
+  entry.completion->in_flight = true;
+  entry.completion->retry_at.reset();
+  effects.markers.push_back({std::string(entry.id), entry.completion->stamp, metadata.producer,
+                             metadata.commits(), metadata.version, entry.completion->remaining});
+}
+
+void Machine::run(Token token, MarkerReport& report, Now now, Effects& effects) {
+  effects.answers.push_back({token, {}});
+  Entry* entry = find(report.id);
+  if (entry == nullptr || entry->completion == nullptr) return;
+  Completion& completion = *entry->completion;
+  // A report from before a load has an older stamp.
+  if (!completion.in_flight || completion.stamp != report.stamp) return;
+  completion.in_flight = false;
+  if (report.failed.empty() || planted("txn: does not retry a marker")) {
+    return complete(*entry, now, effects);
+  }
+  ++counted_.marker_retries;
+  completion.remaining = std::move(report.failed);
+  completion.retry_at = now.steady + completion.backoff;
+  completion.backoff = std::min(completion.backoff * 2, kMaxMarkerBackoff);
+  schedule_completion(*entry);
+}
+
+void Machine::complete(Entry& entry, Now now, Effects& effects) {
+  Metadata& metadata = entry.metadata;
+  CHECK(metadata.prepared());
+  std::vector<Parked> parked = std::move(entry.completion->parked);
+  entry.completion.reset();
+  timers_.cancel(entry.timer);
+  ++(metadata.commits() ? counted_.commits : counted_.aborts);
+  metadata.state = metadata.commits() ? State::kCompleteCommit : State::kCompleteAbort;
+  metadata.producer = metadata.current();
+  metadata.next_producer_id = -1;
+  metadata.partitions.clear();
+  store(entry, now, effects);
+  for (Parked& request : parked) handle(request.token, std::move(request.command), now, effects);
+}
+
+// ---- Time ----
+
+void Machine::schedule_completion(Entry& entry) {
+  const Completion& completion = *entry.completion;
+  Instant next = completion.retry_at.value_or(Instant::max());
+  if (!completion.parked.empty()) next = std::min(next, completion.parked.front().until);
+  if (next != Instant::max()) timers_.set(entry.timer, next);
+}
+
+std::optional<Instant> Machine::next_deadline() const {
+  if (closed_ != ErrorCode::kNone) return std::nullopt;
+  return std::min(next_expiry_, timers_.earliest().value_or(Instant::max()));
+}
+
+void Machine::tick(Now now, Effects& effects) {
+  if (closed_ != ErrorCode::kNone) return;
+  while (const std::optional<Entry*> entry = timers_.take_due(now.steady)) {
+    timer_fired(**entry, now, effects);
+  }
+  if (now.steady < next_expiry_) return;
+  next_expiry_ = now.steady + options_.id_expiration_check;
+  expire_ids(now, effects);
+}
+
+void Machine::timer_fired(Entry& entry, Now now, Effects& effects) {
+  if (entry.metadata.state == State::kOngoing) {
+    ++counted_.timeouts;
+    effects.timed_out.push_back({std::string(entry.id), entry.metadata.timeout_ms});
+    return force_abort(entry, /*may_continue=*/true, now, effects);
+  }
+  CHECK(entry.completion != nullptr) << "an idle transactional id has a timer";
+  Completion& completion = *entry.completion;
+  while (!completion.parked.empty() && completion.parked.front().until <= now.steady) {
+    effects.answers.push_back(
+        {completion.parked.front().token, {.error = ErrorCode::kConcurrentTransactions}});
+    completion.parked.erase(completion.parked.begin());
+  }
+  if (completion.retry_at.value_or(Instant::max()) <= now.steady) send_markers(entry, effects);
+  schedule_completion(entry);
+}
+
+void Machine::expire_ids(Now now, Effects& effects) {
+  const int64_t cutoff = (now.wall - options_.id_expiration).time_since_epoch().count();
+  for (auto next = entries_.begin(); next != entries_.end();) {
+    Entry& entry = (next++)->second;
+    if (entry.metadata.open() || entry.metadata.updated_ms > cutoff) continue;
+    last_tombstone_ = append(encode_record(entry.id, nullptr), now, effects);
+    ++counted_.expired_ids;
+    erase(entry);
+  }
+}
+
+// ---- Output ----
+
+void Machine::perform(const Effects& effects) {
+  for (const MarkerWrite& write : effects.markers) options_.write_markers(write);
+  for (const TimedOut& one : effects.timed_out) {
+    LOG(INFO) << "aborting the transaction of transactional id \""
+              << absl::Utf8SafeCHexEscape(one.id)
+              << "\": it was open for longer than its timeout of " << one.timeout_ms << " ms";
+  }
+}
+
+void Machine::add_facts(Facts& facts) const {
+  facts.add(counted_);
+  if (closed_ != ErrorCode::kNone) return;
+  for (const auto& [id, entry] : entries_) {
+    const Metadata& metadata = entry.metadata;
+    ++facts.ids_by_state[static_cast<size_t>(metadata.state)];
+    if (metadata.open()) facts.oldest_open_ms = std::min(facts.oldest_open_ms, metadata.started_ms);
+    if (metadata.prepared()) {
+      facts.oldest_prepared_ms = std::min(facts.oldest_prepared_ms, metadata.updated_ms);
+    }
+  }
+}
+
+}  // namespace barnabas::transaction
