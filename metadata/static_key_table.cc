@@ -32,8 +32,17 @@ constexpr ConfigKey kStaticKeys[] = {
         "Advertised address per client network, as in 172.16.0.0/12 -> auto, * -> "
         "k{node}.example.com:{9092+node}; {hostname} is the broker's host name. The first match "
         "wins."),
+    key("allow.everyone.if.no.acl.found", KeyType::kBool, "false",
+        "Allows every operation on a resource to which no ACL applies. Controllers read it too."),
     key("allow.insecure.listener", KeyType::kBool, "false",
         "Allows a listener without encryption or authentication on a non-loopback address."),
+    key("audit.log.enable", KeyType::kBool, "true",
+        "Records failed logins, denials and administrative changes. Controllers read it too."),
+    key("audit.log.file", KeyType::kString, kNone,
+        "Path of the audit log; by default logs/audit.log in log.dirs. Controllers read it too."),
+    key("authorizer.class.name", KeyType::kString, kNone,
+        "org.apache.kafka.metadata.authorizer.StandardAuthorizer enforces ACLs. On a controller it "
+        "protects the admin API."),
     key("auto.create.topics.enable", KeyType::kBool, "true",
         "Creates a missing topic when a client requests it."),
     key("broker.id", KeyType::kInt, "-1", "An older name of node.id.", -1, kStaticIntMax),
@@ -170,6 +179,8 @@ constexpr ConfigKey kStaticKeys[] = {
         -1, kStaticIntMax),
     key("socket.send.buffer.bytes", KeyType::kInt, "-1",
         "SO_SNDBUF of accepted connections; -1: the kernel adapts it.", -1, kStaticIntMax),
+    key("super.users", KeyType::kString, kNone,
+        "Principals that need no ACLs, separated by semicolons. Controllers read it too."),
     key("transaction.max.partitions", KeyType::kInt, "50000",
         "Most partitions in one transaction; more get POLICY_VIOLATION.", 1, kStaticIntMax),
     key("transaction.max.timeout.ms", KeyType::kInt, "900000",

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "common/acl/authorizer.h"
 #include "kafka/errors.h"
 #include "proto/admin.pb.h"
 
@@ -39,8 +40,9 @@ struct AutoCreation::Waiter {
   }
 };
 
-void AutoCreation::create(const std::vector<std::string>& names, const std::string& host,
-                          Executor& loop, Task then) {
+void AutoCreation::create(const std::vector<std::string>& names, const ConnectionFacts& client,
+                          Task then) {
+  Executor& loop = *client.loop;
   auto waiter = std::make_shared<Waiter>(Waiter{loop, std::move(then), 0});
   std::vector<std::string> fresh;
   {
@@ -56,12 +58,13 @@ void AutoCreation::create(const std::vector<std::string>& names, const std::stri
     }
   }
   loop.after(kMoment, [waiter] { Waiter::tell(waiter); });
-  if (!fresh.empty()) ask(fresh, host);
+  if (!fresh.empty()) ask(fresh, client);
 }
 
-void AutoCreation::ask(const std::vector<std::string>& names, const std::string& host) {
+void AutoCreation::ask(const std::vector<std::string>& names, const ConnectionFacts& client) {
+  const std::string& host = client.peer.host;
   proto::AdminRequest request;
-  request.set_principal("User:ANONYMOUS");
+  request.set_principal(acl::forwarded_name(client.principal));
   request.set_client_host(host);
   for (const std::string& name : names) {
     proto::NewTopic& topic = *request.mutable_create_topics()->add_topics();

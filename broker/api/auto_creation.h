@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/api/request.h"
 #include "broker/session/controller_session.h"
 #include "common/executor.h"
 #include "common/mutex.h"
@@ -26,16 +27,15 @@ class AutoCreation {
   static constexpr size_t kMaxUnderWay = 1000;
   static constexpr Duration kMoment = std::chrono::milliseconds(500);
 
-  // On `loop`. `then` runs there, once, when all outcomes are known and applied here, or the moment
-  // is over. `host`: of the client, for the record.
-  void create(const std::vector<std::string>& names, const std::string& host, Executor& loop,
-              Task then);
+  // On the client's loop. `then` runs there, once, when all outcomes are known and applied here, or
+  // the moment is over. The topics are created in the client's name.
+  void create(const std::vector<std::string>& names, const ConnectionFacts& client, Task then);
 
  private:
   struct Waiter;
   using Waiters = std::vector<std::shared_ptr<Waiter>>;
 
-  void ask(const std::vector<std::string>& names, const std::string& host);
+  void ask(const std::vector<std::string>& names, const ConnectionFacts& client);
   void finished(const std::vector<std::string>& names);
 
   broker::ControllerSession& session_;

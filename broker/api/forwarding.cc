@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/acl/authorizer.h"
 #include "kafka/messages/create_partitions.h"
 #include "kafka/messages/create_topics.h"
 #include "kafka/messages/delete_topics.h"
@@ -22,6 +23,8 @@ int64_t index_of(const proto::AdminAnswer& answer) {
   if (answer.has_delete_topics()) return answer.delete_topics().index();
   if (answer.has_alter_configs()) return answer.alter_configs().index();
   if (answer.has_create_partitions()) return answer.create_partitions().index();
+  if (answer.has_create_acls()) return answer.create_acls().index();
+  if (answer.has_delete_acls()) return answer.delete_acls().index();
   if (answer.has_elect_leaders()) return answer.elect_leaders().index();
   if (answer.has_unregister_broker()) return answer.unregister_broker().index();
   return 0;
@@ -45,7 +48,7 @@ bool knows_of_quotas(int16_t api_key, int16_t version) {
 
 void forward(Services& services, const Request& request, proto::AdminRequest message,
              int32_t timeout_ms, absl::AnyInvocable<void(Forwarded)> done) {
-  message.set_principal("User:ANONYMOUS");
+  message.set_principal(acl::forwarded_name(request.connection->principal));
   message.set_client_host(request.connection->peer.host);
   const Duration time = std::clamp<Duration>(std::chrono::milliseconds(timeout_ms), kLeastTime,
                                              services.options.request_timeout_max);

@@ -65,6 +65,8 @@ void handle_delete_records(Services&, Request, Responder);
 void handle_describe_log_dirs(Services&, Request, Responder);
 void handle_consumer_group_describe(Services&, Request, Responder);
 void handle_describe_acls(Services&, Request, Responder);
+void handle_create_acls(Services&, Request, Responder);
+void handle_delete_acls(Services&, Request, Responder);
 void handle_describe_cluster(Services&, Request, Responder);
 void handle_unregister_broker(Services&, Request, Responder);
 void handle_add_raft_voter(Services&, Request, Responder);

@@ -11,6 +11,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/config/access_warnings.h"
 #include "broker/config/config_keys.h"
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"
@@ -509,6 +510,9 @@ BrokerConfig check_config(const Properties& properties, int cores,
   read_controllers(reader, out);
   read_limits(reader, cores, out);
   read_groups(reader, out);
+  out.authorizer = read_authorizer_config(reader);
+  out.audit = read_audit_config(reader);
+  warn_if_replication_is_denied(reader, out);
   out.transactions = read_transaction_settings(reader);
   out.topic_defaults = metadata::read_topic_defaults(reader, out.topic_default_lines);
   check_topic_defaults(reader, out);

@@ -256,7 +256,7 @@ TEST(BrokerConfig, WhatIsMissingIsSaidWithAnExample) {
 
 TEST(BrokerConfig, SecurityThatIsNotHereIsRefusedAndItsSecretsAreNotShown) {
   for (const char* line : {"ssl.keystore.password=hunter2\n", "sasl.jaas.config=hunter2\n",
-                           "authorizer.class.name=hunter2\n", "super.users=hunter2\n"}) {
+                           "authorizer.secret=hunter2\n"}) {
     const auto config = with(line);
     ASSERT_FALSE(config.ok()) << line;
     EXPECT_EQ(config.status().message().find("hunter2"), absl::string_view::npos);

@@ -61,6 +61,7 @@ bool changes_something(const std::string& key) {
                        "relaxed",
                        "replicated",
                        "RackAwareReplicaSelector",
+                       "StandardAuthorizer",
                        "127.0.0.1:1",
                        "1@127.0.0.1:1",
                        "127.0.0.1:2,127.0.0.2:3",

@@ -89,7 +89,6 @@ void InternalTopic::create(Executor& loop, Task then) {
 void InternalTopic::ask() {
   const int32_t replication = std::clamp(brokers(), 1, options_.replication);
   proto::AdminRequest request;
-  request.set_principal("User:ANONYMOUS");
   proto::NewTopic& topic = *request.mutable_create_topics()->add_topics();
   topic.set_name(std::string(names_.topic));
   topic.set_partitions(options_.partitions);

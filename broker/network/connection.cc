@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "broker/api/access/permissions.h"
 #include "broker/api/addresses.h"
 #include "broker/api/table.h"
 #include "common/log_limit.h"
@@ -103,7 +104,9 @@ void Connection::frame(Buffer bytes) {
   if (!has_worked_) notice(request);
 
   api::Responder responder(weak_from_this(), slot, request);
-  if (served) {
+  if (served && services_.authorizer != nullptr) {
+    api::authorize_and_handle(*api, services_, std::move(request), std::move(responder));
+  } else if (served) {
     api->handle(services_, std::move(request), std::move(responder));
   } else {
     api::answer_unknown_api_versions(std::move(responder));

@@ -10,6 +10,7 @@
 #include "broker/config/topic_defaults.h"
 #include "broker/scrub/broker_peers.h"
 #include "broker/server/recovery.h"
+#include "common/acl/authorizer.h"
 #include "common/status.h"
 #include "common/version.h"
 #include "kafka/errors.h"
@@ -71,6 +72,7 @@ Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
       events_(std::move(events)),
       reachable_host_(std::move(reachable_host)),
       random_(seams_.random.fork("broker")) {
+  CHECK_EQ(config_.authorizer.enabled, seams_.authorizer != nullptr);
   options_.self = config_.node;
   options_.auto_create_topics = config_.auto_create_topics;
   options_.delete_topics = config_.delete_topics;
@@ -294,6 +296,8 @@ void Broker::make_parts() {
       api::Services{options_, *session_, *partitions_, seams_.metadata_loop.clock(),
                     *fetch_sessions_, *producer_ids_, *auto_creation_, *disk_state_, metrics_,
                     lost_leaders_, *groups_, readers_.get()});
+  services_->authorizer = seams_.authorizer;
+  services_->audit = seams_.audit;
   server_ = std::make_unique<network::Server>(seams_.transport, seams_.io_loops, *services_,
                                               network::ConnectionLimits{});
 }
@@ -338,6 +342,8 @@ void Broker::controllers_told(const std::vector<Endpoint>& controllers) {
 void Broker::image_changed(const metadata::Image& image, const metadata::Delta& delta, bool own) {
   if (phase_ == Phase::kEnded) return;
   image_reached_ = own;
+  // An image from before this registration may lack ACLs.
+  if (own && seams_.authorizer != nullptr) seams_.authorizer->publish(image.acls());
   image_counts_ = own && epoch_durable_;
   partitions_->apply(image, delta, epoch_, image_counts_);
   groups_->image_changed(image, delta, image_counts_);

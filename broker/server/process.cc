@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/server/tcp_limits.h"
+#include "common/audit/audit_file.h"
 #include "common/process/process.h"
 #include "common/status.h"
 #include "metadata/feature_levels.h"
@@ -43,6 +44,9 @@ TcpOptions tcp_options(const BrokerConfig& config) {
 
 BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
     : events_(std::move(events)),
+      audit_(open_audit_log(config.audit, config.directory,
+                            "broker-" + std::to_string(config.node.value()))),
+      authorizer_(acl::Authorizer::make(config.authorizer, *audit_)),
       random_(system_random()),
       transport_(tcp_options(config)),
       disk_loop_("disk"),
@@ -104,7 +108,9 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
   observation_ =
       std::make_shared<BrokerObservation>(config.node, std::move(loops), &transport_.tcp());
   if (!config.metrics_address.has_value()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(port_, http::OperationsPort::start(*config.metrics_address, observation_));
+  ASSIGN_OR_RETURN(
+      port_, http::OperationsPort::start(*config.metrics_address, observation_,
+                                         {.authorizer = authorizer_.get(), .audit = audit_.get()}));
   LOG(INFO) << "metrics and health at http://" << port_->endpoint();
   http::write_address(config.directory, port_->endpoint());
   return absl::OkStatus();
@@ -119,13 +125,21 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   BrokerEvents events;
   events.serving = [this] { events_.serving(broker_->endpoints()); };
   events.ended = [this](const absl::Status& status) { events_.ended(status); };
-  auto started =
-      Broker::start(std::move(config),
-                    BrokerSeams{transport_, disk_, *random_, metadata_.loop(), io_loops,
-                                disk_loop_.loop(), &observation_->recovery(), &background_.loop(),
-                                /*io_can_write=*/rings_.size() == io_.size(), &files_.loop(),
-                                &upkeep_.loop(), read_loops},
-                    std::move(events), host);
+  BrokerSeams seams{transport_,
+                    disk_,
+                    *random_,
+                    metadata_.loop(),
+                    io_loops,
+                    disk_loop_.loop(),
+                    &observation_->recovery(),
+                    &background_.loop(),
+                    /*io_can_write=*/rings_.size() == io_.size(),
+                    &files_.loop(),
+                    &upkeep_.loop(),
+                    read_loops};
+  seams.authorizer = authorizer_.get();
+  seams.audit = audit_.get();
+  auto started = Broker::start(std::move(config), std::move(seams), std::move(events), host);
   if (!started.ok()) return events_.ended(started.status());
   broker_ = *std::move(started);
   observation_->show(*broker_);

@@ -19,6 +19,7 @@
 #include "broker/config/config.h"
 #include "broker/server/broker.h"
 #include "broker/server/observation.h"
+#include "common/acl/authorizer.h"
 #include "common/grpc/real_transport.h"
 #include "common/http/operations_port.h"
 #include "common/net/event_loop.h"
@@ -65,6 +66,8 @@ class BrokerProcess {
   absl::Status open_port(const BrokerConfig& config);
 
   Events events_;
+  const std::unique_ptr<AuditLog> audit_;
+  const std::unique_ptr<acl::Authorizer> authorizer_;  // null without authorizer.class.name
   const std::unique_ptr<Random> random_;
   RealTransport transport_;
   LoopThread disk_loop_;

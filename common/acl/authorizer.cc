@@ -1,5 +1,8 @@
 #include "common/acl/authorizer.h"
 
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+
 #include <utility>
 
 #include "common/acl/acl_set.h"
@@ -7,6 +10,8 @@
 
 namespace barnabas::acl {
 namespace {
+
+constexpr std::string_view kNodePrefix = "Node:";
 
 Verdict verdict_of(const AuthorizerConfig& config, const Match& match) {
   if (match.deny != nullptr) return {false, Reason::kAcl, match.deny};
@@ -40,6 +45,25 @@ std::string to_string(const Verdict& verdict) {
          (verdict.allowed ? "true" : "false");
 }
 
+std::string denial_message(std::string_view principal, Operation operation, Resource resource) {
+  return absl::StrCat("Authorization failed: ", std::string(principal), " is not allowed ",
+                      std::string(name_of(operation)), " on this ", std::string(name_of(resource)),
+                      ".");
+}
+
+std::string forwarded_name(const Principal& principal) {
+  if (!principal.node.has_value()) return principal.name;
+  return absl::StrCat(std::string(kNodePrefix), *principal.node);
+}
+
+Principal forwarded_principal(const std::string& name) {
+  int32_t node = 0;
+  if (name.starts_with(kNodePrefix) && absl::SimpleAtoi(name.substr(kNodePrefix.size()), &node)) {
+    return {name, node};
+  }
+  return {name, std::nullopt};
+}
+
 std::unique_ptr<Authorizer> Authorizer::make(const AuthorizerConfig& config, AuditLog& audit) {
   return config.enabled ? std::make_unique<Authorizer>(config, audit) : nullptr;
 }
@@ -47,6 +71,7 @@ std::unique_ptr<Authorizer> Authorizer::make(const AuthorizerConfig& config, Aud
 void Authorizer::publish(std::shared_ptr<const AclSet> acls) {
   const MutexLock lock(mutex_);
   acls_.swap(acls);  // the old set is freed after unlocking
+  loaded_.store(true, std::memory_order_release);
 }
 
 std::shared_ptr<const AclSet> Authorizer::acls() const {

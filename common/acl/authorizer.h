@@ -14,6 +14,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "common/acl/acl.h"
 #include "common/audit_log.h"
@@ -39,6 +40,14 @@ Verdict decide(const AuthorizerConfig& config, const AclSet* acls, const Action&
 // The deciding rule, as a phrase. The ACL's texts are not escaped.
 std::string to_string(const Verdict& verdict);
 
+// For a response. It does not name the resource, so it is the same for all entries of a request.
+std::string denial_message(std::string_view principal, Operation operation, Resource resource);
+
+// A principal as the text in a request to a controller, and back. A node is "Node:ID", which no
+// login or certificate maps to: their principals all have the type User.
+std::string forwarded_name(const Principal& principal);
+Principal forwarded_principal(const std::string& name);
+
 // One per daemon that has authorizer.class.name. Thread-safe.
 class Authorizer {
  public:
@@ -50,6 +59,7 @@ class Authorizer {
   // The first call marks the ACLs as loaded. The set must not change afterwards.
   void publish(std::shared_ptr<const AclSet> acls);
   std::shared_ptr<const AclSet> acls() const;  // null until loaded
+  bool loaded() const { return loaded_.load(std::memory_order_acquire); }
   const AuthorizerConfig& config() const { return config_; }
 
   // `authorizer` may be null: a daemon has the same metrics with and without one.
@@ -62,6 +72,7 @@ class Authorizer {
   AuditLog& audit_;
   mutable Mutex mutex_;
   std::shared_ptr<const AclSet> acls_ GUARDED_BY(mutex_);
+  std::atomic<bool> loaded_{false};
   std::array<std::atomic<uint64_t>, static_cast<size_t>(Resource::kUser) + 1> denials_{};
   std::atomic<uint64_t> cluster_action_denials_{0};
 };

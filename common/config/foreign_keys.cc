@@ -46,16 +46,8 @@ constexpr std::string_view kNotNeeded[] = {
 constexpr std::string_view kNotNeededPrefixes[] = {"zookeeper.ssl."};
 
 constexpr std::string_view kSecurityPrefixes[] = {
-    "allow.everyone.if.no.acl.found",
-    "authorizer.",
-    "delegation.token.",
-    "listener.name.",
-    "password.encoder.",
-    "principal.",
-    "sasl.",
-    "security.providers",
-    "ssl.",
-    "super.users",
+    "authorizer.", "delegation.token.",  "listener.name.", "password.encoder.", "principal.",
+    "sasl.",       "security.providers", "ssl.",
 };
 
 constexpr std::string_view kLimitPrefixes[] = {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/acl/authorizer.h"
 #include "common/http/server.h"
 #include "common/process/process_metrics.h"
 #include "common/status.h"
@@ -87,6 +88,7 @@ class ServedPort final : public OperationsPort {
   void handle(const Request& request, Respond respond) {
     const std::string& path = request.path;
     if (path == "/metrics" || path == "/metrics/full") {
+      if (auto refusal = refuse_metrics(request)) return respond(*std::move(refusal));
       MetricsQuery query;
       query.full = path == "/metrics/full";
       if (const auto topic = request.query.find("topic"); topic != request.query.end()) {
@@ -108,6 +110,18 @@ class ServedPort final : public OperationsPort {
                           kPage)});
   }
 
+  std::optional<Response> refuse_metrics(const Request& request) const {
+    const Caller& caller = request.caller;
+    const acl::Access access(options_.authorizer, caller.principal, caller.peer.host,
+                             /*listener=*/"", request.path);
+    if (!access.ready()) return Response{.status = 503, .body = "The ACLs have not loaded yet.\n"};
+    if (access.check(acl::Operation::kDescribe, acl::Resource::kCluster)) return std::nullopt;
+    return Response{.status = 403,
+                    .body = acl::denial_message(caller.principal.name, acl::Operation::kDescribe,
+                                                acl::Resource::kCluster) +
+                            "\n"};
+  }
+
   void ask(const std::vector<Observed::Loop>& loops, bool look, Duration limit, Asking::Done done) {
     std::make_shared<Asking>(server_->loop(), observed_, std::move(done))->ask(loops, look, limit);
   }
@@ -124,6 +138,8 @@ class ServedPort final : public OperationsPort {
                       std::chrono::duration<double>(lag).count(), {{"loop", turn.name}});
           }
           observed_->collect(query, out);
+          acl::Authorizer::collect(options_.authorizer, out);
+          options_.audit->collect(out);
           collect_process(out);
           respond({200, "text/plain; version=0.0.4; charset=utf-8", out.text()});
         });

@@ -20,10 +20,15 @@
 #include <string>
 #include <vector>
 
+#include "common/audit_log.h"
 #include "common/executor.h"
 #include "common/http/health.h"
 #include "common/metrics/metrics.h"
 #include "common/transport.h"
+
+namespace barnabas::acl {
+class Authorizer;
+}
 
 namespace barnabas::http {
 
@@ -56,6 +61,9 @@ class Observed {
 struct OperationsOptions {
   Duration scrape_limit = std::chrono::seconds(1);  // what a loop has for its task
   Duration live_limit = std::chrono::seconds(3);
+  // With one, the metrics need Describe on the cluster. The health routes are always open.
+  acl::Authorizer* authorizer = nullptr;
+  AuditLog* audit = &no_audit_log();
 };
 
 // Leaves the address in `directory`/metrics.address, for tools on this machine: with port 0 nobody

@@ -113,6 +113,13 @@ AdminAnswer Admin::without(Fate fate) const {
 }
 
 void Admin::call(const AdminRequest& request, Answered answered) {
+  if (!guard_.can_decide(request, ledger_.is_active())) return answered(without(Fate::kNotActive));
+  guard_.call(
+      request, ledger_.committed(), std::move(answered),
+      [this](const AdminRequest& allowed, Answered done) { execute(allowed, std::move(done)); });
+}
+
+void Admin::execute(const AdminRequest& request, Answered answered) {
   if (request.has_describe_quorum()) {
     AdminAnswer answer;
     raft::Status status = node_->status();
@@ -168,7 +175,9 @@ void Admin::question(const AdminRequest& request, Answered answered) {
           failed({ErrorCode::kInvalidRequest, "This controller does not know such a request."}));
     }
     AdminAnswer answer;
-    operation->query({ledger_.committed(), brokers_, self_, *node_, state_}, request, answer);
+    operation->query(
+        {ledger_.committed(), brokers_, self_, *node_, state_, guard_.visible_topics(request)},
+        request, answer);
     answered(std::move(answer));
   });
 }

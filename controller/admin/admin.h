@@ -18,6 +18,7 @@
 
 #include "common/executor.h"
 #include "common/random.h"
+#include "controller/access/admin_guard.h"
 #include "controller/admin/admin_state.h"
 #include "controller/admin/quorum_changes.h"
 #include "controller/brokers/brokers.h"
@@ -33,13 +34,14 @@ class Admin {
   // Where a controller is reached by the configuration file; empty: it is not in there.
   using EndpointOf = absl::AnyInvocable<std::string(ControllerId) const>;
   Admin(Ledger& ledger, Brokers& brokers, Executor& loop, Random& random, const Limits& limits,
-        ControllerId self, EndpointOf endpoint_of)
+        ControllerId self, EndpointOf endpoint_of, AdminGuard guard)
       : ledger_(ledger),
         brokers_(brokers),
         random_(random),
         limits_(limits),
         self_(self),
         endpoint_of_(std::move(endpoint_of)),
+        guard_(guard),
         quorum_(self, loop),
         state_(loop) {}
   void attach(raft::Node& node) {
@@ -48,6 +50,7 @@ class Admin {
   }
 
   using Answered = absl::AnyInvocable<void(proto::AdminAnswer)>;
+  // The request's `principal` must be authenticated.
   void call(const proto::AdminRequest& request, Answered answered);
 
   AdminState& state() { return state_; }
@@ -58,6 +61,7 @@ class Admin {
 
  private:
   std::string endpoint_of(ControllerId id) const;
+  void execute(const proto::AdminRequest& request, Answered answered);
   void change_quorum(const proto::AdminRequest& request, Answered answered);
   void wait_for_events(const proto::AdminRequest& request, Answered answered);
   void question(const proto::AdminRequest& request, Answered answered);
@@ -74,6 +78,7 @@ class Admin {
   const Limits& limits_;
   const ControllerId self_;
   const EndpointOf endpoint_of_;
+  const AdminGuard guard_;
   raft::Node* node_ = nullptr;
   QuorumChanges quorum_;
   AdminState state_;

@@ -84,11 +84,13 @@ void describe_topic(const Image& image, const TopicImage& topic, bool partitions
 
 // A page token is the name of the last topic of the previous page.
 void list_topics(const Image& image, const proto::DescribeTopicsRequest& request,
+                 const std::function<bool(std::string_view)>& visible,
                  proto::DescribeTopicsAnswer& page) {
   constexpr int kPartitionsPerPage = 10'000;
   const auto& topics = image.topics_by_name();
   int partitions = 0;
   for (auto next = topics.upper_bound(request.page_token()); next != topics.end(); ++next) {
+    if (visible && !visible(next->first)) continue;
     if (request.page_size() > 0 &&
         (page.topics_size() == request.page_size() || partitions >= kPartitionsPerPage)) {
       return page.set_next_page_token(page.topics().rbegin()->name());
@@ -112,9 +114,10 @@ std::string shown(const metadata::ListenerAddress& listener, const BrokerImage& 
 }  // namespace
 
 proto::DescribeTopicsAnswer describe_topics(const Image& image,
-                                            const proto::DescribeTopicsRequest& request) {
+                                            const proto::DescribeTopicsRequest& request,
+                                            const std::function<bool(std::string_view)>& visible) {
   proto::DescribeTopicsAnswer answer;
-  if (request.names().empty()) list_topics(image, request, answer);
+  if (request.names().empty()) list_topics(image, request, visible, answer);
   for (const std::string& name : request.names()) {
     proto::TopicView* view = answer.add_topics();
     view->set_name(name);

@@ -4,8 +4,10 @@
 
 #include <absl/functional/function_ref.h>
 
+#include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "common/transport.h"
 #include "controller/brokers/brokers.h"
@@ -15,8 +17,10 @@
 
 namespace barnabas::controller {
 
-proto::DescribeTopicsAnswer describe_topics(const metadata::Image& image,
-                                            const proto::DescribeTopicsRequest& request);
+// A request without names lists the topics that `visible` accepts, or all if it is empty.
+proto::DescribeTopicsAnswer describe_topics(
+    const metadata::Image& image, const proto::DescribeTopicsRequest& request,
+    const std::function<bool(std::string_view)>& visible = {});
 
 proto::DescribeConfigsAnswer describe_configs(const metadata::Image& image,
                                               const proto::DescribeConfigsRequest& request);

@@ -77,7 +77,8 @@ proto::Decision handle_drain_broker(const ChangeContext& context,
 
 void handle_describe_topics(const QueryContext& context, const proto::AdminRequest& request,
                             proto::AdminAnswer& answer) {
-  *answer.mutable_describe_topics() = describe_topics(context.image, request.describe_topics());
+  *answer.mutable_describe_topics() =
+      describe_topics(context.image, request.describe_topics(), context.visible_topics);
 }
 
 void handle_describe_cluster(const QueryContext& context, const proto::AdminRequest& /*request*/,

@@ -3,6 +3,8 @@
 
 #pragma once
 
+#include <functional>
+#include <string_view>
 #include <utility>
 
 #include "common/random.h"
@@ -48,6 +50,8 @@ struct QueryContext {
   ControllerId self;
   const raft::Node& quorum;
   AdminState& state;
+  // The topics that a listing may show to the caller; empty: all.
+  std::function<bool(std::string_view)> visible_topics = {};
 };
 
 // Fills the response and returns the records to commit. It must change no state itself. The
@@ -72,6 +76,9 @@ ChangeHandler handle_elect_leaders;
 ChangeHandler handle_unregister_broker;
 ChangeHandler handle_drain_broker;
 ChangeHandler handle_finalize_upgrade;
+ChangeHandler handle_create_acls;
+ChangeHandler handle_delete_acls;
+QueryHandler handle_describe_acls;
 ChangeHandler handle_resume_cluster;
 QueryHandler handle_may_restart;
 QueryHandler handle_list_events;
@@ -94,6 +101,9 @@ inline constexpr Operation kOperations[] = {
     {.kind = proto::AdminRequest::kUnregisterBroker, .change = handle_unregister_broker},
     {.kind = proto::AdminRequest::kDrainBroker, .change = handle_drain_broker},
     {.kind = proto::AdminRequest::kFinalizeUpgrade, .change = handle_finalize_upgrade},
+    {.kind = proto::AdminRequest::kCreateAcls, .change = handle_create_acls},
+    {.kind = proto::AdminRequest::kDeleteAcls, .change = handle_delete_acls},
+    {.kind = proto::AdminRequest::kDescribeAcls, .query = handle_describe_acls},
     {.kind = proto::AdminRequest::kResumeCluster, .change = handle_resume_cluster},
     {.kind = proto::AdminRequest::kMayRestart, .query = handle_may_restart},
     {.kind = proto::AdminRequest::kListEvents, .query = handle_list_events},

@@ -37,7 +37,7 @@ bool is_own(std::string_view key) {
   for (const OtherUnit& unit : kOtherUnits) {
     if (unit.key == key) return true;
   }
-  return metadata::find_controller_key(key) != nullptr ||
+  return is_access_key(key) || metadata::find_controller_key(key) != nullptr ||
          std::find(std::begin(kSharedKeys), std::end(kSharedKeys), key) != std::end(kSharedKeys);
 }
 
@@ -224,6 +224,8 @@ ControllerConfig check_config(const Properties& properties, std::vector<ConfigFi
   read_listener(reader, config);
   read_metrics_address(reader, config);
   read_timers(reader, config);
+  config.authorizer = read_authorizer_config(reader);
+  config.audit = read_audit_config(reader);
   config.broker_defaults = metadata::read_topic_defaults(reader, config.broker_default_lines);
   metadata::warn_if_controller_security(reader);
   findings.insert(findings.end(), reader.findings().begin(), reader.findings().end());

@@ -16,11 +16,13 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
       ledger_(store, *this, loop),
       brokers_(ledger_, loop, transport, options_.limits, options_.brokers),
       balance_(ledger_, loop, options_.limits, options_.balance_delay),
-      admin_(ledger_, brokers_, loop, random, options_.limits, options_.self,
-             [this](ControllerId id) {
-               const auto found = options_.endpoints.find(id);
-               return found == options_.endpoints.end() ? std::string() : to_string(found->second);
-             }),
+      admin_(
+          ledger_, brokers_, loop, random, options_.limits, options_.self,
+          [this](ControllerId id) {
+            const auto found = options_.endpoints.find(id);
+            return found == options_.endpoints.end() ? std::string() : to_string(found->second);
+          },
+          AdminGuard(options_.authorizer, *options_.audit)),
       sessions_(ledger_, feed_, brokers_, admin_, loop, options_.limits) {}
 
 absl::Status Controller::load() {
@@ -33,11 +35,39 @@ void Controller::attach(raft::Node& node) {
   node_ = &node;
   ledger_.attach(node);
   admin_.attach(node);
+  if (options_.authorizer != nullptr) load_acls();
+}
+
+void Controller::call(proto::AdminRequest request, Admin::Answered answered, const Caller& caller) {
+  request.set_principal(acl::forwarded_name(caller.principal));
+  request.set_client_host(caller.peer.host);
+  admin_.call(request, std::move(answered));
+}
+
+// The store may be older than the latest ACLs, so they count only once this controller has caught
+// up with a leader. A follower that missed nothing applies nothing, hence the timer.
+void Controller::load_acls() {
+  constexpr auto kCheckEvery = std::chrono::milliseconds(50);
+  if (options_.authorizer->loaded()) return;
+  const raft::Status status = node_->status();
+  if (status.leader_commit.has_value() && ledger_.committed().index() >= *status.leader_commit &&
+      ledger_.committed_term() == status.term) {
+    return options_.authorizer->publish(ledger_.committed().acls());
+  }
+  loop_.after(kCheckEvery, [this, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) load_acls();
+  });
+}
+
+void Controller::publish_acls() {
+  if (options_.authorizer == nullptr || !(options_.authorizer->loaded() || is_active())) return;
+  options_.authorizer->publish(ledger_.committed().acls());
 }
 
 void Controller::committed(LogIndex index, Term term, std::string_view payload,
                            const metadata::Delta& delta) {
   feed_.add(index, term, payload);
+  publish_acls();
   admin_.state().events.add(index, term, payload, delta);
   if (delta.features) report_level();
   file_due_ |= delta.features;
@@ -65,6 +95,7 @@ std::optional<Duration> Controller::silence(BrokerId broker) const {
 
 void Controller::replaced() {
   feed_.restart(ledger_.committed().index());
+  publish_acls();
   admin_.state().events.restart(ledger_.committed().index(), ledger_.committed_term());
   report_level();
 }
@@ -75,6 +106,7 @@ void Controller::report_level() const {
 }
 
 void Controller::active(Term) {
+  publish_acls();
   brokers_.active(node_->status().cluster_id);
   const proto::Decision first = decide_bootstrap(ledger_.working(), options_.broker_defaults,
                                                  initial_level(node_->status().members));

@@ -16,6 +16,7 @@
 #include <memory>
 #include <string>
 
+#include "common/caller.h"
 #include "common/executor.h"
 #include "common/random.h"
 #include "common/transport.h"
@@ -43,6 +44,8 @@ struct Options {
   std::map<std::string, std::string> broker_default_lines;
   // Gets the finalized `metadata.version` at the start and after each change.
   std::function<void(int32_t)> level_finalized = {};
+  acl::Authorizer* authorizer = nullptr;  // nullptr: every operation is allowed
+  AuditLog* audit = &no_audit_log();
 };
 
 class Controller final : private Ledger::Watcher {
@@ -60,9 +63,8 @@ class Controller final : private Ledger::Watcher {
 
   // A broker's link (Channel::kController).
   void accept(LinkPtr link) { sessions_.accept(std::move(link)); }
-  void call(const proto::AdminRequest& request, Admin::Answered answered) {
-    admin_.call(request, std::move(answered));
-  }
+  // Replaces the request's own claim of a principal and a host with the caller's.
+  void call(proto::AdminRequest request, Admin::Answered answered, const Caller& caller = {});
 
   bool is_active() const { return ledger_.is_active(); }
   const metadata::Image& committed_image() const { return ledger_.committed(); }
@@ -81,6 +83,8 @@ class Controller final : private Ledger::Watcher {
   void passive() override;
 
   void report_level() const;
+  void load_acls();
+  void publish_acls();
   void publish_file();
   void repair_what_is_unfinished();
   void repair_next();

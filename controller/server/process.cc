@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "common/audit/audit_file.h"
 #include "common/process/process.h"
 #include "common/status.h"
 #include "controller/rpc/admin_service.h"
@@ -70,6 +71,9 @@ absl::Status refuse_newer_files(storage::Disk& disk, const std::string& director
 ControllerProcess::ControllerProcess(ControllerConfig config, Events events)
     : config_(std::move(config)),
       events_(std::move(events)),
+      audit_(open_audit_log(config_.audit, config_.directory,
+                            "controller-" + std::to_string(config_.node.value()))),
+      authorizer_(acl::Authorizer::make(config_.authorizer, *audit_)),
       thread_("controller"),
       random_(system_random()) {
   raise_file_limit();
@@ -93,7 +97,9 @@ absl::Status ControllerProcess::open_port() {
   observation_ =
       std::make_shared<ControllerObservation>(config_.node, config_.directory, thread_.loop());
   if (!config_.metrics_address.has_value()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(port_, http::OperationsPort::start(*config_.metrics_address, observation_));
+  ASSIGN_OR_RETURN(
+      port_, http::OperationsPort::start(*config_.metrics_address, observation_,
+                                         {.authorizer = authorizer_.get(), .audit = audit_.get()}));
   LOG(INFO) << "metrics and health at http://" << port_->endpoint();
   http::write_address(config_.directory, port_->endpoint());
   return absl::OkStatus();
@@ -153,8 +159,11 @@ absl::Status ControllerProcess::load_store() {
     absl::Status status = store.status();
     if (status.ok()) {
       store_ = *std::move(store);
-      controller_ = std::make_unique<Controller>(controller_options(config_, *directory_),
-                                                 thread_.loop(), transport_, *random_, *store_);
+      Options options = controller_options(config_, *directory_);
+      options.authorizer = authorizer_.get();
+      options.audit = audit_.get();
+      controller_ = std::make_unique<Controller>(std::move(options), thread_.loop(), transport_,
+                                                 *random_, *store_);
       status = controller_->load();
     }
     if (anew || !absl::IsDataLoss(status)) return status;
@@ -170,8 +179,9 @@ absl::Status ControllerProcess::load_store() {
 void ControllerProcess::serve_admin() {
   serve_admin_service(
       transport_.grpc(), thread_.loop(),
-      [this](const Caller& /*caller*/, const proto::AdminRequest& request,
-             Admin::Answered answered) { controller_->call(request, std::move(answered)); });
+      [this](const Caller& caller, const proto::AdminRequest& request, Admin::Answered answered) {
+        controller_->call(request, std::move(answered), caller);
+      });
 }
 
 void ControllerProcess::stop() {

@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 
+#include "common/acl/authorizer.h"
 #include "common/grpc/real_transport.h"
 #include "common/http/operations_port.h"
 #include "common/net/event_loop.h"
@@ -65,6 +66,8 @@ class ControllerProcess {
 
   const ControllerConfig config_;
   Events events_;
+  const std::unique_ptr<AuditLog> audit_;
+  const std::unique_ptr<acl::Authorizer> authorizer_;  // null without authorizer.class.name
   LoopThread thread_;
   const std::unique_ptr<Random> random_;
   RealTransport transport_;

@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "common/acl/authorizer.h"
 #include "controller/decide/alter_partition.h"
 #include "controller/decide/producer_ids.h"
 #include "metadata/records.h"
@@ -326,9 +327,14 @@ void Sessions::allocate_producer_ids(Session& session, const proto::AllocateProd
 }
 
 void Sessions::forward_admin(Session& session, const proto::ForwardedAdmin& command) {
-  admin_.call(command.request(), [this, id = session.id,
-                                  adds_voter = command.request().has_add_voter(),
-                                  correlation = command.correlation()](proto::AdminAnswer answer) {
+  proto::AdminRequest request = command.request();
+  // Without a client's principal, it is the broker's own request.
+  if (request.principal().empty()) {
+    request.set_principal(
+        acl::forwarded_name({.node = session.who ? session.who->broker.value() : -1}));
+  }
+  admin_.call(request, [this, id = session.id, adds_voter = command.request().has_add_voter(),
+                        correlation = command.correlation()](proto::AdminAnswer answer) {
     Session* found = find(id);
     if (found == nullptr) return;
     // An unknown outcome is no answer (P32): the broker asks the next active controller, under the

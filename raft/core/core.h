@@ -100,6 +100,8 @@ class Core {
   std::optional<VoterId> leader() const { return leader_; }
   bool ready() const { return role_ == Role::kLeader && ready_; }
   LogIndex commit() const { return commit_; }
+  // The commit index that a leader last told this start of the node. It may be beyond this log.
+  std::optional<LogIndex> leader_commit() const { return leader_commit_; }
   LogIndex applied() const { return applied_; }
   const LogView& log() const { return log_; }
   // The log up to here is known to be the present leader's.
@@ -229,6 +231,7 @@ class Core {
   HardState durable_hard_;
   LogView log_;
   LogIndex commit_;
+  std::optional<LogIndex> leader_commit_;
   LogIndex applying_;  // given out with `apply`
   LogIndex applied_;
   std::optional<SnapshotOffer> snapshot_;

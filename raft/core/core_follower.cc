@@ -135,8 +135,9 @@ void Core::on(SnapshotInstalled event) {
 }
 
 void Core::leader_has_committed(LogIndex commit, uint64_t receiver_boot) {
-  if (!hard_.abstaining || receiver_boot == 0 || receiver_boot != options_.boot) return;
-  if (!whole_at_.has_value()) whole_at_ = commit;
+  if (receiver_boot == 0 || receiver_boot != options_.boot) return;
+  leader_commit_ = commit;
+  if (hard_.abstaining && !whole_at_.has_value()) whole_at_ = commit;
 }
 
 // Whole again: on this disk, verified, is all that the present leader had committed, in its own

@@ -277,6 +277,7 @@ Status NodeImpl::status() const {
   out.role = core.role() == Role::kPreCandidate ? "candidate" : to_string(core.role());
   out.leader = leader();
   out.commit = core.commit();
+  out.leader_commit = core.leader_commit();
   out.applied = core.applied();
   out.first = core.log().base().index.next();
   out.last = core.log().last_index();

@@ -136,7 +136,8 @@ struct Status {
   Term term;
   std::optional<ControllerId> vote;  // in this term
   std::optional<ControllerId> leader;
-  LogIndex commit;  // as this node knows it
+  LogIndex commit;                        // as this node knows it
+  std::optional<LogIndex> leader_commit;  // as a leader last told this follower
   LogIndex applied;
   LogIndex first;  // of the log; what is below is in the snapshot
   LogIndex last;

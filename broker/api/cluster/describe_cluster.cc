@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "broker/api/access_of.h"
 #include "broker/api/addresses.h"
-#include "broker/api/authorized_operations.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
 
@@ -38,7 +38,8 @@ void handle_describe_cluster(Services& services, Request request, Responder resp
   }
   response.cluster_id = services.options.cluster_id;
   if (message.include_cluster_authorized_operations) {
-    response.cluster_authorized_operations = kAllClusterOperations;
+    response.cluster_authorized_operations =
+        cluster_operations(access_of(services, *request.connection, "DescribeCluster"));
   }
   std::deque<std::string> texts;
   services.session.with_image([&](const metadata::Image& image) {

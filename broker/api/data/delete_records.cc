@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/api/access_of.h"
 #include "broker/api/internal_topics.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
@@ -80,6 +81,13 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
     // As in Kafka: a request whose time is over has no low watermark either.
     out.low_watermark = answer.error == ErrorCode::kNone ? answer.low_watermark.value() : -1;
     if (first_error_ == ErrorCode::kNone) first_error_ = answer.error;
+    // A deletion that times out may still complete.
+    if (answer.error == ErrorCode::kNone || answer.error == ErrorCode::kRequestTimedOut) {
+      audit_change(services_, *connection_, "DeleteRecords",
+                   {{"topic", response_.topics[topic].name},
+                    {"partition", std::to_string(out.partition_index), true},
+                    {"low_watermark", std::to_string(out.low_watermark), true}});
+    }
     if (--pending_ == 0) finish();
   }
 

@@ -45,11 +45,33 @@ Offset behind(const Buffer& records, Offset from) {
   return from;
 }
 
+// Asks the authorizer once for consecutive partitions of a topic.
+class TopicReadCheck {
+ public:
+  TopicReadCheck(const acl::Access& access, bool follower)
+      : access_(access), needed_(!follower && !access.unrestricted()) {}
+
+  bool operator()(std::string_view topic) {
+    if (needed_ && topic != last_) {
+      last_ = topic;
+      allowed_ = access_.check(acl::Operation::kRead, acl::Resource::kTopic, topic);
+    }
+    return allowed_;
+  }
+
+ private:
+  const acl::Access& access_;
+  const bool needed_;
+  std::optional<std::string_view> last_;
+  bool allowed_ = true;
+};
+
 }  // namespace
 
 FetchCall::FetchCall(Services& services, const Request& request, Responder responder)
     : services_(services),
       connection_(request.connection),
+      access_(access_of(services, *connection_, "Fetch")),
       version_(request.version),
       received_(request.received),
       responder_(std::move(responder)) {}
@@ -63,6 +85,9 @@ ErrorCode FetchCall::identify(const FetchRequest& message) {
   const int32_t id = version_ >= 15 ? message.replica_state.replica_id : message.replica_id;
   by_follower_ = id >= 0;
   if (!by_follower_) return ErrorCode::kNone;
+  if (!access_.check(acl::Operation::kClusterAction, acl::Resource::kCluster)) {
+    return ErrorCode::kClusterAuthorizationFailed;
+  }
   // Without an epoch (before version 15) anybody could claim to be a broker.
   if (version_ < 15) return ErrorCode::kClusterAuthorizationFailed;
   services_.session.with_image([&](const metadata::Image& image) {
@@ -180,9 +205,16 @@ void FetchCall::add_from_session(size_t place) {
 void FetchCall::find_replicas(size_t first) {
   const absl::Span<FetchItem> items = absl::MakeSpan(items_).subspan(first);
   services_.session.with_image([&](const metadata::Image& image) {
+    // Each request of a session is checked again, so a revoked permission ends its reads.
+    TopicReadCheck may_read(access_, by_follower_);
     for (FetchItem& item : items) {
       const metadata::TopicImage* topic =
           version_ >= 13 ? image.topic(item.topic_id) : image.topic_by_name(item.topic);
+      if ((topic != nullptr || version_ < 13) &&
+          !may_read(topic != nullptr ? topic->name : item.topic)) {
+        item.at.error = ErrorCode::kTopicAuthorizationFailed;
+        continue;
+      }
       item.at = seek(topic, item.index);
       if (topic == nullptr && version_ >= 13) item.at.error = ErrorCode::kUnknownTopicId;
       // KIP-110: where the topic itself says zstd. Where producers choose, the client may well know

@@ -25,6 +25,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/api/access_of.h"
 #include "broker/api/fetch_session.h"
 #include "broker/api/replicas.h"
 #include "broker/api/request.h"
@@ -94,6 +95,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
 
   Services& services_;
   std::shared_ptr<const ConnectionFacts> connection_;
+  const acl::Access access_;
   const int16_t version_;
   const Instant received_;
   Responder responder_;

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "broker/api/access_of.h"
 #include "broker/api/addresses.h"
-#include "broker/api/authorized_operations.h"
 #include "broker/api/auto_creation.h"
 #include "broker/api/internal_topics.h"
 #include "broker/api/partition_state.h"
@@ -22,6 +22,8 @@
 namespace barnabas::api {
 namespace {
 
+using acl::Operation;
+using acl::Resource;
 using kafka::ErrorCode;
 using kafka::MetadataRequest;
 using kafka::MetadataResponse;
@@ -29,7 +31,10 @@ using kafka::MetadataResponse;
 class MetadataAnswer {
  public:
   MetadataAnswer(Services& services, const Request& request, const MetadataRequest& message)
-      : services_(services), request_(request), message_(message) {}
+      : services_(services),
+        request_(request),
+        message_(message),
+        access_(access_of(services, *request.connection, "Metadata")) {}
 
   void build(const metadata::Image& image);
   MetadataResponse& response() { return response_; }
@@ -47,6 +52,7 @@ class MetadataAnswer {
   Services& services_;
   const Request& request_;
   const MetadataRequest& message_;
+  const acl::Access access_;
   const metadata::Image* image_ = nullptr;
   MetadataResponse response_;
   std::deque<std::string> texts_;
@@ -99,7 +105,7 @@ void MetadataAnswer::add_known(const metadata::TopicImage& topic) {
   out.topic_id = topic.id;
   out.is_internal = is_internal_topic(topic.name);
   if (request_.version >= 8 && message_.include_topic_authorized_operations) {
-    out.topic_authorized_operations = kAllTopicOperations;
+    out.topic_authorized_operations = access_.operations(Resource::kTopic, topic.name);
   }
   out.partitions.reserve(topic.partitions.size());
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
@@ -128,7 +134,13 @@ void MetadataAnswer::add_asked(const MetadataRequest::MetadataRequestTopic& aske
     if (topic == nullptr) {
       return add_failed(std::nullopt, asked.topic_id, ErrorCode::kUnknownTopicId);
     }
+    if (!access_.check(Operation::kDescribe, Resource::kTopic, topic->name)) {
+      return add_failed(std::nullopt, asked.topic_id, ErrorCode::kTopicAuthorizationFailed);
+    }
     return add_known(*topic);
+  }
+  if (!access_.check(Operation::kDescribe, Resource::kTopic, *asked.name)) {
+    return add_failed(asked.name, Uuid(), ErrorCode::kTopicAuthorizationFailed);
   }
   if (const metadata::TopicImage* topic = image_->topic_by_name(*asked.name)) {
     return add_known(*topic);
@@ -139,7 +151,13 @@ void MetadataAnswer::add_asked(const MetadataRequest::MetadataRequestTopic& aske
   // The cluster's own topics come into being with their own settings, when there is use for them.
   const bool allowed = (request_.version < 4 || message_.allow_auto_topic_creation) &&
                        !is_internal_topic(*asked.name);
-  if (allowed && services_.options.auto_create_topics) wished_.emplace_back(*asked.name);
+  if (allowed && services_.options.auto_create_topics) {
+    if (!access_.allows(Operation::kCreate, Resource::kCluster) &&
+        !access_.check(Operation::kCreate, Resource::kTopic, *asked.name)) {
+      return add_failed(asked.name, Uuid(), ErrorCode::kTopicAuthorizationFailed);
+    }
+    wished_.emplace_back(*asked.name);
+  }
   add_failed(asked.name, Uuid(), ErrorCode::kUnknownTopicOrPartition);
 }
 
@@ -149,14 +167,16 @@ void MetadataAnswer::build(const metadata::Image& image) {
   response_.controller_id = stand_in_controller(image).value();
   if (request_.version >= 8 && request_.version <= 10 &&
       message_.include_cluster_authorized_operations) {
-    response_.cluster_authorized_operations = kAllClusterOperations;
+    response_.cluster_authorized_operations = cluster_operations(access_);
   }
   add_brokers();
   const bool all =
       !message_.topics.has_value() || (request_.version == 0 && message_.topics->empty());
   if (all) {
     response_.topics.reserve(image.topics_by_name().size());
-    for (const auto& [name, id] : image.topics_by_name()) add_known(*image.topic(id));
+    for (const auto& [name, id] : image.topics_by_name()) {
+      if (access_.allows(Operation::kDescribe, Resource::kTopic, name)) add_known(*image.topic(id));
+    }
     return;
   }
   // By its id, where it has one: the name is not looked at then.
@@ -237,7 +257,7 @@ void answer(Services& services, Request request, MetadataRequest message, Respon
   if (wished.empty()) return;
   // `message` borrows from the frame, which `request` holds.
   const ConnectionFacts& connection = *request.connection;
-  services.auto_creation.create(wished, connection.peer.host, *connection.loop,
+  services.auto_creation.create(wished, connection,
                                 [&services, request, message = std::move(message),
                                  responder = std::move(responder)]() mutable {
                                   if (responder.abandoned()) return;

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/api/access_of.h"
 #include "broker/api/addresses.h"
 #include "broker/api/config_views.h"
 #include "broker/api/internal_topics.h"
@@ -42,6 +43,18 @@ std::string place_of(std::string_view key, const metadata::Image& image, std::st
                         " as ", std::string(view.synonyms[0].name));
   }
   return "not known";
+}
+
+// The error for all partitions of the topic, whether or not they exist.
+ErrorCode authorize_produce(const acl::Access& access, const ProduceRequest& message,
+                            std::string_view topic) {
+  if (message.transactional_id.has_value() &&
+      !access.check(acl::Operation::kWrite, acl::Resource::kTransactionalId,
+                    *message.transactional_id)) {
+    return ErrorCode::kTransactionalIdAuthorizationFailed;
+  }
+  const bool allowed = access.check(acl::Operation::kWrite, acl::Resource::kTopic, topic);
+  return allowed ? ErrorCode::kNone : ErrorCode::kTopicAuthorizationFailed;
 }
 
 class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
@@ -156,10 +169,15 @@ void ProduceCall::run(const Request& request, const ProduceRequest& message) {
       std::clamp<Duration>(std::chrono::milliseconds(message.timeout_ms), Duration::zero(),
                            services_.options.request_timeout_max);
   const Instant deadline = request.received + timeout;
+  const acl::Access access = access_of(services_, *connection_, "Produce");
   for (size_t t = 0; t < message.topic_data.size(); ++t) {
+    const ErrorCode denied = authorize_produce(access, message, message.topic_data[t].name);
     for (size_t p = 0; p < message.topic_data[t].partition_data.size(); ++p) {
       const ProduceRequest::PartitionProduceData& data = message.topic_data[t].partition_data[p];
-      ProduceAnswer refusal = check(request, message, message.topic_data[t], data);
+      ProduceAnswer refusal;
+      refusal.error = denied;
+      if (denied == ErrorCode::kNone)
+        refusal = check(request, message, message.topic_data[t], data);
       Sought& at = sought[t][p];
       if (refusal.error == ErrorCode::kNone) {
         find_replica(services_, at);

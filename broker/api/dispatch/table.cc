@@ -30,6 +30,8 @@ constexpr Api kApis[] = {
     {22, "InitProducerId", 0, 5, 0, true, handle_init_producer_id},
     {23, "OffsetForLeaderEpoch", 2, 4, 2, true, handle_offset_for_leader_epoch},
     {29, "DescribeAcls", 1, 3, 1, true, handle_describe_acls},
+    {30, "CreateAcls", 1, 3, 1, true, handle_create_acls},
+    {31, "DeleteAcls", 1, 3, 1, true, handle_delete_acls},
     {32, "DescribeConfigs", 1, 4, 1, true, handle_describe_configs},
     {33, "AlterConfigs", 0, 2, 0, true, handle_alter_configs},
     {35, "DescribeLogDirs", 1, 5, 1, true, handle_describe_log_dirs},

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "broker/api/access_of.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
@@ -51,7 +52,8 @@ void handle_delete_groups(Services& services, Request request, Responder respond
   Executor& loop = *request.connection->loop;
   services.groups.ask_all(
       std::move(commands), loop,
-      [responder = std::move(responder)](const std::vector<group::Result>& results) mutable {
+      [&services, connection = request.connection,
+       responder = std::move(responder)](const std::vector<group::Result>& results) mutable {
         kafka::DeleteGroupsResponse response;
         int16_t first_error = 0;
         for (const group::Result& result : results) {
@@ -59,7 +61,11 @@ void handle_delete_groups(Services& services, Request request, Responder respond
             auto& out = response.results.emplace_back();
             out.group_id = deleted.group;
             out.error_code = code(deleted.error);
-            if (out.error_code != 0) out.error_message = sentence(deleted.error);
+            if (out.error_code != 0) {
+              out.error_message = sentence(deleted.error);
+            } else {
+              audit_change(services, *connection, "DeleteGroups", {{"group", deleted.group}});
+            }
             if (first_error == 0) first_error = out.error_code;
           }
         }

@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "broker/api/authorized_operations.h"
+#include "broker/api/access_of.h"
 #include "broker/api/repeats.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
@@ -79,7 +79,7 @@ void handle_describe_groups(Services& services, Request request, Responder respo
   Executor& loop = *request.connection->loop;
   services.groups.ask_all(
       std::move(commands), loop,
-      [request = std::move(request), message = std::move(message),
+      [&services, request = std::move(request), message = std::move(message),
        responder = std::move(responder)](const std::vector<group::Result>& results) mutable {
         DescribeGroupsResponse response;
         std::deque<std::string> texts;
@@ -93,7 +93,8 @@ void handle_describe_groups(Services& services, Request request, Responder respo
             add_details(answer, texts, out);
           }
           if (message.include_authorized_operations && out.error_code == 0) {
-            out.authorized_operations = kAllGroupOperations;
+            out.authorized_operations = access_of(services, *request.connection, "DescribeGroups")
+                                            .operations(acl::Resource::kGroup, out.group_id);
           }
           if (first_error == 0) first_error = out.error_code;
         }

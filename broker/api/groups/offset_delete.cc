@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "broker/api/access_of.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
@@ -48,7 +49,8 @@ void handle_offset_delete(Services& services, Request request, Responder respond
   });
   Executor& loop = *request.connection->loop;
   services.groups.ask(std::move(command), loop,
-                      [request = std::move(request), response = std::move(unknown),
+                      [&services, group_id = message.group_id, request = std::move(request),
+                       response = std::move(unknown),
                        responder = std::move(responder)](const group::Result& result) mutable {
                         const auto& answer = std::get<group::DeleteOffsetsAnswer>(result);
                         response.error_code = code(answer.error);
@@ -62,6 +64,12 @@ void handle_offset_delete(Services& services, Request request, Responder respond
                             to.partition_index = partition.partition;
                             to.error_code = code(partition.error);
                             if (first_error == 0) first_error = to.error_code;
+                            if (to.error_code != 0) continue;
+                            audit_change(
+                                services, *request.connection, "OffsetDelete",
+                                {{"group", group_id},
+                                 {"topic", topic.topic},
+                                 {"partition", std::to_string(partition.partition), true}});
                           }
                         }
                         responder.send(response, first_error);

@@ -13,7 +13,7 @@
 #include <string>
 #include <utility>
 
-#include "broker/api/authorized_operations.h"
+#include "broker/api/access_of.h"
 #include "broker/api/internal_topics.h"
 #include "broker/api/partition_state.h"
 #include "broker/api/replicas.h"
@@ -36,6 +36,7 @@ class Page {
   Page(Services& services, const Request& request, const DescribeTopicPartitionsRequest& message)
       : services_(services),
         connection_(*request.connection),
+        access_(access_of(services, connection_, "DescribeTopicPartitions")),
         left_(static_cast<size_t>(
             std::clamp(message.response_partition_limit, int32_t{1}, kMostPartitions))) {
     if (!message.cursor.has_value()) return;
@@ -44,10 +45,11 @@ class Page {
   }
 
   std::string_view from_topic() const { return from_topic_; }
+  const acl::Access& access() const { return access_; }
   DescribeTopicPartitionsResponse& response() { return response_; }
   int16_t first_error() const { return first_error_; }
 
-  // Both give false when the page is full.
+  // These give false when the page is full.
   bool add(const metadata::Image& image, const metadata::TopicImage& topic) {
     if (is_full(topic.name)) return false;
     DescribedTopic& out = add_topic(topic.name, ErrorCode::kNone);
@@ -68,6 +70,11 @@ class Page {
                                         : ErrorCode::kInvalidTopicException);
     return true;
   }
+  bool add_denied(std::string_view name) {
+    if (is_full(name)) return false;
+    add_topic(name, ErrorCode::kTopicAuthorizationFailed);
+    return true;
+  }
 
  private:
   bool is_full(std::string_view next) {
@@ -86,7 +93,7 @@ class Page {
     out.error_code = code(error);
     out.name = name;
     out.is_internal = is_internal_topic(name);
-    out.topic_authorized_operations = kAllTopicOperations;
+    out.topic_authorized_operations = access_.operations(acl::Resource::kTopic, name);
     if (first_error_ == 0) first_error_ = out.error_code;
     return out;
   }
@@ -107,6 +114,7 @@ class Page {
 
   Services& services_;
   const ConnectionFacts& connection_;
+  const acl::Access access_;
   size_t left_;
   std::string_view from_topic_;
   size_t from_partition_ = 0;
@@ -128,12 +136,18 @@ void refuse(const DescribeTopicPartitionsRequest& message, Responder& responder)
 void add_all(const metadata::Image& image, Page& page) {
   const auto& names = image.topics_by_name();
   for (auto at = names.lower_bound(page.from_topic()); at != names.end(); ++at) {
+    if (!page.access().allows(acl::Operation::kDescribe, acl::Resource::kTopic, at->first))
+      continue;
     if (!page.add(image, *image.topic(at->second))) return;
   }
 }
 
 void add_named(const metadata::Image& image, const std::set<std::string_view>& names, Page& page) {
   for (auto at = names.lower_bound(page.from_topic()); at != names.end(); ++at) {
+    if (!page.access().check(acl::Operation::kDescribe, acl::Resource::kTopic, *at)) {
+      if (!page.add_denied(*at)) return;
+      continue;
+    }
     const metadata::TopicImage* topic = image.topic_by_name(*at);
     if (!(topic == nullptr ? page.add_unknown(*at) : page.add(image, *topic))) return;
   }

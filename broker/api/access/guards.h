@@ -1,0 +1,31 @@
+// The guards of the APIs that have a shape or a rule of their own.
+
+#pragma once
+
+#include "broker/api/access/permissions.h"
+
+namespace barnabas::api {
+
+// group_guards.cc
+Guard guard_consumer_group_describe;
+Guard guard_delete_groups;
+Guard guard_describe_groups;
+Guard guard_find_coordinator;
+Guard guard_list_groups;
+Guard guard_offset_fetch;
+
+// admin_guards.cc
+Guard guard_alter_configs;
+Guard guard_create_partitions;
+Guard guard_create_topics;
+Guard guard_delete_topics;
+Guard guard_describe_configs;
+Guard guard_incremental_alter_configs;
+
+// transaction_guards.cc
+Guard guard_add_partitions_to_txn;
+Guard guard_describe_transactions;
+Guard guard_init_producer_id;
+Guard guard_list_transactions;
+
+}  // namespace barnabas::api
