@@ -310,6 +310,7 @@ Result<std::map<std::string, BrokerPool::Coordinator>> BrokerPool::coordinators(
     if (id >= 0) nodes_[id] = {id, endpoint_text(host, port), nodes_[id].rack};
   };
   kafka::FindCoordinatorRequest request;
+  request.key_type = static_cast<int8_t>(coordinator_type_);
   if (has_version(*link.value(), kafka::FindCoordinatorRequest::kApiKey, kManyKeys)) {
     request.coordinator_keys.assign(groups.begin(), groups.end());
     auto answer = link.value()->call<kafka::FindCoordinatorResponse>(request, deadline());
@@ -335,7 +336,8 @@ Result<std::map<std::string, BrokerPool::Coordinator>> BrokerPool::coordinators(
 
 std::optional<Problem> BrokerPool::ask_coordinators(const std::set<std::string>& wanted,
                                                     const std::string& tried, AskGroups ask,
-                                                    LostGroup lost) {
+                                                    LostGroup lost, CoordinatorType type) {
+  if (std::exchange(coordinator_type_, type) != type) coordinators_.clear();
   std::set<std::string> batch;
   for (const std::string& group : wanted) {
     batch.insert(batch.end(), group);

@@ -33,6 +33,9 @@ bool passes(int code);
 // Bounds the size of a request and of its response, and the time that a broker spends on it.
 inline constexpr size_t kGroupsPerRequest = 1000;
 
+// As FindCoordinator numbers them.
+enum class CoordinatorType : int8_t { kGroup = 0, kTransaction = 1 };
+
 struct Timeouts {
   std::chrono::milliseconds timeout{10'000};
   // How long to retry a partition that has no leader.
@@ -101,12 +104,13 @@ class BrokerPool {
                                      Ask ask, Lost lost);
 
   // Asks the coordinator of each group of `wanted`, in the same way. `ask` gets at most
-  // kGroupsPerRequest groups at a time.
+  // kGroupsPerRequest groups at a time. With kTransaction, the names are transactional ids.
   using AskGroups = absl::FunctionRef<absl::StatusOr<std::set<std::string>>(
       Connection&, const Node&, const std::set<std::string>&)>;
   using LostGroup = absl::FunctionRef<void(const std::string&, int code, const std::string&)>;
   std::optional<Problem> ask_coordinators(const std::set<std::string>& wanted,
-                                          const std::string& tried, AskGroups ask, LostGroup lost);
+                                          const std::string& tried, AskGroups ask, LostGroup lost,
+                                          CoordinatorType type = CoordinatorType::kGroup);
 
   // The problem for what went wrong on a connection; forgets all connections.
   Problem broken(const absl::Status& status, const std::string& tried);
@@ -144,7 +148,8 @@ class BrokerPool {
   std::map<std::string, std::unique_ptr<Connection>> links_;
   std::map<int32_t, Node> nodes_;
   std::map<std::string, Topic> topics_;
-  absl::flat_hash_map<std::string, Coordinator> coordinators_;  // of groups, as they were last seen
+  absl::flat_hash_map<std::string, Coordinator> coordinators_;  // as they were last seen
+  CoordinatorType coordinator_type_ = CoordinatorType::kGroup;  // of coordinators_
 };
 
 }  // namespace barnabas::client

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "client/hidden_offsets.h"
 #include "client/problem.h"
 #include "kafka/extensions/last_rebalance.h"
 
@@ -67,7 +68,12 @@ struct CommittedOffset {
 };
 
 using OffsetsByGroup = std::map<std::string, std::map<TopicPartition, CommittedOffset>>;
-using RecordTimes = std::map<TopicPartition, std::map<int64_t, int64_t>>;  // ms by offset
+
+struct PartitionTimes {
+  std::map<int64_t, int64_t> times;  // ms by offset
+  HiddenOffsets hidden;              // as far as they were seen while reading
+};
+using RecordTimes = std::map<TopicPartition, PartitionTimes>;
 
 struct OffsetAnswer {
   int64_t offset = -1;  // -1: there is no such record
@@ -115,9 +121,13 @@ struct ReplicaRecords {
   std::string batches;          // the last one may be cut off
 };
 
+class TransactionPort;
+
 class ClusterPort {
  public:
   virtual ~ClusterPort() = default;
+
+  virtual TransactionPort& transactions() = 0;
 
   // The partitions of each; UNKNOWN_TOPIC_OR_PARTITION is a problem. Nothing is created.
   virtual Result<std::map<std::string, std::vector<int32_t>>> partitions(
@@ -139,7 +149,7 @@ class ClusterPort {
   virtual Result<std::map<TopicPartition, OffsetAnswer>> offsets(
       const std::map<TopicPartition, int64_t>& at) = 0;
   // When the record at an offset, or the first one behind it, was made; ms since 1970. Offsets
-  // without such a record are left out.
+  // without such a record are left out. Markers and aborted records do not count.
   virtual Result<RecordTimes> record_times(std::map<TopicPartition, std::set<int64_t>> at) = 0;
   // Deletes what is before an offset; -1: all. The answer is where each begins now.
   virtual Result<std::map<TopicPartition, OffsetAnswer>> delete_records(

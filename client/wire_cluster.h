@@ -8,6 +8,7 @@
 
 #include "client/broker_pool.h"
 #include "client/cluster_port.h"
+#include "client/wire_transactions.h"
 
 namespace barnabas::client {
 
@@ -18,6 +19,7 @@ class WireCluster final : public ClusterPort {
 
   // For requests that have no method below.
   BrokerPool& pool() { return pool_; }
+  TransactionPort& transactions() override { return transactions_; }
 
   Result<std::map<std::string, std::vector<int32_t>>> partitions(
       const std::set<std::string>& topics) override;
@@ -42,6 +44,7 @@ class WireCluster final : public ClusterPort {
 
  private:
   BrokerPool pool_;
+  WireTransactions transactions_{pool_};
   std::chrono::milliseconds timeout_;
 };
 

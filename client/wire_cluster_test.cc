@@ -210,7 +210,7 @@ TEST_F(WireClusterTest, TheTimeOfARecordIsThatOfTheFirstOneAtAnOffsetOrBehindIt)
     const auto at = [&](int64_t offset) {
       auto times = cluster().record_times({{{"board", 0}, {offset, 8}}});
       if (!times.ok()) return int64_t{-2};
-      const std::map<int64_t, int64_t>& found = times.value()[{"board", 0}];
+      const std::map<int64_t, int64_t>& found = times.value()[{"board", 0}].times;
       EXPECT_EQ(found.at(8), 1040);
       return found.contains(offset) ? found.at(offset) : -1;
     };

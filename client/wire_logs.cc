@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "client/fetch_partition.h"
+#include "client/record_scan.h"
 #include "client/wire_cluster.h"
 #include "kafka/messages/delete_records.h"
 #include "kafka/messages/describe_configs.h"
@@ -73,49 +74,54 @@ Result<std::map<TopicPartition, OffsetAnswer>> ask_offsets(
   return found;
 }
 
-// Moves the offsets that `batches` reach from `wanted` to `times`, each with the time of the first
-// record at or after it. Returns the offset after the last whole batch, or 0.
-int64_t resolve_times(std::string_view batches, std::set<int64_t>& wanted,
-                      std::map<int64_t, int64_t>& times) {
+// Moves the offsets that `fetched` reaches from `wanted` to `found`, each with the time of the
+// first record at or after it. Returns the offset after the last whole batch, or 0.
+int64_t resolve_times(const FetchedBatches& fetched, std::set<int64_t>& wanted,
+                      PartitionTimes& found) {
   const auto resolve_up_to = [&](int64_t offset, int64_t time) {
     while (!wanted.empty() && *wanted.begin() <= offset) {
-      times[*wanted.begin()] = time;
+      found.times[*wanted.begin()] = time;
       wanted.erase(wanted.begin());
     }
   };
-  int64_t end = 0;
-  kafka::BatchStream stream(batches);
-  while (const auto batch = stream.next()) {
-    end = batch->next_offset().value();
-    if (wanted.empty() || end <= *wanted.begin()) continue;
-    const auto records = kafka::decompress(batch->codec(), batch->payload());
-    if (!records.ok()) {
-      resolve_up_to(end - 1, batch->base_timestamp());
-      continue;
-    }
-    kafka::RecordReader reader(*batch, *records);
+  return visit_batches(fetched, found.hidden, [&](const kafka::BatchView& batch) {
+    if (wanted.empty() || batch.last_offset().value() < *wanted.begin()) return;
+    const auto records = kafka::decompress(batch.codec(), batch.payload());
+    if (!records.ok()) return resolve_up_to(batch.last_offset().value(), batch.base_timestamp());
+    kafka::RecordReader reader(batch, *records);
     while (const auto record = reader.next())
       resolve_up_to(record->offset.value(), record->timestamp);
-  }
-  return end;
+  });
 }
 
 // Reads one partition until `wanted` is empty. False if the leader has moved.
 absl::StatusOr<bool> read_times(BrokerPool& pool, Connection& leader,
                                 const TopicPartition& partition, std::set<int64_t>& wanted,
-                                std::map<int64_t, int64_t>& times, int& fetches) {
+                                PartitionTimes& found, int& fetches) {
+  Isolation isolation = Isolation::kReadCommitted;
+  int64_t skipped_bytes = 0;  // read since the last record was found
   for (int64_t from = 0; !wanted.empty();) {
     from = std::max(from, *wanted.begin());
     const bool nearby = wanted.size() > 1 && *std::next(wanted.begin()) - from < kNearbyRecords;
-    const auto fetched = fetch_partition(
-        leader, partition, from, nearby ? kLargeFetchBytes : kSmallFetchBytes, pool.deadline());
+    const int32_t size = nearby || skipped_bytes > 0 ? kLargeFetchBytes : kSmallFetchBytes;
+    const auto fetched = fetch_partition(leader, partition, from, size, pool.deadline(), isolation);
     if (!fetched.ok()) return fetched.status();
     if (passes(fetched->code)) return false;
     if (++fetches % kFetchesPerTimeout == 0) pool.restart_timeout();
-    const int64_t end = resolve_times(fetched->batches, wanted, times);
+    const size_t before = wanted.size();
+    const int64_t end = resolve_times(*fetched, wanted, found);
+    skipped_bytes = wanted.size() < before ? 0 : skipped_bytes + std::ssize(fetched->batches);
+    if (end <= from && isolation == Isolation::kReadCommitted && from < fetched->high_watermark) {
+      isolation = Isolation::kReadUncommitted;  // the rest is behind an open transaction
+      continue;
+    }
     // No record is there: retention has just deleted it, or the log ends.
-    if (end <= from) wanted.erase(wanted.begin(), wanted.upper_bound(from));
+    const bool at_end = end <= from || end == fetched->high_watermark;
     from = std::max(from, end);
+    if (at_end || skipped_bytes > kMaxScanBytes) {
+      wanted.erase(wanted.begin(), wanted.upper_bound(from));
+      skipped_bytes = 0;
+    }
   }
   return true;
 }

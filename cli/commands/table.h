@@ -25,6 +25,10 @@ void define_group_lag(Command& command);
 void define_group_seek(Command& command);
 void define_group_delete(Command& command);
 void define_group_offset_delete(Command& command);
+void define_txn_list(Command& command);
+void define_txn_describe(Command& command);
+void define_txn_abort(Command& command);
+void define_txn_find_hanging(Command& command);
 void define_node_list(Command& command);
 void define_node_drain(Command& command);
 void define_node_undrain(Command& command);
@@ -75,6 +79,13 @@ inline constexpr CommandEntry kCommands[] = {
     {"group seek", "Reset a group's committed offsets", define_group_seek},
     {"group delete", "Delete groups and their offsets", define_group_delete},
     {"group offset-delete", "Delete a group's offsets for some topics", define_group_offset_delete},
+    {"txn", "Inspect and abort transactions"},
+    {"txn list", "List transactional IDs", define_txn_list},
+    {"txn describe", "Show a transaction's state, age, producer and partitions",
+     define_txn_describe},
+    {"txn abort", "Abort an open or hanging transaction", define_txn_abort},
+    {"txn find-hanging", "Find open transactions that no coordinator will end",
+     define_txn_find_hanging},
     {"node", "List and drain brokers"},
     {"node list", "List brokers", define_node_list},
     {"node drain", "Move partition leadership off a broker until it is undrained",

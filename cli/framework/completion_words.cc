@@ -15,6 +15,7 @@ const std::map<std::string, std::vector<std::string>>& fixed_values() {
       {"--format", {"table", "wide", "json", "yaml", "jsonl"}},
       {"--compression", {"none", "gzip", "snappy", "lz4", "zstd"}},
       {"--acks", {"all", "1", "0"}},
+      {"--isolation", {"read_committed", "read_uncommitted"}},
       {"--offset", {"start", "end", "@-5m"}},
       {"--to", {"start", "end", "@-5m"}},
       {"--before", {"end", "@-5m"}},

@@ -41,8 +41,7 @@ std::vector<Flag> consumer_flags() {
       {"property", Takes::kValues, "", "formatter-property"},
       {"formatter-config", Takes::kValue, "File with these properties"},
       {"formatter", Takes::kValue,
-       "OffsetsMessageFormatter or GroupMetadataMessageFormatter, to print __consumer_offsets as "
-       "JSON"},
+       "OffsetsMessageFormatter, GroupMetadataMessageFormatter or TransactionLogMessageFormatter"},
       {"command-property", Takes::kValues, "Client property as key=value"},
       {"consumer-property", Takes::kValues, "", "command-property"},
       {"consumer.config", Takes::kValue, "", "command-config"},
@@ -340,10 +339,12 @@ absl::Status run_console_consumer(const Arguments& arguments, Streams streams) {
       {"group.id", group},
       {"auto.offset.reset", arguments.has("from-beginning") ? "earliest" : "latest"},
       {"enable.auto.commit", named ? "true" : "false"},
-      {"isolation.level", arguments.value_or("isolation-level", "read_uncommitted")},
+      {"isolation.level", "read_uncommitted"},
       {"client.id", "console-consumer"},
   };
   settings.insert(settings.end(), own->begin(), own->end());
+  if (const auto level = arguments.value("isolation-level"))
+    settings.emplace_back("isolation.level", *level);
   leave_out_internal_topics(arguments, settings);
   const bool commits = setting_of(settings, "enable.auto.commit") == "true";
   const std::string reset = setting_of(settings, "auto.offset.reset");

@@ -20,11 +20,6 @@ int reassign_partitions(const std::vector<std::string>& /*words*/, Streams strea
   return 1;
 }
 
-int transactions(const std::vector<std::string>& /*words*/, Streams streams) {
-  streams.err << "kafka-transactions: there are no transactions yet; idempotent producers work\n";
-  return 1;
-}
-
 // Scripts format before each first start, with an id that they make before; both may go on.
 int storage(const std::vector<std::string>& words, Streams streams) {
   if (std::find(words.begin(), words.end(), "random-uuid") != words.end()) {
@@ -43,7 +38,6 @@ const std::vector<Tool>& tools_not_served() {
       {"kafka-acls", acls},
       {"kafka-reassign-partitions", reassign_partitions},
       {"kafka-storage", storage},
-      {"kafka-transactions", transactions},
   };
   return tools;
 }

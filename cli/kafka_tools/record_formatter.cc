@@ -2,6 +2,7 @@
 
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include <cstdint>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "cli/output/json_text.h"
 #include "common/bytes.h"
 #include "kafka/messages/records_group.h"
+#include "kafka/messages/records_transaction.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -65,6 +67,40 @@ JsonObject data_of(const kafka::GroupMetadataValue& value, int16_t version) {
   return out;
 }
 
+JsonObject data_of(const kafka::TransactionLogKey& key, int16_t) {
+  JsonObject out;
+  out.add("transactionalId", key.transactional_id);
+  return out;
+}
+
+JsonObject data_of(const kafka::TransactionLogValue& value, int16_t) {
+  JsonObject out;
+  out.add("producerId", value.producer_id);
+  // Tagged fields are printed only if they are set.
+  if (value.previous_producer_id != -1) out.add("previousProducerId", value.previous_producer_id);
+  if (value.next_producer_id != -1) out.add("nextProducerId", value.next_producer_id);
+  out.add("producerEpoch", value.producer_epoch);
+  if (value.next_producer_epoch != -1) out.add("nextProducerEpoch", value.next_producer_epoch);
+  out.add("transactionTimeoutMs", value.transaction_timeout_ms);
+  out.add("transactionStatus", value.transaction_status);
+  if (value.transaction_partitions.has_value()) {
+    std::vector<std::string> topics;
+    for (const auto& topic : *value.transaction_partitions) {
+      const std::string ids = absl::StrCat("[", absl::StrJoin(topic.partition_ids, ","), "]");
+      topics.push_back(JsonObject().add("topic", topic.topic).add_json("partitionIds", ids).text());
+    }
+    out.add_json("transactionPartitions", json_list(topics));
+  } else {
+    out.add_null("transactionPartitions");
+  }
+  out.add("transactionLastUpdateTimestampMs", value.transaction_last_update_timestamp_ms);
+  out.add("transactionStartTimestampMs", value.transaction_start_timestamp_ms);
+  if (value.client_transaction_version != 0) {
+    out.add("clientTransactionVersion", value.client_transaction_version);
+  }
+  return out;
+}
+
 // Both parts of a record begin with a number: of its kind in the key, of its version in the value.
 template <class Message>
 absl::StatusOr<std::string> part(const char* number, ByteReader& in, int16_t leading,
@@ -108,10 +144,13 @@ absl::StatusOr<RecordFormatter> find_record_formatter(std::string_view name) {
   if (last == "GroupMetadataMessageFormatter") {
     return formatted<kafka::GroupMetadataKey, kafka::GroupMetadataValue>;
   }
-  return absl::InvalidArgumentError(
-      absl::StrCat(std::string(name),
-                   " is a Java class; only these are there: DefaultMessageFormatter, "
-                   "OffsetsMessageFormatter, GroupMetadataMessageFormatter"));
+  if (last == "TransactionLogMessageFormatter") {
+    return formatted<kafka::TransactionLogKey, kafka::TransactionLogValue>;
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      std::string(name),
+      " is a Java class; only these are there: DefaultMessageFormatter, "
+      "OffsetsMessageFormatter, GroupMetadataMessageFormatter, TransactionLogMessageFormatter"));
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -18,6 +18,7 @@ const std::vector<Tool>& all_tools() {
       {"kafka-broker-api-versions", broker_api_versions},
       {"kafka-metadata-quorum", metadata_quorum},
       {"kafka-features", features},
+      {"kafka-transactions", transactions},
       {"kafka-cluster", cluster},
   };
   return tools;

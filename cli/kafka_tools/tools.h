@@ -43,6 +43,7 @@ int leader_election(const std::vector<std::string>& words, Streams streams);
 int broker_api_versions(const std::vector<std::string>& words, Streams streams);
 int metadata_quorum(const std::vector<std::string>& words, Streams streams);
 int features(const std::vector<std::string>& words, Streams streams);
+int transactions(const std::vector<std::string>& words, Streams streams);
 int cluster(const std::vector<std::string>& words, Streams streams);
 
 }  // namespace barnabas::cli::kafka_tools

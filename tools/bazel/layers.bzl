@@ -51,6 +51,7 @@ _FOLDERS = {
         "commands/quorum",
         "commands/recovery",
         "commands/group",
+        "commands/txn",
         "commands/topic",
         "commands/node",
         "commands/records",

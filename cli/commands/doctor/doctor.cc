@@ -16,6 +16,7 @@
 #include "cli/commands/doctor/doctor_settings.h"
 #include "cli/commands/doctor/doctor_slow_disk.h"
 #include "cli/commands/doctor/doctor_talk.h"
+#include "cli/commands/doctor/doctor_transactions.h"
 #include "cli/commands/table.h"
 #include "client/addresses.h"
 #include "client/wire.h"
@@ -166,6 +167,10 @@ class Doctor {
     }
     for (const Advice& advice : shadowed_.advice()) report_.warn("settings", advice);
     const bool works = examine_work(broker, view);
+    if (unreachable == 0 && !view.nodes.empty()) {
+      for (const Advice& advice : advise_transactions(broker, options_))
+        report_.warn("transactions", advice);
+    }
     const bool intact = examine_damage(view);
     if (unreachable > 0) {
       return end(code(ExitCode::kPartial),

@@ -78,7 +78,13 @@ std::optional<Problem> add_ages(ClusterPort& brokers, std::vector<GroupFacts>& g
   for (GroupFacts& group : groups) {
     for (PartitionLag& lag : group.partitions) {
       if (lag.lag <= 0) continue;
-      const std::map<int64_t, int64_t>& by_offset = times.value()[lag.partition];
+      const auto& [by_offset, hidden] = times.value()[lag.partition];
+      // Most consumers do not commit past the marker that follows its last record.
+      lag.lag = hidden.visible(unread_from(lag), lag.end);
+      if (lag.lag == 0) {
+        lag.lag_ms = 0;
+        continue;
+      }
       const auto time = by_offset.find(unread_from(lag));
       if (time != by_offset.end()) lag.lag_ms = std::max<int64_t>(0, now_ms - time->second);
     }

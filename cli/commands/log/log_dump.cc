@@ -9,6 +9,7 @@
 #include "cli/output/json_text.h"
 #include "cli/output/record_layout.h"
 #include "common/escape.h"
+#include "kafka/records/marker.h"
 #include "storage/disk/posix_disk.h"
 
 namespace barnabas::cli {
@@ -23,17 +24,23 @@ struct DumpOptions {
 
 std::string batch_line(const Output& output, const kafka::BatchView& batch, uint64_t position) {
   const std::string codec(kafka::codec_name(batch.codec()));
+  const auto marker = kafka::read_marker(batch);
+  const char* const result = marker.has_value() && marker->commit ? "commit" : "abort";
   if (!output.data()) {
+    std::string control = batch.control() ? "  control" : "";
+    if (marker.has_value()) {
+      absl::StrAppend(&control, "  ", result, "  coordinator epoch ", marker->coordinator_epoch);
+    }
     return absl::StrFormat(
         "offsets %d-%d  byte %d  size %d  records %d  epoch %d  %s  codec %s  producer %d/%d  "
         "sequence %d%s%s",
         batch.base_offset().value(), batch.last_offset().value(), position, batch.size(),
         batch.record_count(), batch.leader_epoch().value(), date_text(batch.max_timestamp()), codec,
         batch.producer_id().value(), batch.producer_epoch().value(), batch.base_sequence(),
-        batch.transactional() ? "  transactional" : "", batch.control() ? "  control" : "");
+        batch.transactional() ? "  transactional" : "", control);
   }
-  return JsonObject()
-      .add("base_offset", batch.base_offset().value())
+  JsonObject json;
+  json.add("base_offset", batch.base_offset().value())
       .add("last_offset", batch.last_offset().value())
       .add("position", position)
       .add("size", batch.size())
@@ -45,8 +52,10 @@ std::string batch_line(const Output& output, const kafka::BatchView& batch, uint
       .add("producer_epoch", batch.producer_epoch().value())
       .add("base_sequence", batch.base_sequence())
       .add("transactional", batch.transactional())
-      .add("control", batch.control())
-      .text();
+      .add("control", batch.control());
+  if (marker.has_value())
+    json.add("marker", result).add("coordinator_epoch", marker->coordinator_epoch);
+  return json.text();
 }
 
 std::string bytes_field(std::string_view name, std::optional<std::string_view> bytes) {

@@ -2,7 +2,6 @@
 
 #include <absl/strings/str_cat.h>
 #include <librdkafka/rdkafka.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "cli/commands/records/streams.h"
+#include "cli/commands/records/visible_records.h"
 #include "cli/commands/table.h"
 #include "cli/framework/interrupts.h"
 #include "cli/output/record_layout.h"
@@ -104,25 +104,35 @@ class Reader {
   int64_t end(int32_t partition) const { return ends_.at(partition); }
 
   // What `consume` says instead of printing nothing.
-  std::string why_nothing(size_t at_end, std::chrono::milliseconds timeout) const {
-    int64_t before = 0;
-    for (const int32_t partition : partitions_) {
-      int64_t low = 0, high = 0;
-      if (rd_kafka_query_watermark_offsets(handle_, options_.stream.topic.c_str(), partition, &low,
-                                           &high, static_cast<int>(timeout.count())) ==
-          RD_KAFKA_RESP_ERR_NO_ERROR) {
-        before += high - low;
-      }
+  std::string why_nothing(size_t at_end, std::chrono::milliseconds timeout) {
+    Offsets starts;
+    Offsets ends;
+    const Offsets high_watermarks = visible_.high_watermarks(partitions_);
+    ask_offsets(RD_KAFKA_OFFSET_BEGINNING, timeout, starts);
+    ask_offsets(RD_KAFKA_OFFSET_END, timeout, ends);
+    const std::string held = open_transaction_note(high_watermarks, ends);
+    const std::string before = visible_.count_text(starts, ends);
+    std::string out = absl::StrCat("at end of ", at_end, "/", partitions_.size(), " partitions");
+    if (!before.empty()) {
+      absl::StrAppend(&out, "; ", before, " before");
+      if (options_.from.kind != Position::Kind::kStart) absl::StrAppend(&out, "; use -o start");
+    } else if (held.empty()) {
+      out += starts == ends ? "; the topic is empty" : "; the topic has no committed records";
     }
-    std::string out = absl::StrCat("at end of ", at_end, "/", partitions_.size(), " partitions; ");
-    if (before == 0) return out + "the topic is empty";
-    absl::StrAppend(&out, before, before == 1 ? " record exists" : " records exist", " before");
-    if (options_.from.kind != Position::Kind::kStart) absl::StrAppend(&out, "; use -o start");
-    return out;
+    return held.empty() ? out : absl::StrCat(out, "; ", held);
+  }
+
+  // Empty unless an open transaction hides records.
+  std::string why_not_all(std::chrono::milliseconds timeout) {
+    const Offsets high_watermarks = visible_.high_watermarks(partitions_);
+    if (high_watermarks == ends_) return "";
+    Offsets ends;
+    ask_offsets(RD_KAFKA_OFFSET_END, timeout, ends);
+    return open_transaction_note(high_watermarks, ends);
   }
 
  private:
-  using Offsets = std::map<int32_t, int64_t>;  // by partition
+  using Offsets = VisibleRecords::Offsets;
 
   struct Progress {
     int64_t next = 0;  // the offset to deliver next, or RD_KAFKA_OFFSET_BEGINNING or _END
@@ -183,8 +193,10 @@ class Reader {
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = offsets_at(RD_KAFKA_OFFSET_END, timeout, ends);
     // Not every partition reaches as far as what was asked for.
     for (const int32_t partition : partitions_) {
+      const bool last = from.kind == Position::Kind::kLast && error == RD_KAFKA_RESP_ERR_NO_ERROR;
       const int64_t wanted =
-          from.kind == Position::Kind::kLast ? ends[partition] - from.value : from.value;
+          last ? visible_.start_of_last(partition, from.value, starts[partition], ends[partition])
+               : from.value;
       out[partition] = std::max(starts[partition], std::min(wanted, ends[partition]));
     }
     return error;
@@ -199,50 +211,10 @@ class Reader {
   SteadyClock::time_point next_check_;
   client::WireCluster cluster_{options_.stream.connection,
                                {.timeout = kCheckTimeout, .per_request = true}};
+  VisibleRecords visible_{cluster_, options_.stream.topic, isolation_of(handle_)};
   rd_kafka_topic_t* topic_;
   rd_kafka_queue_t* queue_;
 };
-
-std::vector<std::pair<std::string_view, std::optional<std::string_view>>> headers_of(
-    const rd_kafka_message_t& message) {
-  std::vector<std::pair<std::string_view, std::optional<std::string_view>>> out;
-  rd_kafka_headers_t* headers = nullptr;
-  if (rd_kafka_message_headers(&message, &headers) != RD_KAFKA_RESP_ERR_NO_ERROR) return out;
-  const char* name = nullptr;
-  const void* value = nullptr;
-  size_t size = 0;
-  for (size_t i = 0;
-       rd_kafka_header_get_all(headers, i, &name, &value, &size) == RD_KAFKA_RESP_ERR_NO_ERROR;
-       ++i) {
-    std::optional<std::string_view> text;
-    if (value != nullptr) text = std::string_view(static_cast<const char*>(value), size);
-    out.emplace_back(name, text);
-  }
-  return out;
-}
-
-void print(const Output& output, const ConsumeOptions& options, const rd_kafka_message_t& message) {
-  RecordView record{options.stream.topic,
-                    message.partition,
-                    message.offset,
-                    rd_kafka_message_timestamp(&message, nullptr),
-                    {},
-                    {},
-                    headers_of(message)};
-  if (message.key != nullptr) {
-    record.key = std::string_view(static_cast<const char*>(message.key), message.key_len);
-  }
-  if (message.payload != nullptr) {
-    record.value = std::string_view(static_cast<const char*>(message.payload), message.len);
-  }
-  if (output.data()) {
-    if (output.format == Format::kYaml) output.out << "---\n";  // a stream of documents
-    output.print_data(record_json(record));
-  } else {
-    static const bool terminal = isatty(STDOUT_FILENO) == 1;
-    output.out << laid_out(options.layout, record, terminal);
-  }
-}
 
 Problem unreadable_problem(const client::UnreadableBatch& batch, const std::string& tried) {
   const auto& [topic, partition] = batch.partition;
@@ -297,7 +269,7 @@ std::optional<Problem> read_all(Reader& reader, const Output& output, const Cons
           options.exit_at_end ? reader.end(message->partition) - message->offset : INT64_MAX;
       at_end[message->partition] = left <= 1;
       if (left >= 1) {
-        print(output, options, *message);
+        print_record(output, options, *message);
         ++printed;
         heard = SteadyClock::now();
       }
@@ -318,6 +290,8 @@ std::optional<Problem> read_all(Reader& reader, const Output& output, const Cons
   output.out.flush();
   if (printed == 0 && !interrupted() && options.count != 0) {
     output.note(reader.why_nothing(ended(), timeout));
+  } else if (options.exit_at_end && ended() == partitions && !output.quiet) {
+    if (const std::string why = reader.why_not_all(timeout); !why.empty()) output.note(why);
   }
   return std::nullopt;
 }
@@ -330,6 +304,7 @@ int consume(const Output& output, const ConsumeOptions& options,
   const std::string tried = absl::StrCat("consume from ", options.stream.topic);
   auto opened = client::open_kafka(RD_KAFKA_CONSUMER, options.stream,
                                    {{"enable.partition.eof", "true"},
+                                    {"isolation.level", options.isolation},
                                     {"fetch.error.backoff.ms", "20"},
                                     // How soon the end of a partition is news.
                                     {"fetch.wait.max.ms", options.exit_at_end ? "50" : "500"},
@@ -365,6 +340,10 @@ void define_consume(Command& command) {
   command.option("-n,--count", options.count, "Exit after this many records")
       .range<int64_t>(0, INT64_MAX);
   command.option("-e,--exit-at-end", options.exit_at_end, "Exit at the current end of the topic");
+  command
+      .option("--isolation", options.isolation,
+              "read_committed (default) skips aborted records and waits for open transactions")
+      .one_of({"read_committed", "read_uncommitted"});
   command.option("-f,--layout", options.layout,
                  "Output format: %t topic %p partition %o offset %k key %v value %h headers %T "
                  "timestamp in ms %d date %K key size %V value size \\n \\t");

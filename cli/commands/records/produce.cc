@@ -9,6 +9,7 @@
 #include <string>
 
 #include "cli/commands/records/input_layout.h"
+#include "cli/commands/records/producer_transaction.h"
 #include "cli/commands/records/streams.h"
 #include "cli/commands/table.h"
 #include "cli/framework/interrupts.h"
@@ -137,17 +138,57 @@ class Pace {
 };
 
 std::string summary(const Tally& tally, double seconds, const Output& output,
-                    const std::string& topic) {
+                    const std::string& topic,
+                    const std::optional<ProducerTransaction>& transaction) {
+  const std::string outcome = transaction.has_value() ? transaction->outcome() : "";
   if (output.data()) {
     return absl::StrCat("{\"topic\":\"", topic, "\",\"sent\":", tally.sent,
                         ",\"acked\":", tally.acked, ",\"failed\":", tally.failed,
-                        ",\"bytes\":", tally.bytes, ",\"seconds\":", seconds, "}");
+                        ",\"bytes\":", tally.bytes, ",\"seconds\":", seconds,
+                        outcome.empty() ? "" : ",\"transaction\":\"" + outcome + "\"", "}");
   }
   std::string out = absl::StrCat(
       "acknowledged ", tally.acked, " of ", tally.sent, " records (", size_text(tally.bytes),
       ") in ", text_of(std::chrono::milliseconds(static_cast<int64_t>(seconds * 1000))));
   if (tally.failed > 0) absl::StrAppend(&out, ", ", tally.failed, " failed");
+  if (!outcome.empty()) absl::StrAppend(&out, "; transaction ", outcome);
   return out;
+}
+
+// Why the input was not read to its end. `misfit` is the line that does not fit the layout, or 0.
+std::optional<Problem> input_problem(const std::istream& in, const LineReader& reader,
+                                     const ProduceOptions& options, uint64_t lines, uint64_t misfit,
+                                     const std::string& tried) {
+  if (misfit > 0) {
+    return Problem{ExitCode::kFailed, tried,
+                   absl::StrCat("line ", misfit, " does not fit -f ", options.layout),
+                   "what parts the fields is not there, or a number is none",
+                   absl::StrCat("the lines from ", misfit, " on once more, mended")};
+  }
+  if (in.bad()) {
+    return Problem{ExitCode::kFailed, tried,
+                   absl::StrCat("stdin could not be read behind line ", lines),
+                   "it is a directory, or what it lies on fails",
+                   "the lines behind that once more, from a file that can be read"};
+  }
+  if (reader.status().ok()) return std::nullopt;
+  return Problem{ExitCode::kFailed, tried, std::string(reader.status().message()),
+                 "the file is cut off, or it is binary data",
+                 "save it as UTF-8, or send its exact bytes with -f %v"};
+}
+
+// Commits only if the whole input was read and acknowledged.
+std::optional<Problem> end_transaction(ProducerTransaction& transaction,
+                                       std::optional<Problem> problem, const std::string& tried) {
+  if (!problem.has_value() && !interrupted()) return transaction.commit();
+  transaction.abort();
+  if (!problem.has_value()) {
+    problem = {ExitCode::kFailed, tried, "interrupted before the end of the input",
+               "a transaction commits at the end of its input (Ctrl-D)", ""};
+  }
+  if (problem->error_code == 0)
+    problem->next = "no record was committed; send the whole input again";
+  return problem;
 }
 
 }  // namespace
@@ -156,9 +197,11 @@ int produce(std::istream& in, const Output& output, const ProduceOptions& option
             std::chrono::milliseconds timeout) {
   watch_interrupts();
   const std::string tried = absl::StrCat("produce to ", options.stream.topic);
-  client::Properties properties = {{"acks", options.acks},
-                                   {"linger.ms", "5"},
-                                   {"delivery.timeout.ms", std::to_string(timeout.count())}};
+  client::Properties properties = {{"delivery.timeout.ms", std::to_string(timeout.count())}};
+  if (options.transactional_id.has_value()) {
+    properties = ProducerTransaction::properties(*options.transactional_id, timeout);
+  }
+  properties.insert(properties.end(), {{"acks", options.acks}, {"linger.ms", "5"}});
   if (options.acks == "all" || options.acks == "-1") {
     properties.emplace_back("enable.idempotence", "true");
   }
@@ -171,6 +214,11 @@ int produce(std::istream& in, const Output& output, const ProduceOptions& option
   const auto partitions =
       partitions_of(handle, options.stream, std::min(timeout, kFirstAnswer), tried, interrupted);
   if (!partitions.ok()) return output.fail(partitions.problem());
+  std::optional<ProducerTransaction> transaction;
+  if (options.transactional_id.has_value()) {
+    transaction.emplace(handle, options.stream, *options.transactional_id, timeout);
+    if (const auto problem = transaction->begin()) return output.fail(*problem);
+  }
 
   const auto start = SteadyClock::now();
   auto next_word = start + kProgressEvery;
@@ -189,6 +237,7 @@ int produce(std::istream& in, const Output& output, const ProduceOptions& option
         misfit = lines;
         break;
       }
+      if (transaction.has_value() && tally.failed > 0) break;
       if (tally.sent % 256 == 0 && SteadyClock::now() >= next_word) {
         next_word += kProgressEvery;
         output.note(absl::StrCat(tally.acked, " of ", tally.sent, " records acknowledged"));
@@ -200,34 +249,23 @@ int produce(std::istream& in, const Output& output, const ProduceOptions& option
       output.note(absl::StrCat(tally.acked, " of ", tally.sent, " records acknowledged"));
     }
   }
+  std::optional<Problem> problem = input_problem(in, reader, options, lines, misfit, tried);
+  if (!problem.has_value() && tally.acked != tally.sent) {
+    problem = kafka_problem(cause_of(handle, tally.first_error), tried, options.stream);
+  }
+  if (transaction.has_value()) {
+    problem = end_transaction(*transaction, std::move(problem), tried);
+  } else if (problem.has_value() && tally.acked > 0) {
+    problem->exit = ExitCode::kPartial;
+  }
   const double seconds = std::chrono::duration<double>(SteadyClock::now() - start).count();
+  const std::string text = summary(tally, seconds, output, options.stream.topic, transaction);
   if (output.data()) {
-    output.print_data(summary(tally, seconds, output, options.stream.topic));
+    output.print_data(text);
   } else {
-    output.note(summary(tally, seconds, output, options.stream.topic));
+    output.note(text);
   }
-  if (misfit > 0) {
-    return output.fail({tally.acked > 0 ? ExitCode::kPartial : ExitCode::kFailed, tried,
-                        absl::StrCat("line ", misfit, " does not fit -f ", options.layout),
-                        "what parts the fields is not there, or a number is none",
-                        absl::StrCat("the lines from ", misfit, " on once more, mended")});
-  }
-  if (in.bad()) {
-    return output.fail({tally.acked > 0 ? ExitCode::kPartial : ExitCode::kFailed, tried,
-                        absl::StrCat("stdin could not be read behind line ", lines),
-                        "it is a directory, or what it lies on fails",
-                        "the lines behind that once more, from a file that can be read"});
-  }
-  if (!reader.status().ok()) {
-    return output.fail({tally.acked > 0 ? ExitCode::kPartial : ExitCode::kFailed, tried,
-                        std::string(reader.status().message()),
-                        "the file is cut off, or it is binary data",
-                        "save it as UTF-8, or send its exact bytes with -f %v"});
-  }
-  if (tally.acked == tally.sent) return 0;
-  Problem problem = kafka_problem(tally.first_error, tried, options.stream);
-  if (tally.acked > 0) problem.exit = ExitCode::kPartial;
-  return output.fail(problem);
+  return problem.has_value() ? output.fail(*problem) : 0;
 }
 
 void define_produce(Command& command) {
@@ -247,7 +285,16 @@ void define_produce(Command& command) {
   command.option("--acks", options.acks, "Required acknowledgements (default: all)")
       .one_of({"all", "-1", "1", "0"});
   command.option("--rate", options.rate, "Maximum records per second").range(0.001, 1e9);
+  command.option("--txn", options.transactional_id,
+                 "Transactional ID: commit all records or none, within --timeout");
   command.validate([&](const Input&) -> std::optional<Problem> {
+    if (options.transactional_id == "") {
+      return usage_problem("--txn is empty", "a transaction needs an id", "--txn loader");
+    }
+    if (options.transactional_id.has_value() && (options.acks == "0" || options.acks == "1")) {
+      return usage_problem(absl::StrCat("--txn together with --acks ", options.acks),
+                           "transactions need acks=all", "the same without --acks");
+    }
     if (!separator.empty()) options.key_separator = unescaped(separator);
     if (const std::string mistake = check_input_layout(options.layout); !mistake.empty()) {
       return usage_problem(absl::StrCat("-f ", options.layout, ": ", mistake),

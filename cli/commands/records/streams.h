@@ -16,7 +16,8 @@ struct ProduceOptions {
   std::vector<std::pair<std::string, std::string>> headers;
   std::string codec;
   std::string acks = "all";
-  std::optional<double> rate;  // records a second, at most
+  std::optional<double> rate;                   // records a second, at most
+  std::optional<std::string> transactional_id;  // all records are one transaction
 };
 
 struct ConsumeOptions {
@@ -24,6 +25,7 @@ struct ConsumeOptions {
   Position from;
   int64_t count = -1;  // -1: no limit
   bool exit_at_end = false;
+  std::string isolation = "read_committed";
   std::string layout = "%v\\n";
 };
 
@@ -32,6 +34,8 @@ int produce(std::istream& in, const Output& output, const ProduceOptions& option
             std::chrono::milliseconds timeout);
 // Prints records until the count is reached, the end (--exit-at-end) or an interrupt.
 int consume(const Output& output, const ConsumeOptions& options, std::chrono::milliseconds timeout);
+void print_record(const Output& output, const ConsumeOptions& options,
+                  const rd_kafka_message_t& message);
 
 // Declares the topic and --partition, and copies the connection settings and -X into `stream`.
 void stream_options(Command& command, client::StreamOptions& stream);

@@ -20,6 +20,7 @@
 #include "cli/framework/client_names.h"
 #include "cli/framework/command_line.h"
 #include "cli/output/output.h"
+#include "client/testing/fake_transactions.h"
 
 namespace barnabas::cli {
 
@@ -35,7 +36,10 @@ class FakeBrokers final : public ClusterPort {
     int64_t end = 0;
     std::map<int64_t, int64_t> times;  // of records, by offset
     int code = 0;
+    client::HiddenOffsets hidden = {};
   };
+
+  client::TransactionPort& transactions() override { return coordinators; }
 
   Result<std::map<std::string, std::vector<int32_t>>> partitions(
       const std::set<std::string>& topics) override {
@@ -138,9 +142,10 @@ class FakeBrokers final : public ClusterPort {
       std::map<TopicPartition, std::set<int64_t>> at) override {
     client::RecordTimes out;
     for (const auto& [one, offsets] : at) {
+      out[one].hidden = logs[one].hidden;
       for (const int64_t offset : offsets) {
         const auto record = logs[one].times.lower_bound(offset);
-        if (record != logs[one].times.end()) out[one][offset] = record->second;
+        if (record != logs[one].times.end()) out[one].times[offset] = record->second;
       }
     }
     return out;
@@ -171,6 +176,7 @@ class FakeBrokers final : public ClusterPort {
   std::map<std::string, GroupView> groups;
   std::map<std::string, std::map<TopicPartition, CommittedOffset>> offsets_of;
   std::map<TopicPartition, Log> logs;
+  client::FakeTransactions coordinators;
   LogDirs disks;
   std::function<client::ReplicaRecords(int32_t node, int64_t offset)> replica;
   std::vector<ConfigValue> node_values;

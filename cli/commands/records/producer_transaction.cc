@@ -1,0 +1,87 @@
+#include "cli/commands/records/producer_transaction.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "client/wire_cluster.h"
+#include "common/escape.h"
+
+namespace barnabas::cli {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr milliseconds kMinTransactionTimeout{1000};  // librdkafka's limit
+constexpr milliseconds kAbortTimeout{10'000};
+
+}  // namespace
+
+rd_kafka_resp_err_t cause_of(rd_kafka_t* producer, rd_kafka_resp_err_t error) {
+  const rd_kafka_resp_err_t fatal = rd_kafka_fatal_error(producer, nullptr, 0);
+  if (error < 0 && fatal != RD_KAFKA_RESP_ERR_NO_ERROR) error = fatal;
+  return error == RD_KAFKA_RESP_ERR__FENCED ? RD_KAFKA_RESP_ERR_PRODUCER_FENCED : error;
+}
+
+client::Properties ProducerTransaction::properties(const std::string& id, milliseconds timeout) {
+  return {{"transactional.id", id},
+          {"transaction.timeout.ms",
+           std::to_string(std::max(timeout, kMinTransactionTimeout).count())}};
+}
+
+int ProducerTransaction::timeout_ms() const {
+  return static_cast<int>(std::min<int64_t>(timeout_.count(), INT32_MAX));
+}
+
+std::optional<Problem> ProducerTransaction::begin() {
+  // librdkafka retries a refused FindCoordinator until its timeout, and drops the broker's message.
+  client::WireCluster cluster(stream_.connection, {.timeout = timeout_});
+  std::optional<Problem> refused;
+  const std::string tried = absl::StrCat("begin the transaction of ", id_);
+  auto unreachable = cluster.pool().ask_coordinators(
+      {id_}, tried, [](auto&, const auto&, const auto&) { return std::set<std::string>(); },
+      [&](const std::string&, int code, const std::string& message) {
+        refused = problem_of(code, message, tried, id_);
+      },
+      client::CoordinatorType::kTransaction);
+  if (refused.has_value()) return refused;
+  if (unreachable.has_value()) return unreachable;
+  rd_kafka_error_t* error = rd_kafka_init_transactions(handle_, timeout_ms());
+  if (error == nullptr) error = rd_kafka_begin_transaction(handle_);
+  if (error == nullptr) return std::nullopt;
+  return problem_from(error, "begin");
+}
+
+std::optional<Problem> ProducerTransaction::commit() {
+  rd_kafka_error_t* error = rd_kafka_commit_transaction(handle_, timeout_ms());
+  if (error == nullptr) {
+    outcome_ = "committed";
+    return std::nullopt;
+  }
+  const bool requires_abort = rd_kafka_error_txn_requires_abort(error) != 0;
+  Problem problem = problem_from(error, "commit");
+  if (requires_abort) {
+    abort();
+  } else {
+    // Even a fenced producer may have committed, with an attempt whose response was lost.
+    outcome_ = "unknown";
+    problem.next = absl::StrCat("barnabas txn describe ", shell_quote(id_));
+  }
+  return problem;
+}
+
+void ProducerTransaction::abort() {
+  // If this fails, the coordinator aborts the transaction at its timeout.
+  const int limit = std::min(timeout_ms(), static_cast<int>(kAbortTimeout.count()));
+  if (rd_kafka_error_t* error = rd_kafka_abort_transaction(handle_, limit)) {
+    rd_kafka_error_destroy(error);
+  }
+}
+
+Problem ProducerTransaction::problem_from(rd_kafka_error_t* error, const char* step) const {
+  const rd_kafka_resp_err_t code = cause_of(handle_, rd_kafka_error_code(error));
+  rd_kafka_error_destroy(error);
+  return kafka_problem(code, absl::StrCat(step, " the transaction of ", id_), stream_);
+}
+
+}  // namespace barnabas::cli

@@ -1,0 +1,170 @@
+// barnabas txn list and barnabas txn describe.
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include "cli/commands/group/group_facts.h"
+#include "cli/commands/table.h"
+#include "cli/commands/txn/txn_text.h"
+#include "cli/output/duration.h"
+#include "cli/output/tally.h"
+#include "common/escape.h"
+
+namespace barnabas::cli {
+namespace {
+
+using client::TransactionView;
+
+struct TxnListOptions {
+  bool open = false;
+  int64_t older_than_ms = kUnknown;
+};
+
+JsonObject summary_json(const TransactionView& view, int64_t now_ms) {
+  JsonObject object;
+  object.add("transactional_id", view.id).add("state", view.state);
+  object.add("producer_id", view.producer_id).add("coordinator", view.coordinator);
+  add_seconds(object, "open_seconds", open_ms(view, now_ms));
+  return object;
+}
+
+// A listing has no start time, so this also describes the ids that have an open transaction.
+Result<std::vector<TransactionView>> listed_views(client::TransactionPort& port, bool only_open) {
+  client::TransactionFilter filter;
+  if (only_open) filter.states = {"Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence"};
+  const auto listed = port.list(filter);
+  if (!listed.ok()) return listed.problem();
+  std::vector<TransactionView> views;
+  std::set<std::string> open;
+  for (const client::TransactionListing& listing : listed.value()) {
+    views.push_back({.id = listing.id,
+                     .state = listing.state,
+                     .coordinator = listing.coordinator,
+                     .producer_id = listing.producer_id});
+    if (views.back().is_open()) open.insert(listing.id);
+  }
+  const auto described = port.describe(open);
+  if (!described.ok()) return described.problem();
+  for (TransactionView& view : views) {
+    const auto found = described.value().find(view.id);
+    if (found != described.value().end() && found->second.code == 0) view = found->second;
+  }
+  return views;
+}
+
+int list_transactions(const Context& context, const TxnListOptions& options) {
+  const Output& output = context.output;
+  auto listed = listed_views(context.brokers.transactions(), options.open);
+  if (!listed.ok()) return output.fail(listed.problem());
+  std::vector<TransactionView>& views = listed.value();
+  std::erase_if(views, [&](const TransactionView& view) {
+    return (options.open && !view.is_open()) ||
+           open_ms(view, context.now_ms) < options.older_than_ms;
+  });
+  if (output.data()) {
+    std::vector<std::string> rows;
+    for (const auto& view : views) rows.push_back(summary_json(view, context.now_ms).text());
+    output.print_data(JsonObject().add_json("transactions", json_list(rows)).text(),
+                      "transactions");
+  } else if (output.quiet) {
+    for (const TransactionView& view : views) output.out << escape_text(view.id) << '\n';
+  } else if (views.empty()) {
+    output.note(options.open ? "no open transaction matches" : "there are no transactional ids");
+  } else {
+    Table table({{"transactional id"},
+                 {"state"},
+                 {"producer", Align::kRight},
+                 {"coordinator", Align::kRight},
+                 {"open for", Align::kRight}});
+    for (const TransactionView& view : views) {
+      table.add({view.id, view.state, absl::StrCat(view.producer_id),
+                 absl::StrCat(view.coordinator), age_text(open_ms(view, context.now_ms))});
+    }
+    output.print(table);
+  }
+  return 0;
+}
+
+std::string description_json(const TransactionView& view, int64_t now_ms) {
+  std::vector<std::string> partitions;
+  for (const auto& [topic, partition] : view.partitions) {
+    partitions.push_back(JsonObject().add("topic", topic).add("partition", partition).text());
+  }
+  JsonObject object = summary_json(view, now_ms);
+  object.add("producer_epoch", view.producer_epoch).add("timeout_ms", view.timeout_ms);
+  add_number(object, "start_ms", view.is_open() ? view.start_ms : kUnknown);
+  return object.add_json("partitions", json_list(partitions)).text();
+}
+
+void print_description(const Output& output, const TransactionView& view, int64_t now_ms) {
+  output.out << "transactional id " << escape_text(view.id) << "   " << escape_text(view.state);
+  if (view.is_open()) output.out << "   open for " << age_text(open_ms(view, now_ms));
+  output.out << "   timeout " << age_text(view.timeout_ms) << "   producer " << view.producer_id
+             << ", epoch " << view.producer_epoch << "   coordinator " << view.coordinator << '\n';
+  if (view.partitions.empty()) return;
+  std::map<std::string, std::vector<int32_t>> by_topic;
+  for (const auto& [topic, partition] : view.partitions) by_topic[topic].push_back(partition);
+  Table table({{"topic"}, {"partitions"}});
+  for (const auto& [topic, partitions] : by_topic) {
+    table.add({topic, absl::StrJoin(partitions, ",")});
+  }
+  output.print(table);
+}
+
+int describe_transactions(const Context& context, const std::vector<std::string>& ids) {
+  const Output& output = context.output;
+  const auto described = context.brokers.transactions().describe({ids.begin(), ids.end()});
+  if (!described.ok()) return output.fail(described.problem());
+  Tally tally(output);
+  std::vector<std::string> rows;
+  for (const auto& [id, view] : described.value()) {
+    if (view.code != 0) {
+      tally.failed(
+          problem_of(view.code, view.message, absl::StrCat("describe transactional id ", id), id));
+      continue;
+    }
+    tally.done();
+    if (output.data()) {
+      rows.push_back(description_json(view, context.now_ms));
+    } else {
+      print_description(output, view, context.now_ms);
+    }
+  }
+  if (output.data()) {
+    output.print_data(JsonObject().add_json("transactions", json_list(rows)).text(),
+                      "transactions");
+  }
+  return tally.exit();
+}
+
+}  // namespace
+
+void define_txn_list(Command& command) {
+  auto& options = command.store<TxnListOptions>();
+  auto& older_than = command.store<std::optional<std::string>>();
+  command.watchable = true;
+  command.option("--open", options.open, "Only ids that have an open transaction");
+  command.option("--older-than", older_than,
+                 "Only transactions that have been open for this long, such as 30s or 5m");
+  command.validate([&](const Input&) -> std::optional<Problem> {
+    if (!older_than.has_value()) return std::nullopt;
+    const auto duration = parse_duration(*older_than);
+    if (!duration.has_value()) {
+      return usage_problem(absl::StrCat("--older-than ", *older_than, " is not a duration"),
+                           "a duration is a number followed by ms, s, m, h or d",
+                           "--older-than 30s");
+    }
+    options = {.open = true, .older_than_ms = duration->count()};
+    return std::nullopt;
+  });
+  command.run = [&](const Context& context) { return list_transactions(context, options); };
+}
+
+void define_txn_describe(Command& command) {
+  auto& ids = command.store<std::vector<std::string>>();
+  command.watchable = true;
+  command.option("ids", ids, "Transactional IDs").required();
+  command.run = [&](const Context& context) { return describe_transactions(context, ids); };
+}
+
+}  // namespace barnabas::cli
