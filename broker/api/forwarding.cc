@@ -25,6 +25,7 @@ int64_t index_of(const proto::AdminAnswer& answer) {
   if (answer.has_create_partitions()) return answer.create_partitions().index();
   if (answer.has_create_acls()) return answer.create_acls().index();
   if (answer.has_delete_acls()) return answer.delete_acls().index();
+  if (answer.has_alter_users()) return answer.alter_users().index();
   if (answer.has_elect_leaders()) return answer.elect_leaders().index();
   if (answer.has_unregister_broker()) return answer.unregister_broker().index();
   return 0;

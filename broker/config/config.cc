@@ -15,6 +15,7 @@
 #include "broker/config/config_keys.h"
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"
+#include "common/sasl/server_config.h"
 #include "metadata/config_keys.h"
 #include "metadata/file_reader.h"
 
@@ -64,6 +65,7 @@ void check_keys(const Properties& properties, ConfigReader& reader, BrokerConfig
   std::vector<std::string> not_needed;
   for (const auto& [key, entry] : properties.entries()) {
     out.file.emplace(key, reader.text(key, ""));
+    if (sasl::is_server_key(key)) continue;
     switch (kind_of(key)) {
       case KeyKind::kEffective:
       case KeyKind::kTopicDefault:
@@ -242,6 +244,14 @@ void read_metrics_address(ConfigReader& reader, BrokerConfig& out) {
   out.remarks.push_back(absl::StrCat("metrics and health at ", text,
                                      " are open to everybody who reaches them "
                                      "(allow.insecure.listener=true)"));
+}
+
+void read_sasl(ConfigReader& reader, BrokerConfig& out) {
+  std::vector<std::string> names;
+  for (const ListenerConfig& listener : out.listeners) {
+    if (uses_sasl(listener.protocol)) names.push_back(listener.name);
+  }
+  out.sasl = sasl::read_server_settings(reader, names, out.metrics_tls.has_value());
 }
 
 void read_advertised_map(ConfigReader& reader, BrokerConfig& out) {
@@ -510,6 +520,7 @@ BrokerConfig check_config(const Properties& properties, int cores,
   read_controllers(reader, out);
   read_limits(reader, cores, out);
   read_groups(reader, out);
+  read_sasl(reader, out);
   out.authorizer = read_authorizer_config(reader);
   out.audit = read_audit_config(reader);
   warn_if_replication_is_denied(reader, out);

@@ -8,6 +8,7 @@
 #include "broker/api/access/permissions.h"
 #include "broker/api/addresses.h"
 #include "broker/api/table.h"
+#include "broker/network/sasl_gate.h"
 #include "common/log_limit.h"
 
 namespace barnabas::network {
@@ -36,6 +37,7 @@ Connection::Connection(LinkPtr link, Executor& loop, std::string listener, api::
   facts->peer = link_->peer();
   facts->loop = &loop;
   facts->opened = loop.now();
+  sasl_ = SaslGate::make(services_.authenticator, *facts, *link_, *this, [this] { set_mute(); });
   facts_ = std::move(facts);
   services_.metrics.connections.add(1);
 }
@@ -65,6 +67,10 @@ void Connection::notice(const api::Request& request) {
 
 void Connection::frame(Buffer bytes) {
   if (closing_) return;
+  if (sasl_ != nullptr && sasl_->expects_raw_frame()) {
+    sasl_->raw_frame(bytes.view());
+    return set_mute();
+  }
   ByteReader in(bytes.view());
   api::Request request;
   request.api_key = in.read_int16();
@@ -101,9 +107,10 @@ void Connection::frame(Buffer bytes) {
   entry.received = request.received;
   request_bytes_ += entry.request_bytes;
   services_.metrics.received(request.api_key, request.frame.size() + 4);
-  if (!has_worked_) notice(request);
 
   api::Responder responder(weak_from_this(), slot, request);
+  if (sasl_ != nullptr && !sasl_->admit(request, responder)) return set_mute();
+  if (!has_worked_) notice(request);
   if (served && services_.authorizer != nullptr) {
     api::authorize_and_handle(*api, services_, std::move(request), std::move(responder));
   } else if (served) {
@@ -173,7 +180,8 @@ void Connection::drained() {
 void Connection::set_mute() {
   if (closing_) return;
   const size_t share = muted_ ? 2 : 1;
-  const bool mute = output_full_ || slots_.size() >= limits_.in_flight_requests / share ||
+  const bool mute = output_full_ || (sasl_ != nullptr && sasl_->is_waiting()) ||
+                    slots_.size() >= limits_.in_flight_requests / share ||
                     held_back_bytes_ >= limits_.held_back_bytes / share ||
                     request_bytes_ >= limits_.request_bytes / share;
   if (mute == muted_) return;

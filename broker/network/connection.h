@@ -27,6 +27,8 @@
 
 namespace barnabas::network {
 
+class SaslGate;
+
 struct ConnectionLimits {
   // Requests taken from one connection and not answered yet.
   size_t in_flight_requests = 64;
@@ -85,6 +87,7 @@ class Connection final : public LinkSink,
   const ConnectionLimits limits_;
   Gone gone_;
   std::shared_ptr<const api::ConnectionFacts> facts_;
+  std::shared_ptr<SaslGate> sasl_;  // nullptr: the listener does not use SASL
   std::deque<Slot> slots_;
   uint64_t first_slot_ = 0;  // number of slots_.front()
   size_t held_back_bytes_ = 0;

@@ -11,6 +11,7 @@
 #include "broker/scrub/broker_peers.h"
 #include "broker/server/recovery.h"
 #include "common/acl/authorizer.h"
+#include "common/sasl/authenticator.h"
 #include "common/status.h"
 #include "common/version.h"
 #include "kafka/errors.h"
@@ -73,6 +74,11 @@ Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
       reachable_host_(std::move(reachable_host)),
       random_(seams_.random.fork("broker")) {
   CHECK_EQ(config_.authorizer.enabled, seams_.authorizer != nullptr);
+  for (const ListenerConfig& listener : config_.listeners) {
+    CHECK_EQ(uses_sasl(listener.protocol),
+             seams_.authenticator != nullptr &&
+                 seams_.authenticator->settings().listeners.contains(listener.name));
+  }
   options_.self = config_.node;
   options_.auto_create_topics = config_.auto_create_topics;
   options_.delete_topics = config_.delete_topics;
@@ -297,6 +303,7 @@ void Broker::make_parts() {
                     *fetch_sessions_, *producer_ids_, *auto_creation_, *disk_state_, metrics_,
                     lost_leaders_, *groups_, readers_.get()});
   services_->authorizer = seams_.authorizer;
+  services_->authenticator = seams_.authenticator;
   services_->audit = seams_.audit;
   server_ = std::make_unique<network::Server>(seams_.transport, seams_.io_loops, *services_,
                                               network::ConnectionLimits{});
@@ -341,6 +348,11 @@ void Broker::controllers_told(const std::vector<Endpoint>& controllers) {
 
 void Broker::image_changed(const metadata::Image& image, const metadata::Delta& delta, bool own) {
   if (phase_ == Phase::kEnded) return;
+  if (own && seams_.authenticator != nullptr) {
+    delta.whole || !image_reached_
+        ? seams_.authenticator->replace_users(image.users(), options_.cluster_id)
+        : seams_.authenticator->update_users(image.users(), delta.users);
+  }
   image_reached_ = own;
   // An image from before this registration may lack ACLs.
   if (own && seams_.authorizer != nullptr) seams_.authorizer->publish(image.acls());

@@ -68,6 +68,9 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
   }
   absl::Status status =
       storage::check_formats(disk_, config.directory, metadata::kNewestMetadataVersion);
+  if (status.ok() && (!config.sasl.listeners.empty() || config.metrics_tls.has_value())) {
+    status = logins_.start(config.sasl, *audit_);
+  }
   if (status.ok()) status = open_port(config);
   if (!status.ok()) {
     metadata_.loop().post([this, status] { events_.ended(status); });
@@ -81,6 +84,7 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
 }
 
 BrokerProcess::~BrokerProcess() {
+  logins_.stop();
   port_.reset();
   for (auto& thread : io_) thread->stop();
   for (auto& thread : readers_) thread->stop();
@@ -108,9 +112,10 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
   observation_ =
       std::make_shared<BrokerObservation>(config.node, std::move(loops), &transport_.tcp());
   if (!config.metrics_address.has_value()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(
-      port_, http::OperationsPort::start(*config.metrics_address, observation_,
-                                         {.authorizer = authorizer_.get(), .audit = audit_.get()}));
+  ASSIGN_OR_RETURN(port_, http::OperationsPort::start(*config.metrics_address, observation_,
+                                                      {.authorizer = authorizer_.get(),
+                                                       .audit = audit_.get(),
+                                                       .authenticator = logins_.authenticator()}));
   LOG(INFO) << "metrics and health at http://" << port_->endpoint();
   http::write_address(config.directory, port_->endpoint());
   return absl::OkStatus();
@@ -138,6 +143,7 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
                     &upkeep_.loop(),
                     read_loops};
   seams.authorizer = authorizer_.get();
+  seams.authenticator = logins_.authenticator();
   seams.audit = audit_.get();
   auto started = Broker::start(std::move(config), std::move(seams), std::move(events), host);
   if (!started.ok()) return events_.ended(started.status());

@@ -24,6 +24,7 @@
 #include "common/http/operations_port.h"
 #include "common/net/event_loop.h"
 #include "common/random.h"
+#include "common/sasl/authenticator_threads.h"
 #include "storage/disk/posix_disk.h"
 #include "storage/disk/write_ring.h"
 
@@ -68,6 +69,7 @@ class BrokerProcess {
   Events events_;
   const std::unique_ptr<AuditLog> audit_;
   const std::unique_ptr<acl::Authorizer> authorizer_;  // null without authorizer.class.name
+  sasl::AuthenticatorThreads logins_;
   const std::unique_ptr<Random> random_;
   RealTransport transport_;
   LoopThread disk_loop_;

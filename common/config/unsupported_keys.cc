@@ -38,8 +38,6 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"client.quota.callback.class", kNoQuotas},
     {"config.providers*", kNoProviders},
     {"confluent.*", "NOT ENFORCED: Barnabas has none of Confluent Platform's features"},
-    {"connection.failed.authentication.delay.ms", "has no effect: there is no authentication"},
-    {"connections.max.reauth.ms", "has no effect: there is no authentication"},
     {"control.plane.listener.name", "has no effect: brokers connect to the controllers"},
     {"controlled.shutdown.max.retries", kNotTunable},
     {"controlled.shutdown.retry.backoff.ms", kNotTunable},

@@ -124,6 +124,7 @@ void Connection::send(const Response& response) {
                          "\r\nContent-Type: ", response.content_type,
                          "\r\nContent-Length: ", response.body.size(),
                          "\r\nConnection: ", keep_alive_ ? "keep-alive" : "close",
+                         response.status == 401 ? "\r\nWWW-Authenticate: Basic realm=barnabas" : "",
                          response.status == 405 ? "\r\nAllow: GET, HEAD" : "", "\r\n\r\n");
   if (!head_) output_ += response.body;
   written_ = 0;

@@ -11,6 +11,7 @@
 #include "common/acl/authorizer.h"
 #include "common/http/server.h"
 #include "common/process/process_metrics.h"
+#include "common/sasl/authenticator.h"
 #include "common/status.h"
 
 namespace barnabas::http {
@@ -88,6 +89,10 @@ class ServedPort final : public OperationsPort {
   void handle(const Request& request, Respond respond) {
     const std::string& path = request.path;
     if (path == "/metrics" || path == "/metrics/full") {
+      if (options_.authenticator != nullptr &&
+          sasl::Authenticator::has_credentials(request.caller)) {
+        return log_in(request, std::move(respond));
+      }
       if (auto refusal = refuse_metrics(request)) return respond(*std::move(refusal));
       MetricsQuery query;
       query.full = path == "/metrics/full";
@@ -108,6 +113,24 @@ class ServedPort final : public OperationsPort {
                           " here; there "
                           "is\n",
                           kPage)});
+  }
+
+  // Handles the request again, as the principal in its `authorization` header.
+  void log_in(const Request& request, Respond respond) {
+    options_.authenticator->identify(
+        request.caller, request.path,
+        [this, loop = server_->loop(), request = request,
+         respond = std::move(respond)](absl::StatusOr<Principal> principal) mutable {
+          if (!principal.ok()) {
+            return respond({.status = absl::IsUnavailable(principal.status()) ? 503 : 401,
+                            .body = absl::StrCat(principal.status().message(), "\n")});
+          }
+          request.caller.principal = *std::move(principal);
+          request.caller.authorization.clear();
+          loop->post([this, request = std::move(request), respond = std::move(respond)]() mutable {
+            handle(request, std::move(respond));
+          });
+        });
   }
 
   std::optional<Response> refuse_metrics(const Request& request) const {
@@ -139,6 +162,7 @@ class ServedPort final : public OperationsPort {
           }
           observed_->collect(query, out);
           acl::Authorizer::collect(options_.authorizer, out);
+          sasl::Authenticator::collect(options_.authenticator, out);
           options_.audit->collect(out);
           collect_process(out);
           respond({200, "text/plain; version=0.0.4; charset=utf-8", out.text()});

@@ -30,6 +30,10 @@ namespace barnabas::acl {
 class Authorizer;
 }
 
+namespace barnabas::sasl {
+class Authenticator;
+}
+
 namespace barnabas::http {
 
 struct MetricsQuery {
@@ -64,6 +68,8 @@ struct OperationsOptions {
   // With one, the metrics need Describe on the cluster. The health routes are always open.
   acl::Authorizer* authorizer = nullptr;
   AuditLog* audit = &no_audit_log();
+  // Checks `authorization` headers. Its threads must stop before the port is destroyed.
+  sasl::Authenticator* authenticator = nullptr;
 };
 
 // Leaves the address in `directory`/metrics.address, for tools on this machine: with port 0 nobody

@@ -41,7 +41,6 @@ struct ServerSettings {
   ListenerSettings header;
   // Limits on connections that have not logged in yet.
   size_t max_request_bytes = 20 * 1024;
-  size_t max_pending_connections = 4096;
   Duration login_timeout = std::chrono::seconds(10);
   Duration failure_delay = std::chrono::milliseconds(100);
   friend bool operator==(const ServerSettings&, const ServerSettings&) = default;

@@ -108,6 +108,8 @@ inline constexpr Operation kOperations[] = {
     {.kind = proto::AdminRequest::kMayRestart, .query = handle_may_restart},
     {.kind = proto::AdminRequest::kListEvents, .query = handle_list_events},
     {.kind = proto::AdminRequest::kBackupMetadata, .query = handle_backup_metadata},
+    {.kind = proto::AdminRequest::kAlterUsers, .change = handle_alter_users},
+    {.kind = proto::AdminRequest::kDescribeUsers, .query = handle_describe_users},
     {.kind = proto::AdminRequest::kDescribeUpgrade, .query = handle_describe_upgrade},
     {.kind = proto::AdminRequest::kDescribeTopics, .query = handle_describe_topics},
     {.kind = proto::AdminRequest::kDescribeCluster, .query = handle_describe_cluster},

@@ -25,6 +25,7 @@ enum class ErrorCode : int32_t {
   kNotController = 41,
   kInvalidRequest = 42,
   kPolicyViolation = 44,
+  kSaslAuthenticationFailed = 58,
   kReassignmentInProgress = 60,
   kFencedLeaderEpoch = 74,
   kStaleBrokerEpoch = 77,

@@ -1,5 +1,6 @@
 #include "controller/server/config.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
@@ -10,6 +11,7 @@
 
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"
+#include "common/sasl/server_config.h"
 #include "metadata/config_keys.h"
 #include "metadata/file_reader.h"
 
@@ -37,7 +39,8 @@ bool is_own(std::string_view key) {
   for (const OtherUnit& unit : kOtherUnits) {
     if (unit.key == key) return true;
   }
-  return is_access_key(key) || metadata::find_controller_key(key) != nullptr ||
+  return is_access_key(key) || sasl::is_server_key(key) ||
+         metadata::find_controller_key(key) != nullptr ||
          std::find(std::begin(kSharedKeys), std::end(kSharedKeys), key) != std::end(kSharedKeys);
 }
 
@@ -184,6 +187,23 @@ void read_metrics_address(ConfigReader& reader, ControllerConfig& config) {
                                         "(allow.insecure.listener=true)"));
 }
 
+// With SASL_SSL, the listener refuses calls that have neither a certificate nor a valid header.
+void read_sasl(ConfigReader& reader, ControllerConfig& config) {
+  std::vector<std::string> names = reader.list("controller.listener.names");
+  const std::string listener = reader.text("listeners", "");
+  if (const size_t end = listener.find("://"); end != std::string::npos) {
+    names = {listener.substr(0, end)};
+  }
+  names.resize(1, "CONTROLLER");
+  bool requires_login = absl::EqualsIgnoreCase(names[0], "SASL_SSL");
+  for (const std::string& entry : reader.list("listener.security.protocol.map")) {
+    requires_login |= absl::EqualsIgnoreCase(entry, names[0] + ":SASL_SSL");
+  }
+  if (!requires_login) names.clear();
+  config.sasl = sasl::read_server_settings(
+      reader, names, config.tls.has_value() || config.metrics_tls.has_value());
+}
+
 void read_duration(ConfigReader& reader, std::string_view key, Duration& into,
                    int64_t least_ms = 1) {
   const int64_t otherwise = std::chrono::duration_cast<milliseconds>(into).count();
@@ -224,6 +244,7 @@ ControllerConfig check_config(const Properties& properties, std::vector<ConfigFi
   read_listener(reader, config);
   read_metrics_address(reader, config);
   read_timers(reader, config);
+  read_sasl(reader, config);
   config.authorizer = read_authorizer_config(reader);
   config.audit = read_audit_config(reader);
   config.broker_defaults = metadata::read_topic_defaults(reader, config.broker_default_lines);

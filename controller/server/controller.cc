@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include "common/sasl/authenticator.h"
 #include "controller/admin/upgrade.h"
 #include "controller/decide/controller_file.h"
 #include "controller/decide/features.h"
@@ -67,6 +68,9 @@ void Controller::publish_acls() {
 void Controller::committed(LogIndex index, Term term, std::string_view payload,
                            const metadata::Delta& delta) {
   feed_.add(index, term, payload);
+  if (options_.authenticator != nullptr && !delta.users.empty()) {
+    options_.authenticator->update_users(ledger_.committed().users(), delta.users);
+  }
   publish_acls();
   admin_.state().events.add(index, term, payload, delta);
   if (delta.features) report_level();
@@ -95,6 +99,10 @@ std::optional<Duration> Controller::silence(BrokerId broker) const {
 
 void Controller::replaced() {
   feed_.restart(ledger_.committed().index());
+  if (options_.authenticator != nullptr) {
+    // A controller runs no SCRAM exchange, so it shows no salt that the cluster id would seed.
+    options_.authenticator->replace_users(ledger_.committed().users(), /*cluster_id=*/"");
+  }
   publish_acls();
   admin_.state().events.restart(ledger_.committed().index(), ledger_.committed_term());
   report_level();

@@ -30,6 +30,10 @@
 #include "raft/node/node.h"
 #include "storage/kv/metadata_store.h"
 
+namespace barnabas::sasl {
+class Authenticator;
+}
+
 namespace barnabas::controller {
 
 struct Options {
@@ -46,6 +50,7 @@ struct Options {
   std::function<void(int32_t)> level_finalized = {};
   acl::Authorizer* authorizer = nullptr;  // nullptr: every operation is allowed
   AuditLog* audit = &no_audit_log();
+  sasl::Authenticator* authenticator = nullptr;  // is given the committed credentials
 };
 
 class Controller final : private Ledger::Watcher {

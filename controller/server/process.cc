@@ -9,6 +9,7 @@
 #include "common/process/process.h"
 #include "common/status.h"
 #include "controller/rpc/admin_service.h"
+#include "controller/server/caller_login.h"
 #include "controller/server/grpc_tools.h"
 #include "controller/server/hand_over.h"
 #include "metadata/feature_levels.h"
@@ -78,6 +79,9 @@ ControllerProcess::ControllerProcess(ControllerConfig config, Events events)
       random_(system_random()) {
   raise_file_limit();
   absl::Status port = refuse_newer_files(disk_, config_.directory);
+  if (port.ok() && (config_.tls.has_value() || config_.metrics_tls.has_value())) {
+    port = logins_.start(config_.sasl, *audit_);
+  }
   if (port.ok()) port = open_port();
   thread_.loop().post([this, port] {
     if (!port.ok()) return events_.ended(port);
@@ -86,6 +90,7 @@ ControllerProcess::ControllerProcess(ControllerConfig config, Events events)
 }
 
 ControllerProcess::~ControllerProcess() {
+  logins_.stop();
   port_.reset();
   thread_.stop();
   listening_.reset();
@@ -97,9 +102,10 @@ absl::Status ControllerProcess::open_port() {
   observation_ =
       std::make_shared<ControllerObservation>(config_.node, config_.directory, thread_.loop());
   if (!config_.metrics_address.has_value()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(
-      port_, http::OperationsPort::start(*config_.metrics_address, observation_,
-                                         {.authorizer = authorizer_.get(), .audit = audit_.get()}));
+  ASSIGN_OR_RETURN(port_, http::OperationsPort::start(*config_.metrics_address, observation_,
+                                                      {.authorizer = authorizer_.get(),
+                                                       .audit = audit_.get(),
+                                                       .authenticator = logins_.authenticator()}));
   LOG(INFO) << "metrics and health at http://" << port_->endpoint();
   http::write_address(config_.directory, port_->endpoint());
   return absl::OkStatus();
@@ -161,6 +167,7 @@ absl::Status ControllerProcess::load_store() {
       store_ = *std::move(store);
       Options options = controller_options(config_, *directory_);
       options.authorizer = authorizer_.get();
+      options.authenticator = logins_.authenticator();
       options.audit = audit_.get();
       controller_ = std::make_unique<Controller>(std::move(options), thread_.loop(), transport_,
                                                  *random_, *store_);
@@ -177,11 +184,16 @@ absl::Status ControllerProcess::load_store() {
 }
 
 void ControllerProcess::serve_admin() {
-  serve_admin_service(
-      transport_.grpc(), thread_.loop(),
-      [this](const Caller& caller, const proto::AdminRequest& request, Admin::Answered answered) {
-        controller_->call(request, std::move(answered), caller);
-      });
+  AdminCall call = [this](const Caller& caller, const proto::AdminRequest& request,
+                          Admin::Answered answered) {
+    controller_->call(request, std::move(answered), caller);
+  };
+  if (sasl::Authenticator* authenticator = logins_.authenticator()) {
+    call = with_caller_login(
+        *authenticator, thread_.loop(), [this] { return controller_->is_active(); },
+        std::move(call));
+  }
+  serve_admin_service(transport_.grpc(), thread_.loop(), call);
 }
 
 void ControllerProcess::stop() {

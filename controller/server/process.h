@@ -16,6 +16,7 @@
 #include "common/http/operations_port.h"
 #include "common/net/event_loop.h"
 #include "common/random.h"
+#include "common/sasl/authenticator_threads.h"
 #include "controller/server/config.h"
 #include "controller/server/controller.h"
 #include "controller/server/observation.h"
@@ -68,6 +69,7 @@ class ControllerProcess {
   Events events_;
   const std::unique_ptr<AuditLog> audit_;
   const std::unique_ptr<acl::Authorizer> authorizer_;  // null without authorizer.class.name
+  sasl::AuthenticatorThreads logins_;
   LoopThread thread_;
   const std::unique_ptr<Random> random_;
   RealTransport transport_;

@@ -1,0 +1,43 @@
+#include "common/sasl/authenticator_threads.h"
+
+#include "common/sasl/fetch_url.h"
+#include "common/status.h"
+
+namespace barnabas::sasl {
+namespace {
+
+std::set<std::string> jwks_urls(const ServerSettings& settings) {
+  std::set<std::string> urls = {settings.header.tokens.jwks_url};
+  for (const auto& [name, listener] : settings.listeners) urls.insert(listener.tokens.jwks_url);
+  urls.erase("");
+  return urls;
+}
+
+}  // namespace
+
+absl::Status AuthenticatorThreads::start(const ServerSettings& settings, AuditLog& audit) {
+  for (const std::string& url : jwks_urls(settings)) {
+    if (!is_file_url(url)) continue;
+    const absl::StatusOr<std::string> text = fetch_url(url, {});
+    const absl::Status status =
+        text.ok() ? annotate(parse_jwks(*text).status(), url) : text.status();
+    RETURN_IF_ERROR(annotate(status, "sasl.oauthbearer.jwks.endpoint.url"));
+  }
+  checks_.emplace("logins");
+  if (!jwks_urls(settings).empty()) fetches_.emplace("jwks");
+  const auto fetch_keys = [this](const TokenSettings& tokens) {
+    return fetch_url(tokens.jwks_url, {.ca_file = tokens.jwks_ca_file, .cancelled = &stopping_});
+  };
+  LoopThread& fetches = fetches_.has_value() ? *fetches_ : *checks_;
+  authenticator_.emplace(settings,
+                         Authenticator::Seams{checks_->loop(), fetches.loop(), fetch_keys, audit});
+  return absl::OkStatus();
+}
+
+void AuthenticatorThreads::stop() {
+  stopping_ = true;
+  if (fetches_.has_value()) fetches_->stop();
+  if (checks_.has_value()) checks_->stop();
+}
+
+}  // namespace barnabas::sasl

@@ -1,0 +1,158 @@
+#include "common/sasl/client_config.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_format.h>
+
+#include <algorithm>
+
+#include "common/sasl/fetch_url.h"
+#include "common/sasl/jaas.h"
+#include "common/sasl/jwt.h"
+#include "common/sasl/mechanism.h"
+#include "common/sasl/messages.h"
+#include "common/status.h"
+
+namespace barnabas::sasl {
+namespace {
+
+using ClientProperties = std::map<std::string, std::string>;
+
+constexpr char kTokenUrlKey[] = "sasl.oauthbearer.token.endpoint.url";
+
+// The value of the first key that is set.
+std::string first_value(const ClientProperties& properties, std::initializer_list<const char*> keys,
+                        const std::string& otherwise = "") {
+  for (const char* key : keys) {
+    if (const auto found = properties.find(key); found != properties.end()) return found->second;
+  }
+  return otherwise;
+}
+
+absl::Status check_login_classes(const ClientProperties& properties) {
+  for (const auto& [key, value] : properties) {
+    if (!is_client_key(key) || !key.ends_with(".class")) continue;
+    const bool built_in = value.empty() || value.ends_with(".OAuthBearerLoginCallbackHandler") ||
+                          value.ends_with(".FileJwtRetriever") ||
+                          value.ends_with(".ClientCredentialsJwtRetriever") ||
+                          value.ends_with(".DefaultJwtRetriever");
+    if (!built_in) return absl::InvalidArgumentError(key + ": Java classes cannot be loaded");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<TokenSource> read_token_source(const ClientProperties& properties,
+                                              const JaasEntry& jaas) {
+  TokenSource out;
+  out.url = first_value(properties, {kTokenUrlKey});
+  out.client_id = first_value(
+      properties, {"sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id"},
+      jaas.option("clientId"));
+  out.client_secret = first_value(
+      properties,
+      {"sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret"},
+      jaas.option("clientSecret"));
+  out.scope = first_value(properties, {"sasl.oauthbearer.scope"}, jaas.option("scope"));
+  out.ca_file = first_value(properties, {"sasl.oauthbearer.token.endpoint.ca.location"},
+                            jaas.option("ssl.truststore.location"));
+  if (out.url.empty()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "OAUTHBEARER needs ", kTokenUrlKey, ": a token endpoint, or a file: URL of a token"));
+  }
+  RETURN_IF_ERROR(annotate(check_url(out.url), kTokenUrlKey));
+  if (!is_file_url(out.url) && (out.client_id.empty() || out.client_secret.empty())) {
+    return absl::InvalidArgumentError(
+        "a token endpoint needs sasl.oauthbearer.client.credentials.client.id and "
+        "sasl.oauthbearer.client.credentials.client.secret");
+  }
+  return out;
+}
+
+std::string form_encode(const std::string& text) {
+  std::string out;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    out += absl::ascii_isalnum(byte) ? std::string(1, c) : absl::StrFormat("%%%02X", byte);
+  }
+  return out;
+}
+
+std::string basic_header(const std::string& user, const std::string& password) {
+  return "Basic " + absl::Base64Escape(user + ":" + password);
+}
+
+absl::StatusOr<std::string> fetch_token(const TokenSource& source) {
+  FetchOptions options{.ca_file = source.ca_file,
+                       .form = "grant_type=client_credentials",
+                       .authorization = basic_header(source.client_id, source.client_secret)};
+  if (!source.scope.empty()) options.form += "&scope=" + form_encode(source.scope);
+  ASSIGN_OR_RETURN(std::string token, fetch_url(source.url, options));
+  if (!is_file_url(source.url)) {
+    ASSIGN_OR_RETURN(token, parse_token_response(token));
+  }
+  absl::StripAsciiWhitespace(&token);
+  if (token.empty() || token.size() > kMaxTokenBytes ||
+      !std::all_of(token.begin(), token.end(), absl::ascii_isgraph)) {
+    return absl::InvalidArgumentError(source.url + " does not hold one token of up to 16 KiB");
+  }
+  return token;
+}
+
+}  // namespace
+
+absl::StatusOr<ClientSettings> read_client_settings(const ClientProperties& properties) {
+  RETURN_IF_ERROR(check_login_classes(properties));
+  JaasEntry jaas;
+  const std::string jaas_text = first_value(properties, {"sasl.jaas.config"});
+  if (!jaas_text.empty()) {
+    absl::StatusOr<JaasEntry> parsed = parse_jaas(jaas_text);
+    if (!parsed.ok()) return annotate(parsed.status(), "sasl.jaas.config");
+    jaas = *std::move(parsed);
+  }
+  if (absl::EqualsIgnoreCase(jaas.option("tokenauth"), "true")) {
+    return annotate(absl::InvalidArgumentError(kNoDelegationTokens), "sasl.jaas.config");
+  }
+  const std::string name = absl::AsciiStrToUpper(
+      absl::StripAsciiWhitespace(first_value(properties, {"sasl.mechanism", "sasl.mechanisms"})));
+  if (name.empty()) {
+    return absl::InvalidArgumentError(
+        "sasl.mechanism is missing: set PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");
+  }
+  const absl::StatusOr<Mechanism> mechanism = parse_mechanism(name);
+  if (!mechanism.ok()) return annotate(mechanism.status(), "sasl.mechanism");
+
+  ClientSettings out{.mechanism = *mechanism};
+  if (*mechanism == Mechanism::kOAuthBearer) {
+    ASSIGN_OR_RETURN(out.token, read_token_source(properties, jaas));
+    return out;
+  }
+  out.username = first_value(properties, {"sasl.username"}, jaas.option("username"));
+  out.password = first_value(properties, {"sasl.password"}, jaas.option("password"));
+  if (out.username.empty() || out.password.empty()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(name,
+                     " needs a user name and a password: set sasl.jaas.config, or "
+                     "sasl.username and sasl.password"));
+  }
+  return out;
+}
+
+absl::StatusOr<std::string> client_secret(const ClientSettings& settings) {
+  if (settings.mechanism != Mechanism::kOAuthBearer) return settings.password;
+  absl::StatusOr<std::string> token = fetch_token(settings.token);
+  if (!token.ok()) return annotate(token.status(), "cannot get an OAuth token");
+  return token;
+}
+
+absl::StatusOr<std::string> authorization_header(const ClientSettings& settings) {
+  ASSIGN_OR_RETURN(const std::string secret, client_secret(settings));
+  if (settings.mechanism == Mechanism::kOAuthBearer) return "Bearer " + secret;
+  if (settings.username.find(':') != std::string::npos) {
+    return absl::InvalidArgumentError("a user name with \":\" cannot be used for gRPC or HTTP");
+  }
+  return basic_header(settings.username, secret);
+}
+
+}  // namespace barnabas::sasl
