@@ -15,6 +15,7 @@
 #include "metadata/default_layers.h"
 #include "metadata/discarded_offsets.h"
 #include "metadata/key_tables.h"
+#include "metadata/move_settings.h"
 
 namespace barnabas::metadata {
 
@@ -278,6 +279,7 @@ std::string tidied(const ConfigKey& key, std::string_view value) {
 
 absl::Status check_topic_config(std::string_view key, std::string_view value) {
   if (key == kDiscardDamagedOffsets) RETURN_IF_ERROR(parse_discarded_offsets(value).status());
+  RETURN_IF_ERROR(check_throttled_replicas(key, value));
   const ConfigKey* found = find_topic_key(key);
   return found == nullptr ? unknown_key(topic_keys(), "topic configuration", key)
                           : check_value(*found, value);

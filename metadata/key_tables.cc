@@ -49,11 +49,15 @@ constexpr ConfigKey kTopicKeys[] = {
      "any case.",
      "log.flush.interval.ms", 0},
     {"follower.replication.throttled.replicas", KeyType::kList, "",
-     "Replicas throttled on the follower. No effect yet.", "", INT64_MIN, INT64_MAX, "", kNoEffect},
+     "Replicas, as PARTITION:BROKER or *, that follower.replication.throttled.rate limits while "
+     "they are outside the ISR.",
+     ""},
     {"index.interval.bytes", KeyType::kInt, "4096",
      "Bytes between offset index entries; at most 1 MiB.", "log.index.interval.bytes", 0},
     {"leader.replication.throttled.replicas", KeyType::kList, "",
-     "Replicas throttled on the leader. No effect yet.", "", INT64_MIN, INT64_MAX, "", kNoEffect},
+     "Leaders, as PARTITION:BROKER or *, that leader.replication.throttled.rate limits when they "
+     "send to replicas outside the ISR.",
+     ""},
     {"local.retention.bytes", KeyType::kLong, "-2",
      "Local size limit for tiered storage, which is not supported.", "log.local.retention.bytes",
      -2, kLongMax, "", kNoEffect},
@@ -118,10 +122,35 @@ constexpr ConfigKey kTopicKeys[] = {
 };
 
 constexpr ConfigKey kBrokerOnlyKeys[] = {
+    {"balance.continuous.enable", KeyType::kBool, "false",
+     "Whether the controller balances the cluster by itself, as barnabas balance does.", ""},
+    {"balance.continuous.interval.ms", KeyType::kInt, "300000",
+     "Interval between the plans of continuous balancing.", "", 1000},
+    {"balance.continuous.throttled.rate", KeyType::kLong, "52428800",
+     "Bytes per second that each broker may send, and receive, for continuous balancing; 0: no "
+     "limit.",
+     "", 0},
+    {"balance.disk.reserve.bytes", KeyType::kLong, "-1",
+     "Space that balancing and decommissioning leave free on each broker; -1: a tenth of the disk, "
+     "at most 10 GiB.",
+     "", -1},
+    {"balance.max.moves.per.broker", KeyType::kInt, "16",
+     "Queued moves that copy to one broker at a time. Moves requested through the Kafka API are "
+     "not queued.",
+     "", 1, 10000},
     {"default.replication.factor", KeyType::kInt, "1", "Default replication factor of new topics.",
      "", 1, 32767},
+    {"follower.replication.throttled.rate", KeyType::kLong, kLongMaxText,
+     "Bytes per second that a broker receives for its follower.replication.throttled.replicas.", "",
+     0, kLongMax, "", true, KeyChange::kBroker},
+    {"leader.replication.throttled.rate", KeyType::kLong, kLongMaxText,
+     "Bytes per second that a broker sends for its leader.replication.throttled.replicas.", "", 0,
+     kLongMax, "", true, KeyChange::kBroker},
     {"num.partitions", KeyType::kInt, "1", "Default partition count of new topics.", "", 1,
      kInt32Max},
+    {"replica.alter.log.dirs.io.max.bytes.per.second", KeyType::kLong, kLongMaxText,
+     "Rate of moves between log directories. No effect: a broker has one.", "", 0, kLongMax, "",
+     kNoEffect, KeyChange::kBroker},
 };
 
 }  // namespace

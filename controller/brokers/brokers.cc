@@ -50,6 +50,7 @@ void Brokers::passive() {
   applied_.clear();
   probe_addresses_.clear();
   about_.clear();
+  usage_ = {};
   stop_after_.clear();
   returning_since_.clear();
   for (auto& [broker, waiting] : std::exchange(waiting_, {})) waiting.done(std::nullopt);
@@ -206,6 +207,7 @@ proto::HeartbeatAnswer Brokers::heartbeat(Incarnation who, const proto::Heartbea
     return answer;
   }
   applied_[who] = LogIndex{heartbeat.applied()};
+  usage_.report(who.broker, heartbeat);
   about_[who] = {heartbeat.uptime_ms(),
                  heartbeat.disk_free_bytes(),
                  heartbeat.disk_total_bytes(),

@@ -22,6 +22,7 @@
 #include "common/transport.h"
 #include "controller/brokers/liveness.h"
 #include "controller/brokers/probe_addresses.h"
+#include "controller/brokers/storage_usage.h"
 #include "controller/decide/decided.h"
 #include "controller/decide/registration.h"
 #include "controller/state/ledger.h"
@@ -80,6 +81,8 @@ class Brokers {
     About about;
   };
   std::optional<View> view(Incarnation who) const;
+  StorageUsage& usage() { return usage_; }
+  const StorageUsage& usage() const { return usage_; }
 
  private:
   struct Waiting {
@@ -113,6 +116,7 @@ class Brokers {
   std::string cluster_id_;
   Liveness liveness_;
   ProbeAddresses probe_addresses_;
+  StorageUsage usage_;
   std::map<BrokerId, Waiting> waiting_;
   std::map<Incarnation, LogIndex> applied_;     // by their heartbeats
   std::map<Incarnation, About> about_;          // likewise

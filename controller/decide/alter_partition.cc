@@ -143,7 +143,7 @@ class Proposals {
     const metadata::TopicSettings settings =
         metadata::topic_settings(image_, image_.topic(id.topic)->name);
     const std::optional<proto::PartitionChange> change =
-        partition_change(id, now, rules_of(settings, now.replicas.size(), standing), wish);
+        partition_change(id, now, rules_of(settings, now.replication_factor(), standing), wish);
     *answer.mutable_state() = metadata::partition_record(id, change ? changed(now, *change) : now);
     if (change) *out_.decision.add_records()->mutable_partition_change() = *change;
   }

@@ -15,6 +15,7 @@
 #include "metadata/default_layers.h"
 #include "metadata/discarded_offsets.h"
 #include "metadata/feature_levels.h"
+#include "metadata/move_settings.h"
 
 namespace barnabas::controller {
 
@@ -152,6 +153,10 @@ Failure apply(const Image& image, const proto::ConfigResource& asked, bool repla
         !status.ok()) {
       return {ErrorCode::kInvalidConfig, std::string(status.message())};
     }
+    if (const absl::Status status = metadata::check_move_key_allowed(image, change.key());
+        !status.ok() && resource.first != ResourceType::kBrokerFile) {
+      return {ErrorCode::kInvalidConfig, std::string(status.message())};
+    }
     std::string& value = values[change.key()];
     Failure failure = check(resource, change.key(), value);
     if (!failure.failed() && change.key() == metadata::kAdvertisedListeners) {
@@ -249,7 +254,7 @@ class Consequences {
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
       const metadata::PartitionImage& now = topic.partitions[i];
       const auto change = partition_change({id, PartitionIndex{static_cast<int32_t>(i)}}, now,
-                                           rules_of(is, now.replicas.size(), standing), wish);
+                                           rules_of(is, now.replication_factor(), standing), wish);
       if (!change) continue;
       if (room_ == 0) {
         // S19: the eligible sets are cleared in the decision that changes what they rest on.

@@ -48,7 +48,7 @@ Failure check_assignments(const Image& image, const TopicImage& topic,
             absl::StrCat("Topic '", topic.name, "' gets ", more, " more partition(s), but ",
                          asked.assignments_size(), " assignment(s) were given.")};
   }
-  const size_t wanted = topic.partitions.front().replicas.size();
+  const size_t wanted = topic.partitions.front().final_replicas().size();
   for (int32_t i = 0; i < more; ++i) {
     if (Failure failure =
             check_by_hand(image, present + i, asked.assignments(i).brokers(), wanted, out);
@@ -63,7 +63,7 @@ Failure place_by_rule(const Image& image, const TopicImage& topic, int32_t more,
                       Assignment& out) {
   Assignment existing;
   for (const metadata::PartitionImage& partition : topic.partitions) {
-    existing.push_back(partition.replicas);
+    existing.push_back(partition.final_replicas());
   }
   std::vector<PlacementBroker> brokers;
   if (Failure failure = brokers_for(image, static_cast<int32_t>(existing.front().size()), brokers);

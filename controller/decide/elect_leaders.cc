@@ -92,7 +92,8 @@ class Elections {
     wish.unclean = unclean_;
     const auto standing = standings_in(image_);
     const auto change = partition_change(
-        id, now, rules_of(metadata::topic_settings(image_, topic), now.replicas.size(), standing),
+        id, now,
+        rules_of(metadata::topic_settings(image_, topic), now.replication_factor(), standing),
         wish);
     const BrokerId leader = change ? changed(now, *change).leader : now.leader;
     if (leader == kNoBroker || (!unclean_ && leader != now.replicas.front())) {

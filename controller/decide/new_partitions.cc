@@ -25,6 +25,9 @@ Failure check_by_hand(const Image& image, int32_t partition,
     if (image.broker(BrokerId{id}) == nullptr) {
       return wrong(" names broker ", id, ", which is not registered.");
     }
+    if (image.broker(BrokerId{id})->decommissioning) {
+      return wrong(" names broker ", id, ", which is being decommissioned.");
+    }
     if (std::find(replicas.begin(), replicas.end(), BrokerId{id}) != replicas.end()) {
       return wrong(" names broker ", id, " twice.");
     }
@@ -47,13 +50,16 @@ Failure brokers_for(const Image& image, int32_t replication_factor,
                     std::vector<PlacementBroker>& out) {
   bool any_live = false;
   for (const auto& [id, broker] : image.brokers()) {
+    if (broker.decommissioning) continue;
     out.push_back({id, broker.rack, broker.may_lead()});
     any_live |= broker.may_lead();
   }
   if (static_cast<size_t>(replication_factor) > out.size()) {
-    return {ErrorCode::kInvalidReplicationFactor,
-            absl::StrCat("Unable to replicate the partition ", replication_factor,
-                         " time(s): only ", out.size(), " broker(s) are registered.")};
+    return {
+        ErrorCode::kInvalidReplicationFactor,
+        absl::StrCat("Unable to replicate the partition ", replication_factor, " time(s): only ",
+                     out.size(), " broker(s) are registered",
+                     out.size() < image.brokers().size() ? " and not being decommissioned." : ".")};
   }
   if (!any_live) {
     return {ErrorCode::kInvalidReplicationFactor,

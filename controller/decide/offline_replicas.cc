@@ -19,6 +19,11 @@ bool counts(const PartitionImage& partition, BrokerId broker) {
              partition.eligible.end();
 }
 
+bool is_only_copy(const PartitionImage& partition, BrokerId broker) {
+  return partition.replication_factor() == 1 && !partition.is_adding(broker) &&
+         partition.in_sync.size() + partition.eligible.size() <= 1;
+}
+
 }  // namespace
 
 proto::Decision decide_offline_replicas(
@@ -38,7 +43,7 @@ proto::Decision decide_offline_replicas(
     if (!topic.ok()) continue;
     const TopicPartition id{*topic, PartitionIndex{replica.index()}};
     const PartitionImage* now = image.partition(id);
-    if (now == nullptr || now->replicas.size() == 1 || !counts(*now, who.broker)) continue;
+    if (now == nullptr || is_only_copy(*now, who.broker) || !counts(*now, who.broker)) continue;
     // It was chosen uncleanly, cannot serve, and would be chosen again: whoever has accepted a loss
     // gets the next one, if another one runs.
     wish.unclean = now->recovering && now->leader == who.broker;

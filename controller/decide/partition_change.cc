@@ -26,6 +26,7 @@ class Builder {
   PartitionImage build() {
     place();
     trust();
+    if (wish_.move) set_move_target(next_, *wish_.move);
     next_.in_sync = in_preference([&](BrokerId broker) {
       return contains(wish_.in_sync ? *wish_.in_sync : now_.in_sync, broker) && stays(broker);
     });
@@ -35,6 +36,7 @@ class Builder {
     if (next_.leader != now_.leader || unclean_) next_.leader_epoch = now_.leader_epoch.next();
     remember_absent();
     take_back();
+    advance();
     return next_;
   }
 
@@ -103,6 +105,18 @@ class Builder {
     }
   }
 
+  void advance() {
+    const size_t replicas = next_.replicas.size();
+    advance_move(next_, rules_.min_in_sync_setting, [this](BrokerId id) { return may_lead(id); });
+    if (next_.replicas.size() == replicas) return;
+    if (!next_.has_replica(next_.leader)) next_.leader = first_that_may_lead(next_.in_sync);
+    // S27: the leader must forget what a removed replica has proved. It may be added again, empty.
+    if (next_.leader != now_.leader ||
+        !planted("controller: removes a replica in the same epoch")) {
+      next_.leader_epoch = now_.leader_epoch.next();
+    }
+  }
+
   // Trust is withdrawn at once and given only after the leader has seen everything on disk (S11).
   void trust() {
     const bool asked_before = now_.durability_wanted == Durability::kDurable;
@@ -146,7 +160,10 @@ class Builder {
 
   void elect_uncleanly() {
     // A partition's only replica holds the best copy there is: waiting brings no better one.
-    const bool alone = next_.replicas.size() == 1 && now_.eligible.empty();
+    const bool alone = next_.replication_factor() == 1 && now_.eligible.empty() &&
+                       std::none_of(next_.adding.begin(), next_.adding.end(), [&](BrokerId id) {
+                         return contains(now_.last_known_eligible, id);
+                       });
     BrokerId heir = kNoBroker;
     const bool allowed = rules_.unclean_election || wish_.unclean;
     if (alone || allowed) heir = first_that_may_lead(now_.last_known_eligible);
@@ -210,13 +227,13 @@ bool asks_nothing_of(const PartitionImage& now, const PartitionWish& wish) {
 PartitionRules rules_of(const metadata::TopicSettings& settings, size_t replicas,
                         Standings standing) {
   return {metadata::effective_min_in_sync(settings, replicas), settings.unclean_leader_election,
-          settings.durability, standing};
+          settings.durability, standing, settings.min_in_sync_replicas};
 }
 
 // Led by a member that leads gladly, every member may be one, in order of preference, and the set
 // is large enough: then the rules above leave everything as it is.
 bool is_settled(const PartitionImage& now, const PartitionRules& rules) {
-  if (now.durability_wanted != rules.durability_wanted) return false;
+  if (now.is_moving() || now.durability_wanted != rules.durability_wanted) return false;
   if (now.durability_wanted == Durability::kReplicated &&
       now.durability != Durability::kReplicated) {
     return false;
@@ -246,7 +263,7 @@ std::optional<proto::PartitionChange> partition_change(const metadata::TopicPart
   change.set_topic_id(id.topic.view().data(), id.topic.view().size());
   change.set_index(id.index.value());
   change.set_partition_epoch(now.partition_epoch.next().value());
-  if (next.directories != now.directories) {
+  if (next.replicas != now.replicas || next.directories != now.directories) {
     metadata::set_brokers(next.replicas, change.mutable_replicas());
     for (const Uuid& directory : next.directories) change.add_directories(directory.bytes());
   }
@@ -269,6 +286,12 @@ std::optional<proto::PartitionChange> partition_change(const metadata::TopicPart
     change.set_durability_wanted(to_proto(next.durability_wanted));
   }
   if (next.recovering != now.recovering) change.set_recovering(next.recovering);
+  if (next.adding != now.adding) metadata::set_brokers(next.adding, change.mutable_adding());
+  if (next.removing != now.removing) {
+    metadata::set_brokers(next.removing, change.mutable_removing());
+  }
+  if (next.target != now.target) metadata::set_brokers(next.target, change.mutable_target());
+  if (next.move_throttle != now.move_throttle) change.set_move_throttle(next.move_throttle);
   return change;
 }
 
@@ -295,6 +318,10 @@ PartitionImage changed(const PartitionImage& now, const proto::PartitionChange& 
     next.durability_wanted = metadata::from_proto(change.durability_wanted());
   }
   if (change.has_recovering()) next.recovering = change.recovering();
+  if (change.has_adding()) next.adding = metadata::brokers_of(change.adding().ids());
+  if (change.has_removing()) next.removing = metadata::brokers_of(change.removing().ids());
+  if (change.has_target()) next.target = metadata::brokers_of(change.target().ids());
+  if (change.has_move_throttle()) next.move_throttle = change.move_throttle();
   return next;
 }
 

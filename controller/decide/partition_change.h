@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "controller/decide/absent_replica.h"
+#include "controller/decide/move_state.h"
 #include "metadata/config_keys.h"
 #include "metadata/image.h"
 #include "proto/metadata.pb.h"
@@ -41,6 +42,7 @@ struct PartitionRules {
   bool unclean_election = false;
   metadata::Durability durability_wanted = metadata::Durability::kDurable;
   Standings standing;
+  int32_t min_in_sync_setting = 1;  // not capped: a move can change the number of replicas
 };
 PartitionRules rules_of(const metadata::TopicSettings& settings, size_t replicas,
                         Standings standing);
@@ -67,6 +69,7 @@ struct PartitionWish {
   bool min_in_sync_changed = false;  // S19
   bool recovered = false;            // the leader has finished after an unclean election
   bool durable = false;              // S11
+  std::optional<MoveRequest> move;
 
   friend bool operator==(const PartitionWish&, const PartitionWish&) = default;
 };

@@ -14,7 +14,7 @@ bool PartitionSweep::add(const TopicPartition& id, const PartitionWish& wish) {
   look_at(id.topic);
   const metadata::PartitionImage& now = topic_->partitions[static_cast<size_t>(id.index.value())];
   std::optional<proto::PartitionChange> change =
-      partition_change(id, now, rules_of(settings_, now.replicas.size(), standing_), wish);
+      partition_change(id, now, rules_of(settings_, now.replication_factor(), standing_), wish);
   if (!change) return true;
   if (room_ == 0) {
     complete_ = false;

@@ -10,6 +10,7 @@
 #include "controller/decide/partition_sweep.h"
 #include "metadata/feature_levels.h"
 #include "metadata/records.h"
+#include "metadata/retired_brokers.h"
 
 namespace barnabas::controller {
 
@@ -30,6 +31,12 @@ Failure check_directories(const Image& image, const proto::Register& command) {
     const absl::StatusOr<Uuid> id = Uuid::from_bytes(bytes);
     if (!id.ok() || id->is_none()) {
       return {ErrorCode::kInvalidRegistration, "A directory id must be 16 bytes, not all zero."};
+    }
+    if (metadata::is_retired_directory(image, BrokerId{command.broker()}, *id)) {
+      return {ErrorCode::kInvalidRegistration,
+              absl::StrCat("Broker ", command.broker(),
+                           " was decommissioned. To add it to the cluster again, start it with an "
+                           "empty data directory.")};
     }
     if (!seen.insert(bytes).second) {
       return {ErrorCode::kInvalidRegistration,

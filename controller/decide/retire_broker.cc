@@ -86,27 +86,33 @@ DecidedOrRefused<proto::UnregisterBrokerAnswer> decide_unregister_broker(
                                 "stop it first, and see `barnabas node list` for its state.")};
     return out;
   }
+  out.failure = add_unregistration(image, *broker, out.decision);
+  if (out.failure.failed()) out.decision.Clear();
+  return out;
+}
+
+Failure add_unregistration(const Image& image, const BrokerImage& broker,
+                           proto::Decision& decision) {
+  const BrokerId id = broker.id;
   const std::string name = std::to_string(id.value());
-  if (!replace_file_values(image, name, {}, Limits{}, out.decision)) {
-    out.decision.Clear();
-    out.failure = {ErrorCode::kPolicyViolation,
-                   absl::StrCat("Without the file of broker ", id.value(),
-                                ", min.insync.replicas would change for too many partitions at "
-                                "once. Set its current value as a cluster-wide default first.")};
-    return out;
+  if (!replace_file_values(image, name, {}, Limits{}, decision)) {
+    return {ErrorCode::kPolicyViolation,
+            absl::StrCat("Without the file of broker ", id.value(),
+                         ", min.insync.replicas would change for too many partitions at "
+                         "once. Set its current value as a cluster-wide default first.")};
   }
   if (const metadata::ConfigMap* own = image.configs(metadata::ResourceType::kBroker, name)) {
     for (const auto& [key, value] : *own) {
-      proto::Config* config = out.decision.add_records()->mutable_config();
+      proto::Config* config = decision.add_records()->mutable_config();
       config->set_type(proto::RESOURCE_BROKER);
       config->set_name(name);
       config->set_key(key);
     }
   }
-  proto::UnregisterBroker* record = out.decision.add_records()->mutable_unregister_broker();
+  proto::UnregisterBroker* record = decision.add_records()->mutable_unregister_broker();
   record->set_id(id.value());
-  record->set_epoch(broker->epoch.value());
-  return out;
+  record->set_epoch(broker.epoch.value());
+  return {};
 }
 
 }  // namespace barnabas::controller

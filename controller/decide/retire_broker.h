@@ -18,4 +18,8 @@ DecidedOrRefused<proto::DrainBrokerAnswer> decide_drain_broker(
 DecidedOrRefused<proto::UnregisterBrokerAnswer> decide_unregister_broker(
     const metadata::Image& image, const proto::UnregisterBrokerRequest& command);
 
+// Adds the records that remove the broker and its settings. On failure `decision` is unusable.
+Failure add_unregistration(const metadata::Image& image, const metadata::BrokerImage& broker,
+                           proto::Decision& decision);
+
 }  // namespace barnabas::controller

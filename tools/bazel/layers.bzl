@@ -14,7 +14,7 @@ _FOLDERS = {
     "storage": ["disk", "directory", "kv", "journal", "log", "format"],
     "raft": ["core", "formation", "store", "transport", "node"],
     "metadata": [""],
-    "controller": ["decide", "state", "brokers", "events", "recovery", "admin", "sessions", "rpc", "server", ""],
+    "controller": ["plan", "decide", "state", "brokers", "moves", "events", "recovery", "admin", "sessions", "rpc", "server", ""],
     "broker": [
         "config",
         "replication",

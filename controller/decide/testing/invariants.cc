@@ -18,6 +18,29 @@ bool contains(const std::vector<BrokerId>& list, BrokerId broker) {
   return std::find(list.begin(), list.end(), broker) != list.end();
 }
 
+std::string broken_removal(const Image& image, const std::string& topic,
+                           const PartitionImage& before, const PartitionImage& after) {
+  const int32_t min = metadata::effective_min_in_sync(metadata::topic_settings(image, topic),
+                                                      after.replication_factor());
+  for (BrokerId replica : before.replicas) {
+    if (after.has_replica(replica)) continue;
+    if (after.leader == kNoBroker) return "S27: a replica is removed without a leader";
+    if (after.leader_epoch == before.leader_epoch) {
+      return "S27: a replica is removed within a leader epoch";
+    }
+    const bool counted = !before.is_adding(replica) || before.is_in_sync(replica);
+    if (counted && static_cast<int32_t>(after.in_sync.size()) < min &&
+        after.lineage == before.lineage) {
+      return "S27: a replica is removed while too few others are in sync";
+    }
+  }
+  for (BrokerId replica : after.original_replicas()) {
+    if (after.is_in_sync(replica) || contains(before.original_replicas(), replica)) continue;
+    return "S27: a move completes before its new replica is in sync";
+  }
+  return "";
+}
+
 std::string broken_step(const Image& image, const std::string& topic, const PartitionImage& before,
                         const PartitionImage& after) {
   if (before == after) return "";
@@ -29,7 +52,10 @@ std::string broken_step(const Image& image, const std::string& topic, const Part
     return "I32: a new leader in an old epoch";
   }
   const bool unclean = after.lineage != before.lineage;
-  if (after.leader != before.leader && after.leader != kNoBroker && !unclean &&
+  // The change that admits a move's last new replica also completes the move.
+  const bool admitted = before.leader != kNoBroker && before.is_adding(after.leader) &&
+                        !after.has_replica(before.leader);
+  if (after.leader != before.leader && after.leader != kNoBroker && !unclean && !admitted &&
       !before.is_in_sync(after.leader) && !contains(before.eligible, after.leader)) {
     return "I34: an unclean election that was not recorded";
   }
@@ -37,11 +63,11 @@ std::string broken_step(const Image& image, const std::string& topic, const Part
     if (after.lineage != before.lineage.next()) return "I34: lineage must count by one";
     // Whoever was chosen uncleanly a moment ago may turn out to be damaged.
     if (!metadata::topic_settings(image, topic).unclean_leader_election &&
-        after.replicas.size() > 1 && !before.recovering) {
+        before.replication_factor() > 1 && !before.recovering) {
       return "I34: an unclean election where none is allowed";
     }
   }
-  return "";
+  return broken_removal(image, topic, before, after);
 }
 
 }  // namespace
@@ -65,9 +91,17 @@ std::string broken_partition(const Image& image, const std::string& topic,
     }
   }
   const metadata::TopicSettings settings = metadata::topic_settings(image, topic);
-  const int32_t min = metadata::effective_min_in_sync(settings, now.replicas.size());
+  const int32_t min = metadata::effective_min_in_sync(settings, now.replication_factor());
   if (static_cast<int32_t>(now.in_sync.size()) >= min && !now.eligible.empty()) {
     return "S19: eligible replicas beside a sufficient in-sync set";
+  }
+  if (now.is_moving()) {
+    std::vector<BrokerId> unwanted = now.replicas;
+    std::erase_if(unwanted, [&](BrokerId id) { return contains(now.target, id); });
+    if (unwanted != now.removing || now.replicas.size() != now.target.size() + unwanted.size() ||
+        !std::equal(now.adding.rbegin(), now.adding.rend(), now.replicas.rbegin())) {
+      return "the replica lists of a move do not fit together";
+    }
   }
   for (BrokerId member : now.eligible) {
     if (!now.has_replica(member)) return "eligible but no replica";

@@ -333,12 +333,12 @@ class BehindItsSnapshots(ControllerDisk):
 
     @classmethod
     def write(cls, sizes):
-        """So many decisions of these sizes: values of a setting that does nothing."""
+        """So many decisions of these sizes: values of a setting that has no effect here."""
         futures = []
         for size in sizes:
             cls.number += 1
             entry = confluent.ConfigEntry(
-                "leader.replication.throttled.replicas", str(cls.number).ljust(size, "x"),
+                "leader.replication.throttled.replicas", f"{cls.number}:".ljust(size, "0"),
                 incremental_operation=confluent.AlterConfigOpType.SET)
             resource = confluent.ConfigResource(confluent.ResourceType.TOPIC, cls.made[0],
                                                 incremental_configs=[entry])

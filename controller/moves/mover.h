@@ -1,0 +1,52 @@
+// Drives moves on the active controller: starts queued ones, empties and removes decommissioning
+// brokers, and balances continuously if that is enabled. All that it must do is in the metadata, so
+// the next active controller continues where this one stops. Without such work it sets no timer.
+
+#pragma once
+
+#include <absl/container/btree_set.h>
+
+#include "common/executor.h"
+#include "controller/brokers/storage_usage.h"
+#include "controller/decide/decided.h"
+#include "controller/state/ledger.h"
+#include "metadata/move_settings.h"
+
+namespace barnabas::controller {
+
+class Mover {
+ public:
+  Mover(Ledger& ledger, StorageUsage& usage, Executor& loop, const Limits& limits)
+      : ledger_(ledger), usage_(usage), loop_(loop), limits_(limits) {}
+  ~Mover() { loop_.cancel(timer_); }
+
+  void active();
+  void passive();
+  void committed(const metadata::Delta& delta);  // while active
+
+  // Totals only. Empty on a controller that is not active.
+  proto::ListReassignmentsAnswer totals() const;
+
+ private:
+  void read_settings();
+  bool has_work() const;
+  void step_at(Instant when);
+  void step();
+  void decommission();
+  void balance();
+  // False if this controller is no longer active.
+  bool commit(const proto::Decision& decision);
+
+  Ledger& ledger_;
+  StorageUsage& usage_;
+  Executor& loop_;
+  const Limits& limits_;
+  metadata::BalanceSettings settings_;
+  absl::btree_set<metadata::TopicPartition> moves_;  // queued or running, as committed
+  Instant evacuate_at_;
+  Instant balanced_at_;
+  TimerId timer_ = 0;
+  Instant timer_when_;
+};
+
+}  // namespace barnabas::controller

@@ -1,0 +1,29 @@
+// Starts, changes and cancels partition moves. The rules for one partition are in
+// decide/move_state.h.
+
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "controller/decide/decided.h"
+#include "controller/decide/partition_change.h"
+#include "metadata/image.h"
+
+namespace barnabas::controller {
+
+// Fails until the metadata version that allows moves is finalized.
+Failure check_moves_enabled(const metadata::Image& image);
+Failure check_throttle(int64_t throttle);
+
+// The brokers of `target` that are not replicas yet must be registered. With `queue`, a change of
+// the preferred leader alone also elects it.
+PartitionWish move_wish(const metadata::Image& image, std::vector<BrokerId> target,
+                        int64_t throttle, bool queue);
+PartitionWish cancel_wish(const metadata::Image& image, const metadata::PartitionImage& partition);
+
+DecidedOrRefused<proto::AlterReassignmentsAnswer> decide_alter_reassignments(
+    const metadata::Image& image, const proto::AlterReassignmentsRequest& request,
+    const Limits& limits);
+
+}  // namespace barnabas::controller
