@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view kName = "zstd";
 
-struct FreeContext {
+struct FreeZstdContext {
   void operator()(ZSTD_DCtx* context) const { ZSTD_freeDCtx(context); }
 };
 
@@ -18,7 +18,7 @@ struct FreeContext {
 absl::StatusOr<std::string> zstd_decompress(std::string_view input, size_t bound) {
   // Its own memory is one window. The library takes up to 128 MiB, which level 22 declares, and
   // touches of it only what the output has filled.
-  const std::unique_ptr<ZSTD_DCtx, FreeContext> context(ZSTD_createDCtx());
+  const std::unique_ptr<ZSTD_DCtx, FreeZstdContext> context(ZSTD_createDCtx());
   if (context == nullptr) return absl::InternalError("zstd cannot be set up");
   BoundedOutput out(input.size(), bound);
   ZSTD_inBuffer in{input.data(), input.size(), 0};
