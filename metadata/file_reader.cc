@@ -1,11 +1,8 @@
 #include "metadata/file_reader.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 
-#include <algorithm>
 #include <string>
-#include <vector>
 
 #include "common/config/foreign_keys.h"
 #include "common/config/unsupported_keys.h"
@@ -50,23 +47,6 @@ bool warn_if_without_effect(ConfigReader& reader, std::string_view key, NodeRole
   }
   if (!why.empty()) reader.warn(key, why);
   return !why.empty();
-}
-
-void warn_if_controller_security(ConfigReader& reader) {
-  constexpr std::string_view kMap = "listener.security.protocol.map";
-  const std::vector<std::string> entries = reader.list(kMap);
-  for (const std::string& name : reader.list("controller.listener.names")) {
-    for (const char* protocol : {"SSL", "SASL_PLAINTEXT", "SASL_SSL"}) {
-      const std::string secured = absl::AsciiStrToUpper(absl::StrCat(name, ":", protocol));
-      const bool mapped = std::any_of(entries.begin(), entries.end(), [&](const std::string& one) {
-        return absl::AsciiStrToUpper(one) == secured;
-      });
-      if (!mapped) continue;
-      reader.warn(kMap, absl::StrCat("NOT ENFORCED for ", secured,
-                                     ": connections to controllers are neither encrypted nor "
-                                     "authenticated"));
-    }
-  }
 }
 
 }  // namespace barnabas::metadata

@@ -19,7 +19,4 @@ enum class NodeRole { kBroker, kController };
 // it, or if it asks for something that Barnabas does not do.
 bool warn_if_without_effect(ConfigReader& reader, std::string_view key, NodeRole role);
 
-// Warns if the file maps the controllers' listener to a protocol other than PLAINTEXT.
-void warn_if_controller_security(ConfigReader& reader);
-
 }  // namespace barnabas::metadata

@@ -13,9 +13,11 @@
 
 #include "broker/config/access_warnings.h"
 #include "broker/config/config_keys.h"
+#include "broker/config/listener_security.h"
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"
 #include "common/sasl/server_config.h"
+#include "common/tls/config.h"
 #include "metadata/config_keys.h"
 #include "metadata/file_reader.h"
 
@@ -65,7 +67,7 @@ void check_keys(const Properties& properties, ConfigReader& reader, BrokerConfig
   std::vector<std::string> not_needed;
   for (const auto& [key, entry] : properties.entries()) {
     out.file.emplace(key, reader.text(key, ""));
-    if (sasl::is_server_key(key)) continue;
+    if (sasl::is_server_key(key) || tls::is_config_key(key)) continue;
     switch (kind_of(key)) {
       case KeyKind::kEffective:
       case KeyKind::kTopicDefault:
@@ -203,22 +205,13 @@ void read_listeners(ConfigReader& reader, BrokerConfig& out) {
                   absl::StrCat("whoever reaches ", host, ":", listener.bind.port,
                                " can read, write and delete everything, as there is no encryption "
                                "and no password. If that network is yours alone, write "
-                               "allow.insecure.listener=true; else bind to 127.0.0.1"));
+                               "allow.insecure.listener=true; else use SSL or bind to 127.0.0.1"));
       continue;
     }
     out.remarks.push_back(
         absl::StrCat("the listener ", listener.name, " on ", host, ":", listener.bind.port,
                      " is open to everybody who reaches it, without encryption or password "
                      "(allow.insecure.listener=true)"));
-  }
-  if (out.listeners.empty()) return;
-  out.inter_broker_listener = reader.text("inter.broker.listener.name", out.listeners[0].name);
-  if (!names.contains(out.inter_broker_listener)) {
-    reader.contradict("inter.broker.listener.name", "listeners", "no listener has that name");
-  }
-  const std::string protocol = reader.text("security.inter.broker.protocol", "PLAINTEXT");
-  if (protocol != "PLAINTEXT") {
-    reader.fail("security.inter.broker.protocol", "this version speaks PLAINTEXT only");
   }
 }
 
@@ -233,7 +226,7 @@ void read_metrics_address(ConfigReader& reader, BrokerConfig& out) {
                                                        "127.0.0.1:9700 (port 0: a free one)"));
   }
   out.metrics_address = *endpoint;
-  if (is_loopback(endpoint->host)) return;
+  if (is_loopback(endpoint->host) || out.metrics_tls.has_value()) return;
   if (!out.allow_insecure_listener) {
     return reader.fail("metrics.address",
                        absl::StrCat("whoever reaches ", text,
@@ -514,6 +507,7 @@ BrokerConfig check_config(const Properties& properties, int cores,
   check_keys(properties, reader, out);
   read_identity(reader, out);
   read_listeners(reader, out);
+  read_listener_security(reader, out);
   read_metrics_address(reader, out);
   read_advertised(reader, out);
   read_advertised_map(reader, out);
@@ -527,7 +521,6 @@ BrokerConfig check_config(const Properties& properties, int cores,
   out.transactions = read_transaction_settings(reader);
   out.topic_defaults = metadata::read_topic_defaults(reader, out.topic_default_lines);
   check_topic_defaults(reader, out);
-  metadata::warn_if_controller_security(reader);
   findings.insert(findings.end(), reader.findings().begin(), reader.findings().end());
   for (const std::string& remark : out.remarks) findings.push_back({0, "", remark, false});
   for (std::string& warning : reader.warnings()) out.remarks.push_back(std::move(warning));

@@ -52,6 +52,7 @@ constexpr std::string_view kEffective[] = {
     "max.connections.per.ip",
     "max.connections.per.ip.overrides",
     "max.incremental.fetch.session.cache.slots",
+    "max.unauthenticated.connections",
     "metrics.address",
     "node.id",
     "num.network.threads",

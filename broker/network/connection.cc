@@ -7,6 +7,7 @@
 
 #include "broker/api/access/permissions.h"
 #include "broker/api/addresses.h"
+#include "broker/api/brokers_only.h"
 #include "broker/api/table.h"
 #include "broker/network/sasl_gate.h"
 #include "common/log_limit.h"
@@ -25,7 +26,7 @@ LogLimit& complaints() {
 }  // namespace
 
 Connection::Connection(LinkPtr link, Executor& loop, std::string listener, api::Services& services,
-                       ConnectionLimits limits, Gone gone)
+                       ConnectionLimits limits, Gone gone, SecurityProtocol protocol)
     : link_(std::move(link)),
       loop_(loop),
       services_(services),
@@ -35,6 +36,8 @@ Connection::Connection(LinkPtr link, Executor& loop, std::string listener, api::
   facts->listener = std::move(listener);
   facts->local = link_->local();
   facts->peer = link_->peer();
+  facts->principal = link_->principal();
+  facts->protocol = protocol;
   facts->loop = &loop;
   facts->opened = loop.now();
   sasl_ = SaslGate::make(services_.authenticator, *facts, *link_, *this, [this] { set_mute(); });
@@ -110,6 +113,10 @@ void Connection::frame(Buffer bytes) {
 
   api::Responder responder(weak_from_this(), slot, request);
   if (sasl_ != nullptr && !sasl_->admit(request, responder)) return set_mute();
+  if (api::is_secured_client(*facts_) &&
+      api::refuse_coordinator_request(services_, request, responder)) {
+    return set_mute();
+  }
   if (!has_worked_) notice(request);
   if (served && services_.authorizer != nullptr) {
     api::authorize_and_handle(*api, services_, std::move(request), std::move(responder));

@@ -47,7 +47,8 @@ class Connection final : public LinkSink,
   using Gone = absl::AnyInvocable<void(Connection*)>;
   // `gone` is called once, from the last event; the connection may be let go there.
   Connection(LinkPtr link, Executor& loop, std::string listener, api::Services& services,
-             ConnectionLimits limits, Gone gone);
+             ConnectionLimits limits, Gone gone,
+             SecurityProtocol protocol = SecurityProtocol::kPlaintext);
   ~Connection() override;
 
   void start() { link_->start(*this); }

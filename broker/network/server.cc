@@ -16,15 +16,15 @@ struct Server::Shard : std::enable_shared_from_this<Server::Shard> {
   explicit Shard(Executor& on) : loop(on) {}
 
   void add(LinkPtr link, const std::string& listener, api::Services& services,
-           ConnectionLimits limits) {
+           ConnectionLimits limits, SecurityProtocol protocol) {
     if (stopping) return;
     const uint64_t number = ++last_number;
-    auto connection =
-        std::make_shared<Connection>(std::move(link), loop, listener, services, limits,
-                                     [self = weak_from_this(), number](Connection*) {
-                                       if (const std::shared_ptr<Shard> shard = self.lock())
-                                         shard->remove(number);
-                                     });
+    auto connection = std::make_shared<Connection>(
+        std::move(link), loop, listener, services, limits,
+        [self = weak_from_this(), number](Connection*) {
+          if (const std::shared_ptr<Shard> shard = self.lock()) shard->remove(number);
+        },
+        protocol);
     Connection& started = *connection;
     connections.emplace(number, std::move(connection));
     started.start();
@@ -79,19 +79,19 @@ Server::Server(Transport& transport, std::vector<Executor*> loops, api::Services
 Server::~Server() = default;
 
 absl::StatusOr<Endpoint> Server::listen(const std::string& name, const Endpoint& at,
-                                        bool for_brokers) {
-  auto accept = [open = open_, shards = shards_, name, &services = services_, limits = limits_](
-                    Channel, LinkPtr link) {
+                                        bool for_brokers, SecurityProtocol protocol) {
+  auto accept = [open = open_, shards = shards_, name, &services = services_, limits = limits_,
+                 protocol](Channel, LinkPtr link) {
     if (!open->load(std::memory_order_acquire)) return;  // dropping the link closes it
     for (const std::shared_ptr<Shard>& shard : shards) {
       if (!shard->loop.here()) continue;
-      return shard->add(std::move(link), name, services, limits);
+      return shard->add(std::move(link), name, services, limits, protocol);
     }
   };
   // The first one says whom it is meant for.
   std::vector<Channel> channels = {Channel::kFetch, Channel::kReport};
   channels.insert(for_brokers ? channels.end() : channels.begin(), Channel::kKafka);
-  auto listening = transport_.listen(at, std::move(channels), loops_, accept);
+  auto listening = transport_.listen_as(name, at, std::move(channels), loops_, accept);
   if (!listening.ok()) return listening.status();
   Endpoint endpoint = (*listening)->endpoint();
   listening_.push_back(*std::move(listening));

@@ -23,7 +23,8 @@ class Server {
   // once until open() is called. `for_brokers`: clients have another listener, and this one takes
   // connections also when they have used up max.connections (KIP-402).
   absl::StatusOr<Endpoint> listen(const std::string& name, const Endpoint& at,
-                                  bool for_brokers = false);
+                                  bool for_brokers = false,
+                                  SecurityProtocol protocol = SecurityProtocol::kPlaintext);
   void open();
 
   // Stops listening, lets connections send what they have queued for a moment, closes them. `done`

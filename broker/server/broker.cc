@@ -440,7 +440,8 @@ absl::Status Broker::open_listeners(bool chosen_by_kernel) {
     if ((config_.listeners[i].bind.port == 0) != chosen_by_kernel) continue;
     const std::string& name = config_.listeners[i].name;
     const bool for_brokers = config_.listeners.size() > 1 && name == config_.inter_broker_listener;
-    auto endpoint = server_->listen(name, config_.listeners[i].bind, for_brokers);
+    auto endpoint = server_->listen(name, config_.listeners[i].bind, for_brokers,
+                                    config_.listeners[i].protocol);
     if (!endpoint.ok()) return annotate(endpoint.status(), absl::StrCat("listener ", name));
     endpoints_[i] = *endpoint;
   }

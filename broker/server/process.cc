@@ -33,6 +33,7 @@ TcpOptions tcp_options(const BrokerConfig& config) {
   tcp.max_connections = std::min(config.max_connections, files - others);
   tcp.reserved_connections = others / 8;
   tcp.max_connections_per_ip = config.max_connections_per_ip;
+  tcp.max_unauthenticated = config.max_unauthenticated_connections;
   tcp.idle_timeout = std::max(config.connections_idle, Duration::zero());
   tcp.send_buffer_bytes = config.send_buffer_bytes;
   tcp.receive_buffer_bytes = config.receive_buffer_bytes;
@@ -47,8 +48,9 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
       audit_(open_audit_log(config.audit, config.directory,
                             "broker-" + std::to_string(config.node.value()))),
       authorizer_(acl::Authorizer::make(config.authorizer, *audit_)),
+      tls_(config, *audit_),
       random_(system_random()),
-      transport_(tcp_options(config)),
+      transport_(tls_.add_to(tcp_options(config)), tls_.grpc_options()),
       disk_loop_("disk"),
       disk_(&disk_loop_.loop()),
       background_("background"),
@@ -66,8 +68,9 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
       rings_.push_back(std::move(ring));
     }));
   }
-  absl::Status status =
-      storage::check_formats(disk_, config.directory, metadata::kNewestMetadataVersion);
+  absl::Status status = tls_.status();
+  if (status.ok())
+    status = storage::check_formats(disk_, config.directory, metadata::kNewestMetadataVersion);
   if (status.ok() && (!config.sasl.listeners.empty() || config.metrics_tls.has_value())) {
     status = logins_.start(config.sasl, *audit_);
   }
@@ -115,8 +118,11 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
   ASSIGN_OR_RETURN(port_, http::OperationsPort::start(*config.metrics_address, observation_,
                                                       {.authorizer = authorizer_.get(),
                                                        .audit = audit_.get(),
-                                                       .authenticator = logins_.authenticator()}));
-  LOG(INFO) << "metrics and health at http://" << port_->endpoint();
+                                                       .authenticator = logins_.authenticator(),
+                                                       .tls = tls_.metrics(),
+                                                       .certificates = &tls_.contexts()}));
+  LOG(INFO) << "metrics and health at " << (tls_.metrics() ? "https://" : "http://")
+            << port_->endpoint();
   http::write_address(config.directory, port_->endpoint());
   return absl::OkStatus();
 }

@@ -18,6 +18,7 @@
 
 #include "broker/config/config.h"
 #include "broker/server/broker.h"
+#include "broker/server/broker_tls.h"
 #include "broker/server/observation.h"
 #include "common/acl/authorizer.h"
 #include "common/grpc/real_transport.h"
@@ -70,6 +71,7 @@ class BrokerProcess {
   const std::unique_ptr<AuditLog> audit_;
   const std::unique_ptr<acl::Authorizer> authorizer_;  // null without authorizer.class.name
   sasl::AuthenticatorThreads logins_;
+  const BrokerTls tls_;
   const std::unique_ptr<Random> random_;
   RealTransport transport_;
   LoopThread disk_loop_;

@@ -28,11 +28,13 @@ void apply_client_limits(const ClientLimits& limits, TcpOptions& tcp) {
 }
 
 void collect_tcp_stats(const TcpStats& stats, Exposition& into) {
-  for (const auto& [limit, count] : {std::pair{"max.connections", stats.over_max_connections},
-                                     {"max.connections.per.ip", stats.over_max_connections_per_ip},
-                                     {"socket.request.receive.timeout.ms", stats.receive_timeouts},
-                                     {"socket.response.send.timeout.ms", stats.send_timeouts},
-                                     {"queued.max.request.bytes", stats.stalled_with_memory}}) {
+  for (const auto& [limit, count] :
+       {std::pair{"max.connections", stats.over_max_connections},
+        {"max.connections.per.ip", stats.over_max_connections_per_ip},
+        {"max.unauthenticated.connections", stats.over_max_unauthenticated},
+        {"socket.request.receive.timeout.ms", stats.receive_timeouts},
+        {"socket.response.send.timeout.ms", stats.send_timeouts},
+        {"queued.max.request.bytes", stats.stalled_with_memory}}) {
     into.counter("barnabas_connections_limited_total",
                  "Connections refused or closed, by the setting that limits them",
                  static_cast<double>(count), {{"limit", limit}});

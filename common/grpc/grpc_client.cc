@@ -1,9 +1,14 @@
 #include "common/grpc/grpc_client.h"
 
+#include <glog/logging.h>
+
 #include <utility>
 
+#include "common/escape.h"
 #include "common/grpc/grpc_bundle.h"
 #include "common/grpc/grpc_server.h"
+#include "common/grpc/grpc_tls.h"
+#include "common/log_limit.h"
 #include "common/net/grpc_target.h"
 
 namespace barnabas {
@@ -50,14 +55,28 @@ Close meaning(const grpc::Status& status, bool opened) {
   return refused ? Close::kRefused : Close::kTimeout;
 }
 
+void log_tls_dial(const std::string& address, const std::string& reason) {
+  static LogLimit limit(std::chrono::seconds(5));
+  if (const auto held_back = limit.admit(system_clock().now())) {
+    LOG(WARNING) << "cannot connect with TLS to the controller at " << address << ": "
+                 << escape_text(reason)
+                 << ". Check that it accepts TLS and that both nodes trust each other's CA ("
+                 << *held_back << " more since the last such line)";
+  }
+}
+
 }  // namespace
 
 GrpcClientStream::GrpcClientStream(std::shared_ptr<GrpcQueue> queue, const GrpcOptions& options,
                                    Executor& loop, const std::vector<SocketAddress>& to,
                                    Channel channel)
     : GrpcStream(queue, options, loop),
-      channel_(grpc::CreateCustomChannel(grpc_target(to), grpc::InsecureChannelCredentials(),
-                                         arguments(options, channel))) {
+      channel_(grpc::CreateCustomChannel(grpc_target(to),
+                                         options.dial_tls == nullptr
+                                             ? grpc::InsecureChannelCredentials()
+                                             : grpc_channel_tls(*options.dial_tls),
+                                         arguments(options, channel))),
+      address_(to.empty() ? "" : to_string(to.front().endpoint())) {
   context_.set_wait_for_ready(false);
   context_.AddMetadata(kBundleKey, "1");
   grpc::GenericStub stub(channel_);
@@ -86,10 +105,29 @@ void GrpcClientStream::answered(bool ok) {
   loop().cancel(std::exchange(connect_timer_, 0));
   if (is_over()) return;
   if (!ok) return ended();
+  if (options().dial_tls != nullptr) {
+    // A server that refuses the call sends no headers, and its status follows.
+    if (context_.GetServerInitialMetadata().count(kBundleKey) == 0) return ended();
+    if (!is_controller()) {
+      log_tls_dial(address_, "its certificate names no controller");
+      cancel();
+      return over(Close::kProtocol);
+    }
+  }
   opened_ = true;
   if (context_.GetServerInitialMetadata().count(kBundleKey) > 0) bundle();
   if (sink() != nullptr) sink()->opened();
   begun();
+}
+
+bool GrpcClientStream::is_controller() {
+  const tls::Context& context = *options().dial_tls;
+  const auto certificate = grpc_peer_certificate(context_.auth_context().get());
+  if (!certificate.has_value()) return false;
+  const std::optional<tls::NodeName> node = context.node_of(*certificate);
+  if (!node.has_value() || node->role != tls::Role::kController) return false;
+  set_principal(context.principal_of(*certificate, /*is_node=*/true).value());
+  return true;
 }
 
 void GrpcClientStream::end_gracefully() {
@@ -101,7 +139,12 @@ void GrpcClientStream::ended() {
   start([this](void* tag) { call_->Finish(&status_, tag); },
         [this](bool) {
           loop().cancel(std::exchange(connect_timer_, 0));
-          over(meaning(status_, opened_));
+          const Close why = meaning(status_, opened_);
+          if (options().dial_tls != nullptr && !opened_ && why != Close::kRefused && !is_over() &&
+              status_.error_code() != grpc::StatusCode::CANCELLED) {
+            log_tls_dial(address_, status_.error_message());
+          }
+          over(why);
         });
 }
 

@@ -24,6 +24,7 @@ class GrpcClientStream final : public GrpcStream {
   void start_write(const grpc::ByteBuffer& bytes, void* tag) override { call_->Write(bytes, tag); }
   void started(bool ok);
   void answered(bool ok);
+  bool is_controller();  // sets the principal
   void end_gracefully() override;
   void ended() override;
 
@@ -31,6 +32,7 @@ class GrpcClientStream final : public GrpcStream {
   std::shared_ptr<grpc::Channel> channel_;
   std::unique_ptr<grpc::GenericClientAsyncReaderWriter> call_;
   grpc::Status status_;
+  std::string address_;  // for the log
   bool opened_ = false;
   TimerId connect_timer_ = 0;
 };

@@ -28,10 +28,10 @@ void log_for_grpc(gpr_log_func_args* args) {
 }  // namespace
 
 struct GrpcTransport::Shared {
-  explicit Shared(const GrpcOptions& o)
-      : options(o), prober([&] {
+  explicit Shared(GrpcOptions o)
+      : options(std::move(o)), prober([&] {
           TcpOptions tcp;
-          tcp.probe_timeout = o.probe_timeout;
+          tcp.probe_timeout = options.probe_timeout;
           return tcp;
         }()) {}
 
@@ -48,7 +48,8 @@ struct GrpcTransport::Shared {
   std::vector<std::weak_ptr<GrpcClientStream>> streams GUARDED_BY(mutex);
 };
 
-GrpcTransport::GrpcTransport(GrpcOptions options) : shared_(std::make_unique<Shared>(options)) {
+GrpcTransport::GrpcTransport(GrpcOptions options)
+    : shared_(std::make_unique<Shared>(std::move(options))) {
   static std::once_flag once;
   std::call_once(once, [] { ::gpr_set_log_function(log_for_grpc); });
 }

@@ -10,10 +10,14 @@
 
 #include "common/grpc/grpc_bundle.h"
 #include "common/grpc/grpc_call.h"
+#include "common/grpc/grpc_front.h"
 #include "common/grpc/grpc_stream.h"
+#include "common/grpc/grpc_tls.h"
 #include "common/grpc/grpc_watch.h"
+#include "common/net/listening_socket.h"
 #include "common/net/port_holder.h"
 #include "common/net/socket_address.h"
+#include "common/status.h"
 
 namespace barnabas {
 namespace {
@@ -42,8 +46,10 @@ Caller caller_of(const GrpcCall& call) {
 class GrpcServerStream final : public GrpcStream {
  public:
   GrpcServerStream(std::shared_ptr<GrpcQueue> queue, const GrpcOptions& options, Executor& loop,
-                   std::unique_ptr<GrpcCall> call)
-      : GrpcStream(std::move(queue), options, loop), call_(std::move(call)) {}
+                   std::unique_ptr<GrpcCall> call, Principal principal)
+      : GrpcStream(std::move(queue), options, loop), call_(std::move(call)) {
+    set_principal(std::move(principal));
+  }
 
   void open() {
     if (call_->context.client_metadata().count(kBundleKey) > 0) {
@@ -190,7 +196,15 @@ class GrpcListening final : public Listening {
     Endpoint bind = at;
     if (bind.host.empty()) bind.host = "::";
     if (const auto numeric = numeric_address(bind)) bind = numeric->endpoint();
-    builder.AddListeningPort(to_string(bind), grpc::InsecureServerCredentials(), &port);
+    if (options_.accept_tls == nullptr) {
+      builder.AddListeningPort(to_string(bind), grpc::InsecureServerCredentials(), &port);
+    } else {
+      // Like gRPC, take 0.0.0.0 to include IPv6.
+      const bool any_address = at.host.empty() || at.host == "0.0.0.0";
+      ASSIGN_OR_RETURN(Fd socket, listening_socket({any_address ? "" : at.host, at.port}));
+      front_ = std::make_unique<GrpcFront>(std::move(socket), options_, builder);
+      port = front_->port();
+    }
     builder.RegisterAsyncGenericService(&generic_);
     for (grpc::Service* service : services) builder.RegisterService(service);
     queue_ = std::make_shared<GrpcQueue>(builder.AddCompletionQueue(), "grpc-server");
@@ -198,10 +212,12 @@ class GrpcListening final : public Listening {
     if (server_ == nullptr || port == 0) return cannot_listen(at);
     endpoint_ = {at.host, static_cast<uint16_t>(port)};
     for (int i = 0; i < 4; ++i) await_call();
+    if (front_ != nullptr) front_->start();
     return absl::OkStatus();
   }
 
   ~GrpcListening() override {
+    front_.reset();
     {
       const std::lock_guard lock(state_->mutex);
       state_->ended = true;
@@ -251,11 +267,24 @@ class GrpcListening final : public Listening {
 
   void dispatch(std::unique_ptr<GrpcCall> call) {
     const std::string& method = call->context.method();
+    Caller caller = caller_of(*call);
+    absl::StatusOr<std::optional<tls::Role>> role = std::optional<tls::Role>();
+    if (options_.accept_tls != nullptr) {
+      role = identify_grpc_caller(*options_.accept_tls, call->context.auth_context().get(), caller);
+      if (!role.ok()) return deny(std::move(call), caller, std::string(role.status().message()));
+    }
     for (const Channel channel : channels_) {
-      if (method == method_of(channel)) return accept(channel, std::move(call));
+      if (method != method_of(channel)) continue;
+      const tls::Role needed =
+          channel == Channel::kController ? tls::Role::kBroker : tls::Role::kController;
+      if (options_.accept_tls != nullptr && (caller.tls || !options_.also_accept_plaintext) &&
+          *role != needed) {
+        return deny(std::move(call), caller,
+                    absl::StrCat("it needs a ", tls::role_name(needed), "'s certificate"));
+      }
+      return accept(channel, std::move(call), std::move(caller));
     }
     if (const auto found = watched_.find(method); found != watched_.end()) {
-      Caller caller = caller_of(*call);
       return GrpcWatch::begin(queue_, std::move(call), std::move(caller), *found->second.loop,
                               found->second.handler);
     }
@@ -264,32 +293,37 @@ class GrpcListening final : public Listening {
       const auto found = unary_.find(method.substr(1, slash - 1));
       if (found != unary_.end()) {
         std::string name = method.substr(slash + 1);
-        Caller caller = caller_of(*call);
         std::make_shared<UnaryCall>(queue_, std::move(call), found->second, std::move(name),
                                     std::move(caller))
             ->read();
         return;
       }
     }
-    refuse(std::move(call));
+    const grpc::Status unknown(grpc::StatusCode::UNIMPLEMENTED,
+                               absl::StrCat("no method ", method, " here"));
+    refuse(std::move(call), unknown);
   }
 
-  void refuse(std::unique_ptr<GrpcCall> call) {
+  void deny(std::unique_ptr<GrpcCall> call, const Caller& caller, const std::string& reason) {
+    const tls::Usage& usage = options_.accept_tls->usage();
+    usage.audit->record(
+        AuditKind::kDenied,
+        {caller.principal.name, caller.peer.host, usage.name, call->context.method()},
+        {{"rule", reason}});
+    refuse(std::move(call), {grpc::StatusCode::PERMISSION_DENIED, reason});
+  }
+
+  void refuse(std::unique_ptr<GrpcCall> call, const grpc::Status& status) {
     GrpcCall* const raw = call.get();
     queue_->start([call = std::move(call)](bool) {},
-                  [raw](void* tag) {
-                    raw->stream.Finish(
-                        grpc::Status(grpc::StatusCode::UNIMPLEMENTED,
-                                     absl::StrCat("no method ", raw->context.method(), " here")),
-                        tag);
-                  });
+                  [&](void* tag) { raw->stream.Finish(status, tag); });
   }
 
-  void accept(Channel channel, std::unique_ptr<GrpcCall> call) {
+  void accept(Channel channel, std::unique_ptr<GrpcCall> call, Caller caller) {
     Executor& loop = *loops_[next_loop_++ % loops_.size()];
-    Endpoint peer = peer_of(call->context.peer());
-    auto stream = std::make_shared<GrpcServerStream>(queue_, options_, loop, std::move(call));
-    loop.post([state = state_, stream, channel, local = endpoint_, peer = std::move(peer)] {
+    auto stream = std::make_shared<GrpcServerStream>(queue_, options_, loop, std::move(call),
+                                                     std::move(caller.principal));
+    loop.post([state = state_, stream, channel, local = endpoint_, peer = std::move(caller.peer)] {
       const std::lock_guard lock(state->mutex);
       if (state->ended) return stream->abandon();
       stream->open();
@@ -308,6 +342,7 @@ class GrpcListening final : public Listening {
   grpc::AsyncGenericService generic_;
   std::shared_ptr<GrpcQueue> queue_;
   std::unique_ptr<grpc::Server> server_;
+  std::unique_ptr<GrpcFront> front_;  // with TLS
 };
 
 }  // namespace

@@ -45,6 +45,7 @@ class GrpcStream : public std::enable_shared_from_this<GrpcStream> {
   void abandon();
   // Thread-safe: ends all operations that are under way.
   virtual void cancel() = 0;
+  const Principal& principal() const { return principal_; }
 
  protected:
   enum class State { kBeginning, kOpen, kEnding, kOver };
@@ -57,6 +58,7 @@ class GrpcStream : public std::enable_shared_from_this<GrpcStream> {
   void over(Close why);
   // The peer takes several frames in one message. Before begun().
   void bundle() { bundles_ = true; }
+  void set_principal(Principal principal) { principal_ = std::move(principal); }
   bool is_over() const { return state_ == State::kOver; }
   bool closing() const { return closing_; }
   bool writing() const { return writing_; }
@@ -118,6 +120,7 @@ class GrpcStream : public std::enable_shared_from_this<GrpcStream> {
   bool over_limit_ = false;
   bool refused_ = false;  // a frame was too large: none may arrive that was sent after it
   bool graceful_end_started_ = false;
+  Principal principal_;
 };
 
 // The Link that users hold.
@@ -132,6 +135,7 @@ class GrpcLink final : public Link {
   void close() override { stream_->close(); }
   Endpoint local() const override { return local_; }
   Endpoint peer() const override { return peer_; }
+  Principal principal() const override { return stream_->principal(); }
 
  private:
   const std::shared_ptr<GrpcStream> stream_;

@@ -10,7 +10,8 @@ namespace barnabas {
 
 class RealTransport final : public Transport {
  public:
-  explicit RealTransport(TcpOptions tcp = {}, GrpcOptions grpc = {}) : tcp_(tcp), grpc_(grpc) {}
+  explicit RealTransport(TcpOptions tcp = {}, GrpcOptions grpc = {})
+      : tcp_(std::move(tcp)), grpc_(std::move(grpc)) {}
 
   // All of `channels` must be of one family.
   absl::StatusOr<std::unique_ptr<Listening>> listen(const Endpoint& at,

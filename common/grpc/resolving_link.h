@@ -26,6 +26,9 @@ class ResolvingLink final : public Link {
   void close() override;
   Endpoint local() const override { return link_ == nullptr ? Endpoint{} : link_->local(); }
   Endpoint peer() const override { return to_; }
+  Principal principal() const override {
+    return link_ == nullptr ? Principal{} : link_->principal();
+  }
 
  private:
   void resolved(const Resolver::Addresses& found);

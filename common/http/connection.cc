@@ -32,6 +32,8 @@ Connection::~Connection() {
 
 void Connection::start() {
   watch_ = loop_.watch(socket_.get(), *this);
+  in_handshake_ = options_.tls != nullptr;
+  if (in_handshake_) tls_ = std::make_unique<tls::Session>(options_.tls, socket_.get());
   next();
 }
 
@@ -54,10 +56,23 @@ void Connection::next() {
   if (state_ == State::kReading) read();
 }
 
+bool Connection::finish_handshake() {
+  const tls::Session::Step step = tls_->handshake();
+  in_handshake_ = step != tls::Session::Step::kDone;
+  if (step != tls::Session::Step::kFailed) return !in_handshake_;
+  // A TCP health check connects and closes.
+  if (tls_->failure() != tls::Failure::kClosed)
+    tls_->report_failure(peer_address(socket_.get()).endpoint());
+  close();
+  return false;
+}
+
 void Connection::read() {
+  if (in_handshake_ && !finish_handshake()) return;
   char bytes[4096];
   while (state_ == State::kReading) {
-    const ssize_t got = ::recv(socket_.get(), bytes, sizeof bytes, 0);
+    const ssize_t got =
+        tls_ != nullptr ? tls_->receive(bytes) : ::recv(socket_.get(), bytes, sizeof bytes, 0);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0 && errno == EAGAIN) return;
     if (got <= 0) return close();
@@ -96,6 +111,8 @@ void Connection::take() {
   Request request = parse_target({target.data(), target.size()});
   const auto authorization = message[beast_http::field::authorization];
   request.caller.authorization.assign(authorization.data(), authorization.size());
+  request.caller.tls = tls_ != nullptr;
+  if (tls_ != nullptr) request.caller.principal = tls_->principal();
   request.caller.peer = peer_address(socket_.get()).endpoint();
   state_ = State::kAnswering;
   const uint64_t serial = ++serial_;
@@ -135,8 +152,10 @@ void Connection::send(const Response& response) {
 
 void Connection::write() {
   while (written_ < output_.size()) {
-    const ssize_t sent =
-        ::send(socket_.get(), output_.data() + written_, output_.size() - written_, MSG_NOSIGNAL);
+    const std::string_view rest = std::string_view(output_).substr(written_);
+    const ssize_t sent = tls_ != nullptr
+                             ? tls_->send(rest)
+                             : ::send(socket_.get(), rest.data(), rest.size(), MSG_NOSIGNAL);
     if (sent < 0 && errno == EINTR) continue;
     if (sent < 0 && errno == EAGAIN) return;
     if (sent < 0) return close();
@@ -165,6 +184,7 @@ void Connection::close() {
   if (std::exchange(state_, State::kClosed) == State::kClosed) return;
   loop_.cancel(std::exchange(timer_, 0));
   if (watch_ != nullptr) loop_.unwatch(std::exchange(watch_, nullptr));
+  if (tls_ != nullptr) tls_->shut_down();
   // What was sent is to arrive although the peer may have sent more than was read.
   ::shutdown(socket_.get(), SHUT_WR);
   socket_.reset();

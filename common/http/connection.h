@@ -10,6 +10,7 @@
 
 #include "common/http/server.h"
 #include "common/net/socket_address.h"
+#include "common/tls/session.h"
 
 namespace barnabas::http {
 
@@ -30,6 +31,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
   using Parser = boost::beast::http::request_parser<boost::beast::http::empty_body>;
 
   void ready(uint32_t events) override;
+  bool finish_handshake();  // true: requests can be read
   void read();
   void parse();
   void take();  // a whole request
@@ -48,6 +50,8 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
   Gone gone_;
   EventLoop::Watch* watch_ = nullptr;
   TimerId timer_ = 0;
+  std::unique_ptr<tls::Session> tls_;  // nullptr: plaintext
+  bool in_handshake_ = false;
 
   State state_ = State::kReading;
   std::optional<Parser> parser_;

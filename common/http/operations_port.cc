@@ -13,6 +13,7 @@
 #include "common/process/process_metrics.h"
 #include "common/sasl/authenticator.h"
 #include "common/status.h"
+#include "common/tls/context_set.h"
 
 namespace barnabas::http {
 namespace {
@@ -76,10 +77,10 @@ class ServedPort final : public OperationsPort {
       : observed_(std::move(observed)), options_(options) {}
 
   absl::Status listen(const Endpoint& at) {
-    ASSIGN_OR_RETURN(server_,
-                     Server::start(at, {}, [this](const Request& request, Respond respond) {
-                       handle(request, std::move(respond));
-                     }));
+    ASSIGN_OR_RETURN(server_, Server::start(at, {.tls = options_.tls},
+                                            [this](const Request& request, Respond respond) {
+                                              handle(request, std::move(respond));
+                                            }));
     return absl::OkStatus();
   }
 
@@ -135,6 +136,10 @@ class ServedPort final : public OperationsPort {
 
   std::optional<Response> refuse_metrics(const Request& request) const {
     const Caller& caller = request.caller;
+    if (options_.tls != nullptr && options_.tls->settings().client_auth == ClientAuth::kRequired &&
+        caller.principal.name == kAnonymousPrincipal) {
+      return Response{.status = 401, .body = "The metrics need a client certificate or a login.\n"};
+    }
     const acl::Access access(options_.authorizer, caller.principal, caller.peer.host,
                              /*listener=*/"", request.path);
     if (!access.ready()) return Response{.status = 503, .body = "The ACLs have not loaded yet.\n"};
@@ -164,6 +169,7 @@ class ServedPort final : public OperationsPort {
           acl::Authorizer::collect(options_.authorizer, out);
           sasl::Authenticator::collect(options_.authenticator, out);
           options_.audit->collect(out);
+          if (options_.certificates != nullptr) options_.certificates->collect(out);
           collect_process(out);
           respond({200, "text/plain; version=0.0.4; charset=utf-8", out.text()});
         });

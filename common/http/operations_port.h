@@ -34,6 +34,11 @@ namespace barnabas::sasl {
 class Authenticator;
 }
 
+namespace barnabas::tls {
+class Context;
+class ContextSet;
+}  // namespace barnabas::tls
+
 namespace barnabas::http {
 
 struct MetricsQuery {
@@ -70,6 +75,9 @@ struct OperationsOptions {
   AuditLog* audit = &no_audit_log();
   // Checks `authorization` headers. Its threads must stop before the port is destroyed.
   sasl::Authenticator* authenticator = nullptr;
+  // For HTTPS. With ssl.client.auth=required, the metrics need a certificate or a login.
+  std::shared_ptr<tls::Context> tls = nullptr;
+  const tls::ContextSet* certificates = nullptr;  // for their metrics
 };
 
 // Leaves the address in `directory`/metrics.address, for tools on this machine: with port 0 nobody

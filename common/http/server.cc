@@ -70,6 +70,7 @@ class ThreadServer final : public Server, EventLoop::Watcher {
                      << options_.max_connections << " connections, more are refused (" << *held_back
                      << " more not shown)";
       }
+      if (options_.tls != nullptr) return;
       [[maybe_unused]] const ssize_t sent =
           ::send(socket.get(), kTooMany, sizeof kTooMany - 1, MSG_NOSIGNAL);
       return;

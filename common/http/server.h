@@ -19,6 +19,10 @@
 #include "common/net/event_loop.h"
 #include "common/transport.h"
 
+namespace barnabas::tls {
+class Context;
+}
+
 namespace barnabas::http {
 
 struct Options {
@@ -28,6 +32,7 @@ struct Options {
   Duration idle_limit = std::chrono::seconds(75);  // between requests; before the first: read_limit
   Duration answer_limit = std::chrono::seconds(10);  // then 503
   Duration write_limit = std::chrono::seconds(10);
+  std::shared_ptr<tls::Context> tls = nullptr;  // for HTTPS; read_limit covers the handshake
 };
 
 class Connection;

@@ -24,6 +24,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
         max_per_ip_(options.max_connections_per_ip),
         max_by_ip_(options.max_connections_by_ip),
         reserved_(options.reserved_connections),
+        max_logins_(options.max_unauthenticated),
         frames_(options.max_unfinished_bytes, options.max_unfinished_bytes_per_ip) {}
 
   class Ticket {
@@ -41,6 +42,13 @@ class Admission : public std::enable_shared_from_this<Admission> {
     void count(uint64_t TcpStats::* event) const {
       MutexLock lock(from_->mutex_);
       ++(from_->stats_.*event);
+    }
+    // Registers a connection that has yet to log in, and returns its number for end_login().
+    // `evict` is called, under a lock, if it is the oldest of too many.
+    uint64_t begin_login(Task evict) const { return from_->begin_login(std::move(evict)); }
+    void end_login(uint64_t login) const {
+      MutexLock lock(from_->mutex_);
+      from_->logins_.erase(login);
     }
 
    private:
@@ -82,6 +90,17 @@ class Admission : public std::enable_shared_from_this<Admission> {
   }
 
  private:
+  uint64_t begin_login(Task evict) {
+    MutexLock lock(mutex_);
+    if (logins_.size() >= max_logins_) {
+      ++stats_.over_max_unauthenticated;
+      std::move(logins_.begin()->second)();
+      logins_.erase(logins_.begin());
+    }
+    logins_.emplace(++last_login_, std::move(evict));
+    return last_login_;
+  }
+
   void leave(const std::string& ip) {
     MutexLock lock(mutex_);
     --count_;
@@ -93,11 +112,14 @@ class Admission : public std::enable_shared_from_this<Admission> {
   const size_t max_per_ip_;
   const std::map<std::string, size_t> max_by_ip_;
   const size_t reserved_;
+  const size_t max_logins_;
   FrameMemory frames_;
   Mutex mutex_;
   TcpStats stats_ GUARDED_BY(mutex_);
   size_t count_ GUARDED_BY(mutex_) = 0;
   absl::flat_hash_map<std::string, size_t> by_ip_ GUARDED_BY(mutex_);
+  std::map<uint64_t, Task> logins_ GUARDED_BY(mutex_);  // oldest first
+  uint64_t last_login_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace barnabas

@@ -45,6 +45,13 @@ class FrameReader {
   size_t unfinished() const { return inside_ ? length_ : 0; }
   // How much of it has arrived.
   size_t received() const { return inside_ ? have_ : 0; }
+  // Applies from the next frame on.
+  void set_limit(size_t limit) { limit_ = limit; }
+  // Frees the incomplete frame. The stream is unusable afterwards.
+  void abandon() {
+    inside_ = false;
+    frame_ = nullptr;
+  }
   size_t limit() const { return limit_; }
   // The length that was refused.
   int32_t refused_length() const { return refused_length_; }
@@ -54,7 +61,7 @@ class FrameReader {
   bool begin(std::string_view& bytes);
   void reserve(size_t capacity);
 
-  const size_t limit_;
+  size_t limit_;
   size_t proven_ = kFirstStep;
   int32_t refused_length_ = 0;
 

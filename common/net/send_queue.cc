@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include "common/tls/session.h"
+
 namespace barnabas {
 namespace {
 
@@ -42,7 +44,7 @@ void SendQueue::push(BufferChain chain) {
   bytes_ += frame.size;
 }
 
-SendQueue::Result SendQueue::flush(int socket, size_t& written) {
+SendQueue::Result SendQueue::flush(int socket, size_t& written, tls::Session* tls) {
   while (!frames_.empty()) {
     Pieces pieces;
     size_t skip = front_sent_;
@@ -54,7 +56,8 @@ SendQueue::Result SendQueue::flush(int socket, size_t& written) {
     msghdr message{};
     message.msg_iov = pieces.at;
     message.msg_iovlen = pieces.count;
-    const ssize_t n = ::sendmsg(socket, &message, MSG_NOSIGNAL);
+    const ssize_t n = tls == nullptr ? ::sendmsg(socket, &message, MSG_NOSIGNAL)
+                                     : tls->send(std::span(pieces.at, pieces.count));
     if (n < 0) {
       if (errno == EINTR) continue;
       return errno == EAGAIN ? Result::kBlocked : Result::kError;

@@ -12,6 +12,10 @@
 
 namespace barnabas {
 
+namespace tls {
+class Session;
+}
+
 class SendQueue {
  public:
   // The chain must hold at most INT32_MAX bytes.
@@ -19,8 +23,8 @@ class SendQueue {
 
   enum class Result { kEmpty, kBlocked, kError };
   // Sends until nothing is left, the kernel takes no more, or an error, which errno then names.
-  // `written` grows by what the kernel took.
-  Result flush(int socket, size_t& written);
+  // `written` grows by what the kernel took. With `tls`, all bytes go through it.
+  Result flush(int socket, size_t& written, tls::Session* tls = nullptr);
 
   bool empty() const { return frames_.empty(); }
   // Bytes not yet taken by the kernel, length prefixes included.

@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "common/net/probe.h"
@@ -21,13 +22,20 @@ EventLoop& event_loop(Executor& executor) {
 }  // namespace
 
 struct TcpTransport::Shared {
-  explicit Shared(TcpOptions o) : options(o), admission(std::make_shared<Admission>(o)) {}
+  explicit Shared(TcpOptions o)
+      : options(std::move(o)), admission(std::make_shared<Admission>(options)) {
+    if (options.accept_tls.empty()) return;
+    handshakes = std::make_unique<TlsAcceptor>(std::max<size_t>(options.max_unauthenticated / 4, 1),
+                                               options.handshake_timeout);
+  }
   const TcpOptions options;
   const std::shared_ptr<Admission> admission;
   Resolver resolver;
+  std::unique_ptr<TlsAcceptor> handshakes;
 };
 
-TcpTransport::TcpTransport(TcpOptions options) : shared_(std::make_unique<Shared>(options)) {}
+TcpTransport::TcpTransport(TcpOptions options)
+    : shared_(std::make_unique<Shared>(std::move(options))) {}
 TcpTransport::~TcpTransport() = default;
 
 size_t TcpTransport::connections() const { return shared_->admission->count(); }
@@ -37,19 +45,25 @@ absl::StatusOr<std::unique_ptr<Listening>> TcpTransport::listen(const Endpoint& 
                                                                 std::vector<Channel> channels,
                                                                 std::vector<Executor*> loops,
                                                                 Accept accept) {
-  CHECK(!loops.empty() && !channels.empty());
-  std::vector<EventLoop*> event_loops;
-  for (Executor* loop : loops) event_loops.push_back(&event_loop(*loop));
-  return listen_tcp(at, channels.front(), std::move(event_loops), shared_->options,
-                    shared_->admission, std::move(accept));
+  return listen_as("", at, std::move(channels), std::move(loops), std::move(accept));
 }
 
-absl::StatusOr<std::unique_ptr<Listening>> TcpTransport::listen_as(const std::string& /*name*/,
+absl::StatusOr<std::unique_ptr<Listening>> TcpTransport::listen_as(const std::string& name,
                                                                    const Endpoint& at,
                                                                    std::vector<Channel> channels,
                                                                    std::vector<Executor*> loops,
                                                                    Accept accept) {
-  return listen(at, std::move(channels), std::move(loops), std::move(accept));
+  CHECK(!loops.empty() && !channels.empty());
+  std::vector<EventLoop*> event_loops;
+  for (Executor* loop : loops) event_loops.push_back(&event_loop(*loop));
+  ListenerTls security;
+  const auto& contexts = shared_->options.accept_tls;
+  if (const auto found = contexts.find(name); found != contexts.end()) {
+    CHECK(found->second != nullptr);
+    security = {found->second, shared_->handshakes.get()};
+  }
+  return listen_tcp(at, channels.front(), std::move(event_loops), shared_->options,
+                    shared_->admission, std::move(security), std::move(accept));
 }
 
 LinkPtr TcpTransport::dial(const Endpoint& to, Channel, Executor& executor, LinkSink& sink) {

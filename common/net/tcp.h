@@ -61,7 +61,7 @@ struct TcpOptions {
   std::shared_ptr<tls::Context> dial_tls;  // nullptr: dials in plaintext
   Duration handshake_timeout = std::chrono::seconds(10);
   // Links whose frames are limited (Link::limit_frames) are waiting for a login. Beyond this many,
-  // the oldest is closed. Half as many TLS handshakes run at once, and others wait.
+  // the oldest is closed. A quarter as many TLS handshakes run at once, and others wait.
   size_t max_unauthenticated = 1024;
 };
 

@@ -64,12 +64,14 @@ bool connected_to_itself(int socket) {
   return here.size == there.size && ::memcmp(&here.storage, &there.storage, here.size) == 0;
 }
 
-TcpLink::TcpLink(EventLoop& loop, const TcpOptions& options, Fd socket, Admission::Ticket ticket)
+TcpLink::TcpLink(EventLoop& loop, const TcpOptions& options, AcceptedSocket accepted)
     : loop_(loop),
       options_(options),
       state_(State::kOpen),
-      socket_(std::move(socket)),
-      ticket_(std::move(ticket)),
+      socket_(std::move(accepted.socket)),
+      ticket_(std::move(accepted.ticket)),
+      tls_(std::move(accepted.tls)),
+      principal_(tls_ == nullptr ? Principal{} : tls_->principal()),
       local_(local_address(socket_.get()).endpoint()),
       peer_(peer_address(socket_.get()).endpoint()),
       self_(std::make_shared<TcpLink*>(this)),
@@ -105,6 +107,7 @@ TcpLink::~TcpLink() {
   loop_.cancel(close_timer_);
   loop_.cancel(progress_timer_);
   give_memory_back();
+  end_security();
   if (watch_ != nullptr) loop_.unwatch(watch_);
 }
 
@@ -152,6 +155,11 @@ void TcpLink::connect_ready() {
     if (!addresses_.empty()) return connect_next();
     return finish(last_failure_);
   }
+  if (options_.dial_tls != nullptr) return begin_handshake();
+  become_open();
+}
+
+void TcpLink::become_open() {
   loop_.cancel(std::exchange(connect_timer_, 0));
   state_ = State::kOpen;
   local_ = local_address(socket_.get()).endpoint();
@@ -169,7 +177,11 @@ void TcpLink::ready(uint32_t events) {
   destroyed_ = &destroyed;
   in_loop_call_ = true;
   if (state_ == State::kConnecting) {
-    if ((events & (EPOLLOUT | EPOLLERR | EPOLLHUP)) != 0) connect_ready();
+    if (tls_ != nullptr) {
+      continue_handshake();
+    } else if ((events & (EPOLLOUT | EPOLLERR | EPOLLHUP)) != 0) {
+      connect_ready();
+    }
     if (destroyed) return;
   }
   if (state_ == State::kOpen || state_ == State::kClosing) {
@@ -206,6 +218,10 @@ void TcpLink::read_some() {
     if (!readable_) return;
     if (taken >= kBytesPerTurn) return read_later();
     if (!take_memory()) return;
+    if (tls_ != nullptr) {
+      if (!read_encrypted(taken)) return;
+      continue;
+    }
     const std::span<char> room = reader_.room();
     const iovec into[2] = {{room.data(), room.size()}, {loop_.scratch(), EventLoop::kScratchBytes}};
     const ssize_t n = ::readv(socket_.get(), into, 2);
@@ -276,8 +292,9 @@ bool TcpLink::take_memory() {
   if (length <= FrameReader::kFirstStep || memory == nullptr) return true;
   const size_t arrived = reader_.received() + bytes_in_kernel(socket_.get(), FIONREAD);
   // The first step is free, and so is the rest of a frame that has arrived in full.
-  if (arrived <= FrameReader::kFirstStep || arrived >= length) return true;
-  if (memory->grow(charge_, peer_.host, length, arrived)) return true;
+  // The count of encrypted bytes does not prove the latter.
+  if (arrived <= FrameReader::kFirstStep || (arrived >= length && tls_ == nullptr)) return true;
+  if (memory->grow(charge_, peer_.host, length, std::min(arrived, length))) return true;
   if (!std::exchange(frame_progress_.waited_for_memory, true)) {
     ticket_.count(&TcpStats::memory_waits);
   }
@@ -368,7 +385,7 @@ bool TcpLink::send(BufferChain frame) {
   queue_.push(std::move(frame));
   if (at_once) {
     size_t written = 0;
-    switch (queue_.flush(socket_.get(), written)) {
+    switch (queue_.flush(socket_.get(), written, tls_.get())) {
       case SendQueue::Result::kEmpty:
         break;
       case SendQueue::Result::kBlocked:
@@ -391,7 +408,7 @@ void TcpLink::flush() {
   if (!queue_.empty()) {
     if (!writable_) return;
     size_t written = 0;
-    const SendQueue::Result result = queue_.flush(socket_.get(), written);
+    const SendQueue::Result result = queue_.flush(socket_.get(), written, tls_.get());
     if (written > 0) last_activity_ = loop_.woke_at();
     written_ += written;
     if (result == SendQueue::Result::kBlocked) writable_ = false;
@@ -435,7 +452,9 @@ void TcpLink::finish(Close why) {
   loop_.cancel(std::exchange(close_timer_, 0));
   loop_.cancel(std::exchange(progress_timer_, 0));
   if (watch_ != nullptr) loop_.unwatch(std::exchange(watch_, nullptr));
+  end_security();
   socket_.reset();
+  reader_.abandon();
   queue_.clear();
   unparsed_.clear();
   give_memory_back();

@@ -6,6 +6,7 @@
 // Reading goes into the incomplete frame first and into the loop's scratch second, in one system
 // call, so that many small frames come with one read and a large one is never copied. Writing is
 // tried at once when nothing is queued; answers to frames of one read leave together after it.
+// With TLS, a dialled link is connecting until its handshake is done (tcp_link_security.cc).
 
 #pragma once
 
@@ -19,13 +20,14 @@
 #include "common/net/send_queue.h"
 #include "common/net/socket_address.h"
 #include "common/net/tcp.h"
+#include "common/net/tls_acceptor.h"
 
 namespace barnabas {
 
 class TcpLink final : public Link, private EventLoop::Watcher {
  public:
   // An accepted connection; silent until start().
-  TcpLink(EventLoop& loop, const TcpOptions& options, Fd socket, Admission::Ticket ticket);
+  TcpLink(EventLoop& loop, const TcpOptions& options, AcceptedSocket accepted);
   // A link to be: connect_to() or fail() follows, on the loop.
   TcpLink(EventLoop& loop, const TcpOptions& options, Endpoint to, LinkSink& sink);
   ~TcpLink() override;
@@ -37,9 +39,11 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   void start(LinkSink& sink) override;
   bool send(BufferChain frame) override;
   void mute(bool muted) override;
+  void limit_frames(size_t bytes) override;
   void close() override;
   Endpoint local() const override { return local_; }
   Endpoint peer() const override { return peer_; }
+  Principal principal() const override { return principal_; }
 
   // Runs `task` with this link on its loop, unless the link is gone by then.
   template <class Function>
@@ -56,7 +60,14 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   void ready(uint32_t events) override;
   void connect_next();
   void connect_ready();
+  void begin_handshake();
+  void continue_handshake();
+  void become_open();
   void read_some();
+  // Reads once through TLS, and adds to `taken`. Returns what deliver() does.
+  bool read_encrypted(size_t& taken);
+  // Frees what TLS and a pending login hold.
+  void end_security();
   // False: the link is gone, closed, or does not want more now.
   bool deliver(std::string_view bytes);
   void read_later();
@@ -80,6 +91,9 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   Fd socket_;
   EventLoop::Watch* watch_ = nullptr;
   Admission::Ticket ticket_;
+  std::unique_ptr<tls::Session> tls_;  // nullptr: plaintext, or closed
+  Principal principal_;
+  uint64_t login_ = 0;  // from Ticket::begin_login(); 0: none is pending
   Endpoint local_, peer_;
   std::shared_ptr<TcpLink*> self_;
   bool* destroyed_ = nullptr;  // set while the loop is inside one of our calls

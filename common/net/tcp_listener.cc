@@ -24,13 +24,14 @@ constexpr Duration kPauseWithoutDescriptors = std::chrono::milliseconds(100);
 class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop::Watcher {
  public:
   Acceptor(Fd socket, Channel channel, std::vector<EventLoop*> loops, const TcpOptions& options,
-           std::shared_ptr<Admission> admission, Transport::Accept accept)
+           std::shared_ptr<Admission> admission, ListenerTls security, Transport::Accept accept)
       : socket_(std::move(socket)),
         reserve_(::open("/dev/null", O_RDONLY | O_CLOEXEC)),
         channel_(channel),
         loops_(std::move(loops)),
         options_(options),
         admission_(std::move(admission)),
+        security_(std::move(security)),
         accept_(std::move(accept)) {}
 
   void start() {
@@ -98,18 +99,30 @@ class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop:
       return;
     }
     EventLoop* const loop = loops_[next_loop_++ % loops_.size()];
-    if (loop == loops_[0]) return hand_over(*loop, std::move(socket), *std::move(ticket));
-    loop->post([self = shared_from_this(), loop, socket = std::move(socket),
-                ticket = *std::move(ticket)]() mutable {
-      self->hand_over(*loop, std::move(socket), std::move(ticket));
+    AcceptedSocket accepted{std::move(socket), *std::move(ticket)};
+    if (security_.context != nullptr) {
+      return security_.handshakes->accept(
+          std::move(accepted), security_.context,
+          [self = shared_from_this(), loop](AcceptedSocket secured) {
+            // The loops may be gone once the Listening is.
+            const std::lock_guard lock(self->mutex_);
+            if (!self->ended_) self->hand_over_later(*loop, std::move(secured));
+          });
+    }
+    if (loop == loops_[0]) return hand_over(*loop, std::move(accepted));
+    hand_over_later(*loop, std::move(accepted));
+  }
+
+  void hand_over_later(EventLoop& loop, AcceptedSocket accepted) {
+    loop.post([self = shared_from_this(), &loop, accepted = std::move(accepted)]() mutable {
+      self->hand_over(loop, std::move(accepted));
     });
   }
 
-  void hand_over(EventLoop& loop, Fd socket, Admission::Ticket ticket) {
+  void hand_over(EventLoop& loop, AcceptedSocket accepted) {
     const std::lock_guard lock(mutex_);
     if (ended_) return;
-    accept_(channel_,
-            std::make_unique<TcpLink>(loop, options_, std::move(socket), std::move(ticket)));
+    accept_(channel_, std::make_unique<TcpLink>(loop, options_, std::move(accepted)));
   }
 
   void out_of_descriptors(int error) {
@@ -134,6 +147,7 @@ class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop:
   const std::vector<EventLoop*> loops_;
   const TcpOptions& options_;
   const std::shared_ptr<Admission> admission_;
+  const ListenerTls security_;
   size_t next_loop_ = 0;
   EventLoop::Watch* watch_ = nullptr;
   TimerId pause_ = 0;
@@ -158,11 +172,9 @@ class TcpListening final : public Listening {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Listening>> listen_tcp(const Endpoint& at, Channel channel,
-                                                      std::vector<EventLoop*> loops,
-                                                      const TcpOptions& options,
-                                                      std::shared_ptr<Admission> admission,
-                                                      Transport::Accept accept) {
+absl::StatusOr<std::unique_ptr<Listening>> listen_tcp(
+    const Endpoint& at, Channel channel, std::vector<EventLoop*> loops, const TcpOptions& options,
+    std::shared_ptr<Admission> admission, ListenerTls security, Transport::Accept accept) {
   ASSIGN_OR_RETURN(Fd socket, listening_socket(at));
   // Accepted sockets inherit these.
   for (const auto& [name, bytes] : {std::pair(SO_SNDBUF, options.send_buffer_bytes),
@@ -171,8 +183,9 @@ absl::StatusOr<std::unique_ptr<Listening>> listen_tcp(const Endpoint& at, Channe
   }
   Endpoint endpoint = local_address(socket.get()).endpoint();
   if (!at.host.empty()) endpoint.host = at.host;
-  auto acceptor = std::make_shared<Acceptor>(std::move(socket), channel, std::move(loops), options,
-                                             std::move(admission), std::move(accept));
+  auto acceptor =
+      std::make_shared<Acceptor>(std::move(socket), channel, std::move(loops), options,
+                                 std::move(admission), std::move(security), std::move(accept));
   acceptor->start();
   return std::make_unique<TcpListening>(std::move(acceptor), std::move(endpoint));
 }

@@ -14,14 +14,18 @@
 #include "common/net/event_loop.h"
 #include "common/net/socket_address.h"
 #include "common/net/tcp.h"
+#include "common/net/tls_acceptor.h"
 
 namespace barnabas {
 
+struct ListenerTls {
+  std::shared_ptr<const tls::Context> context = nullptr;  // nullptr: plaintext
+  TlsAcceptor* handshakes = nullptr;                      // must outlive the Listening
+};
+
 // `options` must outlive all links. Errors name the address and, for a port in use, its holder.
-absl::StatusOr<std::unique_ptr<Listening>> listen_tcp(const Endpoint& at, Channel channel,
-                                                      std::vector<EventLoop*> loops,
-                                                      const TcpOptions& options,
-                                                      std::shared_ptr<Admission> admission,
-                                                      Transport::Accept accept);
+absl::StatusOr<std::unique_ptr<Listening>> listen_tcp(
+    const Endpoint& at, Channel channel, std::vector<EventLoop*> loops, const TcpOptions& options,
+    std::shared_ptr<Admission> admission, ListenerTls security, Transport::Accept accept);
 
 }  // namespace barnabas

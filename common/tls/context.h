@@ -9,11 +9,11 @@
 #include <openssl/types.h>
 
 #include <atomic>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "common/audit_log.h"
 #include "common/mutex.h"
 #include "common/principal.h"
 #include "common/tls/certificate.h"
@@ -35,8 +35,10 @@ struct Usage {
   // Dialled peers must be nodes of this role, which replaces the check of the host name.
   std::optional<Role> dials_nodes = {};
   bool names_clients = true;  // false on SASL listeners, where the login names the client
-  // Called for each accepted connection whose certificate is missing or refused.
-  std::function<void(const Endpoint& peer, const std::string& reason)> on_refusal = {};
+  // With ssl.client.auth=required, the handshake still succeeds, and the server must check.
+  bool admits_without_certificate = false;
+  AuditLog* audit = &no_audit_log();  // gets missing and refused client certificates
+};
 };
 
 // One version of the key store and trust store.

@@ -81,7 +81,8 @@ Session::Session(std::shared_ptr<const Context> context, int socket)
   accepts_nodes_ = loaded_->is_node && context_->usage().accepts_nodes.has_value();
   const ClientAuth auth = context_->settings().client_auth;
   int mode = auth != ClientAuth::kNone || accepts_nodes_ ? SSL_VERIFY_PEER : SSL_VERIFY_NONE;
-  if (auth == ClientAuth::kRequired) mode |= SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+  if (auth == ClientAuth::kRequired && !context_->usage().admits_without_certificate)
+    mode |= SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
   SSL_set_verify(ssl_, mode, nullptr);
 }
 
@@ -197,7 +198,10 @@ void Session::report_failure(const Endpoint& peer) const {
   report_failed_handshake(*context_, peer, failure_text_);
   const bool refused = failure_ == Failure::kUntrusted || failure_ == Failure::kExpired ||
                        failure_ == Failure::kWrongIdentity || failure_ == Failure::kNoCertificate;
-  if (refused && context_->usage().on_refusal) context_->usage().on_refusal(peer, failure_text_);
+  if (!refused) return;
+  const std::string claimed = peer_certificate_ ? "User:" + peer_certificate_->subject : "";
+  context_->usage().audit->login_failed({claimed, peer.host, context_->usage().name}, "TLS",
+                                        failure_text_);
 }
 
 void report_failed_handshake(const Context& context, const Endpoint& peer,

@@ -12,6 +12,7 @@
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"
 #include "common/sasl/server_config.h"
+#include "common/tls/config.h"
 #include "metadata/config_keys.h"
 #include "metadata/file_reader.h"
 
@@ -39,7 +40,7 @@ bool is_own(std::string_view key) {
   for (const OtherUnit& unit : kOtherUnits) {
     if (unit.key == key) return true;
   }
-  return is_access_key(key) || sasl::is_server_key(key) ||
+  return is_access_key(key) || sasl::is_server_key(key) || tls::is_config_key(key) ||
          metadata::find_controller_key(key) != nullptr ||
          std::find(std::begin(kSharedKeys), std::end(kSharedKeys), key) != std::end(kSharedKeys);
 }
@@ -131,6 +132,27 @@ bool is_loopback(const std::string& host) {
   return host == "localhost" || host == "::1" || host.substr(0, 4) == "127.";
 }
 
+void read_tls(ConfigReader& reader, ControllerConfig& config) {
+  const std::string text = reader.text("listeners", "");
+  const size_t name_end = text.find("://");
+  const tls::ControllerListener listener =
+      tls::read_controller_listener(reader, /*is_controller=*/true,
+                                    name_end == std::string::npos ? "" : text.substr(0, name_end));
+  config.tls = listener.settings;
+  config.dials_tls = listener.uses_tls;
+  config.accepts_plaintext = !listener.uses_tls || listener.mixed;
+  config.metrics_tls = tls::read_metrics_settings(reader);
+  std::vector<std::string> names;
+  if (config.tls.has_value()) names.push_back(listener.name);
+  if (config.metrics_tls.has_value()) names.emplace_back(tls::kMetricsListener);
+  tls::check_config_keys(reader, names);
+  if (listener.mixed) {
+    config.remarks.emplace_back(
+        "the cluster is not secured until controller.listener.mixed.protocols is removed: this "
+        "controller also accepts plaintext connections");
+  }
+}
+
 void read_listener(ConfigReader& reader, ControllerConfig& config) {
   const std::string key = "listeners";
   const auto voter = config.voters.find(config.node);
@@ -148,7 +170,8 @@ void read_listener(ConfigReader& reader, ControllerConfig& config) {
     config.listen = *endpoint;
   }
   const bool insecure = reader.boolean("allow.insecure.listener", false);
-  if (config.listen.host.empty() || is_loopback(config.listen.host)) return;
+  if (config.listen.host.empty() || is_loopback(config.listen.host) || !config.accepts_plaintext)
+    return;
   if (!insecure) {
     const std::string why = absl::StrCat(
         "the controller would listen on ", to_string(config.listen),
@@ -174,7 +197,7 @@ void read_metrics_address(ConfigReader& reader, ControllerConfig& config) {
                                          "(port 0: a free one)"));
   }
   config.metrics_address = *endpoint;
-  if (is_loopback(endpoint->host)) return;
+  if (is_loopback(endpoint->host) || config.metrics_tls.has_value()) return;
   if (!reader.boolean("allow.insecure.listener", false)) {
     return reader.fail(key, absl::StrCat("whoever reaches ", text,
                                          " sees the state of the "
@@ -241,6 +264,7 @@ ControllerConfig check_config(const Properties& properties, std::vector<ConfigFi
   read_identity(reader, config);
   read_voters(reader, config);
   read_directory(reader, config);
+  read_tls(reader, config);
   read_listener(reader, config);
   read_metrics_address(reader, config);
   read_timers(reader, config);
@@ -248,7 +272,6 @@ ControllerConfig check_config(const Properties& properties, std::vector<ConfigFi
   config.authorizer = read_authorizer_config(reader);
   config.audit = read_audit_config(reader);
   config.broker_defaults = metadata::read_topic_defaults(reader, config.broker_default_lines);
-  metadata::warn_if_controller_security(reader);
   findings.insert(findings.end(), reader.findings().begin(), reader.findings().end());
   for (const std::string& remark : config.remarks) findings.push_back({0, "", remark, false});
   for (std::string& warning : reader.warnings()) config.remarks.push_back(std::move(warning));

@@ -75,10 +75,13 @@ ControllerProcess::ControllerProcess(ControllerConfig config, Events events)
       audit_(open_audit_log(config_.audit, config_.directory,
                             "controller-" + std::to_string(config_.node.value()))),
       authorizer_(acl::Authorizer::make(config_.authorizer, *audit_)),
+      tls_(config_, *audit_),
       thread_("controller"),
-      random_(system_random()) {
+      random_(system_random()),
+      transport_({}, tls_.grpc_options()) {
   raise_file_limit();
-  absl::Status port = refuse_newer_files(disk_, config_.directory);
+  absl::Status port = tls_.status();
+  if (port.ok()) port = refuse_newer_files(disk_, config_.directory);
   if (port.ok() && (config_.tls.has_value() || config_.metrics_tls.has_value())) {
     port = logins_.start(config_.sasl, *audit_);
   }
@@ -105,8 +108,11 @@ absl::Status ControllerProcess::open_port() {
   ASSIGN_OR_RETURN(port_, http::OperationsPort::start(*config_.metrics_address, observation_,
                                                       {.authorizer = authorizer_.get(),
                                                        .audit = audit_.get(),
-                                                       .authenticator = logins_.authenticator()}));
-  LOG(INFO) << "metrics and health at http://" << port_->endpoint();
+                                                       .authenticator = logins_.authenticator(),
+                                                       .tls = tls_.metrics(),
+                                                       .certificates = &tls_.contexts()}));
+  LOG(INFO) << "metrics and health at " << (tls_.metrics() ? "https://" : "http://")
+            << port_->endpoint();
   http::write_address(config_.directory, port_->endpoint());
   return absl::OkStatus();
 }

@@ -19,6 +19,7 @@
 #include "common/sasl/authenticator_threads.h"
 #include "controller/server/config.h"
 #include "controller/server/controller.h"
+#include "controller/server/controller_tls.h"
 #include "controller/server/observation.h"
 #include "raft/node/node.h"
 #include "storage/directory/data_directory.h"
@@ -70,6 +71,7 @@ class ControllerProcess {
   const std::unique_ptr<AuditLog> audit_;
   const std::unique_ptr<acl::Authorizer> authorizer_;  // null without authorizer.class.name
   sasl::AuthenticatorThreads logins_;
+  const ControllerTls tls_;
   LoopThread thread_;
   const std::unique_ptr<Random> random_;
   RealTransport transport_;

@@ -137,6 +137,18 @@ void Sessions::receive(Session& session, const Buffer& frame) {
     session.closing = true;
     return session.link->close();
   }
+  if (opening) {
+    const int32_t claimed =
+        message.has_attach() ? message.attach().broker() : message.register_().broker();
+    const std::optional<int32_t> certified = session.link->principal().node;
+    if (certified.has_value() && *certified != claimed) {
+      return refuse(
+          session,
+          {ErrorCode::kClusterAuthorizationFailed,
+           absl::StrCat("Broker ", claimed, " has the certificate of broker ", *certified, ".")},
+          /*final=*/true);
+    }
+  }
   switch (message.kind_case()) {
     case BrokerMessage::kRegister:
       return register_broker(session, std::move(*message.mutable_register_()));

@@ -29,7 +29,8 @@ bool FrameRouter::is_for_us(const FrameHead& head) const {
          head.to == VoterId{options_.self, options_.directory_id};
 }
 
-PeerLinks::Listener::Heard FrameRouter::frame(Channel, const Buffer& bytes) {
+PeerLinks::Listener::Heard FrameRouter::frame(Channel, const Buffer& bytes,
+                                              std::optional<int32_t> certified) {
   ++received_messages_;
   received_bytes_ += static_cast<int64_t>(bytes.size());
   absl::StatusOr<Frame> frame = decode(bytes.view());
@@ -38,6 +39,12 @@ PeerLinks::Listener::Heard FrameRouter::frame(Channel, const Buffer& bytes) {
     return {};
   }
   const FrameHead& head = frame->head;
+  if (certified.has_value() && *certified != head.from.id.value()) {
+    LOG_EVERY_N(WARNING, 100) << "dropped a Raft frame that claims to be from controller "
+                              << head.from.id << ": its sender has the certificate of controller "
+                              << *certified;
+    return {};
+  }
   if (head.to.id != options_.self) return {};
   if (const auto* remembered = std::get_if<Recollection>(&frame->body)) {
     if (head.to.directory != options_.directory_id) return {};

@@ -36,7 +36,7 @@ class FrameRouter final : public PeerLinks::Listener {
 
   void link_opened(ControllerId peer) override;
   void link_closed(ControllerId peer, bool accepted) override;
-  Heard frame(Channel channel, const Buffer& bytes) override;
+  Heard frame(Channel channel, const Buffer& bytes, std::optional<int32_t> certified) override;
 
   int64_t received_messages() const { return received_messages_; }
   int64_t received_bytes() const { return received_bytes_; }

@@ -1,5 +1,7 @@
 #include "raft/transport/peer_links.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -28,6 +30,12 @@ class PeerLinks::Dialled final : public LinkSink {
   void send(std::string frame) { link_->send({Buffer::own(std::move(frame))}); }
 
   void opened() override {
+    certified_ = link_->principal().node;
+    if (certified_.has_value() && *certified_ != peer_.value()) {
+      LOG_EVERY_N(WARNING, 50) << to_ << " should be controller " << peer_
+                               << ", but has the certificate of controller " << *certified_;
+      return link_->close();
+    }
     open_ = true;
     backoff_ = kFirstRedial;
     if (channel_ == Channel::kRaft && links_.listener_ != nullptr) {
@@ -36,7 +44,7 @@ class PeerLinks::Dialled final : public LinkSink {
   }
   // Only what could not be said otherwise is answered on the caller's own link.
   void frame(Buffer bytes) override {
-    if (links_.listener_ != nullptr) links_.listener_->frame(channel_, bytes);
+    if (open_ && links_.listener_ != nullptr) links_.listener_->frame(channel_, bytes, certified_);
   }
   void closed(Close) override {
     const bool was_open = std::exchange(open_, false);
@@ -54,6 +62,7 @@ class PeerLinks::Dialled final : public LinkSink {
   const Endpoint to_;
   const Channel channel_;
   LinkPtr link_;
+  std::optional<int32_t> certified_;
   bool open_ = false;
   Duration backoff_ = kFirstRedial;
   TimerId redial_ = 0;
@@ -62,13 +71,16 @@ class PeerLinks::Dialled final : public LinkSink {
 class PeerLinks::Accepted final : public LinkSink {
  public:
   Accepted(PeerLinks& links, Channel channel, LinkPtr link)
-      : links_(links), channel_(channel), link_(std::move(link)) {}
+      : links_(links),
+        channel_(channel),
+        link_(std::move(link)),
+        certified_(link_->principal().node) {}
 
   void start() { link_->start(*this); }
   void opened() override {}
   void frame(Buffer bytes) override {
     if (links_.listener_ == nullptr) return;
-    Listener::Heard heard = links_.listener_->frame(channel_, bytes);
+    Listener::Heard heard = links_.listener_->frame(channel_, bytes, certified_);
     if (heard.from != kNoController) peer_ = heard.from;
     if (!heard.answer.empty()) link_->send({Buffer::own(std::move(heard.answer))});
   }
@@ -93,6 +105,7 @@ class PeerLinks::Accepted final : public LinkSink {
   PeerLinks& links_;
   const Channel channel_;
   LinkPtr link_;
+  const std::optional<int32_t> certified_;
   ControllerId peer_ = kNoController;
 };
 

@@ -13,6 +13,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,7 +35,8 @@ class PeerLinks {
       ControllerId from = kNoController;  // gives its link a name; none: to be ignored
       std::string answer;  // over the same link; empty: none. For who cannot be reached otherwise
     };
-    virtual Heard frame(Channel channel, const Buffer& bytes) = 0;
+    // `certified`: the id in the peer's certificate, if the link uses TLS.
+    virtual Heard frame(Channel channel, const Buffer& bytes, std::optional<int32_t> certified) = 0;
 
    protected:
     ~Listener() = default;

@@ -28,7 +28,7 @@ struct Listener final : PeerLinks::Listener {
   std::vector<ControllerId> closed;
   void link_opened(ControllerId) override {}
   void link_closed(ControllerId peer, bool) override { closed.push_back(peer); }
-  Heard frame(Channel, const Buffer& bytes) override {
+  Heard frame(Channel, const Buffer& bytes, std::optional<int32_t>) override {
     return {ControllerId{bytes.view()[0] - '0'}, {}};
   }
 };

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/api/brokers_only.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
 
@@ -27,6 +28,9 @@ void handle_durable_report(Services& services, Request request, Responder respon
                                             : kafka::ErrorCode::kStaleBrokerEpoch;
     }
   });
+  if (!may_act_as_broker(services, *request.connection, message.broker_id, "DurableReport")) {
+    refusal = kafka::ErrorCode::kClusterAuthorizationFailed;
+  }
   if (refusal != kafka::ErrorCode::kNone) {
     response.error_code = code(refusal);
     return responder.send(response, response.error_code);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/api/addresses.h"
+#include "broker/api/brokers_only.h"
 #include "broker/api/reader_pool.h"
 #include "kafka/extensions/on_disk.h"
 #include "kafka/records/batch.h"
@@ -85,7 +86,8 @@ ErrorCode FetchCall::identify(const FetchRequest& message) {
   const int32_t id = version_ >= 15 ? message.replica_state.replica_id : message.replica_id;
   by_follower_ = id >= 0;
   if (!by_follower_) return ErrorCode::kNone;
-  if (!access_.check(acl::Operation::kClusterAction, acl::Resource::kCluster)) {
+  if (!may_act_as_broker(services_, *connection_, id, "Fetch") ||
+      !access_.check(acl::Operation::kClusterAction, acl::Resource::kCluster)) {
     return ErrorCode::kClusterAuthorizationFailed;
   }
   // Without an epoch (before version 15) anybody could claim to be a broker.

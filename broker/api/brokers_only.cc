@@ -1,0 +1,112 @@
+#include "broker/api/brokers_only.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <string>
+
+#include "common/acl/acl_set.h"
+#include "common/acl/authorizer.h"
+#include "common/escape.h"
+#include "common/log_limit.h"
+#include "kafka/errors.h"
+#include "kafka/messages/add_partitions_to_txn.h"
+#include "kafka/messages/write_txn_markers.h"
+
+namespace barnabas::api {
+namespace {
+
+constexpr int16_t kFirstBrokerAddPartitionsVersion = 4;
+constexpr auto kNotABroker = static_cast<int16_t>(kafka::ErrorCode::kClusterAuthorizationFailed);
+
+void report_not_a_broker(const Services& services, const ConnectionFacts& connection,
+                         const char* api, const std::string& rule) {
+  services.audit->record(
+      AuditKind::kDenied,
+      {connection.principal.name, connection.peer.host, connection.listener, api},
+      {{"operation", "ClusterAction"},
+       {"resource_type", "Cluster"},
+       {"resource", acl::kClusterName},
+       {"rule", rule}});
+  static LogLimit limit(std::chrono::seconds(1));
+  if (const auto held_back = limit.admit(services.clock.now())) {
+    LOG(WARNING) << "refused " << api << " from " << escape_text(connection.principal.name)
+                 << " at " << connection.peer << " on " << connection.listener << ": " << rule
+                 << " (" << *held_back << " more since the last such line)";
+  }
+}
+
+// allow.everyone.if.no.acl.found is not enough: any client could abort any transaction.
+bool may_abort_transactions(const Services& services, const ConnectionFacts& connection) {
+  const std::string& name = connection.principal.name;
+  if (services.authorizer == nullptr) {
+    const auto users = services.options.file.find("super.users");
+    return users != services.options.file.end() && split_super_users(users->second).contains(name);
+  }
+  const std::shared_ptr<const acl::AclSet> acls = services.authorizer->acls();
+  for (const auto operation : {acl::Operation::kAlter, acl::Operation::kClusterAction}) {
+    const acl::Verdict verdict = acl::decide(
+        services.authorizer->config(), acls.get(),
+        {name, connection.peer.host, operation, acl::Resource::kCluster, acl::kClusterName});
+    if (verdict.allowed && verdict.reason != acl::Reason::kNoAclOnResource) return true;
+  }
+  return false;
+}
+
+bool refuse_client_markers(const Services& services, const Request& request, Responder& responder) {
+  kafka::WriteTxnMarkersRequest message;
+  if (!decode(request, message, responder)) return true;
+  const bool commits = std::ranges::any_of(
+      message.markers, [](const auto& marker) { return marker.transaction_result; });
+  if (!commits && may_abort_transactions(services, *request.connection)) return false;
+  report_not_a_broker(
+      services, *request.connection, "WriteTxnMarkers",
+      commits ? "a commit marker needs a broker's certificate"
+              : "an abort marker needs a super user, or an ACL for Alter on the cluster");
+  kafka::WriteTxnMarkersResponse response;
+  for (const auto& marker : message.markers) {
+    auto& result = response.markers.emplace_back();
+    result.producer_id = marker.producer_id;
+    for (const auto& topic : marker.topics) {
+      auto& topic_result = result.topics.emplace_back();
+      topic_result.name = topic.name;
+      for (const int32_t index : topic.partition_indexes) {
+        auto& partition = topic_result.partitions.emplace_back();
+        partition.partition_index = index;
+        partition.error_code = kNotABroker;
+      }
+    }
+  }
+  responder.send(response, kNotABroker);
+  return true;
+}
+
+}  // namespace
+
+bool may_act_as_broker(const Services& services, const ConnectionFacts& connection, int32_t id,
+                       const char* api) {
+  if (connection.protocol == SecurityProtocol::kPlaintext || connection.principal.node == id)
+    return true;
+  report_not_a_broker(services, connection, api,
+                      "it needs the certificate of broker " + std::to_string(id));
+  return false;
+}
+
+bool refuse_coordinator_request(const Services& services, const Request& request,
+                                Responder& responder) {
+  if (request.api_key == kafka::WriteTxnMarkersRequest::kApiKey) {
+    return refuse_client_markers(services, request, responder);
+  }
+  if (request.api_key != kafka::AddPartitionsToTxnRequest::kApiKey ||
+      request.version < kFirstBrokerAddPartitionsVersion) {
+    return false;
+  }
+  report_not_a_broker(services, *request.connection, "AddPartitionsToTxn",
+                      "this version needs a broker's certificate");
+  kafka::AddPartitionsToTxnResponse response;
+  response.error_code = kNotABroker;
+  responder.send(response, kNotABroker);
+  return true;
+}
+
+}  // namespace barnabas::api

@@ -1,0 +1,92 @@
+#include "broker/config/listener_security.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "common/tls/config.h"
+
+namespace barnabas::broker {
+namespace {
+
+constexpr char kInterBrokerNameKey[] = "inter.broker.listener.name";
+constexpr char kInterBrokerProtocolKey[] = "security.inter.broker.protocol";
+
+// nullptr after an error.
+const ListenerConfig* choose_inter_broker_listener(ConfigReader& reader,
+                                                   const std::vector<ListenerConfig>& listeners) {
+  const auto protocol = parse_security_protocol(reader.text(kInterBrokerProtocolKey, "PLAINTEXT"));
+  if (!protocol.has_value()) {
+    reader.fail(kInterBrokerProtocolKey, "must be PLAINTEXT, SSL or SASL_SSL");
+    return nullptr;
+  }
+  if (reader.has(kInterBrokerNameKey)) {
+    const auto named =
+        std::ranges::find(listeners, reader.text(kInterBrokerNameKey, ""), &ListenerConfig::name);
+    if (named == listeners.end()) {
+      reader.contradict(kInterBrokerNameKey, "listeners", "no listener has that name");
+      return nullptr;
+    }
+    if (reader.has(kInterBrokerProtocolKey) && named->protocol != *protocol) {
+      reader.contradict(kInterBrokerProtocolKey, kInterBrokerNameKey,
+                        absl::StrCat("that listener uses ", to_string(named->protocol)));
+    }
+    return &*named;
+  }
+  auto found = std::ranges::find(listeners, *protocol, &ListenerConfig::protocol);
+  if (found != listeners.end()) return &*found;
+  if (reader.has(kInterBrokerProtocolKey)) {
+    reader.fail(kInterBrokerProtocolKey, "no listener uses that protocol");
+    return nullptr;
+  }
+  found = std::ranges::find_if(listeners, uses_tls, &ListenerConfig::protocol);
+  return found == listeners.end() ? &listeners.front() : &*found;
+}
+
+void remark_on_inter_broker_listener(ConfigReader& reader, const ListenerConfig& chosen,
+                                     BrokerConfig& config) {
+  if (chosen.protocol == SecurityProtocol::kSaslPlaintext) {
+    reader.warn("listeners",
+                absl::StrCat("brokers cannot connect to each other on ", chosen.name,
+                             ": they authenticate with certificates, not with SASL. A cluster of "
+                             "several brokers needs inter.broker.listener.name to name an SSL, "
+                             "SASL_SSL or PLAINTEXT listener"));
+  }
+  if (!uses_tls(chosen.protocol)) return;
+  for (const ListenerConfig& listener : config.listeners) {
+    if (listener.protocol != SecurityProtocol::kPlaintext) continue;
+    config.remarks.push_back(
+        absl::StrCat("the cluster is not secured until the plaintext listener ", listener.name,
+                     " is removed: its clients can pose as brokers"));
+  }
+}
+
+}  // namespace
+
+void read_listener_security(ConfigReader& reader, BrokerConfig& config) {
+  std::vector<std::string> tls_listeners;
+  for (ListenerConfig& listener : config.listeners) {
+    if (!uses_tls(listener.protocol)) continue;
+    listener.tls = tls::read_listener_settings(reader, listener.name, listener.protocol);
+    tls_listeners.push_back(listener.name);
+  }
+  const tls::ControllerListener controllers =
+      tls::read_controller_listener(reader, /*is_controller=*/false);
+  config.controller_tls = controllers.settings;
+  if (controllers.uses_tls) tls_listeners.push_back(controllers.name);
+  config.metrics_tls = tls::read_metrics_settings(reader);
+  if (config.metrics_tls.has_value()) tls_listeners.emplace_back(tls::kMetricsListener);
+  tls::check_config_keys(reader, tls_listeners);
+  config.max_unauthenticated_connections = static_cast<size_t>(
+      reader.number("max.unauthenticated.connections",
+                    static_cast<int64_t>(config.max_unauthenticated_connections), 4, INT32_MAX));
+  if (config.listeners.empty()) return;
+  if (const ListenerConfig* chosen = choose_inter_broker_listener(reader, config.listeners)) {
+    config.inter_broker_listener = chosen->name;
+    remark_on_inter_broker_listener(reader, *chosen, config);
+  }
+}
+
+}  // namespace barnabas::broker

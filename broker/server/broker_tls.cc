@@ -1,0 +1,65 @@
+#include "broker/server/broker_tls.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/status.h"
+#include "common/tls/config.h"
+
+namespace barnabas::broker {
+
+absl::Status BrokerTls::load(const BrokerConfig& config, AuditLog& audit) {
+  const tls::NodeName self{tls::Role::kBroker, config.node.value()};
+  const auto inter_broker =
+      std::ranges::find(config.listeners, config.inter_broker_listener, &ListenerConfig::name);
+  const bool brokers_use_tls =
+      inter_broker != config.listeners.end() && uses_tls(inter_broker->protocol);
+  for (const ListenerConfig& listener : config.listeners) {
+    if (!uses_tls(listener.protocol)) continue;
+    tls::Usage usage{.name = listener.name,
+                     .self = self,
+                     .names_clients = !uses_sasl(listener.protocol),
+                     .audit = &audit};
+    // Other listeners accept brokers too, so that a rolling restart can change the inter-broker
+    // listener. A listener with other CAs must not: a CA for clients could then certify a broker.
+    if (!brokers_use_tls || listener.tls.truststore == inter_broker->tls.truststore) {
+      usage.accepts_nodes = tls::Role::kBroker;
+    }
+    if (listener.name == config.inter_broker_listener) usage.dials_nodes = tls::Role::kBroker;
+    ASSIGN_OR_RETURN(listeners_[listener.name], contexts_.add(listener.tls, std::move(usage)));
+  }
+  if (brokers_use_tls) {
+    inter_broker_ = listeners_.at(inter_broker->name);
+    LOG_IF(WARNING, !inter_broker_->loaded()->is_node)
+        << "brokers cannot replicate over " << inter_broker->name << ": its certificate names no "
+        << "node. Use one from `barnabas tls init`, or set ssl.node.mapping.rules";
+  }
+  if (config.controller_tls.has_value()) {
+    ASSIGN_OR_RETURN(controllers_, contexts_.add(*config.controller_tls,
+                                                 {.name = tls::kControllerListener,
+                                                  .self = self,
+                                                  .needs_node_certificate = true,
+                                                  .dials_nodes = tls::Role::kController}));
+  }
+  if (config.metrics_tls.has_value()) {
+    ASSIGN_OR_RETURN(metrics_,
+                     contexts_.add(*config.metrics_tls, {.name = tls::kMetricsListener,
+                                                         .self = self,
+                                                         .admits_without_certificate = true,
+                                                         .audit = &audit}));
+  }
+  contexts_.start_reloading();
+  return absl::OkStatus();
+}
+
+TcpOptions BrokerTls::add_to(TcpOptions options) const {
+  options.accept_tls = listeners_;
+  options.dial_tls = inter_broker_;
+  return options;
+}
+
+GrpcOptions BrokerTls::grpc_options() const { return {.dial_tls = controllers_}; }
+
+}  // namespace barnabas::broker

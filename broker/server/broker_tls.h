@@ -1,0 +1,42 @@
+// The TLS contexts of a broker, as its transport and its HTTP port take them.
+
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "broker/config/config.h"
+#include "common/audit_log.h"
+#include "common/grpc/grpc_link.h"
+#include "common/net/tcp.h"
+#include "common/tls/context_set.h"
+
+namespace barnabas::broker {
+
+class BrokerTls {
+ public:
+  // Loads the certificates. `audit` must outlive all connections.
+  BrokerTls(const BrokerConfig& config, AuditLog& audit) : status_(load(config, audit)) {}
+
+  // After an error the broker must not start.
+  const absl::Status& status() const { return status_; }
+  TcpOptions add_to(TcpOptions options) const;
+  GrpcOptions grpc_options() const;
+  const std::shared_ptr<tls::Context>& metrics() const { return metrics_; }
+  const tls::ContextSet& contexts() const { return contexts_; }
+
+ private:
+  absl::Status load(const BrokerConfig& config, AuditLog& audit);
+
+  tls::ContextSet contexts_;
+  std::map<std::string, std::shared_ptr<tls::Context>> listeners_;
+  std::shared_ptr<tls::Context> inter_broker_;
+  std::shared_ptr<tls::Context> controllers_;
+  std::shared_ptr<tls::Context> metrics_;
+  const absl::Status status_;
+};
+
+}  // namespace barnabas::broker

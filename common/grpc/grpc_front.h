@@ -1,0 +1,46 @@
+// The listening socket of a gRPC server with TLS. It gives a connection to gRPC once the first byte
+// shows whether the peer speaks TLS, so one port can serve both protocols while a cluster is being
+// secured. Unlike gRPC's own listener, it survives running out of file descriptors.
+
+#pragma once
+
+#include <grpcpp/grpcpp.h>
+
+#include <cstdint>
+#include <map>
+#include <memory>
+
+#include "common/grpc/grpc_link.h"
+#include "common/net/event_loop.h"
+#include "common/net/socket_address.h"
+
+namespace barnabas {
+
+class GrpcFront final : private EventLoop::Watcher {
+ public:
+  // Before `builder` builds the server.
+  GrpcFront(Fd socket, const GrpcOptions& options, grpc::ServerBuilder& builder);
+  ~GrpcFront();  // before the server shuts down
+
+  uint16_t port() const { return local_address(socket_.get()).endpoint().port; }
+  void start();  // after the server has started
+
+ private:
+  struct Undecided;
+  using Acceptor = std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor>;
+
+  void ready(uint32_t events) override;
+  void decide(Undecided& connection);
+
+  const Fd socket_;
+  const std::shared_ptr<tls::Context> context_;
+  Acceptor tls_;
+  Acceptor plaintext_;  // nullptr: refused
+  LoopThread thread_{"grpc-accept"};
+  EventLoop::Watch* watch_ = nullptr;
+  TimerId retry_timer_ = 0;
+  uint64_t last_id_ = 0;
+  std::map<uint64_t, std::unique_ptr<Undecided>> undecided_;
+};
+
+}  // namespace barnabas

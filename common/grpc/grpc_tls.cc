@@ -1,0 +1,109 @@
+#include "common/grpc/grpc_tls.h"
+
+#include <grpc/grpc_security.h>
+#include <grpcpp/security/tls_credentials_options.h>
+
+#include <utility>
+#include <vector>
+
+#include "common/mutex.h"
+#include "common/status.h"
+
+namespace barnabas {
+namespace {
+
+// The C++ API can reload only from PEM files, so this uses the callback of the C API.
+class ReloadingCredentials final : public grpc::ServerCredentials {
+ public:
+  explicit ReloadingCredentials(std::shared_ptr<tls::Context> context)
+      : context_(std::move(context)) {}
+
+  void SetAuthMetadataProcessor(
+      const std::shared_ptr<grpc::AuthMetadataProcessor>& /*unused*/) override {}
+
+ private:
+  int AddPortToServer(const std::string& address, grpc_server* server) override {
+    const auto request = context_->settings().client_auth == ClientAuth::kRequired
+                             ? GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY
+                             : GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_AND_VERIFY;
+    grpc_server_credentials* const credentials = grpc_ssl_server_credentials_create_with_options(
+        grpc_ssl_server_credentials_create_options_using_config_fetcher(request, fetch, this));
+    const int port = grpc_server_add_http2_port(server, address.c_str(), credentials);
+    grpc_server_credentials_release(credentials);
+    return port;
+  }
+
+  static grpc_ssl_certificate_config_reload_status fetch(
+      void* argument, grpc_ssl_server_certificate_config** config) {
+    auto& self = *static_cast<ReloadingCredentials*>(argument);
+    const std::shared_ptr<const tls::Loaded> loaded = self.context_->loaded();
+    const MutexLock lock(self.mutex_);
+    if (std::exchange(self.given_, loaded) == loaded) {
+      return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
+    }
+    const tls::Credentials& own = loaded->credentials;
+    const grpc_ssl_pem_key_cert_pair pair{own.key.c_str(), own.chain.c_str()};
+    *config = grpc_ssl_server_certificate_config_create(own.trust.c_str(), &pair, 1);
+    return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
+  }
+
+  const std::shared_ptr<tls::Context> context_;
+  Mutex mutex_;
+  std::shared_ptr<const tls::Loaded> given_ GUARDED_BY(mutex_);
+};
+
+}  // namespace
+
+std::shared_ptr<grpc::ServerCredentials> grpc_server_tls(std::shared_ptr<tls::Context> context) {
+  return std::make_shared<ReloadingCredentials>(std::move(context));
+}
+
+std::shared_ptr<grpc::ChannelCredentials> grpc_channel_tls(const tls::Context& context) {
+  namespace experimental = grpc::experimental;
+  const std::shared_ptr<const tls::Loaded> loaded = context.loaded();
+  const tls::Credentials& own = loaded->credentials;
+  if (context.settings().verify_host && !context.usage().dials_nodes.has_value()) {
+    return grpc::SslCredentials({own.trust, own.key, own.chain});
+  }
+  // Also keeps gRPC initialized while the options below exist.
+  const auto initialized = grpc::InsecureChannelCredentials();
+  std::vector<experimental::IdentityKeyCertPair> identity;
+  if (!own.key.empty()) identity.push_back({own.key, own.chain});
+  experimental::TlsChannelCredentialsOptions options;
+  if (!own.trust.empty() || !identity.empty()) {
+    options.set_certificate_provider(
+        std::make_shared<experimental::StaticDataCertificateProvider>(own.trust, identity));
+  }
+  if (!own.trust.empty()) options.watch_root_certs();
+  if (!identity.empty()) options.watch_identity_key_cert_pairs();
+  options.set_verify_server_certs(true);
+  // These two turn off only the check of the host name.
+  options.set_certificate_verifier(std::make_shared<experimental::NoOpCertificateVerifier>());
+  options.set_check_call_host(false);
+  return experimental::TlsCredentials(options);
+}
+
+absl::StatusOr<std::optional<tls::Role>> identify_grpc_caller(const tls::Context& context,
+                                                              const grpc::AuthContext* peer,
+                                                              Caller& caller) {
+  std::optional<tls::Role> role;
+  if (peer == nullptr) return role;
+  const auto types = peer->FindPropertyValues(GRPC_TRANSPORT_SECURITY_TYPE_PROPERTY_NAME);
+  caller.tls = !types.empty() && types.front() == GRPC_SSL_TRANSPORT_SECURITY_TYPE;
+  const auto certificate = grpc_peer_certificate(peer);
+  if (!certificate.has_value()) return role;
+  if (const auto node = context.node_of(*certificate)) role = node->role;
+  if (role.has_value() || context.settings().client_auth != ClientAuth::kNone) {
+    ASSIGN_OR_RETURN(caller.principal, context.principal_of(*certificate, role.has_value()));
+  }
+  return role;
+}
+
+std::optional<tls::CertificateInfo> grpc_peer_certificate(const grpc::AuthContext* peer) {
+  if (peer == nullptr) return std::nullopt;
+  const auto found = peer->FindPropertyValues(GRPC_X509_PEM_CERT_PROPERTY_NAME);
+  if (found.empty()) return std::nullopt;
+  return tls::describe_pem({found.front().data(), found.front().size()});
+}
+
+}  // namespace barnabas

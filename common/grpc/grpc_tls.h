@@ -1,0 +1,29 @@
+// gRPC credentials from a tls::Context, and the certificates of gRPC peers. gRPC gets only key
+// pairs that the context has checked: it aborts or stops listening on some bad ones.
+
+#pragma once
+
+#include <grpcpp/grpcpp.h>
+
+#include <memory>
+#include <optional>
+
+#include "common/caller.h"
+#include "common/tls/context.h"
+
+namespace barnabas {
+
+// Each new connection uses the context's current certificates. Clients are always asked for one.
+std::shared_ptr<grpc::ServerCredentials> grpc_server_tls(std::shared_ptr<tls::Context> context);
+// For one channel. It verifies the server's chain; a node must then check grpc_peer_certificate().
+std::shared_ptr<grpc::ChannelCredentials> grpc_channel_tls(const tls::Context& context);
+
+// Fills the principal and `tls` of `caller`, and returns the caller's role if it is a node. Fails
+// if the mapping rules give its certificate no name.
+absl::StatusOr<std::optional<tls::Role>> identify_grpc_caller(const tls::Context& context,
+                                                              const grpc::AuthContext* peer,
+                                                              Caller& caller);
+// gRPC has verified it.
+std::optional<tls::CertificateInfo> grpc_peer_certificate(const grpc::AuthContext* peer);
+
+}  // namespace barnabas

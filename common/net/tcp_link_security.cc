@@ -1,0 +1,90 @@
+// The parts of a TcpLink that only TLS and SASL listeners use.
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/log_limit.h"
+#include "common/net/tcp_link.h"
+
+namespace barnabas {
+namespace {
+
+void log_tls_failure(const tls::Session& session, const Endpoint& peer, Instant now) {
+  if (session.failure() == tls::Failure::kNone) return;
+  static LogLimit limit(std::chrono::seconds(1));
+  if (const auto held_back = limit.admit(now)) {
+    LOG(WARNING) << "the TLS connection with " << peer << " failed: " << session.failure_text()
+                 << " (" << *held_back << " more since the last such line)";
+  }
+}
+
+}  // namespace
+
+void TcpLink::begin_handshake() {
+  tls_ = std::make_unique<tls::Session>(options_.dial_tls, socket_.get(), peer_.host);
+  loop_.cancel(connect_timer_);
+  connect_timer_ = loop_.after(options_.handshake_timeout, if_alive(self_, [](TcpLink& link) {
+                                 link.connect_timer_ = 0;
+                                 link.finish(Close::kTimeout);
+                               }));
+  continue_handshake();
+}
+
+void TcpLink::continue_handshake() {
+  const tls::Session::Step step = tls_->handshake();
+  if (step == tls::Session::Step::kFailed) {
+    log_tls_failure(*tls_, peer_, loop_.woke_at());
+    return finish(Close::kProtocol);
+  }
+  if (step != tls::Session::Step::kDone) return;
+  principal_ = tls_->principal();
+  // The handshake has used up the edges that would have said so.
+  readable_ = writable_ = true;
+  become_open();
+}
+
+bool TcpLink::read_encrypted(size_t& taken) {
+  const std::span<char> room = reader_.room();
+  const tls::Session::Received got =
+      tls_->receive_many(room, {loop_.scratch(), EventLoop::kScratchBytes});
+  if (got.ended) {
+    if (tls_->failure() != tls::Failure::kClosed) log_tls_failure(*tls_, peer_, loop_.woke_at());
+    finish(Close::kPeer);
+    return false;
+  }
+  taken += got.consumed;
+  if (got.consumed > 0) last_activity_ = loop_.woke_at();
+  if (got.drained && (!hung_up_ || got.consumed == 0)) readable_ = false;
+  const size_t direct = std::min(got.bytes, room.size());
+  reader_.filled(direct);
+  return deliver({loop_.scratch(), got.bytes - direct});
+}
+
+void TcpLink::limit_frames(size_t bytes) {
+  if (ticket_.frames() == nullptr || state_ == State::kClosed) return;
+  reader_.set_limit(std::min(bytes, options_.max_frame_bytes));
+  if (login_ != 0) ticket_.end_login(std::exchange(login_, 0));
+  if (bytes == SIZE_MAX) return;
+  login_ = ticket_.begin_login([&loop = loop_, self = self_] {
+    loop.post(if_alive(self, [](TcpLink& link) {
+      if (link.login_ == 0) return;
+      static LogLimit limit(std::chrono::seconds(1));
+      if (const auto held_back = limit.admit(link.loop_.woke_at())) {
+        LOG(WARNING) << "closing the connection from " << link.peer_ << ": it is the oldest of "
+                     << "max.unauthenticated.connections=" << link.options_.max_unauthenticated
+                     << " that have not logged in (" << *held_back
+                     << " more since the last such line)";
+      }
+      link.finish(Close::kTimeout);
+    }));
+  });
+}
+
+void TcpLink::end_security() {
+  if (login_ != 0) ticket_.end_login(std::exchange(login_, 0));
+  if (tls_ != nullptr) std::exchange(tls_, nullptr)->shut_down();
+}
+
+}  // namespace barnabas

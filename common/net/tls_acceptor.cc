@@ -1,0 +1,197 @@
+#include "common/net/tls_acceptor.h"
+
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
+
+#include <array>
+#include <cerrno>
+#include <utility>
+
+#include "common/bytes.h"
+
+namespace barnabas {
+namespace {
+
+constexpr Duration kHandshakeGrace = std::chrono::seconds(1);
+// Closing a socket with unread input resets it, and the peer might lose the alert.
+constexpr Duration kAlertLinger = std::chrono::seconds(1);
+constexpr char kHandshakeRecord = 0x16;
+constexpr size_t kRecordHeaderBytes = 5;
+constexpr size_t kMessageHeaderBytes = 4;
+// Named limit: OpenSSL allocates the length that a ClientHello declares.
+constexpr size_t kMaxClientHelloBytes = size_t{16} << 10;
+
+}  // namespace
+
+void refuse_plaintext(int socket, const tls::Context& context) {
+  constexpr std::array<char, 7> kAlert = {0x15, 3, 3, 0, 2, 2, 10};
+  [[maybe_unused]] const ssize_t sent = ::send(socket, kAlert.data(), kAlert.size(), MSG_NOSIGNAL);
+  tls::report_failed_handshake(context, peer_address(socket).endpoint(),
+                               "it does not speak TLS. Usual cause: its security protocol is "
+                               "PLAINTEXT or SASL_PLAINTEXT");
+}
+
+struct TlsAcceptor::Pending final : EventLoop::Watcher {
+  enum class Phase : uint8_t { kHello, kQueued, kActive, kClosing };
+
+  Pending(TlsAcceptor& acceptor, AcceptedSocket from)
+      : owner(acceptor), accepted(std::move(from)), peer(peer_address(socket()).endpoint()) {}
+  ~Pending() {
+    owner.loop_.cancel(timer);
+    if (watch != nullptr) owner.loop_.unwatch(watch);
+  }
+  void ready(uint32_t events) override { owner.ready(*this, events); }
+  int socket() const { return accepted.socket.get(); }
+
+  TlsAcceptor& owner;
+  AcceptedSocket accepted;
+  const Endpoint peer;
+  uint64_t id = 0;
+  std::shared_ptr<const tls::Context> context;
+  Done done;
+  Phase phase = Phase::kHello;
+  Instant activated{};
+  EventLoop::Watch* watch = nullptr;
+  TimerId timer = 0;
+};
+
+TlsAcceptor::TlsAcceptor(size_t max_active, Duration timeout)
+    : max_active_(max_active), timeout_(timeout) {}
+
+TlsAcceptor::~TlsAcceptor() { thread_.stop(); }
+
+void TlsAcceptor::accept(AcceptedSocket accepted, std::shared_ptr<const tls::Context> context,
+                         Done done) {
+  loop_.post([this, accepted = std::move(accepted), context = std::move(context),
+              done = std::move(done)]() mutable {
+    auto made = std::make_unique<Pending>(*this, std::move(accepted));
+    Pending& pending = *made;
+    pending.id = ++last_id_;
+    pending.context = std::move(context);
+    pending.done = std::move(done);
+    const int on = 1;
+    ::setsockopt(pending.socket(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    pending.watch = loop_.watch(pending.socket(), pending);
+    pending.timer = loop_.after(timeout_, [this, &pending] { time_out(pending); });
+    pending_.emplace(pending.id, std::move(made));
+  });
+}
+
+void TlsAcceptor::ready(Pending& pending, uint32_t events) {
+  const bool hung_up = (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
+  switch (pending.phase) {
+    case Pending::Phase::kHello:
+      return read_hello(pending, hung_up);
+    case Pending::Phase::kQueued:
+      if (hung_up) remove(pending);
+      return;
+    case Pending::Phase::kActive:
+      return step(pending);
+    case Pending::Phase::kClosing:
+      return discard_input(pending);
+  }
+}
+
+// The bytes stay in the kernel. A connection that closes without a word is a health check.
+void TlsAcceptor::read_hello(Pending& pending, bool hung_up) {
+  std::array<char, kRecordHeaderBytes + kMessageHeaderBytes> head{};
+  const ssize_t got = ::recv(pending.socket(), head.data(), head.size(), MSG_PEEK);
+  if (got > 0 && head[0] != kHandshakeRecord) {
+    refuse_plaintext(pending.socket(), *pending.context);
+    return close_gently(pending);
+  }
+  if (hung_up) return remove(pending);
+  if (got < std::ssize(head)) return;
+  const size_t record = load_big_endian<uint16_t>(head.data() + 3);
+  const size_t hello = load_big_endian<uint32_t>(head.data() + kRecordHeaderBytes) & 0xffffffU;
+  if (record < kMessageHeaderBytes || record > tls::kRecordBytes || hello > kMaxClientHelloBytes) {
+    tls::report_failed_handshake(*pending.context, pending.peer,
+                                 "its ClientHello has a bad length");
+    return remove(pending);
+  }
+  int available = 0;
+  ::ioctl(pending.socket(), FIONREAD, &available);
+  if (static_cast<size_t>(available) < kRecordHeaderBytes + record) return;
+  pending.phase = Pending::Phase::kQueued;
+  queued_.insert(pending.id);
+  schedule_activation(loop_.now());
+}
+
+void TlsAcceptor::step(Pending& pending) {
+  switch (pending.accepted.tls->handshake()) {
+    case tls::Session::Step::kWantRead:
+    case tls::Session::Step::kWantWrite:
+      return;
+    case tls::Session::Step::kFailed:
+      pending.accepted.tls->report_failure(pending.peer);
+      return close_gently(pending);
+    case tls::Session::Step::kDone:
+      break;
+  }
+  loop_.unwatch(std::exchange(pending.watch, nullptr));
+  pending.done(std::move(pending.accepted));
+  remove(pending);
+}
+
+void TlsAcceptor::close_gently(Pending& pending) {
+  release_slot(pending);
+  pending.phase = Pending::Phase::kClosing;
+  pending.accepted.tls.reset();
+  ::shutdown(pending.socket(), SHUT_WR);
+  loop_.cancel(pending.timer);
+  pending.timer = loop_.after(kAlertLinger, [this, &pending] { remove(pending); });
+  discard_input(pending);
+}
+
+void TlsAcceptor::discard_input(Pending& pending) {
+  for (int reads = 0; reads < 2; ++reads) {
+    const ssize_t got = ::recv(pending.socket(), loop_.scratch(), EventLoop::kScratchBytes, 0);
+    if (got < 0 && errno == EAGAIN) return;
+    if (got <= 0) break;
+  }
+  remove(pending);
+}
+
+void TlsAcceptor::time_out(Pending& pending) {
+  tls::report_failed_handshake(*pending.context, pending.peer, "it did not finish in time");
+  remove(pending);
+}
+
+void TlsAcceptor::remove(Pending& pending) {
+  release_slot(pending);
+  const uint64_t id = pending.id;
+  queued_.erase(id);
+  pending_.erase(id);
+}
+
+void TlsAcceptor::release_slot(Pending& pending) {
+  if (active_.erase({pending.activated, pending.id}) > 0) schedule_activation(loop_.now());
+}
+
+void TlsAcceptor::schedule_activation(Instant when) {
+  if (queued_.empty()) return;
+  loop_.cancel(activation_timer_);
+  activation_timer_ = loop_.at(when, [this] { activate(); });
+}
+
+// Starts one handshake per turn of the loop, so that those under way finish in between.
+void TlsAcceptor::activate() {
+  if (queued_.empty()) return;
+  if (active_.size() >= max_active_) {
+    const auto [since, oldest] = *active_.begin();
+    if (loop_.now() < since + kHandshakeGrace) return schedule_activation(since + kHandshakeGrace);
+    Pending& stalled = *pending_.at(oldest);
+    stalled.accepted.ticket.count(&TcpStats::over_max_unauthenticated);
+    time_out(stalled);
+  }
+  Pending& next = *pending_.at(*queued_.rbegin());
+  queued_.erase(next.id);
+  next.phase = Pending::Phase::kActive;
+  next.activated = loop_.now();
+  next.accepted.tls = std::make_unique<tls::Session>(next.context, next.socket());
+  active_.emplace(next.activated, next.id);
+  step(next);
+  schedule_activation(loop_.now());
+}
+
+}  // namespace barnabas

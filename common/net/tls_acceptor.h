@@ -1,0 +1,72 @@
+// Runs the TLS handshakes of accepted connections on its own thread, so that a flood of them costs
+// at most one core and never delays a network loop.
+//
+//   hello --first record is complete--> queued --a slot is free--> active --> handed over
+//      \________________________________\_________________________\--> closing
+//
+// Only active connections have OpenSSL state, and their number is limited. While others wait, an
+// active one is closed after a second. The newest waiting connection goes first, so a client gets
+// past any number of older, stalled ones.
+
+#pragma once
+
+#include <absl/functional/any_invocable.h>
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+
+#include "common/net/admission.h"
+#include "common/net/event_loop.h"
+#include "common/net/socket_address.h"
+#include "common/tls/session.h"
+
+namespace barnabas {
+
+struct AcceptedSocket {
+  Fd socket;
+  Admission::Ticket ticket;
+  std::unique_ptr<tls::Session> tls = nullptr;  // after its handshake
+};
+
+// What a TLS listener sends to a peer that does not speak TLS: a fatal unexpected_message alert.
+void refuse_plaintext(int socket, const tls::Context& context);
+
+class TlsAcceptor {
+ public:
+  using Done = absl::AnyInvocable<void(AcceptedSocket)>;
+
+  TlsAcceptor(size_t max_active, Duration timeout);
+  ~TlsAcceptor();
+
+  // Thread-safe. `done` runs on the acceptor's thread, and only if the handshake succeeds.
+  void accept(AcceptedSocket accepted, std::shared_ptr<const tls::Context> context, Done done);
+
+ private:
+  struct Pending;
+
+  void ready(Pending& pending, uint32_t events);
+  void read_hello(Pending& pending, bool hung_up);
+  void step(Pending& pending);
+  void close_gently(Pending& pending);
+  void discard_input(Pending& pending);
+  void time_out(Pending& pending);
+  // Destroys `pending`.
+  void remove(Pending& pending);
+  void release_slot(Pending& pending);
+  void schedule_activation(Instant when);
+  void activate();
+
+  const size_t max_active_;
+  const Duration timeout_;
+  LoopThread thread_{"tls-handshakes"};
+  EventLoop& loop_ = thread_.loop();
+  uint64_t last_id_ = 0;
+  std::map<uint64_t, std::unique_ptr<Pending>> pending_;
+  std::set<uint64_t> queued_;
+  std::set<std::pair<Instant, uint64_t>> active_;  // by the time of activation
+  TimerId activation_timer_ = 0;
+};
+
+}  // namespace barnabas

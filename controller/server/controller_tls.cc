@@ -1,0 +1,31 @@
+#include "controller/server/controller_tls.h"
+
+#include "common/status.h"
+#include "common/tls/config.h"
+
+namespace barnabas::controller {
+
+absl::Status ControllerTls::load(const ControllerConfig& config, AuditLog& audit) {
+  const tls::NodeName self{tls::Role::kController, config.node.value()};
+  if (config.tls.has_value()) {
+    ASSIGN_OR_RETURN(grpc_options_.accept_tls,
+                     contexts_.add(*config.tls, {.name = tls::kControllerListener,
+                                                 .self = self,
+                                                 .needs_node_certificate = true,
+                                                 .dials_nodes = tls::Role::kController,
+                                                 .audit = &audit}));
+    grpc_options_.also_accept_plaintext = config.accepts_plaintext;
+    if (config.dials_tls) grpc_options_.dial_tls = grpc_options_.accept_tls;
+  }
+  if (config.metrics_tls.has_value()) {
+    ASSIGN_OR_RETURN(metrics_,
+                     contexts_.add(*config.metrics_tls, {.name = tls::kMetricsListener,
+                                                         .self = self,
+                                                         .admits_without_certificate = true,
+                                                         .audit = &audit}));
+  }
+  contexts_.start_reloading();
+  return absl::OkStatus();
+}
+
+}  // namespace barnabas::controller
