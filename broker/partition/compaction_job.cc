@@ -6,20 +6,24 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/log/compaction.h"
+#include "common/probe.h"
 
 namespace barnabas::partition {
 
-std::optional<CompactionJob> CompactionJob::plan(Replica& replica, const ProducerState& producers,
-                                                 Outcome& outcome) {
+std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTracker& producers,
+                                                 Offset all_compacted_to, Outcome& outcome) {
   if (replica.in_trouble() || !replica.settings().compacted) return std::nullopt;
   CompactionJob job;
   job.rules_ = {.dirty_share = replica.settings().min_cleanable_dirty_ratio,
                 .lag_min_ms = replica.settings().min_compaction_lag_ms,
                 .lag_max_ms = replica.settings().max_compaction_lag_ms,
                 .tombstone_keep_ms = replica.settings().delete_retention_ms};
-  // What is not committed may be cut off, and must have replaced nothing.
+  // What is not committed may be cut off, and must have replaced nothing. Nor must what may yet be
+  // aborted.
   Offset limit = replica.committed_end();
+  if (!planted("transactions: compaction passes the last stable offset")) {
+    limit = producers.last_stable(limit);
+  }
   // A damaged record may be the one that a later tombstone has to remove.
   if (const auto gap = replica.log().next_gap(Offset{0}))
     limit = std::min(limit, gap->begin.offset);
@@ -28,15 +32,23 @@ std::optional<CompactionJob> CompactionJob::plan(Replica& replica, const Produce
   if (!plan.ok()) replica.read_failed(plan.status(), "planning compaction", outcome);
   if (!plan.ok() || !plan->has_value()) return std::nullopt;
   job.plan_ = **std::move(plan);
-  job.producer_ends_ = producers.ends();
+  absl::StatusOr<storage::AbortedLookup> aborted =
+      producers.aborted(job.plan_.segments.front().base, job.plan_.segments.back().end);
+  if (!aborted.ok()) {
+    replica.read_failed(aborted.status(), "planning compaction", outcome);
+    return std::nullopt;
+  }
+  job.aborted_ = *std::move(aborted);
+  job.all_compacted_to_ = all_compacted_to;
+  job.producer_ends_ = producers.state().ends();
   return job;
 }
 
-absl::StatusOr<Offset> CompactionJob::run(
+absl::StatusOr<storage::CompactionResult> CompactionJob::run(
     const PartitionContext& context, storage::Disk& disk, size_t keys_bytes_max,
     absl::FunctionRef<absl::StatusOr<bool>(const storage::ClosedSegment&)> replace,
     absl::FunctionRef<bool()> stopped) const {
-  const absl::StatusOr<storage::CompactionResult> done =
+  absl::StatusOr<storage::CompactionResult> done =
       storage::compact({.disk = disk,
                         .plan = plan_,
                         .rules = rules_,
@@ -44,12 +56,13 @@ absl::StatusOr<Offset> CompactionJob::run(
                         .keys_bytes_max = keys_bytes_max,
                         .producer_ends = producer_ends_,
                         .replace = replace,
-                        .stopped = stopped});
-  if (!done.ok()) return done.status();
-  if (done->compacted_to == kNoOffset) return kNoOffset;
+                        .stopped = stopped,
+                        .aborted = &aborted_,
+                        .all_compacted_to = all_compacted_to_});
+  if (!done.ok() || done->compacted_to == kNoOffset) return done;
   LOG(INFO) << context << " is compacted up to offset " << done->compacted_to << ": "
             << done->bytes_before << " bytes became " << done->bytes_after;
-  return done->compacted_to;
+  return done;
 }
 
 absl::StatusOr<bool> CompactionJob::replace_segment(Replica& replica,
@@ -58,9 +71,12 @@ absl::StatusOr<bool> CompactionJob::replace_segment(Replica& replica,
   return replica.log().replace_segment(plan_, segment);
 }
 
-void CompactionJob::succeeded(Replica& replica, Offset compacted_to) const {
-  CHECK_NE(compacted_to, kNoOffset);
-  if (replica.has_log()) replica.log().compacted(plan_, compacted_to);
+void CompactionJob::succeeded(Replica& replica, ProducerTracker& producers,
+                              const storage::CompactionResult& result) const {
+  CHECK_NE(result.compacted_to, kNoOffset);
+  if (!replica.has_log() || !replica.log().is_valid(plan_)) return;
+  replica.log().compacted(plan_, result.compacted_to);
+  if (!replica.in_trouble()) producers.aborts_compacted(result.without_aborts);
 }
 
 bool CompactionJob::failed(Replica& replica, const absl::Status& status, Outcome& outcome) const {

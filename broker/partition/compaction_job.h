@@ -9,22 +9,21 @@
 #include <optional>
 
 #include "broker/partition/outcome.h"
-#include "broker/partition/producers/producer_state.h"
+#include "broker/partition/producer_tracker.h"
 #include "broker/partition/replica.h"
 #include "storage/disk/disk.h"
-#include "storage/log/compaction_plan.h"
+#include "storage/log/compaction.h"
 
 namespace barnabas::partition {
 
 class CompactionJob {
  public:
-  // Returns nullopt if the log needs no compaction now.
-  static std::optional<CompactionJob> plan(Replica& replica, const ProducerState& producers,
-                                           Outcome& outcome);
+  // Returns nullopt if the log needs no compaction now. `all_compacted_to`: by every replica.
+  static std::optional<CompactionJob> plan(Replica& replica, ProducerTracker& producers,
+                                           Offset all_compacted_to, Outcome& outcome);
 
-  // Returns the offset up to which the log is compacted, or kNoOffset. `replace` must take the lock
-  // and call replace_segment().
-  absl::StatusOr<Offset> run(
+  // `replace` must take the lock and call replace_segment().
+  absl::StatusOr<storage::CompactionResult> run(
       const PartitionContext& context, storage::Disk& disk, size_t keys_bytes_max,
       absl::FunctionRef<absl::StatusOr<bool>(const storage::ClosedSegment&)> replace,
       absl::FunctionRef<bool()> stopped) const;
@@ -32,7 +31,8 @@ class CompactionJob {
                                        const storage::ClosedSegment& segment) const;
 
   // For the result of run(). failed() returns false if the error is harmless and was ignored.
-  void succeeded(Replica& replica, Offset compacted_to) const;
+  void succeeded(Replica& replica, ProducerTracker& producers,
+                 const storage::CompactionResult& result) const;
   bool failed(Replica& replica, const absl::Status& status, Outcome& outcome) const;
 
   // Estimates the bytes that run() reads and writes: each segment once in each direction.
@@ -48,6 +48,8 @@ class CompactionJob {
   storage::CompactionPlan plan_;
   storage::CompactionRules rules_;
   absl::flat_hash_map<int64_t, Offset> producer_ends_;
+  storage::AbortedLookup aborted_;
+  Offset all_compacted_to_;
 };
 
 }  // namespace barnabas::partition

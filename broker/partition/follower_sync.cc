@@ -22,6 +22,13 @@ bool came_alone(std::string_view records) {
   return first.ok() && first->size() == records.size();
 }
 
+bool has_transactional_batch(std::string_view records) {
+  for (kafka::BatchStream batches(records); const auto batch = batches.next();) {
+    if (batch->transactional()) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 bool FollowerSync::follows(BrokerId leader) const {
@@ -29,7 +36,10 @@ bool FollowerSync::follows(BrokerId leader) const {
 }
 
 void FollowerSync::settle(Outcome& outcome) {
-  if (outcome.effects.role_changed) reported_.reset();
+  if (outcome.effects.role_changed) {
+    reported_.reset();
+    reported_compacted_to_ = all_compacted_to_ = Offset{0};
+  }
   if (outcome.effects.role_changed || outcome.follower_news) outcome.news = news_.lock();
 }
 
@@ -111,6 +121,10 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
   // First, as it can make the room that what comes next may lack.
   log_start_.want(data.log_start);
   if (!data.records.empty()) {
+    // The leader may learn first that the level is finalized.
+    if (!replica_.transactions_enabled() && has_transactional_batch(data.records)) {
+      return AfterFetch::kWait;
+    }
     if (const absl::Status known = producers_.ensure_rebuilt(); !known.ok()) {
       replica_.log_failed(known, "reading what producers wrote", outcome);
       return AfterFetch::kWait;
@@ -191,14 +205,24 @@ absl::Status FollowerSync::begin_with(std::string_view records, Outcome& outcome
 
 // ---- Reports ----
 
+bool FollowerSync::has_compaction_news() const {
+  return log().compacted_to() != reported_compacted_to_ && replica_.transactions_enabled();
+}
+
+void FollowerSync::tick(Outcome& outcome) const {
+  if (follows(core_.leader()) && has_compaction_news()) outcome.follower_news = true;
+}
+
 std::optional<DurableReport> FollowerSync::report_due(BrokerId leader) const {
   if (!follows(leader) || !core_.has_agreed() || flush_.restart_pending()) return std::nullopt;
   // Where memory is enough nobody waits for the disk, but perhaps for where the log starts.
   const Offset told_start = reported_.has_value() ? reported_->log_start : Offset{0};
-  if (!core_.durable() && log().start() == told_start) return std::nullopt;
+  if (!core_.durable() && log().start() == told_start && !has_compaction_news())
+    return std::nullopt;
   const Offset durable_end = log().durable_end();
   DurableReport due{core_.leader_epoch(), durable_end, log().epoch_before(durable_end),
                     log().start()};
+  if (has_compaction_news()) due.compacted_to = log().compacted_to();
   if (reported_ == due) return std::nullopt;
   return due;
 }
@@ -210,7 +234,12 @@ bool FollowerSync::report_answered(BrokerId leader, const DurableReport& sent,
     return false;
   }
   // A truncation since then has made it void.
-  if (sent.durable_end <= log().durable_end()) reported_ = sent;
+  if (sent.durable_end <= log().durable_end()) {
+    reported_ = sent;
+    reported_->compacted_to = kNoOffset;
+  }
+  if (sent.compacted_to != kNoOffset) reported_compacted_to_ = sent.compacted_to;
+  all_compacted_to_ = std::max(answer.all_compacted_to, Offset{0});
   core_.told_high_watermark(answer.leader_epoch, answer.high_watermark, outcome.effects);
   return true;
 }

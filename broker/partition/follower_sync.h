@@ -48,12 +48,17 @@ class FollowerSync {
 
   // Fences the replica instead if that would drop committed records.
   absl::Status truncate(Offset to, Outcome& outcome);
+  // Makes a report due if compaction has advanced.
+  void tick(Outcome& outcome) const;
+  // As the leader has said: every replica has compacted its log up to here.
+  Offset all_compacted_to() const { return all_compacted_to_; }
   // After every step: handles a role change, and puts the listener into `outcome` if it has news.
   void settle(Outcome& outcome);
 
  private:
   storage::Log& log() const { return replica_.log(); }
   bool follows(BrokerId leader) const;
+  bool has_compaction_news() const;
   AfterFetch truncate_to_agreement(const storage::EpochEnd& leader_end, Outcome& outcome);
   AfterFetch append_fetched(const FetchPosition& asked, const FetchedData& data, Outcome& outcome);
   AfterFetch out_of_range(const FetchPosition& asked, Offset leader_start, Outcome& outcome);
@@ -69,6 +74,8 @@ class FollowerSync {
 
   // What the leader of this epoch has acknowledged.
   std::optional<DurableReport> reported_;
+  Offset reported_compacted_to_{0};
+  Offset all_compacted_to_{0};
   std::weak_ptr<FollowerNews> news_;
 };
 

@@ -67,7 +67,8 @@ ProduceAnswer LeaderAppender::failed_produce(ErrorCode error, std::string messag
   return answer;
 }
 
-std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked, int16_t acks,
+std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
+                                                    const TransactionGuard* guard, int16_t acks,
                                                     Instant deadline, Executor& loop,
                                                     ProduceDone& done, Outcome& outcome) {
   std::string message;
@@ -81,60 +82,102 @@ std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
     remember_refused(batch, ErrorCode::kKafkaStorageError);
     return failed_produce(ErrorCode::kKafkaStorageError, std::string(known.message()));
   }
-  SequenceCheck sequence = producers_.state().check(batch);
-  if (!sequence.duplicate.has_value()) {
-    const ErrorCode error =
-        refused_.before(batch, producers_.state().next_sequence(batch), replica_.clock().now());
-    if (error != ErrorCode::kNone) {
-      reached("partition: a batch came behind one that was refused");
-      return failed_produce(error, "an earlier batch of this producer was refused: it comes first");
+  std::optional<ProducedBatch> duplicate;
+  if (auto error = reject_batch(batch, guard, duplicate)) return error;
+
+  ProduceAnswer answer;
+  Offset end;
+  if (duplicate.has_value()) {
+    reached("partition: a duplicate was recognised");
+    answer.log_start = log().start();
+    answer.base_offset = duplicate->first_offset();
+    answer.log_append_time_ms = duplicate->timestamp_ms;
+    end = duplicate->last_offset.next();
+    if (planted("partition: a duplicate is answered at once")) return answer;
+  } else {
+    answer = write(checked.bytes, end, outcome);
+    if (answer.error == ErrorCode::kKafkaStorageError) remember_refused(batch, answer.error);
+    if (answer.error != ErrorCode::kNone) return answer;
+    if (guard != nullptr) producers_.note_verified(*guard);
+    traffic_.records_in.add(batch.record_count());
+    traffic_.bytes_in.add(static_cast<int64_t>(checked.bytes.size()));
+    if (checked.log_append_time) answer.log_append_time_ms = batch.max_timestamp();
+  }
+  return acknowledge(std::move(answer), end, acks, deadline, loop, done, outcome);
+}
+
+std::optional<ProduceAnswer> LeaderAppender::reject_batch(const kafka::BatchView& batch,
+                                                          const TransactionGuard* guard,
+                                                          std::optional<ProducedBatch>& duplicate) {
+  const bool fits = guard == nullptr ? !batch.transactional()
+                                     : batch.transactional() && batch.has_producer() &&
+                                           batch.producer_id() == guard->producer &&
+                                           batch.producer_epoch() == guard->epoch;
+  if (!fits) {
+    return failed_produce(ErrorCode::kInvalidTxnState,
+                          "the batch does not belong to the request's transaction");
+  }
+  if (guard != nullptr && !guard->check_sequence) return reject(*guard);
+  const ProducerState& producers = producers_.state();
+  SequenceCheck sequence = producers.check(batch);
+  duplicate = sequence.duplicate;
+  if (duplicate.has_value()) return std::nullopt;
+  const std::optional<int32_t> next = producers.next_sequence(batch);
+  if (guard != nullptr) {
+    if (auto error = reject(*guard)) {
+      if (kafka::is_retriable(error->error)) remember_refused(batch, error->error);
+      return error;
     }
+    if (guard->version_2 && !next.has_value() && batch.base_sequence() != 0) {
+      sequence.error = ErrorCode::kOutOfOrderSequenceNumber;
+      sequence.message =
+          absl::StrCat("a transaction must begin with sequence 0, not ", batch.base_sequence());
+    }
+  }
+  if (const ErrorCode error = refused_.before(batch, next, replica_.clock().now());
+      error != ErrorCode::kNone) {
+    reached("partition: a batch came behind one that was refused");
+    return failed_produce(error, "an earlier batch of this producer was refused: it comes first");
   }
   if (may_have_overtaken(sequence)) {
     return failed_produce(ErrorCode::kNotLeaderOrFollower,
                           "this leader has not received an earlier batch of this producer yet");
   }
-  if (sequence.error != ErrorCode::kNone) {
-    reached("partition: a sequence was refused");
-    return failed_produce(sequence.error, std::move(sequence.message));
-  }
+  if (sequence.error == ErrorCode::kNone) return std::nullopt;
+  reached("partition: a sequence was refused");
+  return failed_produce(sequence.error, std::move(sequence.message));
+}
 
+ProduceAnswer LeaderAppender::write(std::string_view batch, Offset& end, Outcome& outcome) {
+  const Instant now = replica_.clock().now();
+  core_.before_append(log().end(), now);
+  log().expect_reads(core_.high_watermark());
+  absl::StatusOr<storage::Appended> appended =
+      log().append_as_leader(batch, core_.leader_epoch(), replica_.clock().wall());
+  // Nothing that a client sends takes a replica out of service.
+  if (absl::IsInvalidArgument(appended.status())) {
+    return failed_produce(ErrorCode::kInvalidRecord, std::string(appended.status().message()));
+  }
+  if (!appended.ok()) {
+    replica_.log_failed(appended.status(), "appending", outcome);
+    return failed_produce(ErrorCode::kKafkaStorageError, std::string(appended.status().message()));
+  }
+  replica_.append_succeeded();
+  const uint64_t bytes = producers_.appended(batch, appended->first, /*copied=*/false);
+  core_.appended(replica_.log_view(), now, outcome.effects);
+  waiters_.wake_replicas(outcome);
+  flush_.appended(bytes, outcome);
+  end = appended->next;
   ProduceAnswer answer;
   answer.log_start = log().start();
-  Offset end;
-  if (sequence.duplicate.has_value()) {
-    reached("partition: a duplicate was recognised");
-    answer.base_offset = sequence.duplicate->first_offset();
-    answer.log_append_time_ms = sequence.duplicate->timestamp_ms;
-    end = sequence.duplicate->last_offset.next();
-    if (planted("partition: a duplicate is answered at once")) return answer;
-  } else {
-    const Instant now = replica_.clock().now();
-    core_.before_append(log().end(), now);
-    log().expect_reads(core_.high_watermark());
-    absl::StatusOr<storage::Appended> appended =
-        log().append_as_leader(checked.bytes, core_.leader_epoch(), replica_.clock().wall());
-    // Nothing that a client sends takes a replica out of service.
-    if (absl::IsInvalidArgument(appended.status())) {
-      return failed_produce(ErrorCode::kInvalidRecord, std::string(appended.status().message()));
-    }
-    if (!appended.ok()) {
-      replica_.log_failed(appended.status(), "appending", outcome);
-      remember_refused(batch, ErrorCode::kKafkaStorageError);
-      return failed_produce(ErrorCode::kKafkaStorageError,
-                            std::string(appended.status().message()));
-    }
-    replica_.append_succeeded();
-    traffic_.records_in.add(batch.record_count());
-    traffic_.bytes_in.add(static_cast<int64_t>(checked.bytes.size()));
-    const uint64_t bytes = producers_.appended(checked.bytes, appended->first, /*copied=*/false);
-    core_.appended(replica_.log_view(), now, outcome.effects);
-    waiters_.wake_replicas(outcome);
-    flush_.appended(bytes, outcome);
-    answer.base_offset = appended->first;
-    if (checked.log_append_time) answer.log_append_time_ms = batch.max_timestamp();
-    end = appended->next;
-  }
+  answer.base_offset = appended->first;
+  return answer;
+}
+
+std::optional<ProduceAnswer> LeaderAppender::acknowledge(ProduceAnswer answer, Offset end,
+                                                         int16_t acks, Instant deadline,
+                                                         Executor& loop, ProduceDone& done,
+                                                         Outcome& outcome) {
   if (acks == 0 || flush_limited(acks == -1 ? core_.high_watermark() : end) >= end) return answer;
   if (planted("partition: answers when the leader has it")) return answer;
   park(acks == -1 ? parked_ : unflushed_,

@@ -26,12 +26,22 @@ class LeaderAppender {
 
   // Returns an error response if no batch can be appended now. Cheap enough to precede validation.
   std::optional<ProduceAnswer> reject_early(const Buffer& records, int16_t acks);
-  // As Partition::produce(). Takes `done` only if it parks the request and returns nullopt.
-  std::optional<ProduceAnswer> append(const CheckedBatch& checked, int16_t acks, Instant deadline,
-                                      Executor& loop, ProduceDone& done, Outcome& outcome);
+  // As Partition::produce(), or produce_transactional() if there is a guard. Takes `done` only if
+  // it parks the request and returns nullopt.
+  std::optional<ProduceAnswer> append(const CheckedBatch& checked, const TransactionGuard* guard,
+                                      int16_t acks, Instant deadline, Executor& loop,
+                                      ProduceDone& done, Outcome& outcome);
   // As Partition::was_refused().
   void remember_refused(const kafka::BatchView& batch, kafka::ErrorCode error);
   void remember_refused(const RefusedBatch& batch) { refused_.note(batch); }
+
+  // ---- Transactions (leader_transactions.cc); as in Partition ----
+  TransactionGuard guard(ProducerId producer, ProducerEpoch epoch) const;
+  // These return the error response, if there is one.
+  std::optional<ProduceAnswer> reject(const TransactionGuard& guard) const;
+  std::optional<ProduceAnswer> reject(const MarkerArgs& args) const;
+  std::optional<ProduceAnswer> append_marker(const MarkerArgs& args, Instant deadline,
+                                             Executor& loop, ProduceDone& done, Outcome& outcome);
 
   // ---- Parked requests ----
   // Completes those that the effects in `outcome` decide: committed, or no longer led here.
@@ -44,6 +54,17 @@ class LeaderAppender {
   storage::Log& log() const { return replica_.log(); }
   kafka::ErrorCode refusal(int16_t acks, std::string& message) const;
   ProduceAnswer failed_produce(kafka::ErrorCode error, std::string message) const;
+  std::optional<ProduceAnswer> reject_transactions(int16_t acks) const;
+  // `duplicate` is set if the batch is in the log already.
+  std::optional<ProduceAnswer> reject_batch(const kafka::BatchView& batch,
+                                            const TransactionGuard* guard,
+                                            std::optional<ProducedBatch>& duplicate);
+  // Appends one batch. Sets `end` on success.
+  ProduceAnswer write(std::string_view batch, Offset& end, Outcome& outcome);
+  // Returns `answer`, or parks it until `acks` is satisfied for the records below `end`.
+  std::optional<ProduceAnswer> acknowledge(ProduceAnswer answer, Offset end, int16_t acks,
+                                           Instant deadline, Executor& loop, ProduceDone& done,
+                                           Outcome& outcome);
   bool may_have_overtaken(const SequenceCheck& sequence) const;
   ProduceAnswer timed_out() const;
   // The part below `end` that flush.messages allows to be acknowledged.

@@ -29,9 +29,9 @@
 #include <vector>
 
 #include "broker/partition/core/replication_types.h"
+#include "broker/partition/producers/transaction_types.h"
 #include "broker/partition/refused_sequences.h"
 #include "broker/partition/traffic.h"
-#include "broker/partition/transaction_types.h"
 #include "common/buffer.h"
 #include "common/clock.h"
 #include "common/executor.h"
@@ -269,7 +269,7 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
                                                             DeleteRecordsDone done) = 0;
   virtual EpochEndAnswer epoch_end(LeaderEpoch asked, LeaderEpoch current) = 0;
 
-  // ---- Transactions (see transaction_types.h) ----
+  // ---- Transactions (see producers/transaction_types.h) ----
   virtual TransactionGuard guard_transaction(ProducerId /*producer*/, ProducerEpoch /*epoch*/) {
     return {.error = kafka::ErrorCode::kNotLeaderOrFollower};
   }

@@ -52,6 +52,7 @@ PartitionShell::PartitionShell(Surroundings surroundings, metadata::TopicPartiti
 
 void PartitionShell::settle(Outcome& outcome) {
   replica_.begin_epoch(outcome);
+  producers_.settle();
   appender_.settle(outcome);
   if (outcome.effects.high_watermark_moved) waiters_.wake_consumers(outcome);
   if (outcome.effects.role_changed) waiters_.wake_all(outcome);
@@ -133,7 +134,11 @@ void PartitionShell::tick() {
     if (replica_.in_trouble()) return;
     const Instant now = replica_.clock().now();
     deleted = replica_.tick(now, outcome);
-    producers_.expire();
+    if (const absl::Status status = producers_.tick(); !status.ok()) {
+      replica_.log_failed(status, "starting a new segment", outcome);
+    }
+    read_repaired(outcome);
+    follower_.tick(outcome);
     // Normally the timers see to this; a loop that has stopped takes its timers with it.
     appender_.fail_due(now, outcome);
     log_start_.tick(now, outcome);
@@ -175,7 +180,8 @@ std::optional<ProduceAnswer> PartitionShell::produce(const Buffer& records, int1
                                                      Instant deadline, Executor& loop,
                                                      ProduceDone done) {
   traffic_.produce_requests.add(1);
-  std::optional<ProduceAnswer> answer = take(records, acks, deadline, loop, std::move(done));
+  std::optional<ProduceAnswer> answer =
+      take(records, nullptr, acks, deadline, loop, std::move(done));
   if (answer.has_value()) count_failure(*answer);
   return answer;
 }
@@ -184,7 +190,8 @@ void PartitionShell::count_failure(const ProduceAnswer& answer) {
   if (answer.error != ErrorCode::kNone) traffic_.failed_produce_requests.add(1);
 }
 
-std::optional<ProduceAnswer> PartitionShell::take(const Buffer& records, int16_t acks,
+std::optional<ProduceAnswer> PartitionShell::take(const Buffer& records,
+                                                  const TransactionGuard* guard, int16_t acks,
                                                   Instant deadline, Executor& loop,
                                                   ProduceDone done) {
   std::shared_ptr<const metadata::TopicSettings> settings;
@@ -203,7 +210,7 @@ std::optional<ProduceAnswer> PartitionShell::take(const Buffer& records, int16_t
   std::optional<ProduceAnswer> answer;
   {
     MutexLock lock(mutex_);
-    answer = appender_.append(checked, acks, deadline, loop, done, outcome);
+    answer = appender_.append(checked, guard, acks, deadline, loop, done, outcome);
     if (replica_.has_log()) settle(outcome);
   }
   carry_out(std::move(outcome));
@@ -269,7 +276,7 @@ FetchAnswer PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* c
   FetchAnswer answer;
   {
     MutexLock lock(mutex_);
-    if (!serve_fetch(replica_, args, cold, answer, outcome)) return answer;
+    if (!serve_fetch(replica_, producers_, args, cold, answer, outcome)) return answer;
     settle(outcome);
   }
   carry_out(std::move(outcome));
@@ -278,7 +285,7 @@ FetchAnswer PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* c
 
 bool PartitionShell::watch(const FetchArgs& args, const std::weak_ptr<Waiter>& waiter) {
   MutexLock lock(mutex_);
-  if (fetch_is_ready(replica_, args)) return true;
+  if (fetch_is_ready(replica_, producers_, args)) return true;
   waiters_.add(waiter, args.replica.has_value());
   return false;
 }
@@ -288,7 +295,7 @@ ListOffsetsAnswer PartitionShell::list_offsets(const ListOffsetsArgs& args) {
   ListOffsetsAnswer answer;
   {
     MutexLock lock(mutex_);
-    answer = serve_list_offsets(replica_, args, outcome);
+    answer = serve_list_offsets(replica_, producers_, args, outcome);
     settle(outcome);
   }
   carry_out(std::move(outcome));
@@ -479,7 +486,7 @@ void PartitionShell::compact(storage::Disk& disk, size_t keys_bytes_max,
   std::optional<CompactionJob> job;
   {
     MutexLock lock(mutex_);
-    job = CompactionJob::plan(replica_, producers_.state(), outcome);
+    job = CompactionJob::plan(replica_, producers_, all_compacted_to(), outcome);
     settle(outcome);
   }
   carry_out(std::move(outcome));
@@ -489,16 +496,16 @@ void PartitionShell::compact(storage::Disk& disk, size_t keys_bytes_max,
     MutexLock lock(mutex_);
     return job->replace_segment(replica_, segment);
   };
-  const absl::StatusOr<Offset> end = job->run(context_, disk, keys_bytes_max, replace, stopped);
-  if (end.ok()) {
-    if (*end == kNoOffset) return;
+  const auto result = job->run(context_, disk, keys_bytes_max, replace, stopped);
+  if (result.ok()) {
+    if (result->compacted_to == kNoOffset) return;
     MutexLock lock(mutex_);
-    return job->succeeded(replica_, *end);
+    return job->succeeded(replica_, producers_, *result);
   }
   Outcome failure;
   {
     MutexLock lock(mutex_);
-    if (!job->failed(replica_, end.status(), failure)) return;
+    if (!job->failed(replica_, result.status(), failure)) return;
     settle(failure);
   }
   carry_out(std::move(failure));
@@ -518,6 +525,7 @@ void PartitionShell::change_log(absl::FunctionRef<absl::Status(storage::Log&)> u
     if (replica_.in_trouble()) return;
     const absl::Status status = use(replica_.log());
     if (!status.ok()) replica_.log_failed(status, "repairing", outcome);
+    read_repaired(outcome);
     outcome.dirty = true;
     settle(outcome);
   }
@@ -560,6 +568,7 @@ PartitionView PartitionShell::view() const {
   MutexLock lock(mutex_);
   PartitionView out = replica_.view();
   out.traffic = traffic_.view();
+  producers_.add_to(out);
   return out;
 }
 

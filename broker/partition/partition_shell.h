@@ -9,9 +9,9 @@
 //   Replica          the log, the replication core, topic settings, fencing
 //   FlushProgress    unflushed bytes and flush rounds
 //   RecoveryPoint    the checkpointed recovery point
-//   ProducerTracker  idempotent producer state and its snapshots
+//   ProducerTracker  the state of producers and transactions, and its snapshots
 //   FetchWaiters     fetch requests that wait for records
-//   LeaderAppender   Produce, and the requests that wait for acks=all
+//   LeaderAppender   Produce, markers, and the requests that wait for acks=all
 //   LogStartMover    retention and DeleteRecords
 //   FollowerSync     replication from the leader
 //
@@ -64,6 +64,16 @@ class PartitionShell final : public Partition, public Follower {
                                        Executor& loop, ProduceDone done) override;
   void was_refused(const Buffer& records, kafka::ErrorCode error) override;
   void note_refused(const RefusedBatch& batch) override;
+  TransactionGuard guard_transaction(ProducerId producer, ProducerEpoch epoch) override;
+  std::optional<ProduceAnswer> produce_transactional(const Buffer& records,
+                                                     const TransactionGuard& guard, int16_t acks,
+                                                     Instant deadline, Executor& loop,
+                                                     ProduceDone done) override;
+  std::optional<ProduceAnswer> append_marker(const MarkerArgs& args, Instant deadline,
+                                             Executor& loop, ProduceDone done) override;
+  kafka::ErrorCode check_guard(const TransactionGuard& guard) override;
+  kafka::ErrorCode check_marker(const MarkerArgs& args) override;
+  ActiveProducers describe_producers() override;
   void count_fetch(const FetchAnswer& answer) override;
   FetchAnswer fetch(const FetchArgs& args) override;
   bool watch(const FetchArgs& args, const std::weak_ptr<Waiter>& waiter) override;
@@ -138,9 +148,15 @@ class PartitionShell final : public Partition, public Follower {
   void deadline_passed(Executor& loop, Instant at) EXCLUDES(mutex_);
   void delete_deadline_passed() EXCLUDES(mutex_);
 
+  // Lets the producer state catch up with damaged batches that have been repaired.
+  void read_repaired(Outcome& outcome) REQUIRES(mutex_);
+  // No replica has a transactional data batch below this offset.
+  Offset all_compacted_to() const REQUIRES(mutex_);
+
   // produce(), not counted.
-  std::optional<ProduceAnswer> take(const Buffer& records, int16_t acks, Instant deadline,
-                                    Executor& loop, ProduceDone done) EXCLUDES(mutex_);
+  std::optional<ProduceAnswer> take(const Buffer& records, const TransactionGuard* guard,
+                                    int16_t acks, Instant deadline, Executor& loop,
+                                    ProduceDone done) EXCLUDES(mutex_);
   void count_failure(const ProduceAnswer& answer);
   // fetch(), not counted. `cold`, here and below: as in Log::read.
   FetchAnswer look_up(const FetchArgs& args, storage::ColdBytes* cold) EXCLUDES(mutex_);

@@ -3,28 +3,92 @@
 #include <glog/logging.h>
 
 #include <chrono>
+#include <utility>
 
-#include "broker/partition/producers/producer_recovery.h"
+#include "common/status.h"
 
 namespace barnabas::partition {
 
 ProducerTracker::ProducerTracker(const Replica& replica)
     : replica_(replica),
-      producers_(static_cast<size_t>(replica.surroundings().producers_max)),
+      derived_(static_cast<size_t>(replica.surroundings().producers_max)),
       snapshot_base_(log().active_segment_base()),
       snapshot_at_(log().end()) {}
 
 absl::Status ProducerTracker::rebuild() {
   snapshot_base_ = log().active_segment_base();
-  const absl::Status rebuilt = recover_producers(log(), replica_.clock().wall(), producers_);
+  const absl::Status rebuilt =
+      derived_.recover(log(), replica_.clock().wall(), replica_.transactions_enabled());
   producers_owed_ = !rebuilt.ok();
   return rebuilt;
 }
 
-void ProducerTracker::expire() {
-  producers_.expire(replica_.clock().wall(), std::chrono::duration_cast<std::chrono::milliseconds>(
-                                                 replica_.surroundings().producer_expiry));
+absl::StatusOr<bool> ProducerTracker::read_repaired() {
+  if (!producers_owed_ && !derived_.has_skipped_damage()) return false;
+  if (producers_owed_) {
+    RETURN_IF_ERROR(rebuild());
+    return true;
+  }
+  const absl::Status read = derived_.read_repaired(log(), replica_.clock().wall());
+  producers_owed_ = !read.ok();
+  RETURN_IF_ERROR(read);
+  return true;
 }
+
+absl::Status ProducerTracker::tick() {
+  derived_.producers().expire(replica_.clock().wall(),
+                              std::chrono::duration_cast<std::chrono::milliseconds>(
+                                  replica_.surroundings().producer_expiry));
+  derived_.aborted().drop_below(log().start());
+  // The newest part of the index stays in memory, and is written whole.
+  const bool large =
+      derived_.aborted().newest_count(log().active_segment_base()) >= AbortedIndex::kMaxCached;
+  return large ? log().roll_now() : absl::OkStatus();
+}
+
+// ---- Transactions ----
+
+Offset ProducerTracker::last_stable(Offset committed) const {
+  if (producers_owed_) return std::min(committed, log().start());
+  return derived_.last_stable(log(), committed);
+}
+
+absl::StatusOr<storage::AbortedLookup> ProducerTracker::aborted(Offset from, Offset to) {
+  auto found = derived_.aborted().overlapping(log(), from, to);
+  if (absl::IsDataLoss(found.status())) {
+    LOG(WARNING) << replica_.context() << ": " << found.status().message()
+                 << "; rebuilding it from the log";
+    RETURN_IF_ERROR(rebuild());
+    snapshot(log().end());
+    found = derived_.aborted().overlapping(log(), from, to);
+  }
+  RETURN_IF_ERROR(found.status());
+  return storage::AbortedLookup(*std::move(found));
+}
+
+void ProducerTracker::settle() {
+  OpenTransactions& transactions = derived_.producers().transactions();
+  if (transactions.ended().empty() || !replica_.has_log()) return;
+  transactions.forget_committed(replica_.committed_end());
+}
+
+void ProducerTracker::aborts_compacted(const std::vector<Offset>& segments) {
+  bool dropped = false;
+  for (const Offset base : segments) dropped |= derived_.aborted().drop_segment(base);
+  if (dropped) snapshot(log().end());
+}
+
+void ProducerTracker::add_to(PartitionView& view) const {
+  view.last_stable_offset = replica_.has_log() ? last_stable() : view.high_watermark;
+  const OpenTransactions& transactions = state().transactions();
+  view.open_transactions = transactions.open_count();
+  if (const std::optional<Offset> first = transactions.first_open()) {
+    const auto age = replica_.clock().wall() - transactions.at(*first).since;
+    view.oldest_transaction_age = std::max(age, std::chrono::milliseconds(0));
+  }
+}
+
+// ---- Snapshots ----
 
 uint64_t ProducerTracker::appended(std::string_view batches, Offset first, bool copied) {
   CHECK(!producers_owed_) << "append without producer state";
@@ -36,7 +100,7 @@ uint64_t ProducerTracker::appended(std::string_view batches, Offset first, bool 
     if (at >= log().end()) break;  // left for the next fetch
     // A snapshot belongs to the beginning of a segment: the state before its first batch.
     if (active != snapshot_base_ && at >= active) snapshot(at);
-    producers_.apply(*batch, at, replica_.clock().wall());
+    derived_.apply(log(), *batch, at, replica_.clock().wall());
     // Of what is copied the first batch may begin before this log's end.
     at = copied ? batch->next_offset() : advance(at, int64_t{batch->last_offset_delta()} + 1);
     bytes += batch->size();
@@ -46,17 +110,17 @@ uint64_t ProducerTracker::appended(std::string_view batches, Offset first, bool 
 }
 
 void ProducerTracker::log_restarted() {
-  producers_.clear();
+  derived_.clear();
   snapshot_base_ = log().active_segment_base();
 }
 
 void ProducerTracker::before_log_start_moves(Offset to) {
   // Else a restart would know producers no further than the records that are left.
-  if (producers_.size() > 0 && to > newest_snapshot_) snapshot(log().end());
+  if (state().size() > 0 && to > newest_snapshot_) snapshot(log().end());
 }
 
 void ProducerTracker::before_close() {
-  if (log().end() != snapshot_at_ || producers_.size() > 0) snapshot(log().end());
+  if (log().end() != snapshot_at_ || state().size() > 0) snapshot(log().end());
 }
 
 void ProducerTracker::at_checkpoint(uint64_t appended_bytes) {
@@ -73,8 +137,7 @@ void ProducerTracker::snapshot(Offset at) {
   snapshot_base_ = log().active_segment_base();
   snapshot_at_ = newest_snapshot_ = at;
   // It only saves time at the next start, so a failure is no more than news.
-  if (absl::Status status =
-          log().write_snapshot(at, producers_.snapshot(), replica_.core().high_watermark());
+  if (absl::Status status = derived_.write_snapshot(log(), at, replica_.core().high_watermark());
       !status.ok()) {
     LOG(WARNING) << replica_.context() << ": writing a producer snapshot: " << status.message();
   }

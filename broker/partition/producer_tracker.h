@@ -1,5 +1,5 @@
-// Keeps the state of idempotent producers in step with a replica's log, and decides when to write a
-// producer snapshot.
+// Keeps the state of producers and transactions in step with a replica's log, and decides when to
+// write a producer snapshot.
 //
 // Not thread-safe: the caller holds the partition lock.
 
@@ -7,8 +7,9 @@
 
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
-#include "broker/partition/producers/producer_state.h"
+#include "broker/partition/producers/derived_state.h"
 #include "broker/partition/replica.h"
 
 namespace barnabas::partition {
@@ -18,13 +19,30 @@ class ProducerTracker {
   // The state is empty until rebuild().
   explicit ProducerTracker(const Replica& replica);
 
-  const ProducerState& state() const { return producers_; }
+  const ProducerState& state() const { return derived_.producers(); }
 
   // Reads the state from the newest snapshot and the log behind it.
   absl::Status rebuild();
   // Retries a failed rebuild(). It must succeed before any append.
   absl::Status ensure_rebuilt() { return producers_owed_ ? rebuild() : absl::OkStatus(); }
-  void expire();
+  // Reads what has been repaired of damage that rebuild() skipped. True: there was such damage.
+  absl::StatusOr<bool> read_repaired();
+  // Forgets silent producers, and rolls a segment with very many aborted transactions.
+  absl::Status tick();
+
+  // ---- Transactions ----
+  // Below it, every transaction has a marker below `committed`.
+  Offset last_stable(Offset committed) const;
+  Offset last_stable() const { return last_stable(replica_.core().high_watermark()); }
+  // The aborted transactions that overlap [from, to).
+  absl::StatusOr<storage::AbortedLookup> aborted(Offset from, Offset to);
+  bool has_aborted() const { return !derived_.aborted().empty(); }
+  void note_verified(const TransactionGuard& guard) { derived_.producers().note_verified(guard); }
+  // After every step.
+  void settle();
+  // Compaction has left no ABORT marker in the segments with these base offsets.
+  void aborts_compacted(const std::vector<Offset>& segments);
+  void add_to(PartitionView& view) const;
 
   // Applies whole batches that were just appended, the first record at `first`. `copied`: they came
   // from the leader. Returns the size of the batches that the log accepted.
@@ -43,7 +61,7 @@ class ProducerTracker {
   void snapshot(Offset at);
 
   const Replica& replica_;
-  ProducerState producers_;
+  DerivedState derived_;
   Offset snapshot_base_;  // of the segment that was active then
   Offset snapshot_at_;
   Offset newest_snapshot_{0};  // of those that this process wrote

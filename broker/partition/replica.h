@@ -44,6 +44,12 @@ class Replica {
   // Stays valid after unlocking.
   std::shared_ptr<const metadata::TopicSettings> share_settings() const { return settings_; }
 
+  // The data directory records the level that allows transactional batches.
+  bool transactions_enabled() const {
+    const std::atomic<bool>* const enabled = surroundings().transactions_enabled;
+    return enabled == nullptr || enabled->load(std::memory_order_acquire);
+  }
+
   // ---- Log ----
   // False after drop_log(), when the partition is deleted.
   bool has_log() const { return log_ != nullptr; }

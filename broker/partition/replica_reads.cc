@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "broker/partition/aborted_reads.h"
 #include "common/probe.h"
 #include "common/status.h"
 #include "kafka/records/batch.h"
@@ -131,8 +132,8 @@ bool starts_in_gap(const storage::Log& log, Offset offset) {
 
 }  // namespace
 
-bool serve_fetch(Replica& replica, const FetchArgs& args, storage::ColdBytes* cold,
-                 FetchAnswer& answer, Outcome& outcome) {
+bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& args,
+                 storage::ColdBytes* cold, FetchAnswer& answer, Outcome& outcome) {
   const auto reject = [&](ErrorCode error) {
     answer = failed_fetch(replica, error);
     return false;
@@ -147,7 +148,7 @@ bool serve_fetch(Replica& replica, const FetchArgs& args, storage::ColdBytes* co
   const storage::Log& log = replica.log();
   const bool follower = args.replica.has_value();
   answer.high_watermark = core.high_watermark();
-  answer.last_stable_offset = core.high_watermark();
+  answer.last_stable_offset = producers.last_stable();
   answer.log_start = log.start();
   if (follower) core.follower_starts_at(args.replica->broker, args.log_start);
   if (std::optional<storage::EpochEnd> diverging = divergence(log, args)) {
@@ -163,10 +164,15 @@ bool serve_fetch(Replica& replica, const FetchArgs& args, storage::ColdBytes* co
     if (answer.preferred != kNoBroker) return false;
   }
   const bool all = follower || planted("partition: consumers read beyond the high watermark");
+  const bool read_committed = args.read_committed && !all;
   answer.readable_end = all ? log.end() : core.high_watermark();
+  if (read_committed) answer.readable_end = answer.last_stable_offset;
   answer.in_older_segment = !follower && log.segment_end(args.offset) < answer.readable_end;
-  const absl::Status status = look_into_log(log, args, answer.readable_end, answer, cold);
+  absl::Status status = look_into_log(log, args, answer.readable_end, answer, cold);
   if (cold != nullptr && cold->file != nullptr) return false;  // nobody's yet: it is asked again
+  if (status.ok() && read_committed && producers.has_aborted()) {
+    status = name_aborted(producers, answer);
+  }
   if (!status.ok()) {
     // An ISR member lacks these records, so they are not committed and a new leader may drop them.
     if (follower && absl::IsDataLoss(status) && args.offset >= core.high_watermark() &&
@@ -189,15 +195,16 @@ bool serve_fetch(Replica& replica, const FetchArgs& args, storage::ColdBytes* co
                              replica.clock().now(), outcome.effects, args.asked);
     }
     answer.high_watermark = core.high_watermark();
-    answer.last_stable_offset = core.high_watermark();
+    answer.last_stable_offset = producers.last_stable();
   }
   return true;
 }
 
-bool fetch_is_ready(const Replica& replica, const FetchArgs& args) {
+bool fetch_is_ready(const Replica& replica, const ProducerTracker& producers,
+                    const FetchArgs& args) {
   if (replica.check_epoch(args.leader_epoch, args.any_replica) != ErrorCode::kNone) return true;
-  const Offset visible =
-      args.replica.has_value() ? replica.log().end() : replica.core().high_watermark();
+  Offset visible = args.read_committed ? producers.last_stable() : replica.core().high_watermark();
+  if (args.replica.has_value()) visible = replica.log().end();
   return args.offset < visible || args.offset < replica.log().start();
 }
 
@@ -212,14 +219,21 @@ bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableRe
   const bool same = agrees(replica.log(), report.durable_end, report.epoch_before_end) ||
                     is_emptied(replica, report.durable_end, report.log_start);
   if (!same) answer.error = ErrorCode::kOffsetOutOfRange;
+  if (same && report.compacted_to != kNoOffset) {
+    core.follower_compacted_to(from.broker, report.compacted_to);
+  }
+  // Nothing is said before a follower has reported it, which older releases do not.
+  if (const Offset all = core.lowest_compacted_to(replica.log().compacted_to()); all > Offset{0}) {
+    answer.all_compacted_to = all;
+  }
   core.follower_reported(from.broker, report, same, replica.log_view(), replica.clock().now(),
                          outcome.effects);
   answer.high_watermark = core.high_watermark();
   return true;
 }
 
-ListOffsetsAnswer serve_list_offsets(Replica& replica, const ListOffsetsArgs& args,
-                                     Outcome& outcome) {
+ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& producers,
+                                     const ListOffsetsArgs& args, Outcome& outcome) {
   ListOffsetsAnswer answer;
   answer.error = replica.check_epoch(args.leader_epoch, args.any_replica);
   if (answer.error != ErrorCode::kNone) return answer;
@@ -228,7 +242,8 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ListOffsetsArgs& ar
   const PartitionCore& core = replica.core();
   // S26: what is below the start of this epoch is committed, but not yet known to be.
   const bool known = args.replica || core.high_watermark() >= core.epoch_start();
-  const Offset below = args.replica ? log.end() : core.high_watermark();
+  Offset below = args.read_committed ? producers.last_stable() : core.high_watermark();
+  if (args.replica) below = log.end();
   absl::StatusOr<std::optional<storage::TimestampHit>> hit;
   switch (args.kind) {
     case ListOffsetsKind::kLatest:

@@ -101,7 +101,8 @@ bool Fetcher::tells(const metadata::TopicPartition& id, const DurableReport& rep
   if (!link_.waiting() || entry == entries_.end()) return false;
   const std::optional<FetchPosition>& sent = entry->second.sent;
   return sent.has_value() && sent->on_disk && sent->offset == report.durable_end &&
-         sent->leader_epoch == report.leader_epoch && sent->log_start == report.log_start;
+         sent->leader_epoch == report.leader_epoch && sent->log_start == report.log_start &&
+         report.compacted_to == kNoOffset;
 }
 
 void Fetcher::link_ready() {

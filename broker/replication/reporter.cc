@@ -100,6 +100,7 @@ void Reporter::send() {
       line.durable_end = entry.sent->durable_end.value();
       line.epoch_before_end = entry.sent->epoch_before_end.value();
       line.log_start = entry.sent->log_start.value();
+      line.compacted_to = entry.sent->compacted_to.value();
       topics[id->topic].push_back(std::move(line));
       outstanding_.push_back(*id);
     }
@@ -155,7 +156,8 @@ absl::Status Reporter::read_answer(const Buffer& frame) {
       if (found == entries_.end() || !found->second.sent.has_value()) continue;
       Entry& entry = found->second;
       const DurableReportAnswer answer{static_cast<ErrorCode>(line.error_code),
-                                       Offset(line.high_watermark), LeaderEpoch(line.leader_epoch)};
+                                       Offset(line.high_watermark), LeaderEpoch(line.leader_epoch),
+                                       Offset(line.all_compacted_to)};
       entry.follower->report_answered(leader_, *entry.sent, answer);
       if (answer.error != ErrorCode::kNone) continue;
       entry.sent.reset();

@@ -30,4 +30,12 @@ void stamp_timestamps(char* batch, size_t size, TimestampType type, int64_t max_
   store_big_endian<uint32_t>(batch + 17, crc32c({batch + 21, size - 21}));
 }
 
+std::string without_transactional_flag(const BatchView& batch) {
+  std::string out(batch.bytes());
+  store_big_endian(out.data() + 21,
+                   static_cast<int16_t>(batch.attributes() & ~attribute::kTransactional));
+  store_big_endian<uint32_t>(out.data() + 17, crc32c(std::string_view(out).substr(21)));
+  return out;
+}
+
 }  // namespace barnabas::kafka

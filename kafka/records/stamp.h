@@ -8,6 +8,7 @@
 
 #include <array>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "common/ids.h"
@@ -27,5 +28,8 @@ void stamp(char* batch, Offset base_offset, LeaderEpoch leader_epoch);
 // Sets timestamp type and max timestamp in place, clears attributes that nobody knows, and renews
 // the checksum of the `size` bytes at `batch`, a whole batch.
 void stamp_timestamps(char* batch, size_t size, TimestampType type, int64_t max_timestamp_ms);
+
+// A copy of `batch` that is not transactional, with its new checksum.
+std::string without_transactional_flag(const BatchView& batch);
 
 }  // namespace barnabas::kafka

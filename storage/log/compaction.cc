@@ -10,10 +10,13 @@
 #include <utility>
 #include <vector>
 
+#include "common/probe.h"
 #include "common/status.h"
 #include "kafka/records/builder.h"
 #include "kafka/records/compression.h"
+#include "kafka/records/marker.h"
 #include "kafka/records/record.h"
+#include "kafka/records/stamp.h"
 #include "storage/log/batch_scanner.h"
 #include "storage/log/file_names.h"
 #include "storage/log/segment_index.h"
@@ -172,13 +175,23 @@ class Compactor {
     }
     // Only then may a tombstone go that has replaced something (compacted_to): a crash must not
     // bring that back alone.
-    const std::string directory = parent_directory(job_.plan.segments.front().path);
-    RETURN_IF_ERROR(job_.disk.sync_and_wait({.files = {}, .directories = {directory}}));
+    RETURN_IF_ERROR(sync_directory());
     result_.compacted_to = to;
     return result_;
   }
 
  private:
+  absl::Status sync_directory() const {
+    const std::string directory = parent_directory(job_.plan.segments.front().path);
+    return job_.disk.sync_and_wait({.files = {}, .directories = {directory}});
+  }
+
+  bool is_aborted(const kafka::BatchView& batch) const {
+    return batch.transactional() && job_.aborted != nullptr &&
+           job_.aborted->find(batch.producer_id(), batch.base_offset()) != nullptr &&
+           !planted("transactions: compaction takes aborted records for committed");
+  }
+
   // Up to where it has looked: a batch at least, and as many as there is memory for.
   absl::StatusOr<Offset> find_latest() {
     Offset to = job_.plan.compacted_to;
@@ -191,8 +204,7 @@ class Compactor {
         if (!batch.has_value()) break;
         if (batch->last_offset() < to) continue;
         const Contents contents(*batch);
-        // What a transaction wrote may be aborted, and replaces nothing then.
-        if (contents.readable() && !batch->control() && !batch->transactional()) {
+        if (contents.readable() && !batch->control() && !is_aborted(*batch)) {
           for (const kafka::RecordView& record : contents.records()) {
             if (record.key.has_value()) latest_.add(*record.key, record.offset);
           }
@@ -219,12 +231,14 @@ class Compactor {
                                     const std::vector<const kafka::RecordView*>& left) const {
     if (batch.has_delete_horizon()) return batch.base_timestamp();
     for (const kafka::RecordView* record : left) {
-      if (record->key.has_value() && !record->value.has_value()) {
-        const int64_t now = milliseconds(job_.now);
-        return now + std::min(job_.rules.tombstone_keep_ms, INT64_MAX - now);  // for ever, say
-      }
+      if (record->key.has_value() && !record->value.has_value()) return new_horizon();
     }
     return std::nullopt;
+  }
+
+  int64_t new_horizon() const {
+    const int64_t now = milliseconds(job_.now);
+    return now + std::min(job_.rules.tombstone_keep_ms, INT64_MAX - now);  // for ever, say
   }
 
   static int64_t milliseconds(WallTime time) {
@@ -251,8 +265,9 @@ class Compactor {
       if (job_.stopped()) return false;
       ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, batches.next());
       if (!batch.has_value()) break;
-      RETURN_IF_ERROR(add_what_stays(*batch, out));
+      RETURN_IF_ERROR(batch->control() ? add_marker(*batch, out) : add_what_stays(*batch, out));
     }
+    if (!std::exchange(kept_abort_, false)) result_.without_aborts.push_back(segment.base);
     RETURN_IF_ERROR(close_gap(out));
     if (!std::exchange(changed_, false)) return true;
     RETURN_IF_ERROR(out.finish());
@@ -264,21 +279,48 @@ class Compactor {
     return replaced;
   }
 
+  // Like a tombstone, a marker waits for its horizon: a coordinator that is loading this log may
+  // have read the transaction's batches before they were compacted.
+  absl::Status add_marker(const kafka::BatchView& batch, SegmentWriter& out) {
+    const std::optional<kafka::TransactionMarker> marker = kafka::read_marker(batch);
+    const Offset needed_from =
+        std::min({job_.all_compacted_to, job_.plan.compacted_to, job_.plan.oldest_snapshot});
+    if (marker.has_value() && batch.base_offset() < needed_from && batch.has_delete_horizon() &&
+        batch.base_timestamp() <= milliseconds(job_.now)) {
+      // A crash must not bring back an older producer snapshot, in which the transaction is open.
+      if (!std::exchange(removed_marker_, true)) RETURN_IF_ERROR(sync_directory());
+      reached("transactions: compaction removed a marker");
+      changed_ = true;
+      return widen_gap(batch, out);
+    }
+    kept_abort_ |= marker.has_value() && !marker->commit;
+    RETURN_IF_ERROR(close_gap(out));
+    const Contents contents(batch);
+    if (!marker.has_value() || batch.has_delete_horizon() || !contents.readable()) {
+      return out.add(batch.bytes());
+    }
+    changed_ = true;
+    return out.add(rewritten(batch, {&contents.records().front()}, new_horizon()));
+  }
+
   absl::Status add_what_stays(const kafka::BatchView& batch, SegmentWriter& out) {
     const Contents contents(batch);
-    // Markers speak of records elsewhere, and of transactions only their coordinator knows all.
-    const bool untouched = !contents.readable() || batch.control() || batch.transactional();
+    const bool aborted = is_aborted(batch);
+    if (aborted) reached("transactions: compaction removed an aborted batch");
+    const bool untouched = !contents.readable() && !aborted;
     std::vector<const kafka::RecordView*> left;
     for (const kafka::RecordView& record : contents.records()) {
-      if (untouched || stays(batch, record)) left.push_back(&record);
+      if (untouched || (!aborted && stays(batch, record))) left.push_back(&record);
     }
     const std::optional<int64_t> horizon = untouched ? std::nullopt : horizon_of(batch, left);
-    const bool whole = untouched || (left.size() == contents.records().size() &&
+    const bool whole = untouched || (!aborted && left.size() == contents.records().size() &&
                                      horizon.has_value() == batch.has_delete_horizon());
-    changed_ |= !whole;
+    changed_ |= !whole || batch.transactional();
     if (!untouched && left.empty() && !ends_producer(batch)) return widen_gap(batch, out);
     RETURN_IF_ERROR(close_gap(out));
-    return out.add(whole ? std::string(batch.bytes()) : rewritten(batch, left, horizon));
+    if (!whole) return out.add(rewritten(batch, left, horizon));
+    if (batch.transactional()) return out.add(kafka::without_transactional_flag(batch));
+    return out.add(batch.bytes());
   }
 
   bool ends_producer(const kafka::BatchView& batch) const {
@@ -295,6 +337,7 @@ class Compactor {
     outline.leader_epoch = batch.leader_epoch();
     outline.codec = batch.codec();
     outline.timestamp_type = batch.timestamp_type();
+    outline.transactional = outline.control = batch.control();
     outline.producer_id = batch.producer_id();
     outline.producer_epoch = batch.producer_epoch();
     outline.base_sequence = batch.base_sequence();
@@ -338,7 +381,9 @@ class Compactor {
   const CompactionJob& job_;
   LatestOffsets latest_;
   std::optional<Gap> gap_;
-  bool changed_ = false;  // the segment at hand loses something
+  bool changed_ = false;     // the segment at hand loses something
+  bool kept_abort_ = false;  // it keeps an ABORT marker
+  bool removed_marker_ = false;
   CompactionResult result_;
 };
 

@@ -11,6 +11,10 @@
 // epoch spans their offsets. So a compacted log is checked like any other, by contiguity and by the
 // epoch checkpoint (S25), and every replica may compact by itself (docs/internals/decisions/0011).
 //
+// The plan ends at the last stable offset. Aborted batches go, and committed ones lose their
+// transactional flag, so that a compacted range needs no markers. A marker goes once every replica
+// has compacted past it (docs/internals/decisions/0023).
+//
 // A crash at any moment leaves each segment as it was or as it is to be; both hold the last record
 // of each key. What is found damaged is never given a new checksum.
 
@@ -23,11 +27,13 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/clock.h"
 #include "common/ids.h"
 #include "storage/disk/disk.h"
 #include "storage/log/compaction_plan.h"
+#include "storage/log/txn_index.h"
 
 namespace barnabas::storage {
 
@@ -61,12 +67,15 @@ struct CompactionJob {
   absl::FunctionRef<absl::StatusOr<bool>(const ClosedSegment&)> replace;
   // Asked between batches: true ends the work, and nothing is lost by that.
   absl::FunctionRef<bool()> stopped;
+  const AbortedLookup* aborted = nullptr;  // of the plan's segments; nullptr: none
+  Offset all_compacted_to{0};              // by every replica
 };
 
 struct CompactionResult {
   Offset compacted_to = kNoOffset;  // -1: stopped, or void
   uint64_t bytes_before = 0;        // of the segments that were replaced
   uint64_t bytes_after = 0;
+  std::vector<Offset> without_aborts{};  // base offsets of the segments left without ABORT markers
 };
 
 // Reads and writes files and waits for the medium: for a thread that serves nobody. kDataLoss: the

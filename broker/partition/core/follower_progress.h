@@ -86,6 +86,10 @@ class FollowerProgress {
   void starts_at(Offset log_start) { log_start_ = std::max(log_start_, log_start); }
   Offset log_start() const { return log_start_; }
 
+  // How far it has compacted its log; 0 until it says so.
+  void set_compacted_to(Offset offset) { compacted_to_ = offset; }
+  Offset compacted_to() const { return compacted_to_; }
+
   std::optional<Offset> fetched_end() const { return fetched_; }
   std::optional<Offset> durable_end() const;
   // What counts: the durable end, or in `replicated` mode the fetched end.
@@ -126,6 +130,7 @@ class FollowerProgress {
   bool heard_since_ = false;
   Instant refused_at_ = Instant::min();
   Offset log_start_ = kNoOffset;
+  Offset compacted_to_{0};
   Instant caught_up_at_;
   // The oldest fetched end that its disk has not reached, and since when.
   std::optional<Offset> awaited_;

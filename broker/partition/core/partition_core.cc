@@ -241,6 +241,19 @@ Offset PartitionCore::lowest_start(Offset own) const {
   return lowest;
 }
 
+void PartitionCore::follower_compacted_to(BrokerId from, Offset offset) {
+  if (FollowerProgress* follower = progress_of(from)) follower->set_compacted_to(offset);
+}
+
+Offset PartitionCore::lowest_compacted_to(Offset own) const {
+  if (planted("transactions: compaction removes a marker that a replica needs")) return own;
+  Offset lowest = own;
+  for (const FollowerProgress& follower : followers_) {
+    lowest = std::min(lowest, follower.compacted_to());
+  }
+  return lowest;
+}
+
 BrokerId PartitionCore::best_follower(absl::Span<const BrokerId> candidates, Offset offset) const {
   const FollowerProgress* best = nullptr;
   for (const FollowerProgress& follower : followers_) {

@@ -104,6 +104,9 @@ class PartitionCore {
   void follower_starts_at(BrokerId from, Offset log_start);
   // The lowest log start of the in-sync replicas, `own` included; kNoOffset: somebody has not said.
   Offset lowest_start(Offset own) const;
+  void follower_compacted_to(BrokerId from, Offset offset);
+  // Over all replicas, in sync or not: any of them may come back.
+  Offset lowest_compacted_to(Offset own) const;
   // Of `candidates`, the in-sync follower that is known to hold `offset` and has copied most;
   // kNoBroker: none (KIP-392).
   BrokerId best_follower(absl::Span<const BrokerId> candidates, Offset offset) const;

@@ -47,8 +47,16 @@ SequenceCheck ProducerState::check(const kafka::BatchView& batch) const {
                                batch.producer_epoch().value());
     return out;
   }
-  if (batch.producer_epoch() > producer.epoch) {
+  if (producer.in_transaction() && !batch.transactional()) {
+    out.error = kafka::ErrorCode::kInvalidTxnState;
+    out.message = absl::StrCat("producer ", batch.producer_id().value(),
+                               " has an open transaction here, and the batch is not transactional");
+    return out;
+  }
+  // A marker may have begun the epoch.
+  if (batch.producer_epoch() > producer.epoch || producer.history.empty()) {
     if (batch.base_sequence() == 0) return out;
+    if (batch.transactional()) out.gap_after = producer.newest;
     out.error = kafka::ErrorCode::kOutOfOrderSequenceNumber;
     out.message = absl::StrCat("a new epoch of producer ", batch.producer_id().value(),
                                " must begin with sequence 0, not ", batch.base_sequence());
@@ -62,7 +70,6 @@ SequenceCheck ProducerState::check(const kafka::BatchView& batch) const {
       return out;
     }
   }
-  if (producer.history.empty()) return out;
   const int32_t expected = sequence_after(producer.history.back().last_sequence);
   if (batch.base_sequence() == expected) return out;
   if (batch.base_sequence() > expected) out.gap_after = producer.history.back().last_offset;
@@ -86,35 +93,82 @@ void ProducerState::remember(Producer& producer, const ProducedBatch& batch) {
   producer.history.push_back(batch);
 }
 
-void ProducerState::apply(const kafka::BatchView& batch, Offset base, WallTime now) {
-  if (!batch.has_producer()) return;
+std::optional<storage::AbortedTransaction> ProducerState::apply(const kafka::BatchView& batch,
+                                                                Offset base, WallTime now) {
+  if (!batch.has_producer()) return std::nullopt;
   Producer& producer = producers_[batch.producer_id().value()];
+  std::optional<storage::AbortedTransaction> aborted;
+  if (batch.control()) {
+    if (const auto marker = kafka::read_marker(batch)) {
+      aborted = end_transaction(producer, *marker, base);
+    }
+  } else if (batch.transactional() && !producer.in_transaction()) {
+    producer.transaction_start = base;
+    transactions_.begin(base, now);
+  }
   if (batch.producer_epoch() != producer.epoch) {
     producer.epoch = batch.producer_epoch();
     producer.history.clear();
   }
   producer.seen = now;
+  producer.newest = advance(base, int64_t{batch.last_offset_delta()});
+  producer.timestamp_ms = batch.max_timestamp();
   if (!batch.control()) {
-    remember(producer, {batch.base_sequence(), batch.last_sequence(),
-                        advance(base, int64_t{batch.last_offset_delta()}),
+    remember(producer, {batch.base_sequence(), batch.last_sequence(), producer.newest,
                         batch.last_offset_delta(), batch.max_timestamp()});
   }
   if (producers_.size() > max_producers_) forget_silent_ones();
+  return aborted;
+}
+
+std::optional<storage::AbortedTransaction> ProducerState::end_transaction(
+    Producer& producer, const kafka::TransactionMarker& marker, Offset at) {
+  producer.coordinator_epoch = marker.coordinator_epoch;
+  // In version 2, the next transaction's first batch often arrives before this marker, and already
+  // has its epoch. That batch's guard stays valid.
+  if (!producer.in_transaction() || marker.epoch <= producer.epoch) producer.last_marker = at;
+  if (!producer.in_transaction()) return std::nullopt;
+  const Offset first = std::exchange(producer.transaction_start, kNoOffset);
+  transactions_.end(first, at);
+  if (marker.commit) return std::nullopt;
+  return storage::AbortedTransaction{marker.producer, first, at,
+                                     transactions_.first_open().value_or(at.next())};
+}
+
+void ProducerState::clear() {
+  producers_.clear();
+  transactions_ = {};
+  guards_from_ = Offset{0};
+}
+
+void ProducerState::before_forgetting(const Producer& producer) {
+  guards_from_ = std::max(guards_from_, producer.newest.next());
 }
 
 // A tenth at a time, so that the search for them is paid seldom.
 void ProducerState::forget_silent_ones() {
   std::vector<std::pair<Offset, int64_t>> by_age;
   by_age.reserve(producers_.size());
-  for (const auto& [id, producer] : producers_) by_age.emplace_back(producer.last_offset(), id);
+  for (const auto& [id, producer] : producers_) {
+    if (!producer.in_transaction()) by_age.emplace_back(producer.newest, id);
+  }
   const size_t keep = max_producers_ - max_producers_ / 10;
-  const auto end = by_age.begin() + static_cast<ptrdiff_t>(by_age.size() - keep);
+  const size_t excess = std::min(producers_.size() - keep, by_age.size());
+  const auto end = by_age.begin() + static_cast<ptrdiff_t>(excess);
   std::nth_element(by_age.begin(), end, by_age.end());
-  for (auto silent = by_age.begin(); silent != end; ++silent) producers_.erase(silent->second);
+  for (auto silent = by_age.begin(); silent != end; ++silent) {
+    before_forgetting(producers_.at(silent->second));
+    producers_.erase(silent->second);
+  }
 }
 
 void ProducerState::expire(WallTime now, std::chrono::milliseconds expiry) {
-  absl::erase_if(producers_, [&](const auto& entry) { return now - entry.second.seen >= expiry; });
+  absl::erase_if(producers_, [&](const auto& entry) {
+    const Producer& producer = entry.second;
+    if (now - producer.seen < expiry || producer.in_transaction()) return false;
+    before_forgetting(producer);
+    return true;
+  });
 }
 
 absl::flat_hash_map<int64_t, Offset> ProducerState::ends() const {
@@ -123,7 +177,7 @@ absl::flat_hash_map<int64_t, Offset> ProducerState::ends() const {
   return ends;
 }
 
-std::string ProducerState::snapshot() const {
+std::string ProducerState::snapshot(std::string_view trailer) const {
   std::vector<int64_t> ids;
   ids.reserve(producers_.size());
   for (const auto& [id, producer] : producers_) ids.push_back(id);
@@ -135,12 +189,12 @@ std::string ProducerState::snapshot() const {
     kafka::ProducerSnapshot::ProducerEntry entry;
     entry.producer_id = id;
     entry.epoch = producer.epoch.value();
-    entry.coordinator_epoch = -1;
-    entry.current_txn_first_offset = -1;
+    entry.coordinator_epoch = producer.coordinator_epoch;
+    entry.current_txn_first_offset = producer.transaction_start.value();
     if (producer.history.empty()) {
       entry.last_sequence = -1;
       entry.last_offset = -1;
-      entry.timestamp = producer.seen.time_since_epoch().count();
+      entry.timestamp = producer.timestamp_ms;
       message.producer_entries.push_back(entry);
     }
     for (const ProducedBatch& batch : producer.history) {
@@ -156,12 +210,14 @@ std::string ProducerState::snapshot() const {
   // Plain numbers: no version lacks a field, so writing cannot fail.
   (void)message.write(out, kSnapshotVersion);
   std::string bytes = flatten(out.finish());
+  bytes += trailer;
   store_big_endian(bytes.data() + 2, crc32c(std::string_view(bytes).substr(kCoveredFrom)));
   return bytes;
 }
 
-absl::Status ProducerState::restore(std::string_view bytes, WallTime now) {
-  producers_.clear();
+absl::Status ProducerState::restore(std::string_view bytes, WallTime now,
+                                    std::string_view* trailer) {
+  clear();
   ByteReader in(bytes);
   const int16_t version = in.read_int16();
   if (!in.ok() || version != kSnapshotVersion) {
@@ -181,11 +237,20 @@ absl::Status ProducerState::restore(std::string_view bytes, WallTime now) {
       producer.history.clear();
     }
     producer.seen = now;
+    producer.coordinator_epoch = entry.coordinator_epoch;
+    producer.newest = Offset(entry.last_offset);
+    producer.timestamp_ms = entry.timestamp;
+    if (entry.current_txn_first_offset >= 0 && !producer.in_transaction() &&
+        !planted("transactions: a snapshot forgets open transactions")) {
+      producer.transaction_start = Offset(entry.current_txn_first_offset);
+      transactions_.begin(producer.transaction_start, now);
+    }
     if (entry.last_sequence < 0) continue;
     remember(producer,
              {sequence_before(entry.last_sequence, entry.offset_delta), entry.last_sequence,
               Offset(entry.last_offset), entry.offset_delta, entry.timestamp});
   }
+  if (trailer != nullptr) *trailer = in.rest();
   return absl::OkStatus();
 }
 
@@ -194,7 +259,9 @@ bool operator==(const ProducerState& a, const ProducerState& b) {
   return std::all_of(a.producers_.begin(), a.producers_.end(), [&](const auto& entry) {
     auto other = b.producers_.find(entry.first);
     return other != b.producers_.end() && other->second.epoch == entry.second.epoch &&
-           other->second.history == entry.second.history;
+           other->second.history == entry.second.history &&
+           other->second.coordinator_epoch == entry.second.coordinator_epoch &&
+           other->second.transaction_start == entry.second.transaction_start;
   });
 }
 

@@ -1,5 +1,6 @@
 // What a partition remembers of idempotent producers: for each producer id its epoch and the last
-// five batches, so that a batch sent twice is recognised and a gap is refused.
+// five batches, so that a batch sent twice is recognised and a gap is refused. Of a transactional
+// producer also where its open transaction begins, and the newest coordinator epoch.
 //
 // The state is a function of the log alone: leader and follower apply the same batches and have the
 // same state, recovery builds it from a snapshot and the batches behind it, truncation builds it
@@ -21,11 +22,15 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "broker/partition/producers/open_transactions.h"
+#include "broker/partition/producers/transaction_types.h"
 #include "common/clock.h"
 #include "common/ids.h"
 #include "kafka/errors.h"
 #include "kafka/records/batch.h"
+#include "storage/log/txn_index.h"
 
 namespace barnabas::partition {
 
@@ -54,7 +59,8 @@ class ProducerState {
  public:
   static constexpr size_t kHistory = 5;
 
-  // `max_producers`: beyond it those that were silent longest are forgotten, some at a time.
+  // `max_producers`: beyond it those that were silent longest are forgotten, some at a time. A
+  // producer with an open transaction is never forgotten, and at most half may have one.
   explicit ProducerState(size_t max_producers) : max_producers_(max_producers) {}
 
   // May a client's batch be appended now?
@@ -62,19 +68,36 @@ class ProducerState {
   // The sequence that the next batch of this one's producer and epoch should begin with; nothing if
   // any may.
   std::optional<int32_t> next_sequence(const kafka::BatchView& batch) const;
-  // A batch is in the log, its first record at `base`. `now` is for expiry only.
-  void apply(const kafka::BatchView& batch, Offset base, WallTime now);
+  // A batch is in the log, its first record at `base`. `now` is for expiry and ages only. Returns
+  // the transaction that the batch aborts.
+  std::optional<storage::AbortedTransaction> apply(const kafka::BatchView& batch, Offset base,
+                                                   WallTime now);
   // Forgets producers that have been silent for `expiry`.
   void expire(WallTime now, std::chrono::milliseconds expiry);
-  void clear() { producers_.clear(); }
+  void clear();
+
+  // ---- Transactions (transaction_checks.cc) ----
+  // Without the guard's position in the log, which the caller adds.
+  TransactionGuard guard(ProducerId id, ProducerEpoch epoch) const;
+  // May a transactional batch be appended under this guard, or this marker, now?
+  SequenceCheck check(const TransactionGuard& guard) const;
+  SequenceCheck check(const MarkerArgs& args) const;
+  // A batch was appended under `guard`.
+  void note_verified(const TransactionGuard& guard);
+  // Markers below `end` may be unknown here, so older guards prove nothing.
+  void expire_guards(Offset end) { guards_from_ = end; }
+  OpenTransactions& transactions() { return transactions_; }
+  const OpenTransactions& transactions() const { return transactions_; }
+  std::vector<ActiveProducer> describe() const;
 
   size_t size() const { return producers_.size(); }
   // By producer id, where its last batch ends.
   absl::flat_hash_map<int64_t, Offset> ends() const;
 
-  std::string snapshot() const;
+  // `trailer` follows Kafka's fields, under the checksum.
+  std::string snapshot(std::string_view trailer = {}) const;
   // Replaces everything. DATA_LOSS if the bytes are damaged; the state is empty then.
-  absl::Status restore(std::string_view bytes, WallTime now);
+  absl::Status restore(std::string_view bytes, WallTime now, std::string_view* trailer = nullptr);
 
   // Equal in everything that has to do with the log.
   friend bool operator==(const ProducerState& a, const ProducerState& b);
@@ -84,14 +107,29 @@ class ProducerState {
     ProducerEpoch epoch{-1};
     absl::InlinedVector<ProducedBatch, kHistory> history;  // oldest first
     WallTime seen;
+    int32_t coordinator_epoch = -1;
+    Offset transaction_start = kNoOffset;  // -1: none is open
+    // Of its newest batch or marker.
+    Offset newest = kNoOffset;
+    int64_t timestamp_ms = -1;
+    // The newest marker that may have ended a transaction of its present epoch. Not in snapshots.
+    Offset last_marker = kNoOffset;
 
+    bool in_transaction() const { return transaction_start != kNoOffset; }
     Offset last_offset() const { return history.empty() ? kNoOffset : history.back().last_offset; }
   };
   static void remember(Producer& producer, const ProducedBatch& batch);
+  const Producer* find(ProducerId id) const;
+  std::optional<storage::AbortedTransaction> end_transaction(Producer& producer,
+                                                             const kafka::TransactionMarker& marker,
+                                                             Offset at);
   void forget_silent_ones();
+  void before_forgetting(const Producer& producer);
 
   size_t max_producers_;
   absl::flat_hash_map<int64_t, Producer> producers_;
+  OpenTransactions transactions_;
+  Offset guards_from_{0};  // a guard from a shorter log is out of date
 };
 
 }  // namespace barnabas::partition

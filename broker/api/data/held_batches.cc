@@ -1,0 +1,151 @@
+#include "broker/api/data/held_batches.h"
+
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+
+#include <string>
+#include <utility>
+
+#include "common/probe.h"
+#include "kafka/records/batch.h"
+
+namespace barnabas::api {
+namespace {
+
+using kafka::ErrorCode;
+using partition::ProduceAnswer;
+
+constexpr int16_t kFirstAbortableVersion = 11;
+constexpr int16_t kFirstAddingVersion = 12;  // transaction version 2
+
+// Every producer retries NOT_ENOUGH_REPLICAS, and without refreshing its metadata.
+ErrorCode retriable_code(ErrorCode error, int16_t version) {
+  const bool known = error == ErrorCode::kConcurrentTransactions && version >= kFirstAddingVersion;
+  return known ? error : ErrorCode::kNotEnoughReplicas;
+}
+
+ProduceAnswer failed_verification(ErrorCode error, int16_t version) {
+  ProduceAnswer answer;
+  answer.error = error;
+  if (kafka::is_retriable(error) || error == ErrorCode::kOperationNotAttempted) {
+    answer.error = retriable_code(error, version);
+    answer.message = absl::StrCat("the transaction coordinator cannot confirm the partition yet: ",
+                                  std::string(kafka::error_name(error)));
+    return answer;
+  }
+  if (error == ErrorCode::kProducerFenced) answer.error = ErrorCode::kInvalidProducerEpoch;
+  if (error == ErrorCode::kClusterAuthorizationFailed ||
+      (error == ErrorCode::kTransactionAbortable && version < kFirstAbortableVersion)) {
+    answer.error = ErrorCode::kInvalidTxnState;
+  }
+  answer.message = absl::StrCat(
+      "the partition is not part of an ongoing transaction of this "
+      "producer: the coordinator responded ",
+      std::string(kafka::error_name(error)));
+  return answer;
+}
+
+}  // namespace
+
+HeldBatches::HeldBatches(Services& services, const Request& request,
+                         const kafka::ProduceRequest& message, Instant deadline)
+    : services_(services),
+      connection_(request.connection),
+      version_(request.version),
+      acks_(message.acks),
+      deadline_(deadline),
+      query_{.transactional_id = std::string(message.transactional_id.value_or("")),
+             .producer = kNoProducerId,
+             .epoch = ProducerEpoch{-1},
+             .add = version_ >= kFirstAddingVersion,
+             .deadline = deadline} {}
+
+void HeldBatches::add(std::string_view topic, std::shared_ptr<partition::Partition> replica,
+                      Buffer records, Done done) {
+  const absl::StatusOr<kafka::BatchView> view = kafka::BatchView::parse(records.view());
+  Batch batch{std::move(replica), std::move(records), std::move(done)};
+  // The partition rejects malformed batches, and transactional ones that have no guard.
+  if (view.ok() && view->transactional() && view->has_producer()) {
+    if (query_.producer == kNoProducerId) {
+      query_.producer = view->producer_id();
+      query_.epoch = view->producer_epoch();
+    }
+    if (view->producer_id() != query_.producer || view->producer_epoch() != query_.epoch) {
+      ProduceAnswer answer;
+      answer.error = ErrorCode::kInvalidProducerIdMapping;
+      answer.message = "the transactional batches of one request differ in producer id or epoch";
+      return batch.done(std::move(answer));
+    }
+    batch.guard = batch.replica->guard_transaction(query_.producer, query_.epoch);
+    batch.guard->version_2 = query_.add;
+    batch.in_query = batch.guard->error == ErrorCode::kNone && batch.guard->needs_verification &&
+                     (query_.add || !planted("transactions: a batch is appended unverified"));
+    if (batch.in_query) {
+      query_.partitions.push_back({std::string(topic), batch.replica->id().index.value()});
+    }
+  }
+  batches_.push_back(std::move(batch));
+}
+
+void HeldBatches::start() {
+  if (const auto before =
+          std::static_pointer_cast<HeldBatches>(connection_->waiting_produce.lock())) {
+    reached("transactions: a produce waited behind a verification");
+    before->next_ = shared_from_this();
+    behind_another_ = true;
+  }
+  connection_->waiting_produce = weak_from_this();
+  if (query_.partitions.empty()) return advance();
+  verifying_ = true;
+  if (services_.verifier == nullptr) {
+    return verified({std::vector(query_.partitions.size(), ErrorCode::kCoordinatorNotAvailable)});
+  }
+  services_.verifier->verify(
+      std::move(query_), *connection_->loop,
+      [self = shared_from_this()](const TransactionVerifier::Result& result) {
+        self->verified(result);
+      });
+}
+
+void HeldBatches::verified(const TransactionVerifier::Result& result) {
+  size_t next = 0;
+  for (Batch& batch : batches_) {
+    if (!batch.in_query) continue;
+    CHECK_LT(next, result.errors.size());
+    batch.verification = result.errors[next++];
+    batch.guard->stamp = result.stamp;
+  }
+  verifying_ = false;
+  advance();
+}
+
+void HeldBatches::advance() {
+  std::shared_ptr<HeldBatches> request = shared_from_this();
+  while (!request->verifying_ && !request->behind_another_) {
+    for (Batch& batch : std::exchange(request->batches_, {})) request->append(batch);
+    if (request->next_ == nullptr) return connection_->waiting_produce.reset();
+    request = std::exchange(request->next_, nullptr);
+    request->behind_another_ = false;
+  }
+}
+
+void HeldBatches::append(Batch& batch) {
+  if (batch.verification != ErrorCode::kNone) {
+    ProduceAnswer answer = failed_verification(batch.verification, version_);
+    if (kafka::is_retriable(answer.error)) batch.replica->was_refused(batch.records, answer.error);
+    return batch.done(std::move(answer));
+  }
+  Executor& loop = *connection_->loop;
+  std::optional<ProduceAnswer> answer =
+      batch.guard.has_value()
+          ? batch.replica->produce_transactional(batch.records, *batch.guard, acks_, deadline_,
+                                                 loop, batch.done)
+          : batch.replica->produce(batch.records, acks_, deadline_, loop, batch.done);
+  if (!answer.has_value()) return;
+  if (answer->error == ErrorCode::kConcurrentTransactions) {
+    answer->error = retriable_code(answer->error, version_);
+  }
+  batch.done(*std::move(answer));
+}
+
+}  // namespace barnabas::api

@@ -1,0 +1,67 @@
+// The batches of one Produce request that may have to wait for a transaction coordinator.
+//
+//   add() each: take a guard --> start(): verify those that need it --> append, in request order
+//
+// The requests of a connection are verified at the same time, but appended in the order of their
+// arrival: each waits for the one before it. Everything happens on the connection's loop.
+
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "broker/api/request.h"
+#include "broker/api/services.h"
+#include "broker/api/transaction_verifier.h"
+#include "kafka/messages/produce.h"
+
+namespace barnabas::api {
+
+class HeldBatches : public std::enable_shared_from_this<HeldBatches> {
+ public:
+  using Done = std::function<void(partition::ProduceAnswer)>;
+
+  // False for nearly every request outside transactions: it can be appended at once.
+  static bool needed(const Request& request, const kafka::ProduceRequest& message) {
+    return message.transactional_id.has_value() || !request.connection->waiting_produce.expired();
+  }
+
+  HeldBatches(Services& services, const Request& request, const kafka::ProduceRequest& message,
+              Instant deadline);
+
+  // `done` is called once, possibly from inside.
+  void add(std::string_view topic, std::shared_ptr<partition::Partition> replica, Buffer records,
+           Done done);
+  void start();
+
+ private:
+  struct Batch {
+    std::shared_ptr<partition::Partition> replica;
+    Buffer records;
+    Done done;
+    std::optional<partition::TransactionGuard> guard{};  // nullopt: not transactional
+    bool in_query = false;
+    kafka::ErrorCode verification = kafka::ErrorCode::kNone;
+  };
+
+  void verified(const TransactionVerifier::Result& result);
+  // Appends this request if it is ready, and then those behind it that are.
+  void advance();
+  void append(Batch& batch);
+
+  Services& services_;
+  const std::shared_ptr<const ConnectionFacts> connection_;
+  const int16_t version_;
+  const int16_t acks_;
+  const Instant deadline_;
+  TransactionVerifier::Query query_;
+  std::vector<Batch> batches_;
+  bool verifying_ = false;
+  bool behind_another_ = false;
+  std::shared_ptr<HeldBatches> next_;
+};
+
+}  // namespace barnabas::api

@@ -1,0 +1,19 @@
+// The aborted transactions in a read_committed Fetch response.
+//
+// A consumer drops a producer's transactional batches from the named first offset up to the next
+// ABORT marker. Naming a transaction whose marker is gone would make it drop committed records. So
+// the response names only those that have a batch in it: compaction removes the batches first.
+
+#pragma once
+
+#include <absl/status/status.h>
+
+#include "broker/partition/partition.h"
+#include "broker/partition/producer_tracker.h"
+
+namespace barnabas::partition {
+
+// Sets `answer.aborted` for `answer.records`, which it may shorten.
+absl::Status name_aborted(ProducerTracker& producers, FetchAnswer& answer);
+
+}  // namespace barnabas::partition

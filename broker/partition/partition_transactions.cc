@@ -1,0 +1,75 @@
+// The part of PartitionShell that serves transactions.
+
+#include <utility>
+
+#include "broker/partition/partition_shell.h"
+
+namespace barnabas::partition {
+
+using kafka::ErrorCode;
+
+TransactionGuard PartitionShell::guard_transaction(ProducerId producer, ProducerEpoch epoch) {
+  MutexLock lock(mutex_);
+  return appender_.guard(producer, epoch);
+}
+
+std::optional<ProduceAnswer> PartitionShell::produce_transactional(const Buffer& records,
+                                                                   const TransactionGuard& guard,
+                                                                   int16_t acks, Instant deadline,
+                                                                   Executor& loop,
+                                                                   ProduceDone done) {
+  traffic_.produce_requests.add(1);
+  std::optional<ProduceAnswer> answer =
+      take(records, &guard, acks, deadline, loop, std::move(done));
+  if (answer.has_value()) count_failure(*answer);
+  return answer;
+}
+
+std::optional<ProduceAnswer> PartitionShell::append_marker(const MarkerArgs& args, Instant deadline,
+                                                           Executor& loop, ProduceDone done) {
+  Outcome outcome;
+  std::optional<ProduceAnswer> answer;
+  {
+    MutexLock lock(mutex_);
+    answer = appender_.append_marker(args, deadline, loop, done, outcome);
+    if (replica_.has_log()) settle(outcome);
+  }
+  carry_out(std::move(outcome));
+  return answer;
+}
+
+ErrorCode PartitionShell::check_guard(const TransactionGuard& guard) {
+  MutexLock lock(mutex_);
+  const std::optional<ProduceAnswer> rejected = appender_.reject(guard);
+  return rejected.has_value() ? rejected->error : ErrorCode::kNone;
+}
+
+ErrorCode PartitionShell::check_marker(const MarkerArgs& args) {
+  MutexLock lock(mutex_);
+  const std::optional<ProduceAnswer> rejected = appender_.reject(args);
+  return rejected.has_value() ? rejected->error : ErrorCode::kNone;
+}
+
+ActiveProducers PartitionShell::describe_producers() {
+  MutexLock lock(mutex_);
+  if (!replica_.has_log()) return {.error = ErrorCode::kUnknownTopicOrPartition};
+  if (replica_.in_trouble()) return {.error = ErrorCode::kKafkaStorageError};
+  return {.producers = producers_.state().describe()};
+}
+
+void PartitionShell::read_repaired(Outcome& outcome) {
+  if (replica_.in_trouble()) return;
+  const absl::StatusOr<bool> looked = producers_.read_repaired();
+  if (!looked.ok()) replica_.read_failed(looked.status(), "reading transactions", outcome);
+  // The last stable offset may have moved.
+  if (looked.value_or(false)) waiters_.wake_consumers(outcome);
+}
+
+Offset PartitionShell::all_compacted_to() const {
+  if (!replica_.has_log()) return Offset{0};
+  const Offset own = replica_.log().compacted_to();
+  return replica_.core().leading() ? replica_.core().lowest_compacted_to(own)
+                                   : std::min(own, follower_.all_compacted_to());
+}
+
+}  // namespace barnabas::partition

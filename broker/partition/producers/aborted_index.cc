@@ -1,0 +1,123 @@
+#include "broker/partition/producers/aborted_index.h"
+
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <string>
+
+#include "common/crc32c.h"
+#include "common/status.h"
+#include "storage/log/file_names.h"
+
+namespace barnabas::partition {
+
+using storage::AbortedTransaction;
+
+void AbortedIndex::add(Offset base, const AbortedTransaction& aborted) {
+  if (parts_.empty() || parts_.back().summary.base != base) {
+    parts_.push_back({.summary = {.base = base, .last = kNoOffset}, .first = aborted.first});
+  }
+  Part& part = parts_.back();
+  CHECK_GT(aborted.last, part.summary.last);
+  CHECK_EQ(part.entries.size(), part.summary.count) << "the newest part is not in memory";
+  part.entries.push_back(aborted);
+  part.first = std::min(part.first, aborted.first);
+  part.stored = false;
+  part.summary.last = aborted.last;
+  ++part.summary.count;
+  part.summary.crc = crc32c_extend(part.summary.crc, storage::txn_index_entry(aborted));
+}
+
+absl::StatusOr<std::vector<AbortedTransaction>> AbortedIndex::overlapping(const storage::Log& log,
+                                                                          Offset from, Offset to) {
+  std::vector<AbortedTransaction> found;
+  auto part =
+      std::ranges::lower_bound(parts_, from, {}, [](const Part& one) { return one.summary.last; });
+  for (; part != parts_.end(); ++part) {
+    if (part->first >= to) continue;
+    if (part->entries.empty()) RETURN_IF_ERROR(load(log, *part));
+    auto entry = std::ranges::lower_bound(part->entries, from, {}, &AbortedTransaction::last);
+    for (; entry != part->entries.end(); ++entry) {
+      if (entry->first < to) found.push_back(*entry);
+      if (entry->last_stable >= to) return found;
+    }
+  }
+  return found;
+}
+
+size_t AbortedIndex::newest_count(Offset base) const {
+  return !parts_.empty() && parts_.back().summary.base == base ? parts_.back().summary.count : 0;
+}
+
+void AbortedIndex::drop_below(Offset log_start) {
+  std::erase_if(parts_, [&](const Part& part) { return part.summary.last < log_start; });
+}
+
+bool AbortedIndex::drop_segment(Offset base) {
+  return std::erase_if(parts_, [&](const Part& part) { return part.summary.base == base; }) > 0;
+}
+
+std::vector<AbortedIndex::Summary> AbortedIndex::summaries() const {
+  std::vector<Summary> out;
+  out.reserve(parts_.size());
+  for (const Part& part : parts_) out.push_back(part.summary);
+  return out;
+}
+
+absl::Status AbortedIndex::restore(const storage::Log& log, const std::vector<Summary>& summaries) {
+  parts_.clear();
+  for (const Summary& summary : summaries) {
+    if (summary.last < log.start()) continue;
+    parts_.push_back({.summary = summary, .first = summary.last});
+    RETURN_IF_ERROR(load(log, parts_.back()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AbortedIndex::load(const storage::Log& log, Part& part) {
+  const absl::StatusOr<std::string> file = log.read_txn_index(part.summary.base);
+  if (!file.ok() && !absl::IsNotFound(file.status())) return file.status();
+  const size_t size = part.summary.count * storage::kTxnIndexEntrySize;
+  const std::string_view listed = file.ok() ? std::string_view(*file).substr(0, size) : "";
+  if (listed.empty() || listed.size() != size || crc32c(listed) != part.summary.crc) {
+    return absl::DataLossError(absl::StrCat(
+        storage::offset_path(log.directory(), part.summary.base, storage::kTxnIndexSuffix),
+        file.ok() ? " does not match its checksum" : " is missing"));
+  }
+  ASSIGN_OR_RETURN(part.entries, storage::parse_txn_index(listed));
+  part.first = std::ranges::min(part.entries, {}, &AbortedTransaction::first).first;
+  part.stored = file->size() == size;
+  evict(&part);
+  return absl::OkStatus();
+}
+
+// The oldest go first: most consumers read near the end of the log.
+void AbortedIndex::evict(const Part* in_use) {
+  size_t cached = 0;
+  for (auto part = parts_.rbegin(); part != parts_.rend(); ++part) {
+    if (part == parts_.rbegin() || &*part == in_use || !part->stored) continue;
+    cached += part->entries.size();
+    if (cached > max_cached_) part->entries = std::vector<AbortedTransaction>();
+  }
+}
+
+absl::Status AbortedIndex::store(storage::Log& log) {
+  for (const Offset base : log.txn_indexes()) {
+    const bool listed = std::ranges::binary_search(
+        parts_, base, {}, [](const Part& part) { return part.summary.base; });
+    if (!listed) RETURN_IF_ERROR(log.write_txn_index(base, ""));
+  }
+  for (Part& part : parts_) {
+    if (part.stored) continue;
+    std::string bytes;
+    bytes.reserve(part.entries.size() * storage::kTxnIndexEntrySize);
+    for (const AbortedTransaction& entry : part.entries) bytes += storage::txn_index_entry(entry);
+    RETURN_IF_ERROR(log.write_txn_index(part.summary.base, bytes));
+    part.stored = true;
+  }
+  evict(nullptr);
+  return absl::OkStatus();
+}
+
+}  // namespace barnabas::partition

@@ -1,0 +1,71 @@
+// The aborted transactions of one log, in one part for each segment that holds ABORT markers.
+//
+// A part is stored as the segment's `.txnindex`, just before each producer snapshot. Kafka's format
+// has no checksum and cannot show that a file is missing, so the snapshot lists the parts with
+// their checksums (Summary). A file may have grown since: only the listed prefix counts.
+//
+// Not thread-safe: the caller holds the partition lock.
+
+#pragma once
+
+#include <absl/status/status.h>
+#include <absl/status/statusor.h>
+
+#include <cstdint>
+#include <vector>
+
+#include "storage/log/log.h"
+#include "storage/log/txn_index.h"
+
+namespace barnabas::partition {
+
+class AbortedIndex {
+ public:
+  // Named limit: entries in memory, apart from the newest part, the one in use and unstored ones.
+  static constexpr size_t kMaxCached = 65'536;
+
+  struct Summary {
+    Offset base;  // of the segment
+    Offset last;  // the newest marker
+    uint32_t count = 0;
+    uint32_t crc = 0;
+  };
+
+  explicit AbortedIndex(size_t max_cached = kMaxCached) : max_cached_(max_cached) {}
+
+  bool empty() const { return parts_.empty(); }
+  // `base`: of the marker's segment. Markers come in log order.
+  void add(Offset base, const storage::AbortedTransaction& aborted);
+  // The transactions that overlap [from, to). kDataLoss: a file is damaged or missing.
+  absl::StatusOr<std::vector<storage::AbortedTransaction>> overlapping(const storage::Log& log,
+                                                                       Offset from, Offset to);
+  // How many the segment at `base` holds, if it has the newest part.
+  size_t newest_count(Offset base) const;
+
+  void clear() { parts_.clear(); }
+  void drop_below(Offset log_start);
+  // Returns false if that segment has no part.
+  bool drop_segment(Offset base);
+
+  std::vector<Summary> summaries() const;
+  // Replaces everything, and checks every file. kDataLoss: one is damaged or missing.
+  absl::Status restore(const storage::Log& log, const std::vector<Summary>& summaries);
+  // Makes the log's files equal to this index.
+  absl::Status store(storage::Log& log);
+
+ private:
+  struct Part {
+    Summary summary;
+    Offset first;  // the lowest first offset
+    bool stored = false;
+    std::vector<storage::AbortedTransaction> entries{};  // empty: not in memory
+  };
+
+  absl::Status load(const storage::Log& log, Part& part);
+  void evict(const Part* in_use);
+
+  size_t max_cached_;
+  std::vector<Part> parts_;  // ascending
+};
+
+}  // namespace barnabas::partition

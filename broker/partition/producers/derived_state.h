@@ -1,0 +1,73 @@
+// Everything that a partition derives from its log's batches: producers, open transactions and
+// aborted transactions. It is recovered from the newest sound snapshot and the batches behind it.
+//
+// A damaged range of the log (storage/log/gap.h) may hide markers and first batches. Recovery skips
+// it and remembers that, also in snapshots. Until the range can be read, the last stable offset
+// stays before the transactions that were open there.
+//
+// Not thread-safe: the caller holds the partition lock.
+
+#pragma once
+
+#include <absl/status/status.h>
+#include <absl/status/statusor.h>
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/partition/producers/aborted_index.h"
+#include "broker/partition/producers/producer_state.h"
+#include "common/clock.h"
+#include "storage/log/log.h"
+
+namespace barnabas::partition {
+
+class DerivedState {
+ public:
+  explicit DerivedState(size_t max_producers, size_t max_cached = AbortedIndex::kMaxCached)
+      : producers_(max_producers), aborted_(max_cached) {}
+
+  ProducerState& producers() { return producers_; }
+  const ProducerState& producers() const { return producers_; }
+  AbortedIndex& aborted() { return aborted_; }
+  const AbortedIndex& aborted() const { return aborted_; }
+
+  // A batch is in the log, its first record at `base`.
+  void apply(const storage::Log& log, const kafka::BatchView& batch, Offset base, WallTime now);
+  void clear();
+  // Below it, every readable transactional batch has a marker below `committed`.
+  Offset last_stable(const storage::Log& log, Offset committed) const;
+
+  // Replaces everything. A damaged snapshot is passed over for an older one, and without any the
+  // whole log is read. `transactions`: the log may hold some. Errors are the log's.
+  absl::Status recover(storage::Log& log, WallTime now, bool transactions);
+  bool has_skipped_damage() const { return !skipped_.empty(); }
+  // Takes in the skipped ranges that have been repaired or deleted since.
+  absl::Status read_repaired(const storage::Log& log, WallTime now);
+  // `at`: the offset behind the last applied batch. `committed` is as in Log::write_snapshot().
+  absl::Status write_snapshot(storage::Log& log, Offset at, Offset committed);
+
+ private:
+  struct Skipped {
+    Offset begin;
+    Offset end;
+    Offset first_open;  // of the transactions that were open at `begin`; -1: none was
+  };
+
+  absl::Status replay(const storage::Log& log, Offset not_after, WallTime now, bool transactions);
+  // Returns the offset from which the log must be read.
+  Offset restore_newest(const storage::Log& log, Offset not_after, WallTime now);
+  absl::Status restore(const storage::Log& log, std::string_view bytes, WallTime now);
+  std::string trailer() const;
+  // What a skipped range holds by now. Readable transactional batches count before damage.
+  enum class Found { kDamage, kTransactions, kNothing };
+  static absl::StatusOr<Found> look_into(const storage::Log& log, const Skipped& range);
+
+  ProducerState producers_;
+  AbortedIndex aborted_;
+  std::vector<Skipped> skipped_;  // ascending
+};
+
+}  // namespace barnabas::partition

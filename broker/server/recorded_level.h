@@ -1,0 +1,30 @@
+// Records the finalized level in the broker's data directory before its logs use it, so that an
+// older release refuses the directory instead of misreading it (decision 0018).
+
+#pragma once
+
+#include <atomic>
+
+#include "broker/partition/file_worker.h"
+#include "metadata/image.h"
+#include "storage/directory/data_directory.h"
+
+namespace barnabas::broker {
+
+class RecordedLevel {
+ public:
+  // Before any other thread uses `directory`.
+  void read(const storage::DataDirectory& directory);
+  // On the metadata loop, after each change of the image, and periodically to retry a failed write.
+  void update(const metadata::Image& image, storage::DataDirectory& directory,
+              partition::FileWorker& files);
+
+  // For any thread.
+  const std::atomic<bool>& transactions() const { return transactions_; }
+
+ private:
+  std::atomic<bool> transactions_{false};
+  bool writing_ = false;
+};
+
+}  // namespace barnabas::broker
