@@ -130,6 +130,7 @@ absl::Status Broker::open_directory() {
       storage::DataDirectory::open(seams_.disk, config_.directory, config_.node.value(), *random_);
   if (!directory.ok()) return directory.status();
   directory_ = *std::move(directory);
+  recorded_level_.read(*directory_);
   options_.cluster_id = directory_->identity().cluster_id;
   flusher_ = std::make_unique<storage::FlushScheduler>(seams_.disk, seams_.disk_loop);
   if (seams_.io_can_write) flusher_->serve(seams_.io_loops);
@@ -268,6 +269,7 @@ void Broker::make_parts() {
   partitions.surroundings.unflushed_bytes_max = config_.unflushed_bytes_max;
   partitions.surroundings.producer_expiry = config_.producer_expiry;
   partitions.surroundings.damage = scrubber_.get();
+  partitions.surroundings.transactions_enabled = &recorded_level_.transactions();
   partitions.fetch_wait = config_.replica_fetch_wait;
   partitions.fetch_bytes = config_.replica_fetch_bytes;
   partitions.fetch_response_bytes = config_.replica_fetch_response_bytes;
@@ -357,6 +359,7 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
   // An image from before this registration may lack ACLs.
   if (own && seams_.authorizer != nullptr) seams_.authorizer->publish(image.acls());
   image_counts_ = own && epoch_durable_;
+  if (image_counts_) recorded_level_.update(image, *directory_, files_);
   partitions_->apply(image, delta, epoch_, image_counts_);
   groups_->image_changed(image, delta, image_counts_);
   if (delta.whole || delta.features ||
@@ -550,6 +553,7 @@ void Broker::tick() {
   if (image_counts_ && partitions_->lacks_replicas()) {
     partitions_->apply(session_->image(), {}, epoch_, /*registered=*/true);
   }
+  if (image_counts_) recorded_level_.update(session_->image(), *directory_, files_);
   partitions_->tick();
   tick_timer_ = seams_.metadata_loop.after(kTick, [this] { tick(); });
 }

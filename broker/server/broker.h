@@ -34,6 +34,7 @@
 #include "broker/partition/partitions.h"
 #include "broker/scrub/scrubber.h"
 #include "broker/server/disk_watch.h"
+#include "broker/server/recorded_level.h"
 #include "broker/session/session.h"
 #include "common/executor.h"
 #include "common/random.h"
@@ -161,6 +162,7 @@ class Broker final : public SessionEvents {
   BrokerEpoch epoch_ = kNoBrokerEpoch;
 
   std::unique_ptr<storage::DataDirectory> directory_;
+  RecordedLevel recorded_level_;
   partition::FileWorker files_{seams_.files_loop, seams_.metadata_loop};
   std::unique_ptr<storage::FlushScheduler> flusher_;
   std::unique_ptr<Session> session_;

@@ -50,6 +50,7 @@ void handle_durable_report(Services& services, Request request, Responder respon
         report.durable_end = Offset{line.durable_end};
         report.epoch_before_end = LeaderEpoch{line.epoch_before_end};
         report.log_start = Offset{line.log_start};
+        report.compacted_to = Offset{line.compacted_to};
         answer = replica->report(sender, report);
       }
       auto& told = out.partitions.emplace_back();
@@ -57,6 +58,7 @@ void handle_durable_report(Services& services, Request request, Responder respon
       told.error_code = code(answer.error);
       told.high_watermark = answer.high_watermark.value();
       told.leader_epoch = answer.leader_epoch.value();
+      told.all_compacted_to = answer.all_compacted_to.value();
     }
   }
   responder.send(response);

@@ -507,6 +507,11 @@ void FetchCall::answer_item(FetchItem& item, FetchResponse::PartitionData& out) 
   out.last_stable_offset = answer.last_stable_offset.value();
   out.log_start_offset = answer.log_start.value();
   out.preferred_read_replica = answer.preferred.value();
+  for (const storage::AbortedTransaction& aborted : answer.aborted) {
+    auto& named = out.aborted_transactions->emplace_back();
+    named.producer_id = aborted.producer.value();
+    named.first_offset = aborted.first.value();
+  }
   if (!read_committed_) out.aborted_transactions.reset();
   if (version_ >= 12 && answer.diverging.has_value()) {
     out.diverging_epoch.epoch = answer.diverging->epoch.value();

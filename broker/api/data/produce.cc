@@ -1,5 +1,6 @@
 // Produce (0): each partition's batch goes, as a view into the frame, to its replica; the answer
-// goes out when all partitions have answered. One thread does all of it up to parking.
+// goes out when all partitions have answered. One thread does all of it up to parking. The batches
+// of a transaction may first wait for its coordinator (held_batches.h).
 
 #include "kafka/messages/produce.h"
 
@@ -16,10 +17,12 @@
 #include "broker/api/access_of.h"
 #include "broker/api/addresses.h"
 #include "broker/api/config_views.h"
+#include "broker/api/data/held_batches.h"
 #include "broker/api/internal_topics.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "kafka/records/batch.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::api {
 namespace {
@@ -87,6 +90,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   const int16_t version_;
   Responder responder_;
   int16_t acks_ = 0;
+  bool transactions_finalized_ = false;
   ProduceResponse response_;
   std::deque<std::string> texts_;  // what the response borrows
   std::vector<BrokerId> new_leaders_;
@@ -107,10 +111,10 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
     return refuse(ErrorCode::kInvalidRequiredAcks,
                   absl::StrCat("acks is ", message.acks, "; it can be -1 (all), 0 or 1"));
   }
-  if (message.transactional_id.has_value()) {
+  if (message.transactional_id.has_value() && !transactions_finalized_) {
     return refuse(ErrorCode::kInvalidTxnState,
-                  "transactions are not available on this cluster yet; produce without a "
-                  "transactional id");
+                  "this cluster's metadata.version is too old for transactions; run `barnabas "
+                  "upgrade finalize`");
   }
   if (is_internal_topic(topic.name) && request.client_id != "__admin_client") {
     return refuse(ErrorCode::kInvalidTopicException,
@@ -126,7 +130,7 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
     return refuse(ErrorCode::kUnsupportedCompressionType,
                   "zstd needs Produce version 7 or newer; this client speaks an older one");
   }
-  if (batch.ok() && batch->transactional()) {
+  if (batch.ok() && batch->transactional() && !message.transactional_id.has_value()) {
     return refuse(ErrorCode::kTransactionalIdAuthorizationFailed,
                   "the record batch belongs to a transaction, and the request names none");
   }
@@ -147,6 +151,8 @@ void ProduceCall::run(const Request& request, const ProduceRequest& message) {
   acks_ = message.acks;
   std::vector<std::vector<Sought>> sought(message.topic_data.size());
   services_.session.with_image([&](const metadata::Image& image) {
+    transactions_finalized_ = message.transactional_id.has_value() &&
+                              metadata::is_finalized(image, metadata::Level::kTransactions);
     for (size_t t = 0; t < message.topic_data.size(); ++t) {
       const ProduceRequest::TopicProduceData& topic = message.topic_data[t];
       const metadata::TopicImage* known = image.topic_by_name(topic.name);
@@ -169,6 +175,9 @@ void ProduceCall::run(const Request& request, const ProduceRequest& message) {
       std::clamp<Duration>(std::chrono::milliseconds(message.timeout_ms), Duration::zero(),
                            services_.options.request_timeout_max);
   const Instant deadline = request.received + timeout;
+  const auto held = HeldBatches::needed(request, message)
+                        ? std::make_shared<HeldBatches>(services_, request, message, deadline)
+                        : nullptr;
   const acl::Access access = access_of(services_, *connection_, "Produce");
   for (size_t t = 0; t < message.topic_data.size(); ++t) {
     const ErrorCode denied = authorize_produce(access, message, message.topic_data[t].name);
@@ -192,14 +201,19 @@ void ProduceCall::run(const Request& request, const ProduceRequest& message) {
         continue;
       }
       services_.metrics.produced_bytes.add(static_cast<int64_t>(data.records->size()));
-      std::optional<ProduceAnswer> answer =
-          at.replica->produce(*data.records, message.acks, deadline, *connection_->loop,
-                              [self = shared_from_this(), t, p](ProduceAnswer late) {
-                                self->answered(t, p, std::move(late));
-                              });
+      auto done = [self = shared_from_this(), t, p](ProduceAnswer late) {
+        self->answered(t, p, std::move(late));
+      };
+      if (held != nullptr) {
+        held->add(message.topic_data[t].name, at.replica, *data.records, std::move(done));
+        continue;
+      }
+      std::optional<ProduceAnswer> answer = at.replica->produce(
+          *data.records, message.acks, deadline, *connection_->loop, std::move(done));
       if (answer.has_value()) answered(t, p, *std::move(answer));
     }
   }
+  if (held != nullptr) held->start();
   if (--pending_ == 0) finish();
 }
 

@@ -10,7 +10,7 @@ namespace {
 // OffsetCommit: Kafka 4 begins with 2, but sarama before 1.41 (2023) sends 1, whatever is
 // announced. FindCoordinator: 5 and 6 are about transactions and share groups.
 constexpr Api kApis[] = {
-    {0, "Produce", 0, 11, 3, true, handle_produce},
+    {0, "Produce", 0, 12, 3, true, handle_produce},
     {1, "Fetch", 4, 18, 4, true, handle_fetch},
     {2, "ListOffsets", 1, 11, 1, true, handle_list_offsets},
     {3, "Metadata", 0, 13, 0, true, handle_metadata},
@@ -30,6 +30,7 @@ constexpr Api kApis[] = {
     {21, "DeleteRecords", 0, 2, 0, true, handle_delete_records},
     {22, "InitProducerId", 0, 5, 0, true, handle_init_producer_id},
     {23, "OffsetForLeaderEpoch", 2, 4, 2, true, handle_offset_for_leader_epoch},
+    {27, "WriteTxnMarkers", 1, 2, 1, true, handle_write_txn_markers},
     {29, "DescribeAcls", 1, 3, 1, true, handle_describe_acls},
     {30, "CreateAcls", 1, 3, 1, true, handle_create_acls},
     {31, "DeleteAcls", 1, 3, 1, true, handle_delete_acls},
@@ -47,6 +48,7 @@ constexpr Api kApis[] = {
     {55, "DescribeQuorum", 0, 2, 0, true, handle_describe_quorum},
     {57, "UpdateFeatures", 0, 2, 0, true, handle_update_features},
     {60, "DescribeCluster", 0, 2, 0, true, handle_describe_cluster},
+    {61, "DescribeProducers", 0, 0, 0, true, handle_describe_producers},
     {64, "UnregisterBroker", 0, 0, 0, true, handle_unregister_broker},
     {69, "ConsumerGroupDescribe", 0, 1, 0, true, handle_consumer_group_describe},
     {74, "ListConfigResources", 0, 1, 0, true, handle_list_config_resources},
