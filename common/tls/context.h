@@ -39,7 +39,6 @@ struct Usage {
   bool admits_without_certificate = false;
   AuditLog* audit = &no_audit_log();  // gets missing and refused client certificates
 };
-};
 
 // One version of the key store and trust store.
 struct Loaded {
