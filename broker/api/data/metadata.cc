@@ -63,12 +63,15 @@ class MetadataAnswer {
 // The live ones, and for a moment who has just died: librdkafka (2.14) drops a broker that is named
 // no more, and partitions that the same answer moves away from there are sometimes led by nobody
 // until it looks again, a second later. Not for longer: Sarama calls a dead coordinator for as long
-// as it is named.
+// as it is named. While all are fenced, all are listed: after an empty list, librdkafka (2.10 to
+// 2.16) never connects again.
 void MetadataAnswer::add_brokers() {
   tell_guess(*image_, *request_.connection, services_.options);
   const std::vector<BrokerId> lost = services_.lost_leaders.recent(services_.clock.now());
+  const bool all_fenced =
+      std::ranges::all_of(image_->brokers(), [](const auto& known) { return known.second.fenced; });
   for (const auto& [id, broker] : image_->brokers()) {
-    if (broker.fenced && std::find(lost.begin(), lost.end(), id) == lost.end()) continue;
+    if (broker.fenced && !all_fenced && std::ranges::find(lost, id) == lost.end()) continue;
     const auto address = address_for(*image_, broker, *request_.connection, services_.options);
     if (!address.has_value()) continue;
     auto& out = response_.brokers.emplace_back();

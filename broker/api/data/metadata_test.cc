@@ -53,6 +53,13 @@ class Metadata : public testing::Test {
   std::unique_ptr<RawClient> client;
 };
 
+TEST_F(Metadata, TheListOfBrokersIsNotEmptyWhileAllAreFenced) {
+  port.register_broker(2, 6, "127.0.0.1", 9094, /*fenced=*/true);
+  port.add_topic("board");
+  port.fence(1);
+  EXPECT_EQ(call(named({"board"}), 12).body.brokers.size(), 2u);
+}
+
 TEST_F(Metadata, AllVersionsTellBrokersTopicsAndLeaders) {
   port.register_broker(2, 6, "127.0.0.1", 9094, /*fenced=*/true);
   const Uuid id = port.add_topic("board", 2, {1, 2});
