@@ -5,6 +5,7 @@
 
 #pragma once
 
+#include <openssl/bio.h>
 #include <openssl/types.h>
 #include <sys/uio.h>
 
