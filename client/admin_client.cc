@@ -51,6 +51,9 @@ Controller& AdminClient::at(const std::string& endpoint) {
 }
 
 Problem AdminClient::unreachable(const std::string& tried) const {
+  for (const std::string& endpoint : endpoints_) {
+    if (auto problem = diagnose_ ? diagnose_(endpoint, tried) : std::nullopt) return *problem;
+  }
   return {ExitCode::kUnreachable, tried,
           absl::StrCat("no controller accepts a connection at ", absl::StrJoin(endpoints_, ", ")),
           "the cluster is not running, its controllers listen elsewhere (usually on port 9640), or "

@@ -18,6 +18,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -65,6 +66,11 @@ class AdminClient {
   Result<proto::AdminAnswer> call_any(proto::AdminRequest request, const std::string& tried,
                                       const std::string& endpoint = "");
 
+  // When no connection succeeds, `diagnose` may find a better reason than "refused".
+  using Diagnose =
+      std::function<std::optional<Problem>(const std::string& endpoint, const std::string& tried)>;
+  void diagnose_with(Diagnose diagnose) { diagnose_ = std::move(diagnose); }
+
   const std::vector<std::string>& endpoints() const { return endpoints_; }
 
  private:
@@ -75,6 +81,7 @@ class AdminClient {
 
   std::vector<std::string> endpoints_;
   Dial dial_;
+  Diagnose diagnose_;
   Patience patience_;
   std::string client_;
   Milliseconds timeout_;

@@ -5,6 +5,8 @@
 #include <chrono>
 #include <thread>
 
+#include "client/tls_client.h"
+#include "common/grpc/grpc_tls.h"
 #include "common/net/grpc_target.h"
 #include "common/random.h"
 #include "common/uuid.h"
@@ -24,7 +26,7 @@ std::string resolved_target(const std::string& endpoint) {
 
 class GrpcController final : public Controller {
  public:
-  explicit GrpcController(const std::string& endpoint) {
+  GrpcController(const ConnectionSettings& settings, const std::string& endpoint) {
     grpc::ChannelArguments arguments;
     // One channel is one attempt to connect: AdminClient makes another after a failure. (A
     // channel's own attempts make progress only while a call waits in it.)
@@ -33,12 +35,21 @@ class GrpcController final : public Controller {
     arguments.SetInt(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, 64 << 20);
     arguments.SetString(GRPC_ARG_SERVICE_CONFIG, "{}");
     arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);  // no TXT look-ups
-    channel_ = grpc::CreateCustomChannel(resolved_target(endpoint),
-                                         grpc::InsecureChannelCredentials(), arguments);
+    auto credentials = grpc::InsecureChannelCredentials();
+    if (settings.controllers_use_tls()) {
+      const auto context = tls_context(settings.tls);
+      if (!context.ok()) return;
+      credentials = grpc_channel_tls(**context);
+      // The target is an address by then, and the certificate must match the name.
+      arguments.SetSslTargetNameOverride(
+          parse_endpoint(endpoint).value_or(Endpoint{endpoint}).host);
+    }
+    channel_ = grpc::CreateCustomChannel(resolved_target(endpoint), credentials, arguments);
     stub_ = AdminService::NewStub(channel_);
   }
 
   Reply call(const proto::AdminRequest& request, Milliseconds patience) override {
+    if (stub_ == nullptr) return {Outcome::kRefused, {}, "the ssl.* settings are wrong"};
     grpc::ClientContext context;
     context.set_deadline(std::chrono::system_clock::now() + patience);
     Reply reply;
@@ -73,11 +84,15 @@ Patience real_patience() {
 }
 
 AdminClient connect_controllers(const ConnectionSettings& settings, Milliseconds timeout) {
-  const Dial dial = [](const std::string& endpoint) {
-    return std::make_unique<GrpcController>(endpoint);
+  const Dial dial = [settings](const std::string& endpoint) {
+    return std::make_unique<GrpcController>(settings, endpoint);
   };
-  return {settings.controllers, dial, real_patience(), Uuid::make(*system_random()).bytes(),
-          timeout};
+  AdminClient client(settings.controllers, dial, real_patience(),
+                     Uuid::make(*system_random()).bytes(), timeout);
+  client.diagnose_with([settings](const std::string& endpoint, const std::string& tried) {
+    return diagnose_controller_tls(settings, endpoint, tried);
+  });
+  return client;
 }
 
 }  // namespace barnabas::client

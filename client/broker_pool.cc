@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "client/addresses.h"
+#include "client/tls_client.h"
 #include "kafka/errors.h"
 #include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/metadata.h"
@@ -98,6 +99,7 @@ void BrokerPool::pause() { std::this_thread::sleep_for(kPause); }
 Problem BrokerPool::broken(const absl::Status& status, const std::string& tried) {
   const std::string text(status.message());
   links_.clear();
+  if (auto problem = tls_problem(status, tried)) return *std::move(problem);
   switch (status.code()) {
     case absl::StatusCode::kNotFound:  // of a host's name
     case absl::StatusCode::kUnavailable:

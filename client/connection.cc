@@ -6,6 +6,8 @@
 
 #include <cstring>
 
+#include "client/tls_client.h"
+#include "common/status.h"
 #include "common/version.h"
 #include "kafka/api_table.h"
 #include "kafka/messages/api_versions.h"
@@ -43,6 +45,7 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::open(const ConnectionSet
     std::memcpy(&address.storage, entry->ai_addr, entry->ai_addrlen);
     address.size = entry->ai_addrlen;
     why = connection->connect(address, deadline);
+    if (tls_problem(why, "").has_value()) return why;
     if (!why.ok()) continue;
     // Version 3 is the newest that every broker of the last years answers.
     if (const auto code = connection->learn_versions(3, deadline); !code.ok()) return code.status();
@@ -53,6 +56,12 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::open(const ConnectionSet
 
 absl::Status Connection::connect(const SocketAddress& address, Deadline deadline) {
   reach_ = wire_.connect(address, time_left(deadline));
+  if (reach_ == Reach::kOk && uses_tls(settings_.protocol)) {
+    reach_ = Reach::kFailed;
+    ASSIGN_OR_RETURN(auto context, tls_context(settings_.tls));
+    reach_ = wire_.start_tls(std::move(context), peer_.host, time_left(deadline));
+    if (reach_ != Reach::kOk) return transfer_error("finish the TLS handshake");
+  }
   if (reach_ == Reach::kOk) return absl::OkStatus();
   if (wire_.error().empty()) return late(peer_, "accept the connection");
   return absl::UnavailableError(
@@ -124,12 +133,14 @@ absl::Status Connection::skip_header(ByteReader& in, int16_t api_key, int16_t ve
 
 absl::Status Connection::malformed(const absl::Status& why) {
   reach_ = Reach::kNotKafka;
+  RETURN_IF_ERROR(tls_error(wire_, peer_));
   return absl::DataLossError(absl::StrCat("what ", to_string(peer_),
                                           " sent is not an answer of the Kafka protocol (",
                                           std::string(why.message()), ")"));
 }
 
 absl::Status Connection::transfer_error(const char* step) const {
+  RETURN_IF_ERROR(tls_error(wire_, peer_));
   if (!wire_.error().empty()) {
     return absl::UnavailableError(
         absl::StrCat("the connection to ", to_string(peer_), " broke: ", wire_.error()));

@@ -56,6 +56,7 @@ class Connection {
   // taken for another protocol.
   Connection(ConnectionSettings settings, Endpoint peer, size_t max_response = 512 << 20)
       : settings_(std::move(settings)), peer_(std::move(peer)), max_response_(max_response) {}
+  // Includes the TLS handshake, if the protocol has one.
   absl::Status connect(const SocketAddress& address, Deadline deadline);
   // Fills apis(). Returns the error code of the response.
   absl::StatusOr<int16_t> learn_versions(int16_t version, Deadline deadline);

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "client/connection.h"
+#include "client/tls_client.h"
 #include "client/wire.h"
 #include "common/transport.h"
 
@@ -31,14 +33,49 @@ bool is_silent(const std::string& bootstrap) {
   return false;
 }
 
+// librdkafka would retry a refused handshake until its timeout, and then report only that.
+std::optional<Problem> check_tls_handshake(const ConnectionSettings& settings) {
+  const std::vector<std::string> addresses =
+      absl::StrSplit(settings.bootstrap, ',', absl::SkipWhitespace());
+  std::optional<Problem> problem;
+  for (const std::string& address : addresses) {
+    const auto endpoint = parse_endpoint(address);
+    if (!endpoint.ok()) continue;
+    const auto opened = Connection::open(
+        settings, *endpoint, std::chrono::steady_clock::now() + std::chrono::seconds(1));
+    if (opened.ok()) return std::nullopt;
+    if (absl::IsUnauthenticated(opened.status()) && !problem.has_value()) {
+      problem = tls_problem(opened.status(), "connect to " + address);
+    }
+  }
+  return problem;
+}
+
+bool overrides_tls(const Properties& typed) {
+  return std::ranges::any_of(typed, [](const auto& property) {
+    return property.first.find("ssl.") != std::string::npos ||
+           property.first == "security.protocol";
+  });
+}
+
 }  // namespace
 
 Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream,
                                const Properties& properties, void* opaque,
                                void (*delivered)(rd_kafka_t*, const rd_kafka_message_t*, void*)) {
+  RdkafkaTls encryption;
+  if (uses_tls(stream.connection.protocol)) {
+    auto made = rdkafka_tls(stream.connection.tls);
+    if (!made.ok()) return tls_problem(made.status(), "start the Kafka client").value_or(Problem{});
+    encryption = *std::move(made);
+    if (!overrides_tls(stream.properties)) {
+      if (auto problem = check_tls_handshake(stream.connection)) return *std::move(problem);
+    }
+  }
   rd_kafka_conf_t* conf = rd_kafka_conf_new();
   Properties all = {{"bootstrap.servers", stream.connection.bootstrap},
                     {"client.id", stream.connection.client_id},
+                    {"security.protocol", to_string(stream.connection.protocol)},
                     {"retry.backoff.ms", "20"},
                     {"reconnect.backoff.ms", "10"},
                     {"reconnect.backoff.max.ms", "200"},
@@ -50,6 +87,7 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
     // The topic says how large a record may be; here only what fits into a request.
     all.emplace_back("message.max.bytes", "100000000");
   }
+  all.insert(all.end(), encryption.properties.begin(), encryption.properties.end());
   all.insert(all.end(), properties.begin(), properties.end());
   all.insert(all.end(), stream.properties.begin(), stream.properties.end());
   char error[512] = "";

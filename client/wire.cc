@@ -9,6 +9,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "common/tls/session.h"
+
 namespace barnabas::client {
 namespace {
 
@@ -35,6 +37,9 @@ LookUp look_up(const Endpoint& endpoint) {
   return out;
 }
 
+Wire::Wire() = default;
+Wire::~Wire() = default;
+
 Reach Wire::failed(int error_number) {
   error_ = std::strerror(error_number);
   if (error_number == ECONNREFUSED) return Reach::kRefused;
@@ -58,6 +63,8 @@ Reach Wire::wait(short events, SteadyTime deadline) {
 }
 
 Reach Wire::connect(const SocketAddress& to, Time limit) {
+  tls_.reset();
+  first_bytes_.clear();
   socket_ = Fd(socket(to.family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (!socket_.ok()) return failed(errno);
   error_.clear();
@@ -72,14 +79,37 @@ Reach Wire::connect(const SocketAddress& to, Time limit) {
   return error == 0 ? Reach::kOk : failed(error);
 }
 
+Reach Wire::start_tls(std::shared_ptr<const tls::Context> context, const std::string& host,
+                      Time limit) {
+  using Step = tls::Session::Step;
+  const SteadyTime deadline = after(limit);
+  tls_ = std::make_unique<tls::Session>(std::move(context), socket_.get(), host);
+  for (;;) {
+    const Step step = tls_->handshake();
+    if (step == Step::kDone) return Reach::kOk;
+    if (step == Step::kFailed) return failed(EPROTO);
+    const Reach reach = step == Step::kWantRead ? wait(POLLIN, deadline) : wait(POLLOUT, deadline);
+    if (reach != Reach::kOk) return reach;
+  }
+}
+
+ssize_t Wire::receive(std::span<char> into) {
+  return tls_ != nullptr ? tls_->receive(into) : recv(socket_.get(), into.data(), into.size(), 0);
+}
+
 Reach Wire::send(std::string_view bytes, Time limit) {
   const SteadyTime deadline = after(limit);
   while (!bytes.empty()) {
-    const ssize_t n = ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    const ssize_t n = tls_ != nullptr
+                          ? tls_->send(bytes)
+                          : ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (n > 0) {
       bytes.remove_prefix(static_cast<size_t>(n));
     } else if (errno != EAGAIN && errno != EINTR) {
-      return failed(errno);
+      const int error = errno;
+      char unread = 0;
+      if (tls_ != nullptr) tls_->receive({&unread, 1});  // an alert may give the reason
+      return failed(error);
     } else if (const Reach reach = wait(POLLOUT, deadline); reach != Reach::kOk) {
       return reach;
     }
@@ -90,7 +120,7 @@ Reach Wire::send(std::string_view bytes, Time limit) {
 Reach Wire::receive_some(std::string& bytes, Time limit) {
   if (const Reach reach = wait(POLLIN, after(limit)); reach != Reach::kOk) return reach;
   char piece[64];
-  const ssize_t n = recv(socket_.get(), piece, sizeof piece, 0);
+  const ssize_t n = receive(piece);
   if (n < 0) return failed(errno);
   if (n == 0) return Reach::kClosed;
   bytes.assign(piece, static_cast<size_t>(n));
@@ -101,7 +131,7 @@ Reach Wire::read_exactly(std::string& into, size_t size, SteadyTime until) {
   into.clear();
   char piece[16 * 1024];
   while (into.size() < size) {
-    const ssize_t n = recv(socket_.get(), piece, std::min(sizeof piece, size - into.size()), 0);
+    const ssize_t n = receive({piece, std::min(sizeof piece, size - into.size())});
     if (n > 0) {
       into.append(piece, static_cast<size_t>(n));
       if (first_bytes_.size() < 64)

@@ -199,7 +199,7 @@ INSTANTIATE_TEST_SUITE_P(
         Bad{"listener without protocol",
             "listeners=CLIENT://127.0.0.1:9092\n",
             {"CLIENT has no protocol", "CLIENT:PLAINTEXT"}},
-        Bad{"TLS", "listeners=SSL://127.0.0.1:9092\n", {"SSL", "PLAINTEXT only"}},
+        Bad{"TLS", "listeners=SSL://127.0.0.1:9092\n", {"listener SSL", "ssl.keystore.location"}},
         Bad{"open to the world",
             "listeners=PLAINTEXT://0.0.0.0:9092\n",
             {"allow.insecure.listener=true", "server.properties:4"}},

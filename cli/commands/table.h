@@ -34,6 +34,7 @@ void define_node_drain(Command& command);
 void define_node_undrain(Command& command);
 void define_upgrade_status(Command& command);
 void define_upgrade_finalize(Command& command);
+void define_tls_init(Command& command);
 void define_verify(Command& command);
 void define_log_dump(Command& command);
 void define_log_verify(Command& command);
@@ -96,6 +97,8 @@ inline constexpr CommandEntry kCommands[] = {
      define_upgrade_status},
     {"upgrade finalize", "Start using new formats; the previous release cannot run afterwards",
      define_upgrade_finalize},
+    {"tls", "Manage TLS certificates"},
+    {"tls init", "Create a CA and certificates for nodes and clients", define_tls_init},
     {"verify", "Compare the replicas of topics on a running cluster", define_verify},
     {"log", "Inspect partition logs on disk, without a cluster"},
     {"log dump", "Print the batches or records of a log", define_log_dump},

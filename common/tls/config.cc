@@ -87,6 +87,11 @@ std::string apply_group(ConfigReader& reader, const std::string& listener,
   return first;
 }
 
+bool restates_default(std::string_view key, const std::string& value) {
+  TlsSettings settings;
+  return apply_tls_setting(key, value, settings).ok() && settings == TlsSettings{};
+}
+
 bool has_ssl_keys(const ConfigReader& reader) {
   return std::ranges::any_of(reader.properties().entries(), [](const auto& entry) {
     return without_listener_prefix(entry.first).starts_with("ssl.");
@@ -129,9 +134,14 @@ void check_config_keys(ConfigReader& reader, const std::vector<std::string>& tls
       reader.fail_hidden(key, near.has_value()
                                   ? absl::StrCat("there is no such key; is ", *near, " meant?")
                                   : "there is no such key, nor one like it");
-    } else if (!used) {
-      reader.warn(key, name == key ? "NOT ENFORCED: no listener uses SSL or SASL_SSL"
-                                   : "NOT ENFORCED: no listener of that name uses SSL or SASL_SSL");
+    } else if (!used && !restates_default(name, reader.text(key, ""))) {
+      if (tls_listeners.empty()) {
+        reader.fail_hidden(key,
+                           "no listener uses SSL or SASL_SSL, so nothing is encrypted. Add one to "
+                           "listeners, or remove this line");
+      } else {
+        reader.warn(key, "NOT ENFORCED: no listener of that name uses SSL or SASL_SSL");
+      }
     }
   }
 }

@@ -23,6 +23,27 @@ void log_certificate(const Context& context) {
       << "the certificate of " << name << " has expired; clients refuse it until it is replaced";
 }
 
+void collect_listener(const std::string& name, const Loaded& loaded,
+                      const Context::Counters& counters, Exposition& into) {
+  for (const auto& [kind, expiry] :
+       {std::pair{"own", loaded.chain_expiry}, {"ca", loaded.ca_expiry}}) {
+    into.gauge(
+        "barnabas_tls_certificate_expiry_timestamp_seconds",
+        "When a listener's certificate chain, or the CA that signed it, expires; 0: there is none",
+        static_cast<double>(expiry), {{"listener", name}, {"certificate", kind}});
+  }
+  for (const auto& [result, count] : {std::pair{"ok", counters.handshakes.load()},
+                                      {"failed", counters.failed_handshakes.load()}}) {
+    into.counter("barnabas_tls_handshakes_total", "TLS handshakes on Kafka and HTTP listeners",
+                 static_cast<double>(count), {{"listener", name}, {"result", result}});
+  }
+  into.counter("barnabas_tls_reloads_total", "Times that changed certificates were loaded",
+               static_cast<double>(counters.reloads.load()), {{"listener", name}});
+  into.gauge("barnabas_tls_reload_failing",
+             "1 while the certificate files are unusable and the old ones stay in use",
+             counters.reload_fails ? 1 : 0, {{"listener", name}});
+}
+
 }  // namespace
 
 ContextSet::~ContextSet() {
@@ -79,27 +100,11 @@ void ContextSet::reload(Entry& entry) {
 }
 
 void ContextSet::collect(Exposition& into) const {
+  // A node has the same metrics with and without TLS.
+  if (entries_.empty()) collect_listener("", {}, {}, into);
   for (const Entry& entry : entries_) {
-    const std::shared_ptr<const Loaded> loaded = entry.context->loaded();
-    const Context::Counters& counters = entry.context->counters();
-    const std::string& name = entry.context->usage().name;
-    for (const auto& [kind, expiry] :
-         {std::pair{"own", loaded->chain_expiry}, {"ca", loaded->ca_expiry}}) {
-      if (expiry == 0) continue;
-      into.gauge("barnabas_tls_certificate_expiry_timestamp_seconds",
-                 "When a listener's certificate chain, or the CA that signed it, expires",
-                 static_cast<double>(expiry), {{"listener", name}, {"certificate", kind}});
-    }
-    for (const auto& [result, count] : {std::pair{"ok", counters.handshakes.load()},
-                                        {"failed", counters.failed_handshakes.load()}}) {
-      into.counter("barnabas_tls_handshakes_total", "TLS handshakes on Kafka and HTTP listeners",
-                   static_cast<double>(count), {{"listener", name}, {"result", result}});
-    }
-    into.counter("barnabas_tls_reloads_total", "Times that changed certificates were loaded",
-                 static_cast<double>(counters.reloads.load()), {{"listener", name}});
-    into.gauge("barnabas_tls_reload_failing",
-               "1 while the certificate files are unusable and the old ones stay in use",
-               counters.reload_fails ? 1 : 0, {{"listener", name}});
+    const Context& context = *entry.context;
+    collect_listener(context.usage().name, *context.loaded(), context.counters(), into);
   }
 }
 

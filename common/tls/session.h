@@ -74,6 +74,8 @@ class Session {
   const Principal& principal() const { return principal_; }
   // Also after a failed verification.
   const std::optional<CertificateInfo>& peer_certificate() const { return peer_certificate_; }
+  // The earliest expiry in a server's verified chain, in seconds since 1970; 0 without one.
+  int64_t peer_expiry() const { return peer_expiry_; }
   std::string parameters() const;  // "TLSv1.3, TLS_AES_128_GCM_SHA256"
   Failure failure() const { return failure_; }
   const std::string& failure_text() const { return failure_text_; }  // safe to log
@@ -114,6 +116,7 @@ class Session {
 
   Principal principal_;
   std::optional<CertificateInfo> peer_certificate_;
+  int64_t peer_expiry_ = 0;
   Failure failure_ = Failure::kNone;
   std::string failure_text_;
 };

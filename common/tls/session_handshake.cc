@@ -6,6 +6,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <tuple>
 #include <utility>
@@ -136,6 +137,11 @@ int Session::verify_peer(X509_STORE_CTX* check, void* /*unused*/) {
         explain_verification(X509_STORE_CTX_get_error(check), certificate, self.host_);
     self.fail(failure, text);
     return 0;
+  }
+  self.peer_expiry_ = certificate.not_after;
+  const STACK_OF(X509)* const chain = X509_STORE_CTX_get0_chain(check);
+  for (int i = 1; !is_server && i < sk_X509_num(chain); ++i) {
+    self.peer_expiry_ = std::min(self.peer_expiry_, describe(sk_X509_value(chain, i)).not_after);
   }
   if (is_server ? self.accept_client(certificate) : self.accept_server(certificate)) return 1;
   X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REJECTED);

@@ -16,6 +16,7 @@
 #include "cli/commands/doctor/doctor_settings.h"
 #include "cli/commands/doctor/doctor_slow_disk.h"
 #include "cli/commands/doctor/doctor_talk.h"
+#include "cli/commands/doctor/doctor_tls.h"
 #include "cli/commands/doctor/doctor_transactions.h"
 #include "cli/commands/table.h"
 #include "client/addresses.h"
@@ -84,6 +85,11 @@ class Doctor {
     report_.fail(step, what, advice);
   }
 
+  int fail_tls(const Attempt& attempt, const Advice& advice) {
+    fail("tls", attempt, advice);
+    return code(ExitCode::kFailed);
+  }
+
   // From the name to the first answer. 0, or what to exit with.
   int reach(const Attempt& attempt, Connection& broker) {
     const std::string at = to_string(attempt.at);
@@ -96,7 +102,9 @@ class Doctor {
     const auto begun = std::chrono::steady_clock::now();
     for (const SocketAddress& address : found.addresses) {
       used = address;
-      if (broker.connect(address, step_deadline()).ok()) break;
+      const absl::Status status = broker.connect(address, step_deadline());
+      if (const auto advice = advise_tls(status)) return fail_tls(attempt, *advice);
+      if (status.ok()) break;
     }
     if (broker.reach() != Reach::kOk) {
       fail("connect", attempt, advise_unconnected(attempt, broker.reach(), broker.wire().error()));
@@ -110,6 +118,7 @@ class Doctor {
       report_.ok("connect", absl::StrFormat("TCP %s %.1f ms", at, took.count()));
     }
     const Answered answered = ask_api_versions(broker, step_deadline());
+    if (answered.tls.has_value()) return fail_tls(attempt, *answered.tls);
     if (!answered.ok()) {
       std::string speaker = speaker_of(broker.wire().first_bytes());
       if (speaker.empty() && answered.reach != Reach::kOk) speaker = speaker_after_hello(used);
@@ -119,6 +128,7 @@ class Doctor {
       return code(silent ? ExitCode::kTimedOut : ExitCode::kFailed);
     }
     if (!attempt.node.has_value()) {
+      report_tls(broker, report_);
       report_.ok("api_versions", absl::StrCat("ApiVersions (", broker.apis().size(), " APIs)"));
     }
     return 0;
@@ -171,6 +181,7 @@ class Doctor {
       for (const Advice& advice : advise_transactions(broker, options_))
         report_.warn("transactions", advice);
     }
+    report_other_expiries(options_.connection, controllers_, report_);
     const bool intact = examine_damage(view);
     if (unreachable > 0) {
       return end(code(ExitCode::kPartial),
@@ -203,6 +214,7 @@ class Doctor {
       return false;
     }
     report_.ok("node", absl::StrCat("node ", node.id, " at ", to_string(node.at)));
+    report_expiry(broker.wire(), absl::StrCat("node ", node.id), report_);
     shadowed_.ask(broker, node.id, step_deadline());
     if (const auto slow = advise_slow_disk(broker, node.id, step_deadline())) {
       report_.warn("disk", *slow);
@@ -252,7 +264,8 @@ class Doctor {
 
   bool examine_damage(const ClusterView& view) {
     if (controllers_.empty()) return true;
-    const auto cluster = ask_controllers(controllers_, view.cluster_id, options_.timeout);
+    const auto cluster =
+        ask_controllers(options_.connection, controllers_, view.cluster_id, options_.timeout);
     if (!cluster.has_value()) {
       report_.warn("damage",
                    {"damaged records were not looked for",

@@ -123,8 +123,9 @@ Advice advise_unanswered(const Attempt& attempt, Reach how, const std::string& s
                               : "the address";
   if (speaker == "a TLS listener") {
     out = {absl::StrCat(at, " speaks TLS, not plain Kafka"),
-           "the listener is encrypted, and this command is not",
-           "use the port of a PLAINTEXT listener; clients need security.protocol=SSL there"};
+           "wrong protocol: the listener is encrypted, and this command is not",
+           "pass --command-config FILE with security.protocol=SSL or SASL_SSL, and "
+           "ssl.truststore.location"};
   } else if (speaker == "a gRPC server") {
     out = {absl::StrCat(at, " is a gRPC port, not a Kafka port"),
            absl::StrCat(who, " is probably a controller's; Kafka clients talk to brokers"),

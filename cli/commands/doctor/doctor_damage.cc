@@ -46,10 +46,10 @@ std::vector<Advice> advise_damage(const proto::DescribeClusterAnswer& cluster) {
   return out;
 }
 
-std::optional<proto::DescribeClusterAnswer> ask_controllers(std::vector<std::string> endpoints,
+std::optional<proto::DescribeClusterAnswer> ask_controllers(ConnectionSettings settings,
+                                                            std::vector<std::string> endpoints,
                                                             const std::string& cluster_id,
                                                             std::chrono::milliseconds timeout) {
-  ConnectionSettings settings;
   settings.controllers = std::move(endpoints);
   proto::AdminRequest request;
   request.mutable_describe_cluster();

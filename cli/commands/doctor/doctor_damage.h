@@ -16,7 +16,8 @@ namespace barnabas::cli {
 std::vector<Advice> advise_damage(const proto::DescribeClusterAnswer& cluster);
 
 // Asks the controllers at `endpoints`. nullopt: they do not respond, or are another cluster's.
-std::optional<proto::DescribeClusterAnswer> ask_controllers(std::vector<std::string> endpoints,
+std::optional<proto::DescribeClusterAnswer> ask_controllers(ConnectionSettings settings,
+                                                            std::vector<std::string> endpoints,
                                                             const std::string& cluster_id,
                                                             std::chrono::milliseconds timeout);
 

@@ -6,7 +6,9 @@
 #include <optional>
 
 #include "cli/commands/doctor/doctor_advice.h"
+#include "cli/commands/doctor/doctor_tls.h"
 #include "cli/output/problem_text.h"
+#include "client/tls_client.h"
 #include "kafka/messages/describe_quorum.h"
 #include "kafka/messages/metadata.h"
 
@@ -16,6 +18,10 @@ namespace {
 // Why the last request got no usable response.
 Answered failure_of(const Connection& broker) {
   if (broker.reach() == Reach::kOk) return {Reach::kFailed, "the request could not be written"};
+  if (broker.wire().tls() != nullptr) {
+    auto advice = advise_tls(client::tls_error(broker.wire(), broker.peer()));
+    if (advice.has_value()) return {broker.reach(), "", std::move(advice)};
+  }
   // Another protocol's greeting can look like the length of a frame that never arrives.
   if (!speaker_of(broker.wire().first_bytes()).empty()) return {Reach::kNotKafka, ""};
   return {broker.reach(), broker.decode_error()};

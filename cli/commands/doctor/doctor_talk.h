@@ -4,10 +4,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "cli/commands/doctor/doctor_advice.h"
 #include "client/connection.h"
 
 namespace barnabas::cli {
@@ -38,7 +40,8 @@ struct ClusterView {
 // decode.
 struct Answered {
   Reach reach = Reach::kOk;
-  std::string error;  // set: it came, but says this
+  std::string error;               // set: it came, but says this
+  std::optional<Advice> tls = {};  // set: TLS is the reason
   bool ok() const { return reach == Reach::kOk && error.empty(); }
 };
 

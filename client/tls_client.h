@@ -1,0 +1,42 @@
+// TLS for the clients in this folder: their shared context, and advice when a connection fails.
+
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "client/connection_settings.h"
+#include "client/problem.h"
+#include "client/wire.h"
+
+namespace barnabas::tls {
+class Context;
+}
+
+namespace barnabas::client {
+
+// Loads the stores once per process. Thread-safe.
+absl::StatusOr<std::shared_ptr<tls::Context>> tls_context(const TlsSettings& settings);
+
+// Why the last step on `wire` failed, if TLS or its absence is the reason; otherwise OK.
+absl::Status tls_error(const Wire& wire, const Endpoint& peer);
+// Set for the errors of tls_context() and tls_error().
+std::optional<Problem> tls_problem(const absl::Status& status, const std::string& tried);
+// gRPC hides why a connection failed. This connects again to find out whether TLS is the reason.
+std::optional<Problem> diagnose_controller_tls(const ConnectionSettings& settings,
+                                               const std::string& endpoint,
+                                               const std::string& tried);
+
+struct RdkafkaTls {
+  std::vector<std::pair<std::string, std::string>> properties;
+  Fd chain;  // a file in memory, which must stay open until rd_kafka_new() returns
+};
+// librdkafka gets checked PEM, so it accepts the same stores as the other clients.
+absl::StatusOr<RdkafkaTls> rdkafka_tls(const TlsSettings& settings);
+
+}  // namespace barnabas::client
