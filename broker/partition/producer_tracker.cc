@@ -100,7 +100,8 @@ uint64_t ProducerTracker::appended(std::string_view batches, Offset first, bool 
     if (at >= log().end()) break;  // left for the next fetch
     // A snapshot belongs to the beginning of a segment: the state before its first batch.
     if (active != snapshot_base_ && at >= active) snapshot(at);
-    derived_.apply(log(), *batch, at, replica_.clock().wall());
+    derived_.apply(log(), *batch, at, replica_.clock().wall(),
+                   copied ? batch->leader_epoch() : log().last_epoch());
     // Of what is copied the first batch may begin before this log's end.
     at = copied ? batch->next_offset() : advance(at, int64_t{batch->last_offset_delta()} + 1);
     bytes += batch->size();

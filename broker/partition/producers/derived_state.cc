@@ -19,8 +19,8 @@ constexpr int16_t kTrailerVersion = 0;
 }  // namespace
 
 void DerivedState::apply(const storage::Log& log, const kafka::BatchView& batch, Offset base,
-                         WallTime now) {
-  if (const auto aborted = producers_.apply(batch, base, now)) {
+                         WallTime now, std::optional<LeaderEpoch> stamped) {
+  if (const auto aborted = producers_.apply(batch, base, now, stamped)) {
     aborted_.add(log.segment_base(aborted->last), *aborted);
   }
 }

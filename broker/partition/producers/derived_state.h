@@ -35,7 +35,8 @@ class DerivedState {
   const AbortedIndex& aborted() const { return aborted_; }
 
   // A batch is in the log, its first record at `base`.
-  void apply(const storage::Log& log, const kafka::BatchView& batch, Offset base, WallTime now);
+  void apply(const storage::Log& log, const kafka::BatchView& batch, Offset base, WallTime now,
+             std::optional<LeaderEpoch> stamped = std::nullopt);
   void clear();
   // Below it, every readable transactional batch has a marker below `committed`.
   Offset last_stable(const storage::Log& log, Offset committed) const;

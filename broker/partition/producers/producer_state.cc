@@ -29,6 +29,11 @@ int32_t sequence_before(int32_t last, int32_t steps) {
   return static_cast<int32_t>(first < 0 ? first + INT32_MAX + int64_t{1} : first);
 }
 
+bool same_sequences(const ProducedBatch& known, const kafka::BatchView& batch) {
+  return known.first_sequence == batch.base_sequence() &&
+         known.last_sequence == batch.last_sequence();
+}
+
 }  // namespace
 
 SequenceCheck ProducerState::check(const kafka::BatchView& batch) const {
@@ -64,14 +69,21 @@ SequenceCheck ProducerState::check(const kafka::BatchView& batch) const {
   }
   if (planted("partition: takes any sequence")) return out;
   for (const ProducedBatch& known : producer.history) {
-    if (known.first_sequence == batch.base_sequence() &&
-        known.last_sequence == batch.last_sequence()) {
+    if (same_sequences(known, batch)) {
       out.duplicate = known;
       return out;
     }
   }
   const int32_t expected = sequence_after(producer.history.back().last_sequence);
   if (batch.base_sequence() == expected) return out;
+  for (const ProducedBatch& known : producer.of_earlier_leaders) {
+    // Farther back, the sequences may have wrapped around since.
+    if (same_sequences(known, batch) &&
+        producer.newest.value() - known.last_offset.value() < INT32_MAX / 2) {
+      out.duplicate = known;
+      return out;
+    }
+  }
   if (batch.base_sequence() > expected) out.gap_after = producer.history.back().last_offset;
   out.error = kafka::ErrorCode::kOutOfOrderSequenceNumber;
   out.message = absl::StrCat("producer ", batch.producer_id().value(), " sent sequence ",
@@ -93,8 +105,18 @@ void ProducerState::remember(Producer& producer, const ProducedBatch& batch) {
   producer.history.push_back(batch);
 }
 
-std::optional<storage::AbortedTransaction> ProducerState::apply(const kafka::BatchView& batch,
-                                                                Offset base, WallTime now) {
+void ProducerState::leader_changed(Producer& producer, LeaderEpoch epoch) {
+  producer.leader_epoch = epoch;
+  std::vector<ProducedBatch>& kept = producer.of_earlier_leaders;
+  for (const ProducedBatch& batch : producer.history) {
+    if (!kept.empty() && batch.last_offset <= kept.back().last_offset) continue;
+    if (kept.size() == kMaxOfEarlierLeaders) kept.erase(kept.begin());
+    kept.push_back(batch);
+  }
+}
+
+std::optional<storage::AbortedTransaction> ProducerState::apply(
+    const kafka::BatchView& batch, Offset base, WallTime now, std::optional<LeaderEpoch> stamped) {
   if (!batch.has_producer()) return std::nullopt;
   Producer& producer = producers_[batch.producer_id().value()];
   std::optional<storage::AbortedTransaction> aborted;
@@ -109,7 +131,10 @@ std::optional<storage::AbortedTransaction> ProducerState::apply(const kafka::Bat
   if (batch.producer_epoch() != producer.epoch) {
     producer.epoch = batch.producer_epoch();
     producer.history.clear();
+    producer.of_earlier_leaders.clear();
   }
+  const LeaderEpoch leader_epoch = stamped.value_or(batch.leader_epoch());
+  if (leader_epoch != producer.leader_epoch) leader_changed(producer, leader_epoch);
   producer.seen = now;
   producer.newest = advance(base, int64_t{batch.last_offset_delta()});
   producer.timestamp_ms = batch.max_timestamp();

@@ -58,6 +58,7 @@ struct SequenceCheck {
 class ProducerState {
  public:
   static constexpr size_t kHistory = 5;
+  static constexpr size_t kMaxOfEarlierLeaders = 4 * kHistory;
 
   // `max_producers`: beyond it those that were silent longest are forgotten, some at a time. A
   // producer with an open transaction is never forgotten, and at most half may have one.
@@ -70,8 +71,10 @@ class ProducerState {
   std::optional<int32_t> next_sequence(const kafka::BatchView& batch) const;
   // A batch is in the log, its first record at `base`. `now` is for expiry and ages only. Returns
   // the transaction that the batch aborts.
-  std::optional<storage::AbortedTransaction> apply(const kafka::BatchView& batch, Offset base,
-                                                   WallTime now);
+  // `stamped` is its leader epoch in the log, if that is not the one in `batch`.
+  std::optional<storage::AbortedTransaction> apply(
+      const kafka::BatchView& batch, Offset base, WallTime now,
+      std::optional<LeaderEpoch> stamped = std::nullopt);
   // Forgets producers that have been silent for `expiry`.
   void expire(WallTime now, std::chrono::milliseconds expiry);
   void clear();
@@ -107,6 +110,10 @@ class ProducerState {
     ProducerEpoch epoch{-1};
     absl::InlinedVector<ProducedBatch, kHistory> history;  // oldest first
     WallTime seen;
+    // The last batches of earlier leader epochs, which are not in snapshots. The Java client sends
+    // new batches to a new leader before it retries those in flight to the old one.
+    std::vector<ProducedBatch> of_earlier_leaders;
+    LeaderEpoch leader_epoch{-1};  // of the last batch
     int32_t coordinator_epoch = -1;
     Offset transaction_start = kNoOffset;  // -1: none is open
     // Of its newest batch or marker.
@@ -123,6 +130,7 @@ class ProducerState {
   std::optional<storage::AbortedTransaction> end_transaction(Producer& producer,
                                                              const kafka::TransactionMarker& marker,
                                                              Offset at);
+  static void leader_changed(Producer& producer, LeaderEpoch epoch);
   void forget_silent_ones();
   void before_forgetting(const Producer& producer);
 

@@ -57,6 +57,24 @@ TEST(ProducerState, EachOfTheLastFiveBatchesIsRecognisedWithItsFirstOffset) {
   EXPECT_EQ(sixth.error, ErrorCode::kOutOfOrderSequenceNumber);
 }
 
+TEST(ProducerState, BatchesInFlightToAnEarlierLeaderStayDuplicatesBehindNewerOnes) {
+  ProducerState state(100);
+  for (int i = 0; i < 60; ++i) {
+    const std::string bytes = batch(7, 0, i, 1, 100 + i);
+    state.apply(view(bytes), Offset{100 + i}, kNow, LeaderEpoch{i / 10});
+  }
+  for (int i = 0; i < 60; ++i) {
+    const SequenceCheck found = check(state, batch(7, 0, i, 1, 0));
+    // The last five of this leader and of the four before it.
+    ASSERT_EQ(found.duplicate.has_value(), i >= 10 && i % 10 >= 5) << i;
+    if (found.duplicate.has_value()) {
+      EXPECT_EQ(found.duplicate->first_offset(), Offset{100 + i});
+    }
+  }
+  append_to(state, batch(7, 1, 0, 1, 160));
+  EXPECT_EQ(check(state, batch(7, 1, 49, 1, 0)).error, ErrorCode::kOutOfOrderSequenceNumber);
+}
+
 TEST(ProducerState, SameFirstSequenceWithAnotherLengthIsNoDuplicate) {
   ProducerState state(100);
   append_to(state, batch(7, 0, 0, 3, 0));
