@@ -251,6 +251,17 @@ class Commits(HistoryTest):
         self.finish()
         self.expect({"commit went backwards": 2})
 
+    def test_a_paused_coordinator_may_miss_only_the_commits_since_the_pause(self):
+        self.commit(3)
+        self.commit(5)
+        paused = next(self.clock)
+        self.commit(9)
+        self.fetch(5)
+        self.fetch(3)
+        self.event("fault", name="pause-coordinator", text="paused", began=paused, confirmed=True, evidence="paused")
+        self.finish()
+        self.expect({"commit went backwards": 1})
+
     def test_a_fetch_that_overlaps_a_commit_may_return_either_offset(self):
         self.commit(5)
         began = next(self.clock)

@@ -3,6 +3,9 @@
 A fetched offset must come from a commit that began before the fetch ended. That commit must not have
 been overwritten: acknowledged before the start of another commit that was acknowledged before the fetch
 began. A commit with an unknown outcome may take effect at any later time.
+
+As in Kafka, a coordinator that is paused or cut off answers fetches until it learns that it was replaced.
+A fetch during such a fault therefore counts as begun when the fault began.
 """
 
 import bisect
@@ -14,6 +17,9 @@ from history import COMMIT_ACKED, COMMIT_READ, COMMIT_SENT, History, operations
 from checks.findings import Example, Findings
 
 NEVER = 1 << 63
+ISOLATING_FAULTS = ("pause", "partition", "packet", "slow-disk")
+# How long after healing a replaced coordinator may still not know.
+REJOIN_NANOSECONDS = 3_000_000_000
 
 
 @dataclasses.dataclass(slots=True)
@@ -29,6 +35,8 @@ def check(history: History, topic: str, findings: Findings) -> None:
         return
     commits: dict[int, dict[tuple[str, int], Request]] = collections.defaultdict(dict)
     fetches: dict[int, list[Request]] = collections.defaultdict(list)
+    isolations = [(fault["began"], fault["time"] + REJOIN_NANOSECONDS) for fault in history.events("fault")
+                  if fault["name"].startswith(ISOLATING_FAULTS)]
     for client, path in history.clients(topic).items():
         for kind, partition, _, at, began, offset in operations(path):
             if kind == COMMIT_SENT:
@@ -37,7 +45,8 @@ def check(history: History, topic: str, findings: Findings) -> None:
                 commits[partition][client, began].ended = at
                 findings.topics[topic].commits += 1
             elif kind == COMMIT_READ:
-                fetches[partition].append(Request(client, offset, began, at))
+                earliest = min([began, *(start for start, end in isolations if start <= began <= end)])
+                fetches[partition].append(Request(client, offset, earliest, at))
     for partition, fetched in fetches.items():
         check_partition(f"{topic}-{partition}", list(commits[partition].values()), fetched, findings)
 
