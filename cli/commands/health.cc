@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "cli/commands/doctor/doctor_damage.h"
+#include "cli/commands/doctor/doctor_recovery.h"
 #include "cli/output/output.h"
 #include "cli/output/problem_text.h"
 
@@ -23,6 +24,9 @@ Health judge(const proto::DescribeClusterAnswer& cluster,
     health.level = std::max(health.level, level);
     health.reasons.push_back(text);
   };
+  if (const auto pending = advise_pending_recovery(cluster)) {
+    reason(kStatusDown, absl::StrCat(pending->met, ": ", pending->fix));
+  }
   int running = 0;
   for (const proto::BrokerView& broker : cluster.brokers()) {
     if (broker.state() == "running") {

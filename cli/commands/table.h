@@ -14,11 +14,16 @@ void define_topic_alter(Command& command);
 void define_topic_add_partitions(Command& command);
 void define_topic_trim(Command& command);
 void define_topic_delete(Command& command);
+void define_topic_apply(Command& command);
+void define_topic_export(Command& command);
 void define_quorum_status(Command& command);
 void define_quorum_add(Command& command);
 void define_quorum_remove(Command& command);
 void define_quorum_transfer(Command& command);
 void define_quorum_replace(Command& command);
+void define_quorum_backup(Command& command);
+void define_quorum_recover(Command& command);
+void define_quorum_resume(Command& command);
 void define_group_list(Command& command);
 void define_group_describe(Command& command);
 void define_group_lag(Command& command);
@@ -32,6 +37,8 @@ void define_txn_find_hanging(Command& command);
 void define_node_list(Command& command);
 void define_node_drain(Command& command);
 void define_node_undrain(Command& command);
+void define_node_may_restart(Command& command);
+void define_events(Command& command);
 void define_upgrade_status(Command& command);
 void define_upgrade_finalize(Command& command);
 void define_tls_init(Command& command);
@@ -57,6 +64,7 @@ void define_complete(Command& command);
 // In the order of --help. A group comes before its subcommands.
 inline constexpr CommandEntry kCommands[] = {
     {"status", "Show the health of the cluster", define_status},
+    {"events", "Show recent changes of leaders, ISRs, topics and brokers", define_events},
     {"topic", "Manage topics"},
     {"topic create", "Create topics", define_topic_create},
     {"topic list", "List topics", define_topic_list},
@@ -66,6 +74,8 @@ inline constexpr CommandEntry kCommands[] = {
     {"topic add-partitions", "Add partitions to a topic", define_topic_add_partitions},
     {"topic trim", "Delete the oldest records of a topic", define_topic_trim},
     {"topic delete", "Delete topics and their records", define_topic_delete},
+    {"topic apply", "Create and change topics to match a YAML file", define_topic_apply},
+    {"topic export", "Print topics as a file for topic apply", define_topic_export},
     {"quorum", "Manage the controller quorum"},
     {"quorum status", "Show the leader, the term and each controller's lag", define_quorum_status},
     {"quorum add", "Add a running controller as a voter once it has caught up", define_quorum_add},
@@ -73,6 +83,10 @@ inline constexpr CommandEntry kCommands[] = {
     {"quorum transfer", "Transfer leadership to another voter", define_quorum_transfer},
     {"quorum replace", "Restore the vote of a controller that restarted with an empty disk",
      define_quorum_replace},
+    {"quorum backup", "Write the cluster's metadata to a file", define_quorum_backup},
+    {"quorum recover", "After a lost majority, make one stopped controller the only voter",
+     define_quorum_recover},
+    {"quorum resume", "End a recovery: elect leaders from the brokers' logs", define_quorum_resume},
     {"group", "Manage consumer groups"},
     {"group list", "List consumer groups", define_group_list},
     {"group describe", "Show state, members, assignments, offsets and lag", define_group_describe},
@@ -92,6 +106,8 @@ inline constexpr CommandEntry kCommands[] = {
     {"node drain", "Move partition leadership off a broker until it is undrained",
      define_node_drain},
     {"node undrain", "Let a drained broker lead partitions again", define_node_undrain},
+    {"node may-restart", "Tell by exit code whether a broker or controller can stop now",
+     define_node_may_restart},
     {"upgrade", "Finish an upgrade"},
     {"upgrade status", "Show the finalized level and the levels that each node supports",
      define_upgrade_status},

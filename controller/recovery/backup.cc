@@ -13,7 +13,6 @@
 namespace barnabas::controller {
 namespace {
 
-constexpr std::string_view kBackupMagic = "BNBBACK";
 constexpr int8_t kBackupVersion = 1;
 constexpr size_t kChecksumBytes = 4;
 

@@ -17,6 +17,8 @@
 
 namespace barnabas::controller {
 
+inline constexpr std::string_view kBackupMagic = "BNBBACK";
+
 struct Backup {
   std::string cluster_id;
   WallTime time;

@@ -12,6 +12,7 @@
 #include "cli/commands/doctor/doctor_advice.h"
 #include "cli/commands/doctor/doctor_damage.h"
 #include "cli/commands/doctor/doctor_lost_replicas.h"
+#include "cli/commands/doctor/doctor_recovery.h"
 #include "cli/commands/doctor/doctor_report.h"
 #include "cli/commands/doctor/doctor_settings.h"
 #include "cli/commands/doctor/doctor_slow_disk.h"
@@ -61,6 +62,9 @@ class Doctor {
       const int exit = reach({given_, std::nullopt, given_, false}, broker);
       if (exit == 0) return examine_cluster(broker);
       if (!first_failure.has_value()) first_failure = exit;
+    }
+    if (const auto pending = ask_for_pending_recovery(options_.connection)) {
+      report_.fail("recovery", "", *pending);
     }
     return end(first_failure.value_or(code(ExitCode::kUsage)), "no broker was reached");
   }
@@ -252,7 +256,8 @@ class Doctor {
                         answered.error, answered.error.empty() ? "" : ")"),
            "most of the controllers are down: what exists goes on being served, but "
            "nothing can be created, changed or failed over",
-           "barnabas quorum status; start the controllers that are missing"});
+           "barnabas quorum status; start the controllers that are missing; if a majority is lost, "
+           "barnabas quorum recover"});
       return false;
     }
     if (works) {
@@ -282,6 +287,7 @@ class Doctor {
                     "shows only in the brokers' logs and metrics",
                     "barnabas upgrade status, then barnabas upgrade finalize"});
     }
+    for (const Advice& advice : advise_kept_replicas(*cluster)) report_.warn("recovery", advice);
     const std::vector<Advice> damage = advise_damage(*cluster);
     for (const Advice& advice : damage) report_.fail("damage", "", advice);
     return damage.empty();

@@ -1,0 +1,47 @@
+#include "cli/commands/doctor/doctor_recovery.h"
+
+#include <absl/strings/str_cat.h>
+
+#include "cli/framework/command_line.h"
+#include "cli/output/output.h"
+#include "client/addresses.h"
+#include "client/admin_grpc.h"
+
+namespace barnabas::cli {
+
+std::optional<Advice> advise_pending_recovery(const proto::DescribeClusterAnswer& cluster) {
+  if (!cluster.recovery_pending()) return std::nullopt;
+  return Advice{"a disaster recovery is pending",
+                "after barnabas quorum recover, brokers report their logs and accept no clients",
+                "start every broker, then run barnabas quorum resume"};
+}
+
+std::optional<Advice> ask_for_pending_recovery(const client::ConnectionSettings& settings) {
+  constexpr Milliseconds kLimit{500};
+  if (settings.controllers.empty() ||
+      settings.controllers == client::split_addresses(kDefaultControllers)) {
+    return std::nullopt;
+  }
+  proto::AdminRequest request;
+  request.mutable_describe_cluster();
+  const auto response = client::connect_controllers(settings, kLimit)
+                            .call(std::move(request), "describe the cluster");
+  return response.ok() ? advise_pending_recovery(response.value().describe_cluster())
+                       : std::nullopt;
+}
+
+std::vector<Advice> advise_kept_replicas(const proto::DescribeClusterAnswer& cluster) {
+  std::vector<Advice> out;
+  for (const proto::BrokerView& broker : cluster.brokers()) {
+    if (broker.kept_replicas() == 0) continue;
+    out.push_back({absl::StrCat("broker ", broker.id(), " keeps ",
+                                counted(broker.kept_replicas(), "log", "logs"),
+                                " that the recovered metadata does not assign to it"),
+                   "the broker returned after barnabas quorum resume, or two topics had one name",
+                   "read the *-kept directories in its log.dirs with barnabas log dump, then "
+                   "delete them"});
+  }
+  return out;
+}
+
+}  // namespace barnabas::cli

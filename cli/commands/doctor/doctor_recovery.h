@@ -1,0 +1,19 @@
+// Advice on the aftermath of a disaster recovery.
+
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "cli/commands/doctor/doctor_advice.h"
+#include "client/connection_settings.h"
+#include "proto/admin.pb.h"
+
+namespace barnabas::cli {
+
+std::optional<Advice> advise_pending_recovery(const proto::DescribeClusterAnswer& cluster);
+// For when no broker responds. It skips the default controllers, which may be another cluster's.
+std::optional<Advice> ask_for_pending_recovery(const client::ConnectionSettings& settings);
+std::vector<Advice> advise_kept_replicas(const proto::DescribeClusterAnswer& cluster);
+
+}  // namespace barnabas::cli

@@ -1,0 +1,35 @@
+// Describes backed-up metadata for the backup and recover commands.
+
+#pragma once
+
+#include <absl/strings/str_cat.h>
+
+#include <string>
+
+#include "cli/output/json_text.h"
+#include "cli/output/output.h"
+#include "controller/recovery/backup.h"
+
+namespace barnabas::cli {
+
+inline JsonObject summary_json(const controller::Backup& backup) {
+  JsonObject out;
+  out.add("cluster_id", backup.cluster_id)
+      .add("term", backup.term.value())
+      .add("index", std::to_string(backup.image.index().value()))
+      .add("brokers", backup.image.brokers().size())
+      .add("topics", backup.image.topics_by_name().size())
+      .add("partitions", backup.image.partition_count());
+  return out;
+}
+
+inline std::string summary_text(const controller::Backup& backup) {
+  const metadata::Image& image = backup.image;
+  return absl::StrCat(
+      "cluster ", escape_text(backup.cluster_id), ", term ", backup.term.value(), ", index ",
+      image.index().value(), ": ", counted(std::ssize(image.brokers()), "broker", "brokers"), ", ",
+      counted(std::ssize(image.topics_by_name()), "topic", "topics"), ", ",
+      counted(static_cast<int64_t>(image.partition_count()), "partition", "partitions"));
+}
+
+}  // namespace barnabas::cli

@@ -1,0 +1,217 @@
+// barnabas topic apply, barnabas topic export.
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "cli/commands/config/settings.h"
+#include "cli/commands/table.h"
+#include "cli/commands/topic/topic_plan.h"
+#include "cli/framework/confirm.h"
+#include "cli/framework/text_input.h"
+#include "cli/output/json_text.h"
+#include "cli/output/tally.h"
+
+namespace barnabas::cli {
+namespace {
+
+constexpr int32_t kTopicsPerPage = 1000;
+
+struct ApplyOptions {
+  std::string file;
+  bool dry_run = false;
+  bool prune = false;
+  bool yes = false;
+};
+
+// All topics, or the named ones.
+Result<ClusterTopics> read_cluster_topics(AdminClient& client,
+                                          const std::vector<std::string>& names) {
+  ClusterTopics topics;
+  proto::AdminRequest request;
+  proto::DescribeTopicsRequest& next = *request.mutable_describe_topics();
+  next.set_page_size(kTopicsPerPage);
+  for (const std::string& name : names) next.add_names(name);
+  do {
+    const auto answer = client.call(request, "list topics");
+    if (!answer.ok()) return answer.problem();
+    for (const proto::TopicView& topic : answer.value().describe_topics().topics()) {
+      if (const proto::Error& error = topic.error(); error.code() != 0) {
+        return problem_of(error.code(), error.message(), "describe topic " + topic.name(),
+                          topic.name());
+      }
+      topics[topic.name()] = topic;
+    }
+    next.set_page_token(answer.value().describe_topics().next_page_token());
+  } while (!next.page_token().empty());
+  return topics;
+}
+
+// Returns the error of the change's one topic, or the problem of the whole request.
+Result<proto::Error> send_change(AdminClient& client, const TopicChange& change,
+                                 bool validate_only) {
+  proto::AdminRequest request = change.request;
+  if (request.has_create_topics()) {
+    request.mutable_create_topics()->set_validate_only(validate_only);
+  } else if (request.has_alter_configs()) {
+    request.mutable_alter_configs()->set_validate_only(validate_only);
+  } else if (request.has_create_partitions()) {
+    request.mutable_create_partitions()->set_validate_only(validate_only);
+  } else if (validate_only) {
+    return proto::Error();  // DeleteTopics has no validation
+  }
+  const auto sent = client.call(std::move(request), change.action + " topic " + change.topic);
+  if (!sent.ok()) return sent.problem();
+  const proto::AdminAnswer& answer = sent.value();
+  for (const auto& item : answer.create_topics().topics()) return item.error();
+  for (const auto& item : answer.alter_configs().resources()) return item.error();
+  for (const auto& item : answer.create_partitions().topics()) return item.error();
+  for (const auto& item : answer.delete_topics().topics()) return item.error();
+  return proto::Error();
+}
+
+int reject_file(const Output& output, const std::string& file,
+                const std::vector<std::string>& errors, ExitCode exit) {
+  for (const std::string& error : errors) {
+    output.fail({exit, "apply " + file, error, "the file is checked first; nothing was changed",
+                 "correct the file; barnabas topic export prints a valid one"});
+  }
+  return static_cast<int>(exit);
+}
+
+void print_changes(const Output& output, const std::vector<TopicChange>& changes) {
+  Table table({{"action"}, {"topic"}, {"change"}});
+  for (const TopicChange& change : changes) table.add({change.action, change.topic, change.detail});
+  // Never shortened: the reader may be about to confirm deletions.
+  (output.data() ? output.err : output.out) << table.render(0, output.colour, output.headers);
+}
+
+// `applied` has a flag for each change that was attempted.
+void print_changes_json(const Output& output, const std::vector<TopicChange>& changes,
+                        const std::vector<bool>& applied) {
+  std::vector<std::string> items;
+  for (size_t i = 0; i < changes.size(); ++i) {
+    items.push_back(JsonObject()
+                        .add("action", changes[i].action)
+                        .add("topic", changes[i].topic)
+                        .add("detail", changes[i].detail)
+                        .add("applied", i < applied.size() && applied[i])
+                        .text());
+  }
+  output.print_data(JsonObject().add_json("changes", json_list(items)).text(), "changes");
+}
+
+int apply_changes(const Context& context, const std::vector<TopicChange>& changes) {
+  const Output& output = context.output;
+  Tally tally(output);
+  std::vector<bool> applied;
+  for (const TopicChange& change : changes) {
+    if (change.request.has_delete_topics() && tally.failures() > 0) {
+      output.note("the remaining topics are not deleted, because a change failed");
+      break;
+    }
+    const Result<proto::Error> error = send_change(context.client, change, false);
+    if (!error.ok()) {
+      tally.failed(error.problem());
+      break;
+    }
+    applied.push_back(error.value().code() == 0);
+    if (applied.back()) {
+      tally.done();
+    } else {
+      tally.failed(problem_of(error.value().code(), error.value().message(),
+                              change.action + " topic " + change.topic, change.topic));
+    }
+  }
+  if (output.data()) {
+    print_changes_json(output, changes, applied);
+  } else if (!output.quiet) {
+    output.out << "applied "
+               << counted(std::count(applied.begin(), applied.end(), true), "change", "changes")
+               << '\n';
+  }
+  return tally.exit();
+}
+
+Result<TopicPlan> validated_plan(AdminClient& client, const TopicFile& file, bool prune) {
+  const Result<ClusterTopics> existing = read_cluster_topics(client, {});
+  if (!existing.ok()) return existing.problem();
+  TopicPlan plan = plan_topics(file.topics, existing.value(), prune);
+  for (const TopicChange& change : plan.changes) {
+    const Result<proto::Error> error = send_change(client, change, /*validate_only=*/true);
+    if (!error.ok()) return error.problem();
+    if (error.value().code() == 0) continue;
+    plan.errors.push_back(absl::StrCat("line ", change.line, ": topic ", change.topic, ": ",
+                                       client::code_text(error.value().code()), ": ",
+                                       error.value().message()));
+  }
+  return plan;
+}
+
+int topic_apply(const Context& context, const ApplyOptions& options) {
+  const Output& output = context.output;
+  const auto text = read_text_file(options.file == "-" ? "/dev/stdin" : options.file);
+  if (!text.ok()) {
+    return reject_file(output, options.file, {std::string(text.status().message())},
+                       ExitCode::kUsage);
+  }
+  const TopicFile file = parse_topic_file(*text);
+  if (!file.errors.empty()) return reject_file(output, options.file, file.errors, ExitCode::kUsage);
+  const Result<TopicPlan> planned = validated_plan(context.client, file, options.prune);
+  if (!planned.ok()) return output.fail(planned.problem());
+  const auto& [changes, errors] = planned.value();
+  if (!errors.empty()) return reject_file(output, options.file, errors, ExitCode::kPrecondition);
+  for (const TopicSpec& topic : file.topics) {
+    for (const auto& [key, value] : topic.configs) warn_if_without_effect(output, key, value);
+  }
+  const auto deletions = std::count_if(changes.begin(), changes.end(), [](const TopicChange& one) {
+    return one.request.has_delete_topics();
+  });
+  const bool asks = deletions > 0 && !options.dry_run && !options.yes;
+  const bool prints = !output.data() && !output.quiet;
+  if (!changes.empty() && (asks || prints)) print_changes(output, changes);
+  if (options.dry_run || changes.empty()) {
+    if (output.data()) print_changes_json(output, changes, {});
+    if (prints) output.out << (changes.empty() ? "no changes\n" : "dry run: nothing was changed\n");
+    return 0;
+  }
+  if (asks) {
+    const auto refusal = confirm(output, "delete " + counted(deletions, "topic", "topics"));
+    if (refusal.has_value()) return output.fail(*refusal);
+  }
+  return apply_changes(context, changes);
+}
+
+}  // namespace
+
+void define_topic_apply(Command& command) {
+  auto& options = command.store<ApplyOptions>();
+  command.option("-f,--file", options.file, "YAML file of topics, or - for stdin").required();
+  command.option("--dry-run", options.dry_run, "Validate and show the changes without making them");
+  command.option("--prune", options.prune, "Delete the topics that the file does not list");
+  command.option("-y,--yes", options.yes, "Do not ask before deleting");
+  command.reports_progress = true;
+  command.run = [&](const Context& context) { return topic_apply(context, options); };
+}
+
+void define_topic_export(Command& command) {
+  auto& names = command.store<std::vector<std::string>>();
+  command.option("topics", names, "Topic names (default: all but the internal topics)");
+  command.run = [&](const Context& context) {
+    const Output& output = context.output;
+    const Result<ClusterTopics> topics = read_cluster_topics(context.client, names);
+    if (!topics.ok()) return output.fail(topics.problem());
+    std::vector<TopicSpec> specs;
+    for (const auto& [name, topic] : topics.value()) {
+      if (!topic.internal() || !names.empty()) specs.push_back(spec_of(topic));
+    }
+    if (output.data() && output.format != Format::kYaml) {
+      output.print_data(topics_json(specs), "topics");
+    } else {
+      output.out << topics_yaml(specs);
+    }
+    return 0;
+  };
+}
+
+}  // namespace barnabas::cli
