@@ -13,9 +13,15 @@ namespace barnabas::api {
 // interfaces expect Kafka's and read a release from it: 4.0-IV3 (MetadataVersion.java).
 inline constexpr int16_t kKafkasMetadataVersion = 25;
 
+// Clients use the protocol of KIP-890 if this feature has level 2.
+inline constexpr std::string_view kTransactionVersion = "transaction.version";
+
 // 0: the feature is off.
 inline int16_t kafka_feature_level(const metadata::Image& image, std::string_view name) {
   if (name == metadata::kMetadataVersion) return kKafkasMetadataVersion;
+  if (name == kTransactionVersion) {
+    return metadata::is_finalized(image, metadata::Level::kTransactions) ? 2 : 0;
+  }
   return static_cast<int16_t>(image.feature_level(name));
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/metrics/metrics_transactions.h"
 #include "common/process/process_metrics.h"
 
 namespace barnabas::broker {
@@ -18,6 +19,9 @@ void BrokerMetrics::collect(const SessionFacts& facts, const http::MetricsQuery&
   groups_.collect(groups, partitions, sources_.partitions,
                   sources_.remote_offsets.look(groups.offsets, sources_.session),
                   system_clock().wall(), query, into);
+  if (sources_.transactions != nullptr) {
+    collect_transactions(sources_.transactions->facts(), system_clock().wall(), into);
+  }
   show_disk(into);
 }
 

@@ -14,6 +14,7 @@
 #include "broker/metrics/remote_offsets.h"
 #include "broker/partition/partitions.h"
 #include "broker/session/controller_session.h"
+#include "broker/transaction/coordinator.h"
 #include "common/http/operations_port.h"
 #include "common/metrics/metrics.h"
 #include "storage/journal/flush_scheduler.h"
@@ -30,6 +31,7 @@ struct MetricsSources {
   const storage::FlushStatistics& flushes;
   group::Coordinator& groups;
   RemoteOffsets& remote_offsets;
+  transaction::Coordinator* transactions = nullptr;
 };
 
 // What only the metadata loop may see, as it was at the last look.

@@ -287,6 +287,7 @@ void Broker::make_parts() {
   partitions.opened = [this](const metadata::Delta& delta) {
     if (phase_ == Phase::kEnded) return;
     groups_->image_changed(session_->image(), delta, /*registered=*/true);
+    transactions().image_changed(session_->image(), delta, /*registered=*/true);
   };
   partitions_ =
       partition::Partitions::make(std::move(partitions), seams_.disk, *directory_, seams_.transport,
@@ -307,6 +308,9 @@ void Broker::make_parts() {
   services_->authorizer = seams_.authorizer;
   services_->authenticator = seams_.authenticator;
   services_->audit = seams_.audit;
+  transactions_ = std::make_unique<transaction::Service>(
+      config_.transactions, *services_, seams_.transport, config_.inter_broker_listener,
+      seams_.io_loops, *random_);
   server_ = std::make_unique<network::Server>(seams_.transport, seams_.io_loops, *services_,
                                               network::ConnectionLimits{});
 }
@@ -362,6 +366,7 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
   if (image_counts_) recorded_level_.update(image, *directory_, files_);
   partitions_->apply(image, delta, epoch_, image_counts_);
   groups_->image_changed(image, delta, image_counts_);
+  transactions().image_changed(image, delta, image_counts_);
   if (delta.whole || delta.features ||
       (!delta.configs.empty() && delta.configs.rbegin()->first != metadata::ResourceType::kTopic)) {
     defaults_due_ = true;
@@ -582,6 +587,7 @@ void Broker::close_connections() {
   seams_.metadata_loop.cancel(stop_timer_);
   phase_ = Phase::kEnded;
   groups_->stop();
+  transactions_->stop();
   if (scrubber_ != nullptr) scrubber_->stop();
   server_->stop(seams_.metadata_loop, [this, alive = std::weak_ptr<char>(alive_)] {
     if (alive.lock() != nullptr) close_logs();

@@ -36,6 +36,7 @@
 #include "broker/server/disk_watch.h"
 #include "broker/server/recorded_level.h"
 #include "broker/session/session.h"
+#include "broker/transaction/service/service.h"
 #include "common/executor.h"
 #include "common/random.h"
 #include "common/transport.h"
@@ -90,6 +91,7 @@ class Broker final : public SessionEvents {
   const quota::Quotas& quotas() const { return *quotas_; }
   Session& session() { return *session_; }
   group::Coordinator& groups() { return *groups_; }
+  transaction::Coordinator& transactions() { return transactions_->coordinator(); }
   RemoteOffsets& remote_offsets() { return *remote_offsets_; }
   // nullptr without a background loop.
   scrub::Scrubber* scrubber() { return scrubber_.get(); }
@@ -176,6 +178,7 @@ class Broker final : public SessionEvents {
   std::unique_ptr<api::ReaderPool> readers_;
   std::shared_ptr<quota::Quotas> quotas_;
   std::unique_ptr<api::Services> services_;
+  std::unique_ptr<transaction::Service> transactions_;
   std::unique_ptr<network::Server> server_;
   std::vector<Endpoint> endpoints_;
   TimerId tick_timer_ = 0;

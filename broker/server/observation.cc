@@ -22,7 +22,7 @@ void BrokerObservation::show(Broker& broker) {
     metrics_ = std::make_shared<BrokerMetrics>(
         MetricsSources{self_, broker.metrics(), broker.disk_state(), broker.session(),
                        broker.partitions(), broker.flushes(), broker.groups(),
-                       broker.remote_offsets()},
+                       broker.remote_offsets(), &broker.transactions()},
         std::move(io_threads));
   }
   look();
@@ -37,7 +37,10 @@ void BrokerObservation::look() {
   facts.fenced = broker_->is_fenced();
   facts.epoch = broker_->epoch();
   facts.cluster_id = broker_->cluster_id();
-  if (!facts.stopping) broker_->groups().facts();  // begins a look at the groups
+  if (!facts.stopping) {  // each call begins a look at the coordinator's shards
+    broker_->groups().facts();
+    broker_->transactions().facts();
+  }
   MutexLock lock(mutex_);
   facts_ = std::move(facts);
 }

@@ -1,12 +1,16 @@
-// InitProducerId (22), without transactions: a fresh id with epoch 0 for an idempotent producer.
+// InitProducerId (22). Any broker gives an idempotent producer a fresh id with epoch 0. With a
+// transactional id, its coordinator bumps the epoch, which fences the earlier instances.
 
 #include "kafka/messages/init_producer_id.h"
 
+#include <string>
 #include <utility>
 
 #include "broker/api/producer_ids.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
+#include "broker/transaction/service/service.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::api {
 namespace {
@@ -18,17 +22,44 @@ void refuse(Responder& responder, kafka::ErrorCode error) {
   responder.send(response, response.error_code);
 }
 
+void init_transactional(Services& services, const Request& request,
+                        const kafka::InitProducerIdRequest& message, Responder responder) {
+  constexpr int16_t kProducerFencedVersion = 4;
+  const transaction::Producer expected{message.producer_id, message.producer_epoch};
+  const bool is_pair =
+      expected == transaction::Producer() || (expected.id >= 0 && expected.epoch >= 0);
+  if (message.transactional_id->empty() || !is_pair) {
+    return refuse(responder, kafka::ErrorCode::kInvalidRequest);
+  }
+  bool finalized = false;
+  services.session.with_image([&](const metadata::Image& image) {
+    finalized = metadata::is_finalized(image, metadata::Level::kTransactions);
+  });
+  // No client retries this error. FindCoordinator, which comes first, gives the reason.
+  if (!finalized) return refuse(responder, kafka::ErrorCode::kUnsupportedVersion);
+  transaction::ask(
+      services,
+      transaction::InitCommand{.id = std::string(*message.transactional_id),
+                               .timeout_ms = message.transaction_timeout_ms,
+                               .expected = expected},
+      *request.connection->loop,
+      [responder = std::move(responder), knows_fenced = request.version >= kProducerFencedVersion](
+          const transaction::Result& result) mutable {
+        kafka::InitProducerIdResponse response;
+        response.error_code = code(transaction::for_client(result.error, knows_fenced));
+        response.producer_id = result.producer.id;
+        response.producer_epoch = result.producer.epoch;
+        responder.send(response, response.error_code);
+      });
+}
+
 }  // namespace
 
 void handle_init_producer_id(Services& services, Request request, Responder responder) {
   kafka::InitProducerIdRequest message;
   if (!decode(request, message, responder)) return;
   if (message.transactional_id.has_value()) {
-    // Empty is never legal; any other names a feature that this cluster does not have. The code is
-    // final for every client, so that it says so instead of trying for ever.
-    return refuse(responder, message.transactional_id->empty()
-                                 ? kafka::ErrorCode::kInvalidRequest
-                                 : kafka::ErrorCode::kUnsupportedVersion);
+    return init_transactional(services, request, message, std::move(responder));
   }
   services.producer_ids.next(*request.connection->loop, [responder = std::move(responder)](
                                                             absl::StatusOr<ProducerId> id) mutable {

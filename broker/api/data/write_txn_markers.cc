@@ -11,6 +11,7 @@
 
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
+#include "broker/group/coordinator.h"
 #include "kafka/extensions/transaction_order.h"
 #include "metadata/feature_levels.h"
 
@@ -105,6 +106,13 @@ std::vector<MarkersCall::Write> MarkersCall::find_partitions(const WriteTxnMarke
 void MarkersCall::write(Write& marker) {
   find_replica(services_, marker.at);
   if (marker.at.error != ErrorCode::kNone) return written(*marker.error_code, marker.at.error);
+  if (marker.topic == group::kOffsetsTopic) {
+    return services_.groups.write_marker(
+        marker.at.id.index.value(), marker.args, *request_.connection->loop,
+        [self = shared_from_this(), out = marker.error_code](ErrorCode error) {
+          self->written(*out, error);
+        });
+  }
   const std::optional<partition::ProduceAnswer> answer = marker.at.replica->append_marker(
       marker.args, request_.received + kMarkerTimeout, *request_.connection->loop,
       [self = shared_from_this(), out = marker.error_code](const partition::ProduceAnswer& late) {

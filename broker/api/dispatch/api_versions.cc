@@ -34,6 +34,18 @@ void add(kafka::ApiVersionsResponse& response, const Api& api) {
   out.max_version = api.max;
 }
 
+// Each feature supports only the level that it has.
+void add_feature(kafka::ApiVersionsResponse& response, const metadata::Image& image,
+                 std::string_view name) {
+  const int16_t level = kafka_feature_level(image, name);
+  auto& finalized = response.finalized_features.emplace_back();
+  finalized.name = name;
+  finalized.min_version_level = finalized.max_version_level = level;
+  auto& supported = response.supported_features.emplace_back();
+  supported.name = name;
+  supported.min_version = supported.max_version = level;
+}
+
 }  // namespace
 
 void answer_unknown_api_versions(Responder responder) {
@@ -62,22 +74,13 @@ void handle_api_versions(Services& services, Request request, Responder responde
   for (const Api& api : all_apis()) {
     if (api.advertised) add(response, api);
   }
-  // Feature levels that the cluster has finalized. Clients of transactions, new group protocols and
-  // so on look for theirs here, do not find them, and use what is there.
+  // Clients choose their transaction and group protocols by the finalized features.
   services.session.with_image([&](const metadata::Image& image) {
     if (image.features().empty()) return responder.send(response);
     response.finalized_features_epoch = image.index().value();
-    for (const auto& [name, level] : image.features()) {
-      const bool is_metadata = name == "metadata.version";
-      const int16_t told = kafka_feature_level(image, name);
-      auto& finalized = response.finalized_features.emplace_back();
-      finalized.name = name;
-      finalized.max_version_level = told;
-      finalized.min_version_level = told;
-      auto& supported = response.supported_features.emplace_back();
-      supported.name = name;
-      supported.min_version = is_metadata ? told : int16_t{1};
-      supported.max_version = told;
+    for (const auto& [name, level] : image.features()) add_feature(response, image, name);
+    if (kafka_feature_level(image, kTransactionVersion) > 0) {
+      add_feature(response, image, kTransactionVersion);
     }
     responder.send(response);
   });

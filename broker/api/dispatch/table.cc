@@ -8,7 +8,7 @@ namespace {
 // Produce: 0-2 are announced because old librdkafka turns compression off without them, and are
 // not served; 12 means that the broker adds partitions to transactions (KIP-890), 13 topic ids.
 // OffsetCommit: Kafka 4 begins with 2, but sarama before 1.41 (2023) sends 1, whatever is
-// announced. FindCoordinator: 5 and 6 are about transactions and share groups.
+// announced. FindCoordinator: 6 is about share groups.
 constexpr Api kApis[] = {
     {0, "Produce", 0, 12, 3, true, handle_produce},
     {1, "Fetch", 4, 18, 4, true, handle_fetch},
@@ -16,7 +16,7 @@ constexpr Api kApis[] = {
     {3, "Metadata", 0, 13, 0, true, handle_metadata},
     {8, "OffsetCommit", 1, 10, 1, true, handle_offset_commit},
     {9, "OffsetFetch", 1, 10, 1, true, handle_offset_fetch},
-    {10, "FindCoordinator", 0, 4, 0, true, handle_find_coordinator},
+    {10, "FindCoordinator", 0, 5, 0, true, handle_find_coordinator},
     {11, "JoinGroup", 0, 9, 0, true, handle_join_group},
     {12, "Heartbeat", 0, 4, 0, true, handle_heartbeat},
     {13, "LeaveGroup", 0, 5, 0, true, handle_leave_group},
@@ -30,7 +30,11 @@ constexpr Api kApis[] = {
     {21, "DeleteRecords", 0, 2, 0, true, handle_delete_records},
     {22, "InitProducerId", 0, 5, 0, true, handle_init_producer_id},
     {23, "OffsetForLeaderEpoch", 2, 4, 2, true, handle_offset_for_leader_epoch},
+    {24, "AddPartitionsToTxn", 0, 5, 0, true, handle_add_partitions_to_txn},
+    {25, "AddOffsetsToTxn", 0, 4, 0, true, handle_add_offsets_to_txn},
+    {26, "EndTxn", 0, 5, 0, true, handle_end_txn},
     {27, "WriteTxnMarkers", 1, 2, 1, true, handle_write_txn_markers},
+    {28, "TxnOffsetCommit", 0, 5, 0, true, handle_txn_offset_commit},
     {29, "DescribeAcls", 1, 3, 1, true, handle_describe_acls},
     {30, "CreateAcls", 1, 3, 1, true, handle_create_acls},
     {31, "DeleteAcls", 1, 3, 1, true, handle_delete_acls},
@@ -50,6 +54,8 @@ constexpr Api kApis[] = {
     {60, "DescribeCluster", 0, 2, 0, true, handle_describe_cluster},
     {61, "DescribeProducers", 0, 0, 0, true, handle_describe_producers},
     {64, "UnregisterBroker", 0, 0, 0, true, handle_unregister_broker},
+    {65, "DescribeTransactions", 0, 0, 0, true, handle_describe_transactions},
+    {66, "ListTransactions", 0, 2, 0, true, handle_list_transactions},
     {69, "ConsumerGroupDescribe", 0, 1, 0, true, handle_consumer_group_describe},
     {74, "ListConfigResources", 0, 1, 0, true, handle_list_config_resources},
     {75, "DescribeTopicPartitions", 0, 0, 0, true, handle_describe_topic_partitions},

@@ -1,6 +1,5 @@
-// FindCoordinator (10): which broker coordinates a group: the leader of the partition of
-// __consumer_offsets in which the group's state lies. The first one who asks brings that topic into
-// being, and waits a moment for it.
+// FindCoordinator (10): the leader of the partition that stores a group in __consumer_offsets, or a
+// transactional id in __transaction_state. The first request creates the topic and waits for it.
 
 #include "kafka/messages/find_coordinator.h"
 
@@ -15,6 +14,8 @@
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
 #include "broker/group/offsets_topic.h"
+#include "broker/transaction/service/service.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::api {
 namespace {
@@ -43,8 +44,13 @@ class FindCall : public std::enable_shared_from_this<FindCall> {
 
  private:
   bool many() const { return request_.version >= 4; }
+  std::string_view topic() const {
+    return message_.key_type == kGroup ? group::kOffsetsTopic : transaction::kStateTopic;
+  }
+  // Why there is no coordinator for this key type; empty if there is one.
+  std::string refusal(const metadata::Image& image) const;
   // The outcome, or that the topic is not there yet.
-  Found find(const metadata::Image& image, std::string_view group) const;
+  Found find(const metadata::Image& image, std::string_view key) const;
   void answer();
 
   Services& services_;
@@ -54,26 +60,35 @@ class FindCall : public std::enable_shared_from_this<FindCall> {
   std::vector<std::string_view> keys_;
 };
 
-Found FindCall::find(const metadata::Image& image, std::string_view group) const {
+std::string FindCall::refusal(const metadata::Image& image) const {
+  if (message_.key_type == kGroup) return "";
+  if (message_.key_type != kTransaction) {
+    return absl::StrCat("the key type is ", static_cast<int>(message_.key_type),
+                        "; it can be 0 (a group) or 1 (a transactional id)");
+  }
+  if (metadata::is_finalized(image, metadata::Level::kTransactions) &&
+      services_.transactions != nullptr) {
+    return "";
+  }
+  return "transactions are not available until this cluster's upgrade is finalized; run: barnabas "
+         "upgrade finalize";
+}
+
+Found FindCall::find(const metadata::Image& image, std::string_view key) const {
   Found out;
-  if (message_.key_type == kTransaction) {
+  out.message = refusal(image);
+  if (!out.message.empty()) {
     out.error = ErrorCode::kInvalidRequest;
-    out.message =
-        "transactions are not available on this cluster yet; produce without a transactional id";
     return out;
   }
-  if (message_.key_type != kGroup) {
-    out.error = ErrorCode::kInvalidRequest;
-    out.message = absl::StrCat("the key type is ", static_cast<int>(message_.key_type),
-                               "; it can be 0 (a group)");
-    return out;
-  }
-  const group::GroupPlace place = group::place_of(image, group);
+  const coordinator::Place place = coordinator::place_of(image, topic(), key);
   out.error = place.error;
   if (out.error != ErrorCode::kNone) {
-    out.message = place.topic_exists ? "the group's partition of __consumer_offsets has no leader "
-                                       "now; ask again in a moment"
-                                     : "__consumer_offsets is being created; ask again in a moment";
+    const std::string name(topic());
+    out.message = absl::StrCat(
+        place.topic_exists ? absl::StrCat("the key's partition of ", name, " has no leader now")
+                           : absl::StrCat(name, " is being created"),
+        "; ask again in a moment");
     return out;
   }
   const metadata::BrokerImage* leader = image.broker(place.leader);
@@ -82,7 +97,7 @@ Found FindCall::find(const metadata::Image& image, std::string_view group) const
                            : address_for(image, *leader, *request_.connection, services_.options);
   if (!address.has_value()) {
     out.error = ErrorCode::kCoordinatorNotAvailable;
-    out.message = absl::StrCat("broker ", place.leader.value(), " coordinates this group, and has ",
+    out.message = absl::StrCat("broker ", place.leader.value(), " is the coordinator, and has ",
                                "no listener ", request_.connection->listener);
     return out;
   }
@@ -100,14 +115,16 @@ void FindCall::run() {
     keys_ = {message_.key};
   }
   bool missing = false;
-  if (message_.key_type == kGroup && !keys_.empty()) {
+  if (!keys_.empty()) {
     services_.session.with_image([&](const metadata::Image& image) {
-      missing = image.topic_by_name(group::kOffsetsTopic) == nullptr;
+      missing = refusal(image).empty() && image.topic_by_name(topic()) == nullptr;
     });
   }
   if (!missing) return answer();
-  services_.groups.offsets_topic().create(*request_.connection->loop,
-                                          [self = shared_from_this()] { self->answer(); });
+  coordinator::InternalTopic& internal =
+      message_.key_type == kGroup ? services_.groups.offsets_topic()
+                                  : services_.transactions->coordinator().internal_topic();
+  internal.create(*request_.connection->loop, [self = shared_from_this()] { self->answer(); });
 }
 
 void FindCall::answer() {

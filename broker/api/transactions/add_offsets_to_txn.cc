@@ -1,0 +1,73 @@
+// AddOffsetsToTxn (25): adds the group's partition of __consumer_offsets to a transaction.
+
+#include "kafka/messages/add_offsets_to_txn.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "broker/api/replicas.h"
+#include "broker/api/table.h"
+#include "broker/group/coordinator.h"
+#include "broker/transaction/service/service.h"
+
+namespace barnabas::api {
+namespace {
+
+class AddOffsetsCall : public std::enable_shared_from_this<AddOffsetsCall> {
+ public:
+  AddOffsetsCall(Services& services, Request request, Responder responder)
+      : services_(services), request_(std::move(request)), responder_(std::move(responder)) {}
+
+  void run() {
+    if (!decode(request_, message_, responder_)) return;
+    if (place().topic_exists) return add();
+    // Clients send this request before they look for the group's coordinator.
+    services_.groups.offsets_topic().create(*request_.connection->loop,
+                                            [self = shared_from_this()] { self->add(); });
+  }
+
+ private:
+  static constexpr int16_t kProducerFencedVersion = 2;
+
+  group::GroupPlace place() const {
+    group::GroupPlace out;
+    services_.session.with_image(
+        [&](const metadata::Image& image) { out = group::place_of(image, message_.group_id); });
+    return out;
+  }
+
+  void add() {
+    const group::GroupPlace at = place();
+    if (!at.topic_exists) return respond(kafka::ErrorCode::kCoordinatorLoadInProgress);
+    transaction::ask(
+        services_,
+        transaction::AddCommand{std::string(message_.transactional_id),
+                                {message_.producer_id, message_.producer_epoch},
+                                transaction::AddCommand::Mode::kFromClient,
+                                {{std::string(group::kOffsetsTopic), at.partition.index.value()}}},
+        *request_.connection->loop, [self = shared_from_this()](const transaction::Result& result) {
+          self->respond(result.error);
+        });
+  }
+
+  void respond(kafka::ErrorCode error) {
+    kafka::AddOffsetsToTxnResponse response;
+    response.error_code =
+        code(transaction::for_client(error, request_.version >= kProducerFencedVersion));
+    responder_.send(response, response.error_code);
+  }
+
+  Services& services_;
+  const Request request_;
+  Responder responder_;
+  kafka::AddOffsetsToTxnRequest message_;
+};
+
+}  // namespace
+
+void handle_add_offsets_to_txn(Services& services, Request request, Responder responder) {
+  std::make_shared<AddOffsetsCall>(services, std::move(request), std::move(responder))->run();
+}
+
+}  // namespace barnabas::api

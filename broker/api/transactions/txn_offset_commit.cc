@@ -1,0 +1,194 @@
+// TxnOffsetCommit (28): a transactional write to the group's partition of __consumer_offsets. As
+// for Produce, the transaction coordinator first verifies the partition, or adds it (version 5).
+
+#include "kafka/messages/txn_offset_commit.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "broker/api/replicas.h"
+#include "broker/api/table.h"
+#include "broker/api/transaction_verifier.h"
+#include "broker/group/coordinator.h"
+
+namespace barnabas::api {
+namespace {
+
+using kafka::ErrorCode;
+
+class TxnCommitCall : public std::enable_shared_from_this<TxnCommitCall> {
+ public:
+  TxnCommitCall(Services& services, Request request, Responder responder)
+      : services_(services), request_(std::move(request)), responder_(std::move(responder)) {}
+
+  void run();
+
+ private:
+  static constexpr int16_t kAbortableVersion = 4;
+  static constexpr int16_t kAddingVersion = 5;
+  static constexpr Duration kVerificationTimeout = std::chrono::seconds(5);
+
+  // Lays out the response, and puts the offsets of existing partitions into the command.
+  void build_command(const metadata::Image& image);
+  void take_guard();
+  void verified(partition::TransactionGuard guard, const TransactionVerifier::Result& result);
+  void commit(const partition::TransactionGuard& guard);
+  void committed(const group::CommitOffsetsAnswer& answer);
+  // Gives every offset of the command this error.
+  void fail(ErrorCode error);
+  void respond();
+
+  Services& services_;
+  const Request request_;
+  Responder responder_;
+  kafka::TxnOffsetCommitRequest message_;
+  kafka::TxnOffsetCommitResponse response_;
+  group::CommitOffsetsCommand command_;
+  std::vector<int16_t*> error_codes_;  // in the response, for each offset of the command
+  bool retried_ = false;
+};
+
+// A partition's errors, as the clients of a group coordinator know them.
+ErrorCode as_coordinator_error(ErrorCode error) {
+  switch (error) {
+    case ErrorCode::kNotLeaderOrFollower:
+    case ErrorCode::kUnknownTopicOrPartition:
+    case ErrorCode::kKafkaStorageError:
+      return ErrorCode::kNotCoordinator;
+    case ErrorCode::kNotEnoughReplicas:
+      return ErrorCode::kCoordinatorNotAvailable;
+    case ErrorCode::kConcurrentTransactions:
+      return ErrorCode::kCoordinatorLoadInProgress;
+    default:
+      return error;
+  }
+}
+
+void TxnCommitCall::run() {
+  if (!decode(request_, message_, responder_)) return;
+  services_.session.with_image([&](const metadata::Image& image) { build_command(image); });
+  if (error_codes_.empty()) return respond();
+  if (message_.producer_id < 0 || message_.producer_epoch < 0) {
+    return fail(ErrorCode::kInvalidProducerIdMapping);
+  }
+  take_guard();
+}
+
+void TxnCommitCall::build_command(const metadata::Image& image) {
+  command_.group = message_.group_id;
+  command_.generation = message_.generation_id_or_member_epoch;
+  command_.member_id = message_.member_id;
+  if (message_.group_instance_id.has_value()) command_.instance_id = *message_.group_instance_id;
+  response_.topics.reserve(message_.topics.size());
+  for (const auto& topic : message_.topics) {
+    const metadata::TopicImage* known = image.topic_by_name(topic.name);
+    auto& topic_out = response_.topics.emplace_back();
+    topic_out.name = topic.name;
+    topic_out.partitions.reserve(topic.partitions.size());
+    std::vector<group::OffsetToCommit> offsets;
+    for (const auto& partition : topic.partitions) {
+      auto& out = topic_out.partitions.emplace_back();
+      out.partition_index = partition.partition_index;
+      out.error_code = code(seek(known, partition.partition_index).error);
+      if (out.error_code != 0) continue;
+      error_codes_.push_back(&out.error_code);
+      offsets.push_back({partition.partition_index, partition.committed_offset,
+                         partition.committed_leader_epoch,
+                         std::string(partition.committed_metadata.value_or(""))});
+    }
+    if (!offsets.empty()) command_.topics.push_back({std::string(topic.name), std::move(offsets)});
+  }
+}
+
+void TxnCommitCall::take_guard() {
+  group::GroupPlace place;
+  services_.session.with_image(
+      [&](const metadata::Image& image) { place = group::place_of(image, message_.group_id); });
+  if (place.error != ErrorCode::kNone) return fail(place.error);
+  if (place.leader != services_.options.self) return fail(ErrorCode::kNotCoordinator);
+  const auto replica = services_.partitions.find(place.partition);
+  if (replica == nullptr) return fail(ErrorCode::kCoordinatorLoadInProgress);
+  partition::TransactionGuard guard = replica->guard_transaction(
+      ProducerId{message_.producer_id}, ProducerEpoch{message_.producer_epoch});
+  if (guard.error != ErrorCode::kNone) return fail(as_coordinator_error(guard.error));
+  guard.version_2 = request_.version >= kAddingVersion;
+  guard.check_sequence = false;
+  if (!guard.needs_verification) return commit(guard);
+  if (services_.verifier == nullptr) return fail(ErrorCode::kCoordinatorNotAvailable);
+  Executor& loop = *request_.connection->loop;
+  services_.verifier->verify(
+      {.transactional_id = std::string(message_.transactional_id),
+       .producer = guard.producer,
+       .epoch = guard.epoch,
+       .add = guard.version_2,
+       .partitions = {{std::string(group::kOffsetsTopic), place.partition.index.value()}},
+       .deadline = loop.now() + kVerificationTimeout},
+      loop, [self = shared_from_this(), guard](const TransactionVerifier::Result& result) {
+        self->verified(guard, result);
+      });
+}
+
+void TxnCommitCall::verified(partition::TransactionGuard guard,
+                             const TransactionVerifier::Result& result) {
+  const ErrorCode error = result.errors.at(0);
+  if (error == ErrorCode::kNone) {
+    guard.stamp = result.stamp;
+    return commit(guard);
+  }
+  // The client retries this error at the same group coordinator.
+  if (kafka::is_retriable(error)) return fail(ErrorCode::kCoordinatorLoadInProgress);
+  if (error == ErrorCode::kProducerFenced) return fail(ErrorCode::kInvalidProducerEpoch);
+  const bool unknown_to_client =
+      error == ErrorCode::kClusterAuthorizationFailed ||
+      (error == ErrorCode::kTransactionAbortable && request_.version < kAbortableVersion);
+  fail(unknown_to_client ? ErrorCode::kInvalidTxnState : error);
+}
+
+void TxnCommitCall::commit(const partition::TransactionGuard& guard) {
+  command_.transaction = guard;
+  services_.groups.ask(command_, *request_.connection->loop,
+                       [self = shared_from_this()](const group::Result& result) {
+                         self->committed(std::get<group::CommitOffsetsAnswer>(result));
+                       });
+}
+
+void TxnCommitCall::committed(const group::CommitOffsetsAnswer& answer) {
+  size_t next = 0;
+  for (const group::TopicErrors& topic : answer.topics) {
+    for (const group::PartitionError& partition : topic.partitions) {
+      // In version 2, the previous transaction's marker often arrives after the guard was taken.
+      if (partition.error == ErrorCode::kConcurrentTransactions &&
+          request_.version >= kAddingVersion && !std::exchange(retried_, true)) {
+        return take_guard();
+      }
+      *error_codes_.at(next++) = code(as_coordinator_error(partition.error));
+    }
+  }
+  respond();
+}
+
+void TxnCommitCall::fail(ErrorCode error) {
+  for (int16_t* error_code : error_codes_) *error_code = code(error);
+  respond();
+}
+
+void TxnCommitCall::respond() {
+  int16_t first_error = 0;
+  for (const auto& topic : response_.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (first_error == 0) first_error = partition.error_code;
+    }
+  }
+  responder_.send(response_, first_error);
+}
+
+}  // namespace
+
+void handle_txn_offset_commit(Services& services, Request request, Responder responder) {
+  std::make_shared<TxnCommitCall>(services, std::move(request), std::move(responder))->run();
+}
+
+}  // namespace barnabas::api
