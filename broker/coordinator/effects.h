@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "broker/partition/transaction_types.h"
+#include "broker/partition/producers/transaction_types.h"
 #include "common/clock.h"
 
 namespace barnabas::coordinator {
