@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/api/mutation_quota.h"
 #include "common/acl/authorizer.h"
 #include "kafka/messages/create_partitions.h"
 #include "kafka/messages/create_topics.h"
@@ -26,6 +27,7 @@ int64_t index_of(const proto::AdminAnswer& answer) {
   if (answer.has_create_acls()) return answer.create_acls().index();
   if (answer.has_delete_acls()) return answer.delete_acls().index();
   if (answer.has_alter_users()) return answer.alter_users().index();
+  if (answer.has_alter_quotas()) return answer.alter_quotas().index();
   if (answer.has_elect_leaders()) return answer.elect_leaders().index();
   if (answer.has_unregister_broker()) return answer.unregister_broker().index();
   return 0;
@@ -49,14 +51,19 @@ bool knows_of_quotas(int16_t api_key, int16_t version) {
 
 void forward(Services& services, const Request& request, proto::AdminRequest message,
              int32_t timeout_ms, absl::AnyInvocable<void(Forwarded)> done) {
+  const bool knows_quotas = knows_of_quotas(request.api_key, request.version);
+  if (!admit_mutations(services, request, message, knows_quotas)) {
+    return done({kafka::ErrorCode::kThrottlingQuotaExceeded,
+                 "this client has exceeded its controller_mutation_rate",
+                 {}});
+  }
   message.set_principal(acl::forwarded_name(request.connection->principal));
   message.set_client_host(request.connection->peer.host);
   const Duration time = std::clamp<Duration>(std::chrono::milliseconds(timeout_ms), kLeastTime,
                                              services.options.request_timeout_max);
   services.session.admin(
       std::move(message), time,
-      [&services, connection = request.connection,
-       knows_quotas = knows_of_quotas(request.api_key, request.version),
+      [&services, connection = request.connection, knows_quotas,
        done = std::move(done)](absl::StatusOr<proto::AdminAnswer> answer) mutable {
         Forwarded out;
         int64_t index = 0;

@@ -374,6 +374,8 @@ void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
   out.max_connections_per_ip =
       size("max.connections.per.ip", out.max_connections_per_ip, 0, INT32_MAX);
   out.client_limits = read_client_limits(reader, out.max_connections_per_ip);
+  out.quota_burst = std::chrono::seconds((reader.number("quota.window.num", 11, 2, 1000) - 1) *
+                                         reader.number("quota.window.size.seconds", 1, 1, 3600));
   out.connections_idle =
       time("connections.max.idle.ms", out.connections_idle, -1, kMillisecondsMax);
   out.send_buffer_bytes =

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/metrics/metrics_quotas.h"
 #include "broker/metrics/metrics_transactions.h"
 #include "common/process/process_metrics.h"
 
@@ -23,6 +24,7 @@ void BrokerMetrics::collect(const SessionFacts& facts, const http::MetricsQuery&
     collect_transactions(sources_.transactions->facts(), system_clock().wall(), into);
   }
   show_disk(into);
+  if (sources_.quotas != nullptr) show_quotas(*sources_.quotas, into);
 }
 
 void BrokerMetrics::show_session(const SessionFacts& facts, Exposition& into) const {

@@ -31,6 +31,7 @@ struct MetricsSources {
   const storage::FlushStatistics& flushes;
   group::Coordinator& groups;
   RemoteOffsets& remote_offsets;
+  const quota::Quotas* quotas = nullptr;
   transaction::Coordinator* transactions = nullptr;
 };
 

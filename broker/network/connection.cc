@@ -41,11 +41,19 @@ Connection::Connection(LinkPtr link, Executor& loop, std::string listener, api::
   facts->loop = &loop;
   facts->opened = loop.now();
   sasl_ = SaslGate::make(services_.authenticator, *facts, *link_, *this, [this] { set_mute(); });
+  quotas_ = std::make_unique<QuotaGate>(services_.quotas, *facts, [this] { set_mute(); });
   facts_ = std::move(facts);
   services_.metrics.connections.add(1);
 }
 
 Connection::~Connection() { services_.metrics.connections.add(-1); }
+
+void Connection::start() {
+  const bool admitted = quotas_->admit();
+  link_->start(*this);
+  if (!admitted) return close_because("its address exceeds the quota connection_creation_rate");
+  set_mute();
+}
 
 void Connection::notice(const api::Request& request) {
   constexpr int16_t kMetadata = 3;
@@ -118,6 +126,8 @@ void Connection::frame(Buffer bytes) {
     return set_mute();
   }
   if (!has_worked_) notice(request);
+  const Instant received = request.received;
+  quotas_->before_request(request);
   if (served && services_.authorizer != nullptr) {
     api::authorize_and_handle(*api, services_, std::move(request), std::move(responder));
   } else if (served) {
@@ -125,6 +135,7 @@ void Connection::frame(Buffer bytes) {
   } else {
     api::answer_unknown_api_versions(std::move(responder));
   }
+  quotas_->after_request(received);
   if (Slot* waiting = find(slot)) waiting->handled = loop_.now();
   set_mute();
 }
@@ -187,7 +198,8 @@ void Connection::drained() {
 void Connection::set_mute() {
   if (closing_) return;
   const size_t share = muted_ ? 2 : 1;
-  const bool mute = output_full_ || (sasl_ != nullptr && sasl_->is_waiting()) ||
+  const bool mute = quotas_->is_throttled() || output_full_ ||
+                    (sasl_ != nullptr && sasl_->is_waiting()) ||
                     slots_.size() >= limits_.in_flight_requests / share ||
                     held_back_bytes_ >= limits_.held_back_bytes / share ||
                     request_bytes_ >= limits_.request_bytes / share;
@@ -220,6 +232,7 @@ void Connection::closed(Close why) {
     }
   }
   closing_ = true;
+  quotas_->stop();
   slots_.clear();
   if (gone_) gone_(this);
 }

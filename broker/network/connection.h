@@ -23,6 +23,7 @@
 
 #include "broker/api/request.h"
 #include "broker/api/services.h"
+#include "broker/network/quota_gate.h"
 #include "common/transport.h"
 
 namespace barnabas::network {
@@ -51,7 +52,7 @@ class Connection final : public LinkSink,
              SecurityProtocol protocol = SecurityProtocol::kPlaintext);
   ~Connection() override;
 
-  void start() { link_->start(*this); }
+  void start();
   void close() { link_->close(); }
 
   void opened() override {}
@@ -63,6 +64,9 @@ class Connection final : public LinkSink,
   void respond_nothing(uint64_t slot) override;
   void keep(uint64_t slot, std::shared_ptr<void> parked) override;
   void close_because(std::string_view reason) override;
+  int32_t charge_response(int16_t api_key, size_t bytes) override {
+    return quotas_->charge_response(api_key, bytes);
+  }
 
  private:
   struct Slot {
@@ -89,6 +93,7 @@ class Connection final : public LinkSink,
   Gone gone_;
   std::shared_ptr<const api::ConnectionFacts> facts_;
   std::shared_ptr<SaslGate> sasl_;  // nullptr: the listener does not use SASL
+  std::unique_ptr<QuotaGate> quotas_;
   std::deque<Slot> slots_;
   uint64_t first_slot_ = 0;  // number of slots_.front()
   size_t held_back_bytes_ = 0;

@@ -8,6 +8,7 @@
 
 #include "broker/config/self_check.h"
 #include "broker/config/topic_defaults.h"
+#include "broker/quota/quotas.h"
 #include "broker/scrub/broker_peers.h"
 #include "broker/server/recovery.h"
 #include "common/acl/authorizer.h"
@@ -308,6 +309,8 @@ void Broker::make_parts() {
   services_->authorizer = seams_.authorizer;
   services_->authenticator = seams_.authenticator;
   services_->audit = seams_.audit;
+  quotas_ = std::make_shared<quota::Quotas>(config_.quota_burst);
+  services_->quotas = quotas_.get();
   transactions_ = std::make_unique<transaction::Service>(
       config_.transactions, *services_, seams_.transport, config_.inter_broker_listener,
       seams_.io_loops, *random_);
@@ -366,6 +369,7 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
   if (image_counts_) recorded_level_.update(image, *directory_, files_);
   partitions_->apply(image, delta, epoch_, image_counts_);
   groups_->image_changed(image, delta, image_counts_);
+  quotas_->image_changed(image, delta);
   transactions().image_changed(image, delta, image_counts_);
   if (delta.whole || delta.features ||
       (!delta.configs.empty() && delta.configs.rbegin()->first != metadata::ResourceType::kTopic)) {

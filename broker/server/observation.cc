@@ -22,7 +22,7 @@ void BrokerObservation::show(Broker& broker) {
     metrics_ = std::make_shared<BrokerMetrics>(
         MetricsSources{self_, broker.metrics(), broker.disk_state(), broker.session(),
                        broker.partitions(), broker.flushes(), broker.groups(),
-                       broker.remote_offsets(), &broker.transactions()},
+                       broker.remote_offsets(), &broker.quotas(), &broker.transactions()},
         std::move(io_threads));
   }
   look();

@@ -39,6 +39,9 @@ void define_node_drain(Command& command);
 void define_node_undrain(Command& command);
 void define_node_may_restart(Command& command);
 void define_events(Command& command);
+void define_quota_list(Command& command);
+void define_quota_set(Command& command);
+void define_quota_delete(Command& command);
 void define_upgrade_status(Command& command);
 void define_upgrade_finalize(Command& command);
 void define_tls_init(Command& command);
@@ -108,6 +111,10 @@ inline constexpr CommandEntry kCommands[] = {
     {"node undrain", "Let a drained broker lead partitions again", define_node_undrain},
     {"node may-restart", "Tell by exit code whether a broker or controller can stop now",
      define_node_may_restart},
+    {"quota", "Limit what users, client ids and addresses may use"},
+    {"quota list", "List client quotas", define_quota_list},
+    {"quota set", "Set quotas of a user, a client id or an address", define_quota_set},
+    {"quota delete", "Delete quotas of a user, a client id or an address", define_quota_delete},
     {"upgrade", "Finish an upgrade"},
     {"upgrade status", "Show the finalized level and the levels that each node supports",
      define_upgrade_status},

@@ -5,7 +5,8 @@ namespace {
 
 constexpr std::string_view kNoPolicy =
     "NOT ENFORCED: Barnabas cannot load Java plugins, so this policy rejects no request";
-constexpr std::string_view kNoQuotas = "NOT ENFORCED: Barnabas has no quotas or throttles";
+constexpr std::string_view kNoQuotas =
+    "NOT ENFORCED: set limits with barnabas quota set, and tune them with quota.window.*";
 constexpr std::string_view kNoTiering =
     "NOT ENFORCED: Barnabas has no tiered storage. All records stay on the local disk until "
     "log.retention.ms or log.retention.bytes deletes them";

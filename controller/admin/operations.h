@@ -109,6 +109,8 @@ inline constexpr Operation kOperations[] = {
     {.kind = proto::AdminRequest::kListEvents, .query = handle_list_events},
     {.kind = proto::AdminRequest::kBackupMetadata, .query = handle_backup_metadata},
     {.kind = proto::AdminRequest::kAlterUsers, .change = handle_alter_users},
+    {.kind = proto::AdminRequest::kAlterQuotas, .change = handle_alter_quotas},
+    {.kind = proto::AdminRequest::kDescribeQuotas, .query = handle_describe_quotas},
     {.kind = proto::AdminRequest::kDescribeUsers, .query = handle_describe_users},
     {.kind = proto::AdminRequest::kDescribeUpgrade, .query = handle_describe_upgrade},
     {.kind = proto::AdminRequest::kDescribeTopics, .query = handle_describe_topics},

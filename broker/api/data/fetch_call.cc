@@ -9,6 +9,7 @@
 #include "broker/api/addresses.h"
 #include "broker/api/brokers_only.h"
 #include "broker/api/reader_pool.h"
+#include "broker/quota/client_throttle.h"
 #include "kafka/extensions/on_disk.h"
 #include "kafka/records/batch.h"
 
@@ -272,6 +273,10 @@ void FetchCall::run(const FetchRequest& message) {
   min_bytes_ = static_cast<size_t>(std::max(message.min_bytes, 0));
   max_bytes_ = std::min(static_cast<size_t>(std::max(message.max_bytes, 0)),
                         services_.options.fetch_max_bytes);
+  if (quota::ClientThrottle* throttle = connection_->throttle.get()) {
+    if (replica_.has_value()) throttle->exempt();
+    max_bytes_ = std::min(max_bytes_, throttle->max_fetch_bytes());
+  }
   min_bytes_ = std::min(min_bytes_, max_bytes_);
   const Duration wait = std::clamp<Duration>(std::chrono::milliseconds(message.max_wait_ms),
                                              Duration::zero(), services_.options.fetch_wait_max);

@@ -47,6 +47,8 @@ constexpr Api kApis[] = {
     {43, "ElectLeaders", 0, 2, 0, true, handle_elect_leaders},
     {44, "IncrementalAlterConfigs", 0, 1, 0, true, handle_incremental_alter_configs},
     {47, "OffsetDelete", 0, 0, 0, true, handle_offset_delete},
+    {48, "DescribeClientQuotas", 0, 1, 0, true, handle_describe_client_quotas},
+    {49, "AlterClientQuotas", 0, 1, 0, true, handle_alter_client_quotas},
     {50, "DescribeUserScramCredentials", 0, 0, 0, true, handle_describe_user_scram_credentials},
     {51, "AlterUserScramCredentials", 0, 0, 0, true, handle_alter_user_scram_credentials},
     {55, "DescribeQuorum", 0, 2, 0, true, handle_describe_quorum},

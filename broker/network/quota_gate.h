@@ -1,0 +1,41 @@
+// Applies client quotas to one connection. While the cluster has never had a quota, a request costs
+// one atomic load here.
+
+#pragma once
+
+#include "broker/api/request.h"
+#include "broker/quota/client_throttle.h"
+
+namespace barnabas::network {
+
+class QuotaGate {
+ public:
+  // `quotas` may be null. `unthrottled` runs when a throttle time has ended.
+  QuotaGate(quota::Quotas* quotas, const api::ConnectionFacts& facts, Task unthrottled)
+      : quotas_(quotas), facts_(facts), unthrottled_(std::move(unthrottled)) {}
+  QuotaGate(const QuotaGate&) = delete;
+  QuotaGate& operator=(const QuotaGate&) = delete;
+  ~QuotaGate() { stop(); }
+
+  // False: the new connection exceeds connection_creation_rate.
+  bool admit();
+  // Around a handler's call.
+  void before_request(const api::Request& request);
+  void after_request(Instant received);
+  int32_t charge_response(int16_t api_key, size_t bytes);
+
+  // Whether the connection must not be read now.
+  bool is_throttled();
+  void stop();
+
+ private:
+  quota::ClientThrottle* throttle();
+
+  quota::Quotas* const quotas_;
+  const api::ConnectionFacts& facts_;
+  Task unthrottled_;
+  TimerId timer_ = 0;
+  bool charging_ = false;  // for the request that is being handled
+};
+
+}  // namespace barnabas::network
