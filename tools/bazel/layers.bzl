@@ -63,6 +63,7 @@ _FOLDERS = {
         "commands/upgrade",
         "commands/quota",
         "commands/user",
+        "commands/tls",
         "commands/log",
         "commands/dev",
         "commands/doctor",
