@@ -14,6 +14,7 @@ modes
   e2e       the same with a consumer of the same topic; adds end-to-end latency
   sync      one record in flight at a time; prints round trips per second
   consume   read the topic from the beginning until --count records or the end of every partition
+  txn       --producers (1) producers commit transactions of --records (2) records, after --warmup (1) seconds
   conns     open --conns TCP connections, send ApiVersions on each, hold for --seconds
   create    create --topics topics of --partitions partitions named TOPIC-i, one request each, --inflight at a time
 options (defaults)
@@ -48,6 +49,7 @@ int main(int argc, char** argv) {
   if (mode == "sync")
     return options.values.emplace("linger-ms", "0"), produce(options, servers, false, true);
   if (mode == "consume") return consume(options, servers);
+  if (mode == "txn") return transactions(options, servers);
   if (mode == "conns") return conns(options, servers);
   if (mode == "create") return create(options);
   return std::fputs(kUsage, stderr), 2;

@@ -9,6 +9,7 @@ namespace barnabas::kload {
 
 int produce(const Options& options, const Servers& servers, bool with_consumer, bool one_in_flight);
 int consume(const Options& options, const Servers& servers);
+int transactions(const Options& options, const Servers& servers);
 int create(const Options& options);
 int conns(const Options& options, const Servers& servers);
 
