@@ -17,7 +17,8 @@ import harness
 from harness import wait_until
 from pages import read, typed
 
-TYPED = ["docs/guide/cli.md", "docs/guide/coming-from-kafka.md", "docs/guide/troubleshooting.md"]
+TYPED = ["docs/guide/transactions.md",
+         "docs/guide/cli.md", "docs/guide/coming-from-kafka.md", "docs/guide/troubleshooting.md"]
 UNTIL_INTERRUPTED = re.compile(r"--watch|barnabas dev(?!.*--exec)")
 
 # What differs from run to run. The number of an error stays, and so does the code of an exit.
@@ -146,6 +147,11 @@ class ComingFromKafka(Page):
         for words in ("process.roles=broker,controller", "write allow.insecure.listener=true",
                       "ssl.key.password", "not needed here: num.io.threads"):
             self.assertIn(words, said)
+
+
+class Transactions(Page):
+    def test_page(self):
+        self.type_page("docs/guide/transactions.md")
 
 
 class Troubleshooting(Page):
