@@ -24,6 +24,10 @@ from history import (
     FAIL,
     READ,
     SEND,
+    STABLE,
+    TXN_BEGIN,
+    TXN_COMMIT_SENT,
+    TXN_OFFSET,
     UNKNOWN,
     Guarantee,
     History,
@@ -290,6 +294,73 @@ class Commits(HistoryTest):
         self.commit(5)
         self.finish()
         self.expect({"phantom commit": 1})
+
+
+class Transactions(HistoryTest):
+    """Each transaction has two records, and commits the number after them as its offset."""
+
+    def setUp(self):
+        self.begin(transactional=True)
+
+    def transaction(self, first, commit_sent=True, acked_at=None, offset_after=None):
+        self.add("producer", TXN_BEGIN, first, detail=2)
+        for value in (first, first + 1):
+            self.send(value, outcome=None)
+        if commit_sent:
+            self.add("producer", TXN_COMMIT_SENT, first)
+        for number in range(0 if acked_at is None else 2):
+            self.add("producer", ACK, first + number, acked_at + number)
+        if offset_after is not None:
+            self.add("producer", TXN_OFFSET, offset=offset_after)
+
+    def test_commits_aborts_and_either_outcome_of_an_unanswered_commit_are_clean(self):
+        self.transaction(0, commit_sent=False, offset_after=-1)
+        self.transaction(2, acked_at=0, offset_after=4)
+        self.transaction(4, offset_after=4)
+        self.transaction(6, offset_after=8)
+        self.add("settler", STABLE, 9, 5)
+        self.add("settler", STABLE, 9, 9)
+        self.finish([2, 3, None, 6, 7])
+        self.expect({})
+
+    def test_a_record_of_an_aborted_transaction_is_an_aborted_read(self):
+        self.transaction(0, commit_sent=False)
+        self.finish([0, 1])
+        self.expect({"aborted read": 2})
+
+    def test_a_read_before_the_commit_is_an_aborted_read(self):
+        self.transaction(0, commit_sent=False)
+        self.add("consumer", READ, 0, 0)
+        self.add("producer", TXN_COMMIT_SENT, 0)
+        self.finish([0, 1])
+        self.assertIn("still open", self.expect({"aborted read": 1}).examples["aborted read"].text)
+
+    def test_half_of_a_transaction_is_a_partial_commit(self):
+        self.transaction(0)
+        self.finish([0])
+        self.expect({"partial commit": 1})
+
+    def test_an_acknowledged_commit_that_is_missing_is_lost(self):
+        self.transaction(0, acked_at=0)
+        self.finish()
+        self.expect({"lost": 2})
+
+    def test_an_offset_without_its_records_is_apart_from_its_output(self):
+        self.transaction(0, offset_after=2)
+        self.finish()
+        self.expect({"offset apart from output": 1})
+
+    def test_records_without_their_offset_are_apart_from_it(self):
+        self.transaction(0, acked_at=0, offset_after=2)
+        self.transaction(2, acked_at=3, offset_after=2)
+        self.finish([0, 1, None, 2, 3])
+        self.expect({"offset apart from output": 1})
+
+    def test_a_last_stable_offset_below_the_high_watermark_is_stuck(self):
+        self.transaction(0, offset_after=2)
+        self.add("settler", STABLE, 9, 1)
+        self.finish([0])
+        self.expect({"stuck last stable offset": 1})
 
 
 class Cluster(HistoryTest):

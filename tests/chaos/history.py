@@ -33,6 +33,10 @@ COMMIT_SENT = 8  # value: the time at which the request began
 COMMIT_ACKED = 9  # value: that of its COMMIT_SENT
 COMMIT_READ = 10  # value: the time at which the request began. offset: -1 if there is no commit
 BATCH = 11  # a batch on a broker's disk. value: its checksum. offset: its base offset
+TXN_BEGIN = 12  # value: the transaction's first record. detail: the number of its records, which are consecutive
+TXN_COMMIT_SENT = 13  # the client's current transaction may commit from now on. Its records get ACK once it has
+TXN_OFFSET = 14  # offset: the group's stable offset after the client's last transaction ended; -1 if there is none
+STABLE = 15  # at the end of the run. value: the high watermark. offset: the last stable offset
 
 CORRUPT = -2
 # Client names with a special meaning. A probe reads only a part of a partition.
@@ -58,6 +62,7 @@ class Guarantee:
     ordered: bool = True  # a producer's acknowledged records are stored in the order sent
     compacted: bool = False  # a record may disappear once a later one has its key
     group: bool = False  # a consumer group commits offsets
+    transactional: bool = False  # the records and the offset of a transaction are committed together, or not at all
 
 
 class Writer:

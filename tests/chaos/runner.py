@@ -168,6 +168,9 @@ class Runner:
     def record_end_state(self) -> None:
         bed = self.bed
         self.say("reading every record and every replica")
+        for workload in self.workloads:
+            if workload.settle and not self.stuck:
+                workload.settle(final_state.context_of(bed, workload.name))
         for topic in bed.topics:
             final_state.read_topic(bed, topic, self.patience(IDLE_READ_SECONDS))
         try:

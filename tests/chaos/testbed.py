@@ -267,8 +267,11 @@ class Testbed(harness.Barnabas):
         for topic in self.query("topic", "describe", *self.topics).get("topics", []) if self.topics else []:
             self.leaders |= {(topic["name"], part["index"]): part["leader"] for part in topic["partitions"]}
         groups = [topic for topic, guarantee in self.topics.items() if guarantee.group]
+        ids = [f"{topic}-1" for topic, guarantee in self.topics.items() if guarantee.transactional]
+        transactions = self.query("txn", "describe", *ids).get("transactions", []) if ids else []
         numbers = {"leader": self.leaders.values() or range(1, NODES_PER_ROLE + 1),
-                   "coordinator": [self.coordinator(group) for group in groups or ["group"]],
+                   "coordinator": [self.coordinator(group) for group in groups or ["group"]]
+                   + [found["coordinator"] for found in transactions],
                    "controller": [self.query("quorum", "status").get("leader")]}
         self.roles = {role: [node for node in self.of("controller" if role == "controller" else "broker")
                              if node.number in found] for role, found in numbers.items()}

@@ -31,14 +31,15 @@ def quantile_ms(bins: collections.Counter[int], share: float) -> float | None:
 
 
 class Timeline:
-    """Covers only the acks=all workloads: other acknowledgements do not wait for replication."""
+    """Covers only acks=all outside transactions: other acknowledgements wait for less, or for more."""
 
     def __init__(self, history: History) -> None:
         end = max((event["time"] for event in history.events("healed") or history.all_events), default=0)
         step = max(MIN_STEP_NS, (end - history.start) // MAX_POINTS)
         latencies: dict[int, collections.Counter[int]] = collections.defaultdict(collections.Counter)
         self.gaps: list[tuple[int, int]] = []
-        for topic in (topic for topic, guarantee in history.topics.items() if guarantee.durable):
+        for topic in (topic for topic, guarantee in history.topics.items()
+                      if guarantee.durable and not guarantee.transactional):
             for path in history.clients(topic).values():
                 previous: dict[int, int] = {}
                 for kind, partition, latency, at, _, _ in operations(path):

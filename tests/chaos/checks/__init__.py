@@ -2,7 +2,7 @@
 
 from history import History
 
-from checks import cluster, commits, records, replicas, witness
+from checks import cluster, commits, records, replicas, transactions, witness
 from checks.findings import Findings
 
 
@@ -11,6 +11,7 @@ def check(history: History) -> Findings:
     for topic in history.topics:  # one topic at a time bounds the memory
         ends = records.check(history, topic, findings)
         commits.check(history, topic, findings)
+        transactions.check(history, topic, ends, findings)
         replicas.check(history, topic, ends, findings)
         cluster.check_progress(history, topic, ends, findings)
     cluster.check_metadata(history, findings)
