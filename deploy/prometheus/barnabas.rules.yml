@@ -119,6 +119,15 @@ groups:
           description: >-
             The broker's log names the addresses. Fix those clients, or raise the setting.
 
+      - alert: ClientsThrottled
+        expr: sum by (instance, quota) (rate(barnabas_quota_throttle_seconds_total[5m])) > 0.1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps throttling clients at {{ $labels.quota }}"
+          description: >-
+            The broker's log names the clients. barnabas quota list shows the limits.
+
       - alert: UpgradeNotFinalized
         expr: barnabas_metadata_version_supported > (barnabas_metadata_version > 0)
         for: 7d

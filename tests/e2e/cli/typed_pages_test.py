@@ -17,7 +17,8 @@ import harness
 from harness import wait_until
 from pages import read, typed
 
-TYPED = ["docs/guide/transactions.md",
+TYPED = ["docs/guide/quotas.md",
+         "docs/guide/transactions.md",
          "docs/guide/cli.md", "docs/guide/coming-from-kafka.md", "docs/guide/troubleshooting.md"]
 UNTIL_INTERRUPTED = re.compile(r"--watch|barnabas dev(?!.*--exec)")
 
@@ -147,6 +148,13 @@ class ComingFromKafka(Page):
         for words in ("process.roles=broker,controller", "write allow.insecure.listener=true",
                       "ssl.key.password", "not needed here: num.io.threads"):
             self.assertIn(words, said)
+
+
+class Quotas(Page):
+    controllers, brokers = 1, 1
+
+    def test_page(self):
+        self.type_page("docs/guide/quotas.md")
 
 
 class Transactions(Page):

@@ -199,7 +199,8 @@ class Metrics(Watched):
 
         rules = yaml.safe_load(read("deploy", "prometheus", "barnabas.rules.yml"))["groups"][0]["rules"]
         alerts = [rule["alert"] for rule in rules]
-        self.assertEqual(sorted(alerts), ["ClientsLimited", "DiskFillingIn4h", "DiskFull", "DiskSlow",
+        self.assertEqual(sorted(alerts), ["ClientsLimited", "ClientsThrottled",
+                                          "DiskFillingIn4h", "DiskFull", "DiskSlow",
                                           "LagGrowing", "NoController",
                                           "Offline", "QuorumDegraded", "RecordsDamaged",
                                           "UnderMinIsr", "UnderReplicated", "UpgradeNotFinalized"])

@@ -234,6 +234,24 @@ tests:
               description: >-
                 The broker's log names the addresses. Fix those clients, or raise the setting.
 
+  - name: a producer stays over its quota
+    interval: 1m
+    input_series:
+      - series: barnabas_quota_throttle_seconds_total{instance="busy",quota="producer_byte_rate"}
+        values: 0+30x30
+      - series: barnabas_quota_throttle_seconds_total{instance="busy",quota="consumer_byte_rate"}
+        values: 0+1x30
+    alert_rule_test:
+      - { eval_time: 10m, alertname: ClientsThrottled, exp_alerts: [] }
+      - eval_time: 25m
+        alertname: ClientsThrottled
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: busy, quota: producer_byte_rate }
+            exp_annotations:
+              summary: "busy keeps throttling clients at producer_byte_rate"
+              description: >-
+                The broker's log names the clients. barnabas quota list shows the limits.
+
   - name: an upgrade is finalized on one cluster and forgotten on another
     interval: 5m
     input_series:
