@@ -116,7 +116,7 @@ TEST_F(Groups, WhileTheOffsetsTopicCannotBeMadeTheCoordinatorIsNotAvailable) {
   EXPECT_EQ(port.session.admin_requests.size(), 1u) << "asked once, however many clients ask";
 }
 
-TEST_F(Groups, TransactionsHaveNoCoordinatorYetAndTheClientIsToldSo) {
+TEST_F(Groups, UnknownKeyTypesAndTransactionsBeforeTheirLevelHaveNoCoordinator) {
   make_offsets_topic();
   for (int8_t type : {1, 2, 7}) {
     FindCoordinatorRequest message = find("t", 2);

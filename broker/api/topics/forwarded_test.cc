@@ -258,7 +258,7 @@ TEST_F(Forwarded, WithoutAControllerProducersAreToldToTryAgain) {
   EXPECT_EQ(answer<InitProducerIdResponse>(4).body.error_code, 14);
 }
 
-TEST_F(Forwarded, ATransactionalIdIsRefusedForGood) {
+TEST_F(Forwarded, ATransactionalIdIsRefusedUntilItsLevelIsFinalized) {
   InitProducerIdRequest message;
   message.transactional_id = "t";
   send(message, 4);
