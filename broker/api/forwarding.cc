@@ -29,6 +29,7 @@ int64_t index_of(const proto::AdminAnswer& answer) {
   if (answer.has_alter_users()) return answer.alter_users().index();
   if (answer.has_alter_quotas()) return answer.alter_quotas().index();
   if (answer.has_elect_leaders()) return answer.elect_leaders().index();
+  if (answer.has_alter_reassignments()) return answer.alter_reassignments().index();
   if (answer.has_unregister_broker()) return answer.unregister_broker().index();
   return 0;
 }

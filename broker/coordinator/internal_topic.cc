@@ -57,8 +57,9 @@ void InternalTopic::registered(Instant now) {
 
 int32_t InternalTopic::brokers() const {
   int32_t count = 0;
-  session_.with_image(
-      [&](const metadata::Image& image) { count = static_cast<int32_t>(image.brokers().size()); });
+  session_.with_image([&](const metadata::Image& image) {
+    for (const auto& [id, broker] : image.brokers()) count += broker.decommissioning ? 0 : 1;
+  });
   return count;
 }
 
@@ -111,10 +112,8 @@ void InternalTopic::ask() {
                     << (replication < options_.replication
                             ? absl::StrCat(" (", std::string(names_.replication_setting), " is ",
                                            options_.replication,
-                                           ", but there are no more brokers now; once there are, "
-                                           "and no ",
-                                           std::string(names_.subject),
-                                           ", delete it, and it is made anew)")
+                                           ", but there are no more brokers now; add replicas "
+                                           "later with `barnabas partition move`)")
                             : std::string());
         } else if (error != kafka::ErrorCode::kTopicAlreadyExists) {
           LOG_EVERY_N(WARNING, 20)

@@ -112,10 +112,10 @@ std::vector<PartitionFacts> look_at_partitions(const ControllerSession& session,
       PartitionFacts& facts = out.emplace_back();
       facts.id = id;
       facts.topic = topic->name;
-      facts.replicas = state.replicas.size();
+      facts.replicas = state.replication_factor();
       facts.in_sync = state.in_sync.size();
-      facts.min_in_sync =
-          static_cast<size_t>(metadata::effective_min_in_sync(settings, state.replicas.size()));
+      facts.min_in_sync = static_cast<size_t>(
+          metadata::effective_min_in_sync(settings, state.replication_factor()));
       facts.leader = state.leader;
       facts.leader_is_preferred = state.leader == state.replicas.front();
       if (id.index == tells) facts.partitions_of_topic = topic->partitions.size();

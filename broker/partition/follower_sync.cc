@@ -157,7 +157,7 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
   core_.agreed(replica_.log_view(), data.high_watermark, outcome.effects);
   // A new leader knows nothing: the first agreement in an epoch makes a report due even if nothing
   // is left to flush.
-  if (!reported_.has_value() && core_.durable()) outcome.follower_news = true;
+  if (!reported_.has_value() && core_.reports_durable_end()) outcome.follower_news = true;
   return core_.durable() && came_alone(data.records) ? AfterFetch::kGoOnWhenFlushed
                                                      : AfterFetch::kGoOn;
 }
@@ -217,7 +217,7 @@ std::optional<DurableReport> FollowerSync::report_due(BrokerId leader) const {
   if (!follows(leader) || !core_.has_agreed() || flush_.restart_pending()) return std::nullopt;
   // Where memory is enough nobody waits for the disk, but perhaps for where the log starts.
   const Offset told_start = reported_.has_value() ? reported_->log_start : Offset{0};
-  if (!core_.durable() && log().start() == told_start && !has_compaction_news())
+  if (!core_.reports_durable_end() && log().start() == told_start && !has_compaction_news())
     return std::nullopt;
   const Offset durable_end = log().durable_end();
   DurableReport due{core_.leader_epoch(), durable_end, log().epoch_before(durable_end),

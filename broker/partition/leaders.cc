@@ -22,21 +22,29 @@ std::optional<Endpoint> endpoint_of(const metadata::BrokerImage& broker,
 }
 
 Leaders::Leaders(replication::FetcherOptions options, std::string listener, Transport& transport,
-                 std::vector<Executor*> loops, Random& random)
+                 std::vector<Executor*> loops, Random& random,
+                 std::shared_ptr<replication::RateLimit> limit)
     : options_(options),
       listener_(std::move(listener)),
       transport_(transport),
       loops_(std::move(loops)),
-      random_(random) {}
+      random_(random),
+      limit_(std::move(limit)) {}
 
 Leaders::~Leaders() { stop(); }
 
-Leaders::Leader& Leaders::leader(BrokerId id) {
-  Leader& out = leaders_[id];
+Leaders::Leader& Leaders::leader(Source source) {
+  const auto [id, lane] = source;
+  Leader& out = leaders_[source];
   if (out.replication == nullptr) {
     Executor& loop = *loops_[next_loop_++ % loops_.size()];
-    const std::string stream = absl::StrCat("leader ", id.value());
-    out.replication = std::make_shared<replication::LeaderReplication>(options_, id, transport_,
+    std::string stream = absl::StrCat("leader ", id.value());
+    if (lane != replication::Lane::kLive)
+      absl::StrAppend(&stream, " lane ", static_cast<int>(lane));
+    replication::FetcherOptions options = options_;
+    options.lane = lane;
+    if (lane == replication::Lane::kThrottled) options.limit = limit_;
+    out.replication = std::make_shared<replication::LeaderReplication>(options, id, transport_,
                                                                        loop, random_.fork(stream));
     out.replication->set_epoch(own_epoch_);
   }
@@ -44,25 +52,26 @@ Leaders::Leader& Leaders::leader(BrokerId id) {
 }
 
 void Leaders::follow(const std::shared_ptr<PartitionShell>& partition,
-                     const metadata::PartitionImage& state) {
+                     const metadata::PartitionImage& state, replication::Lane lane) {
   if (state.leader == options_.self || state.leader == kNoBroker) {
     return let_go(partition->id());
   }
+  const Source source{state.leader, lane};
   auto known = followed_.find(partition->id());
   if (known != followed_.end()) {
-    if (known->second.leader == state.leader && known->second.epoch == state.leader_epoch) return;
-    if (known->second.leader != state.leader) let_go(partition->id());
+    if (known->second.source == source && known->second.epoch == state.leader_epoch) return;
+    if (known->second.source != source) let_go(partition->id());
   }
-  Leader& to = leader(state.leader);
+  Leader& to = leader(source);
   if (!followed_.contains(partition->id())) ++to.followed;
-  followed_[partition->id()] = {state.leader, state.leader_epoch};
+  followed_[partition->id()] = {source, state.leader_epoch};
   to.to_assign.push_back(partition);
 }
 
 void Leaders::let_go(const metadata::TopicPartition& id) {
   auto known = followed_.find(id);
   if (known == followed_.end()) return;
-  Leader& from = leaders_.at(known->second.leader);
+  Leader& from = leaders_.at(known->second.source);
   --from.followed;
   from.to_unassign.push_back(id);
   followed_.erase(known);
@@ -75,9 +84,10 @@ void Leaders::commit(const metadata::Image& image, BrokerEpoch own_epoch) {
   }
   for (auto entry = leaders_.begin(); entry != leaders_.end();) {
     Leader& to = entry->second;
-    const metadata::BrokerImage* broker = image.broker(entry->first);
+    const metadata::BrokerImage* broker = image.broker(entry->first.first);
+    const bool is_live = entry->first.second == replication::Lane::kLive;
     // A broker that is gone and leads nothing any more is not called again.
-    if (to.followed == 0 && (broker == nullptr || broker->fenced)) {
+    if (to.followed == 0 && (!is_live || broker == nullptr || broker->fenced)) {
       to.replication->stop();
       entry = leaders_.erase(entry);
       continue;

@@ -1,5 +1,5 @@
-// Which partitions are copied from which broker: keeps one LeaderReplication per broker that leads
-// something this broker follows, connected to where that broker listens now.
+// Which partitions are copied from which broker: keeps one LeaderReplication per lane and broker
+// that leads something this broker follows, connected to where that broker listens now.
 //
 // Used on the metadata loop only.
 
@@ -21,20 +21,22 @@ namespace barnabas::partition {
 class Leaders {
  public:
   Leaders(replication::FetcherOptions options, std::string listener, Transport& transport,
-          std::vector<Executor*> loops, Random& random);
+          std::vector<Executor*> loops, Random& random,
+          std::shared_ptr<replication::RateLimit> limit);
   ~Leaders();
 
   // The committed state of a partition here: follow its leader, or (leading, leaderless) nobody.
   void follow(const std::shared_ptr<PartitionShell>& partition,
-              const metadata::PartitionImage& state);
+              const metadata::PartitionImage& state, replication::Lane lane);
   void let_go(const metadata::TopicPartition& id);
   // Carries out what follow() and let_go() have gathered: one message to each broker's loop.
   void commit(const metadata::Image& image, BrokerEpoch own_epoch);
   void stop();
 
  private:
+  using Source = std::pair<BrokerId, replication::Lane>;
   struct Followed {
-    BrokerId leader;
+    Source source;
     LeaderEpoch epoch;
   };
   struct Leader {
@@ -47,16 +49,17 @@ class Leaders {
     std::vector<metadata::TopicPartition> to_unassign;
   };
 
-  Leader& leader(BrokerId id);
+  Leader& leader(Source source);
 
   const replication::FetcherOptions options_;
   const std::string listener_;
   Transport& transport_;
   const std::vector<Executor*> loops_;
   Random& random_;
+  const std::shared_ptr<replication::RateLimit> limit_;
   size_t next_loop_ = 0;
   BrokerEpoch own_epoch_ = kNoBrokerEpoch;
-  std::map<BrokerId, Leader> leaders_;
+  std::map<Source, Leader> leaders_;
   std::map<metadata::TopicPartition, Followed> followed_;
 };
 

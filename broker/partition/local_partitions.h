@@ -24,6 +24,8 @@
 #include "broker/partition/leaders.h"
 #include "broker/partition/partition_shell.h"
 #include "broker/partition/partitions.h"
+#include "broker/partition/size_reporter.h"
+#include "broker/partition/throttles.h"
 #include "common/mutex.h"
 #include "storage/disk/error_policy.h"
 #include "storage/journal/replay.h"
@@ -45,9 +47,11 @@ class LocalPartitions final : public Partitions, private LogStarts {
         random_(random.fork("partitions")),
         file_random_(random_->fork("files")),
         checkpoints_(disk, directory),
+        throttles_(options_.surroundings.self),
         leaders_({options_.surroundings.self, options_.directory_id, options_.fetch_wait,
                   options_.fetch_bytes, options_.fetch_response_bytes, options_.lost_leaders},
-                 options_.inter_broker_listener, transport, std::move(fetch_loops), *random_),
+                 options_.inter_broker_listener, transport, std::move(fetch_loops), *random_,
+                 throttles_.incoming()),
         files_(options_.files, loop),
         upkeep_(options_.upkeep, loop) {}
 
@@ -58,6 +62,8 @@ class LocalPartitions final : public Partitions, private LogStarts {
   Duration file_wait() const override { return files_.busy_for(); }
   std::shared_ptr<Partition> find(const TopicPartition& id) const override;
   std::vector<std::shared_ptr<Partition>> all() const override;
+  replication::RateLimit* leader_throttle() override { return &throttles_.outgoing(); }
+  SizeReporter* size_reporter() override { return &sizes_; }
   bool lacks_replicas() const override { return !unmade_.empty(); }
   void tick() override;
   absl::Status stop() override;
@@ -94,7 +100,9 @@ class LocalPartitions final : public Partitions, private LogStarts {
   struct Upkeep {  // the result of one tick
     absl::Status disk_failure;
     std::vector<Shell> damaged;
-    bool leftovers = false;  // remain
+    std::vector<std::pair<TopicPartition, int64_t>> sizes;
+    bool measured_all = false;  // since the start
+    bool leftovers = false;     // remain
   };
 
   static PartitionsOptions with_resources(PartitionsOptions options) {
@@ -166,9 +174,11 @@ class LocalPartitions final : public Partitions, private LogStarts {
   const std::unique_ptr<Random> random_;
   const std::unique_ptr<Random> file_random_;  // files thread only
   Checkpoints checkpoints_;                    // after recover(), written on the files thread
+  Throttles throttles_;
   Leaders leaders_;
 
   // Metadata loop only.
+  SizeReporter sizes_;
   std::map<TopicPartition, Directory> damaged_;  // offline: could not be opened
   std::set<TopicPartition> unmade_;              // there was no space for them yet
   storage::JournaledTails journaled_;            // of the last run, while it is recovered

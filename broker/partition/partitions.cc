@@ -189,7 +189,8 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
   update_settings(image, delta, all);
   epochs_.clear();
   for (const auto& [id, broker] : image.brokers()) epochs_[id] = broker.epoch;
-  for (const TopicPartition& id : concerned(image, delta, all)) {
+  const bool throttles_changed = throttles_.read_settings(image, delta, all);
+  for (const TopicPartition& id : concerned(image, delta, all || throttles_changed)) {
     const metadata::PartitionImage* state = image.partition(id);
     if (state == nullptr || !state->has_replica(options_.surroundings.self)) continue;
     look_at_damage(id, *state);
@@ -199,7 +200,7 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
       continue;
     }
     here->update(*state, own_epoch, epochs_);
-    leaders_.follow(here, *state);
+    leaders_.follow(here, *state, throttles_.update(image, id, *state));
   }
   const auto not_ours = [&](const TopicPartition& id) {
     const metadata::PartitionImage* state = image.partition(id);
@@ -223,10 +224,14 @@ void LocalPartitions::retire(const TopicPartition& id, bool stray) {
   }
   if (stray) {
     reached("broker: a stray was set aside");
+  } else if (image_->partition(id) != nullptr) {
+    reached("broker: a replica that has moved was retired");
   } else {
     reached("broker: a replica of a deleted topic was retired");
   }
   leaders_.let_go(id);
+  throttles_.forget(id);
+  sizes_.set_size(id, 0);
   going->abandon();
   const std::string name = directory_name(going->topic(), id.index);
   LOG(INFO) << name

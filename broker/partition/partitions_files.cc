@@ -206,7 +206,7 @@ void LocalPartitions::created(const std::vector<NewReplica>& step) {
     const metadata::PartitionImage& state = *image.partition(replica.id);
     here->update_settings(known->second);
     here->update(state, own_epoch_, epochs_);
-    leaders_.follow(here, state);
+    leaders_.follow(here, state, throttles_.update(image, replica.id, state));
     if (unmade_.erase(replica.id) > 0) {
       options_.surroundings.proposer.in_service_after_all(replica.id);
     }

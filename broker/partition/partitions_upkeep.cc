@@ -36,6 +36,10 @@ void LocalPartitions::tick() {
         if (failed_.ok()) failed_ = result.disk_failure;
         // Where nobody counted on it already, nothing more is committed that would bring it up.
         for (const Shell& shell : result.damaged) look_at_damage(shell->id(), shell->committed());
+        for (const auto& [id, bytes] : result.sizes) {
+          if (sizes_.size(id) != bytes && shell(id) != nullptr) sizes_.set_size(id, bytes);
+        }
+        if (result.measured_all) sizes_.measured_all();
       };
     });
   }
@@ -50,7 +54,9 @@ LocalPartitions::Upkeep LocalPartitions::keep_up(const std::vector<Shell>& here,
     shell->tick();
     result.disk_failure.Update(shell->disk_failure());
     if (shell->damaged()) result.damaged.push_back(shell);
+    result.sizes.emplace_back(shell->id(), static_cast<int64_t>(shell->view().size_bytes));
   }
+  result.measured_all = next_tick_ >= here.size();
   const Instant now = options_.surroundings.clock.now();
   remove_deleted(here, now);
   look_at_retention(here, now);

@@ -181,6 +181,9 @@ void Fetcher::poll() {
   loop_.cancel(std::exchange(timer_, 0));
   const Instant now = loop_.now();
   if (now < refused_until_) return poll_at(refused_until_);
+  if (options_.limit != nullptr && options_.limit->is_exhausted(now)) {
+    return poll_at(now + RateLimit::kLongestPause);
+  }
   const bool whole = session_id_ == 0;
   Look look{.now = now, .wait = options_.wait, .next = {}, .changed = {}};
   const std::set<metadata::TopicPartition> unsettled = std::exchange(unsettled_, {});
@@ -221,15 +224,15 @@ void Fetcher::poll() {
   request.max_wait_ms = static_cast<int32_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(look.wait).count());
   request.min_bytes = 1;
-  request.max_bytes = static_cast<int32_t>(options_.response_bytes);
+  request.max_bytes = static_cast<int32_t>(response_bytes());
   request.session_id = session_id_;
-  request.session_epoch = session_epoch_;
+  request.session_epoch = options_.lane == Lane::kLive ? session_epoch_ : -1;
 
   kafka::RequestHeader header;
   header.request_api_key = kafka::FetchRequest::kApiKey;
   header.request_api_version = kVersion;
   header.correlation_id = link_.next_correlation();
-  header.client_id = "barnabas-replica";
+  header.client_id = options_.lane == Lane::kThrottled ? kThrottledClientId : "barnabas-replica";
   kafka::MessageWriter out(128 + 48 * in_request_.size());
   absl::Status written = header.write(out, kRequestHeader);
   if (written.ok()) written = request.write(out, kVersion);
@@ -238,6 +241,15 @@ void Fetcher::poll() {
   unasked_ = false;
   asked_wait_ = look.wait;
   link_.send(out.finish(), look.wait);
+}
+
+size_t Fetcher::response_bytes() const {
+  size_t bytes = options_.response_bytes;
+  if (options_.limit == nullptr) return bytes;
+  for (const metadata::TopicPartition& id : in_request_) {
+    bytes = std::min(bytes, options_.limit->response_bytes(id));
+  }
+  return bytes;
 }
 
 void Fetcher::link_answered(Buffer frame) {
@@ -290,8 +302,15 @@ absl::Status Fetcher::read_answer(const Buffer& frame) {
       if (line.records.has_value()) data.records = line.records->view();
       const metadata::TopicPartition id{topic.topic_id, PartitionIndex(line.partition_index)};
       answered.insert(id);
+      if (options_.limit != nullptr) options_.limit->charge(id, data.records.size(), loop_.now());
       bring(id, data);
     }
+  }
+  if (options_.limit != nullptr) {
+    const Duration of_leader = std::chrono::milliseconds(response.throttle_time_ms);
+    const Instant now = loop_.now();
+    refused_until_ =
+        now + std::max(std::min(of_leader, RateLimit::kLongestPause), options_.limit->pause(now));
   }
   // In a session, what was asked and is not answered has nothing new: its place was accepted.
   for (const metadata::TopicPartition& id : std::exchange(in_request_, {})) {

@@ -31,11 +31,16 @@
 
 #include "broker/replication/follower.h"
 #include "broker/replication/lost_leaders.h"
+#include "broker/replication/rate_limit.h"
 #include "broker/replication/request_link.h"
 #include "common/uuid.h"
 #include "kafka/messages/fetch.h"
 
 namespace barnabas::replication {
+
+// Bulk copies have fetchers of their own, so that they do not delay in-sync replicas. A leader
+// keeps one fetch session per broker, which the live lane uses.
+enum class Lane { kLive, kCopy, kThrottled };
 
 struct FetcherOptions {
   BrokerId self;
@@ -44,6 +49,8 @@ struct FetcherOptions {
   size_t partition_bytes = size_t{1} << 20;       // replica.fetch.max.bytes
   size_t response_bytes = size_t{10} << 20;       // replica.fetch.response.max.bytes
   LostLeaders* lost_leaders = nullptr;            // told when a leader is lost; none: nobody asks
+  Lane lane = Lane::kLive;
+  std::shared_ptr<RateLimit> limit = nullptr;  // set for Lane::kThrottled only
 };
 
 class Fetcher final : private RequestLinkEvents {
@@ -113,6 +120,7 @@ class Fetcher final : private RequestLinkEvents {
   absl::Status read_answer(const Buffer& frame);
   void bring(const metadata::TopicPartition& id, const FetchedData& data);
   void put_off(Entry& entry);
+  size_t response_bytes() const;
 
   const FetcherOptions options_;
   const BrokerId leader_;
@@ -131,7 +139,7 @@ class Fetcher final : private RequestLinkEvents {
   int32_t session_epoch_ = 0;
   Instant sent_at_;
   Duration asked_wait_{};
-  // The whole request was refused: not before this moment again.
+  // The whole request was refused or throttled: not before this moment again.
   Instant refused_until_;
   Duration refused_backoff_ = kFirstBackoff;
   bool quiet_ = false;  // the last answer had nothing in it

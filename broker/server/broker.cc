@@ -8,6 +8,7 @@
 
 #include "broker/config/self_check.h"
 #include "broker/config/topic_defaults.h"
+#include "broker/partition/size_reporter.h"
 #include "broker/quota/quotas.h"
 #include "broker/scrub/broker_peers.h"
 #include "broker/server/recovery.h"
@@ -19,6 +20,7 @@
 #include "metadata/advertised.h"
 #include "metadata/feature_levels.h"
 #include "metadata/recovery.h"
+#include "metadata/retired_brokers.h"
 #include "storage/journal/journal.h"
 
 namespace barnabas::broker {
@@ -226,6 +228,7 @@ void Broker::make_parts() {
   session.clean_stop = directory_->was_clean();
   session.software = kVersion;
   session.inventory = [this](proto::Inventory& out) { take_inventory(*partitions_, out); };
+  session.attached = [this] { partitions_->size_reporter()->restart(); };
   session.describe = [guesses = options_.guesses, unreached = options_.unreached,
                       disk = disk_state_, this, begun = seams_.metadata_loop.now(),
                       clock = &seams_.metadata_loop.clock()](proto::Heartbeat& out) {
@@ -240,6 +243,9 @@ void Broker::make_parts() {
       if (scrubber_ != nullptr) {
         for (auto& range : scrubber_->report().ranges()) *out.add_damaged() = std::move(range);
       }
+    }
+    if (metadata::is_finalized(session_->image(), metadata::Level::kReassignments)) {
+      partitions_->size_reporter()->add_to(out);
     }
     for (std::string& host : unreached->unreached(kUnreachedTold, clock->now())) {
       out.add_unreached(std::move(host));
@@ -368,6 +374,11 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
   image_counts_ = own && epoch_durable_;
   if (image_counts_) recorded_level_.update(image, *directory_, files_);
   partitions_->apply(image, delta, epoch_, image_counts_);
+  if (own && image.broker(config_.node) == nullptr &&
+      metadata::is_retired_directory(image, config_.node, directory_->identity().directory_id)) {
+    LOG(INFO) << "stopping: broker " << config_.node << " has been decommissioned";
+    return close_connections();
+  }
   groups_->image_changed(image, delta, image_counts_);
   quotas_->image_changed(image, delta);
   transactions().image_changed(image, delta, image_counts_);

@@ -265,6 +265,7 @@ void Session::attach(ControllerLink& link, const proto::Registered& registered) 
   proto::BrokerMessage follow;
   follow.mutable_follow()->set_applied(follower_.applied().value());
   send(follow);
+  if (options_.attached != nullptr) options_.attached();
   heartbeat();
   proposals_.attached();
   admin_.attached();
@@ -395,7 +396,10 @@ void Session::take(absl::StatusOr<std::optional<metadata::Delta>> changed) {
   const LogIndex applied = follower_.applied();
   const bool own = applied >= registered_at_;
   std::erase_if(offline_replicas_, [&](const auto& replica) {
-    return (*changed)->removed_topics.contains(replica.first.topic);
+    // A replica that has moved away is deleted, and starts empty if it ever moves back.
+    const metadata::PartitionImage* state = follower_.image().partition(replica.first);
+    return (*changed)->removed_topics.contains(replica.first.topic) ||
+           (own && state != nullptr && !state->has_replica(options_.self));
   });
   events_.image_changed(follower_.image(), **changed, own);
   // A client that has created a topic through this broker can write to it at once.

@@ -72,6 +72,8 @@ struct SessionOptions {
 
   // Adds what this broker knows of itself and its clients, for those who look at the cluster.
   std::function<void(proto::Heartbeat&)> describe;
+  // Called before the first heartbeat on each new stream.
+  std::function<void()> attached;
   // Lists this broker's logs when a controller asks for them after a disaster recovery.
   std::function<void(proto::Inventory&)> inventory;
 };

@@ -22,10 +22,10 @@ namespace {
 // Decides and sets the answer's own part; `index` is where the decision will stand.
 proto::Decision decide(const metadata::Image& image, const AdminRequest& request, Random& random,
                        const Limits& limits, LogIndex next, const raft::Node& quorum,
-                       const AdminState& state, AdminAnswer& answer) {
+                       const AdminState& state, const Brokers& brokers, AdminAnswer& answer) {
   const Operation* operation = find_operation(request);
   CHECK(operation != nullptr && operation->change != nullptr);
-  return operation->change({image, random, limits, next, quorum, state}, request, answer);
+  return operation->change({image, random, limits, next, quorum, state, brokers}, request, answer);
 }
 
 // What is left of a request to create topics.
@@ -207,7 +207,7 @@ Failure Admin::repeated(const AdminRequest& request, const std::string** outcome
 void Admin::create_topics(AdminRequest request, AdminAnswer answer, Answered answered) {
   AdminAnswer next;
   proto::Decision decision = decide(ledger_.working(), without_answered(request, answer), random_,
-                                    limits_, ledger_.next_index(), *node_, state_, next);
+                                    limits_, ledger_.next_index(), *node_, state_, brokers_, next);
   answer.mutable_create_topics()->MergeFrom(next.create_topics());
   remember(request, answer, decision);
   const bool complete = without_answered(request, answer).create_topics().topics().empty();
@@ -237,7 +237,7 @@ void Admin::change(const AdminRequest& request, Answered answered) {
     }
     if (outcome == nullptr) {
       decision = decide(ledger_.working(), request, random_, limits_, ledger_.next_index(), *node_,
-                        state_, answer);
+                        state_, brokers_, answer);
       remember(request, answer, decision);
     }
   }

@@ -37,7 +37,7 @@ void add_entries(const metadata::ConfigMap* values,
 }
 
 bool is_under_replicated(const PartitionImage& partition) {
-  return partition.in_sync.size() < partition.replicas.size();
+  return partition.in_sync.size() < partition.replication_factor();
 }
 
 void describe_partition(const PartitionImage& partition, size_t index, proto::PartitionView* view) {
@@ -48,6 +48,8 @@ void describe_partition(const PartitionImage& partition, size_t index, proto::Pa
   add_all(partition.replicas, view->mutable_replicas());
   add_all(partition.in_sync, view->mutable_in_sync());
   add_all(partition.eligible, view->mutable_eligible());
+  add_all(partition.adding, view->mutable_adding());
+  add_all(partition.removing, view->mutable_removing());
   view->set_lineage(partition.lineage.value());
   view->set_durability(partition.durability == metadata::Durability::kDurable ? "durable"
                                                                               : "replicated");
@@ -75,7 +77,7 @@ void describe_topic(const Image& image, const TopicImage& topic, bool partitions
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     const PartitionImage& partition = topic.partitions[i];
     view->set_replication_factor(
-        std::max(view->replication_factor(), static_cast<int32_t>(partition.replicas.size())));
+        std::max(view->replication_factor(), static_cast<int32_t>(partition.replication_factor())));
     if (is_under_replicated(partition)) view->set_under_replicated(view->under_replicated() + 1);
     if (partition.leader == kNoBroker) view->set_leaderless(view->leaderless() + 1);
     if (partitions) describe_partition(partition, i, view->add_partitions());
@@ -176,12 +178,13 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
     for (const PartitionImage& partition : image.topic(id)->partitions) {
       ++leaders[partition.leader];
       answer.set_partitions(answer.partitions() + 1);
+      if (partition.has_move()) answer.set_moving(answer.moving() + 1);
       if (partition.leader == kNoBroker) answer.set_leaderless(answer.leaderless() + 1);
       if (is_under_replicated(partition)) {
         answer.set_under_replicated(answer.under_replicated() + 1);
       }
       if (static_cast<int32_t>(partition.in_sync.size()) <
-          metadata::effective_min_in_sync(settings, partition.replicas.size())) {
+          metadata::effective_min_in_sync(settings, partition.replication_factor())) {
         answer.set_under_min_in_sync(answer.under_min_in_sync() + 1);
       }
     }
@@ -195,6 +198,7 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
     view->set_state(state_of(broker, seen.has_value()));
     view->set_rack(broker.rack);
     view->set_draining(broker.draining);
+    if (broker.decommissioning) view->set_decommissioning(true);
     view->set_software(broker.software);
     for (const auto& listener : broker.listeners) view->add_listeners(shown(listener, broker));
     if (const std::string* set = metadata::advertised_setting(image, id)) {

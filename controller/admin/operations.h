@@ -25,6 +25,7 @@ struct ChangeContext {
   LogIndex next;  // the log index that this decision will get
   const raft::Node& quorum;
   const AdminState& state;
+  const Brokers& brokers;
 
   // Moves the response into `field`, sets its `index`, and returns the records to commit.
   template <class Answer>
@@ -75,6 +76,10 @@ ChangeHandler handle_create_partitions;
 ChangeHandler handle_elect_leaders;
 ChangeHandler handle_unregister_broker;
 ChangeHandler handle_drain_broker;
+ChangeHandler handle_alter_reassignments;
+ChangeHandler handle_decommission_brokers;
+QueryHandler handle_list_reassignments;
+QueryHandler handle_plan_balance;
 ChangeHandler handle_finalize_upgrade;
 ChangeHandler handle_create_acls;
 ChangeHandler handle_delete_acls;
@@ -100,6 +105,10 @@ inline constexpr Operation kOperations[] = {
     {.kind = proto::AdminRequest::kElectLeaders, .change = handle_elect_leaders},
     {.kind = proto::AdminRequest::kUnregisterBroker, .change = handle_unregister_broker},
     {.kind = proto::AdminRequest::kDrainBroker, .change = handle_drain_broker},
+    {.kind = proto::AdminRequest::kAlterReassignments, .change = handle_alter_reassignments},
+    {.kind = proto::AdminRequest::kDecommissionBrokers, .change = handle_decommission_brokers},
+    {.kind = proto::AdminRequest::kListReassignments, .query = handle_list_reassignments},
+    {.kind = proto::AdminRequest::kPlanBalance, .query = handle_plan_balance},
     {.kind = proto::AdminRequest::kFinalizeUpgrade, .change = handle_finalize_upgrade},
     {.kind = proto::AdminRequest::kCreateAcls, .change = handle_create_acls},
     {.kind = proto::AdminRequest::kDeleteAcls, .change = handle_delete_acls},

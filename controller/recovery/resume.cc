@@ -234,6 +234,7 @@ class ResumePlanner {
     partition.adding.clear();
     partition.removing.clear();
     partition.target.clear();
+    partition.move_throttle = 0;
     return true;
   }
 
@@ -283,6 +284,7 @@ class ResumePlanner {
     metadata::set_brokers(next.adding, change.mutable_adding());
     metadata::set_brokers(next.removing, change.mutable_removing());
     metadata::set_brokers(next.target, change.mutable_target());
+    if (next.move_throttle != now.move_throttle) change.set_move_throttle(next.move_throttle);
     metadata::set_brokers(next.eligible, change.mutable_eligible());
     metadata::set_brokers(next.last_known_eligible, change.mutable_last_known_eligible());
     if (next.leader_epoch != now.leader_epoch) change.set_leader_epoch(next.leader_epoch.value());

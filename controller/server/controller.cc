@@ -17,6 +17,7 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
       ledger_(store, *this, loop),
       brokers_(ledger_, loop, transport, options_.limits, options_.brokers),
       balance_(ledger_, loop, options_.limits, options_.balance_delay),
+      mover_(ledger_, brokers_.usage(), loop, options_.limits),
       admin_(
           ledger_, brokers_, loop, random, options_.limits, options_.self,
           [this](ControllerId id) {
@@ -76,6 +77,7 @@ void Controller::committed(LogIndex index, Term term, std::string_view payload,
   if (delta.features) report_level();
   file_due_ |= delta.features;
   if (is_active() && options_.balance_leaders) balance_.committed(delta);
+  if (is_active()) mover_.committed(delta);
 }
 
 void Controller::batch_committed() {
@@ -124,6 +126,7 @@ void Controller::active(Term) {
   ledger_.suspect_unfinished();
   repair_what_is_unfinished();
   if (options_.balance_leaders) balance_.active();
+  if (is_active()) mover_.active();
 }
 
 void Controller::publish_file() {
@@ -178,6 +181,7 @@ void Controller::repair_later() {
 void Controller::passive() {
   repair_ = {};
   balance_.passive();
+  mover_.passive();
   brokers_.passive();
   sessions_.passive();
   admin_.state().inventories.clear();

@@ -24,6 +24,7 @@
 #include "controller/brokers/balance.h"
 #include "controller/brokers/brokers.h"
 #include "controller/decide/partition_sweep.h"
+#include "controller/moves/mover.h"
 #include "controller/sessions/metadata_feed.h"
 #include "controller/sessions/sessions.h"
 #include "controller/state/ledger.h"
@@ -78,6 +79,7 @@ class Controller final : private Ledger::Watcher {
   std::optional<Duration> silence(BrokerId broker) const;
   std::optional<WallTime> last_backup() const { return admin_.state().backups.last_completed(); }
   size_t sessions() const { return sessions_.size(); }
+  proto::ListReassignmentsAnswer move_totals() const { return mover_.totals(); }
 
  private:
   void committed(LogIndex index, Term term, std::string_view payload,
@@ -102,6 +104,7 @@ class Controller final : private Ledger::Watcher {
   MetadataFeed feed_;
   Brokers brokers_;
   Balance balance_;
+  Mover mover_;
   Admin admin_;
   Sessions sessions_;
   Repair repair_;

@@ -30,6 +30,27 @@ void show_cluster(const ClusterFacts& cluster, Exposition& into) {
              static_cast<double>(cluster.metadata_index));
 }
 
+void show_moves(const proto::ListReassignmentsAnswer& moves, Exposition& into) {
+  const auto gauge = [&](const char* name, const std::string& help, int64_t value) {
+    into.gauge(name, help + "; 0 except on the active controller", static_cast<double>(value));
+  };
+  gauge("barnabas_moves_running", "Partition moves in progress", moves.running());
+  gauge("barnabas_moves_queued", "Partition moves that wait to start", moves.queued());
+  gauge("barnabas_moves_blocked", "Running or queued moves that cannot proceed", moves.blocked());
+  gauge("barnabas_moves_remaining_bytes", "Bytes that moves have still to copy",
+        moves.bytes_left());
+  int64_t replicas = 0;
+  int64_t blocked = 0;
+  for (const proto::DecommissionView& broker : moves.decommissioning()) {
+    replicas += broker.replicas_left();
+    blocked += broker.blocked().empty() ? 0 : 1;
+  }
+  gauge("barnabas_decommission_remaining_replicas", "Replicas on decommissioning brokers",
+        replicas);
+  gauge("barnabas_decommission_blocked_brokers",
+        "Decommissioning brokers with a replica that cannot leave", blocked);
+}
+
 }  // namespace
 
 ClusterFacts look_at_cluster(const metadata::Image& image) {
@@ -44,7 +65,7 @@ ClusterFacts look_at_cluster(const metadata::Image& image) {
       out.leaderless += partition.leader == kNoBroker;
       out.not_preferred +=
           partition.leader != kNoBroker && partition.leader != partition.replicas.front();
-      out.under_replicated += partition.in_sync.size() < partition.replicas.size();
+      out.under_replicated += partition.in_sync.size() < partition.replication_factor();
     }
   }
   for (const auto& [id, broker] : image.brokers()) {
@@ -78,6 +99,7 @@ void ControllerMetrics::collect(const ControllerFacts& facts, Instant now, Expos
   into.gauge("kafka_controller_kafkacontroller_activecontrollercount",
              "1: this is the active controller", facts.active);
   show_cluster(facts.cluster, into);
+  show_moves(facts.moves, into);
   into.counter("kafka_controller_controllerstats_uncleanleaderelections_total",
                "Unclean leader elections since this process started",
                static_cast<double>(facts.unclean_elections));

@@ -11,6 +11,7 @@
 #include "common/metrics/histogram.h"
 #include "common/metrics/metrics.h"
 #include "metadata/image.h"
+#include "proto/admin.pb.h"
 #include "raft/node/node.h"
 
 namespace barnabas::controller {
@@ -51,6 +52,7 @@ struct ControllerFacts {
   int64_t unclean_elections = 0;
   std::optional<WallTime> last_backup;
   ClusterFacts cluster;
+  proto::ListReassignmentsAnswer moves;  // totals only
   raft::Status quorum;
 };
 

@@ -69,6 +69,7 @@ constexpr ApiPermissions kRows[] = {
      guard_describe_configs,
      {topic(kDescribeConfigs), cluster(kDescribeConfigs)}},
     {ApiKey::kAlterConfigs, guard_alter_configs, {topic(kAlterConfigs), cluster(kAlterConfigs)}},
+    {WHOLE(AlterReplicaLogDirs), {cluster(kAlter)}},
     {WHOLE(DescribeLogDirs), {cluster(kDescribe)}},
     {ApiKey::kSaslAuthenticate, kOpen},
     {ApiKey::kCreatePartitions, guard_create_partitions, {topic(kAlter)}},

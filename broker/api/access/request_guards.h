@@ -10,6 +10,7 @@
 #include "kafka/messages/add_raft_voter.h"
 #include "kafka/messages/alter_client_quotas.h"
 #include "kafka/messages/alter_partition_reassignments.h"
+#include "kafka/messages/alter_replica_log_dirs.h"
 #include "kafka/messages/alter_user_scram_credentials.h"
 #include "kafka/messages/create_acls.h"
 #include "kafka/messages/delete_acls.h"
@@ -63,6 +64,20 @@ inline void write_refusal(const kafka::ElectLeadersRequest& message, int16_t ver
       auto& partition = out.partition_result.emplace_back();
       partition.partition_id = index;
       partition.error_code = denial.code;
+    }
+  }
+}
+
+inline void write_refusal(const kafka::AlterReplicaLogDirsRequest& message, int16_t,
+                          const Denial& denial, kafka::AlterReplicaLogDirsResponse& response) {
+  for (const auto& directory : message.dirs) {
+    for (const auto& topic : directory.topics) {
+      auto& result = response.results.emplace_back();
+      result.topic_name = topic.name;
+      for (const int32_t index : topic.partitions) {
+        result.partitions.emplace_back().partition_index = index;
+        denial.write_to(result.partitions.back());
+      }
     }
   }
 }

@@ -10,6 +10,7 @@
 #include "broker/api/brokers_only.h"
 #include "broker/api/reader_pool.h"
 #include "broker/quota/client_throttle.h"
+#include "broker/replication/rate_limit.h"
 #include "kafka/extensions/on_disk.h"
 #include "kafka/records/batch.h"
 
@@ -76,7 +77,10 @@ FetchCall::FetchCall(Services& services, const Request& request, Responder respo
       access_(access_of(services, *connection_, "Fetch")),
       version_(request.version),
       received_(request.received),
-      responder_(std::move(responder)) {}
+      responder_(std::move(responder)) {
+  if (request.client_id == replication::kThrottledClientId)
+    throttle_ = services.partitions.leader_throttle();
+}
 
 FetchCall::~FetchCall() {
   if (timer_ != 0) connection_->loop->cancel(timer_);
@@ -283,7 +287,29 @@ void FetchCall::run(const FetchRequest& message) {
   deadline_ = connection_->loop->now() + wait;
   take_from_message(message);
   find_replicas(0);
+  if (!replica_.has_value()) throttle_ = nullptr;
+  if (throttle_ != nullptr) apply_throttle();
   go_on();
+}
+
+void FetchCall::apply_throttle() {
+  for (const FetchItem& item : items_) {
+    max_bytes_ = std::min(max_bytes_, throttle_->response_bytes(item.at.id));
+  }
+  const Instant now = connection_->loop->now();
+  exhausted_ = throttle_->is_exhausted(now);
+  if (!exhausted_) return;
+  max_bytes_ = 0;
+  deadline_ = now;
+}
+
+int32_t FetchCall::charge_throttle() {
+  const Instant now = connection_->loop->now();
+  for (const FetchItem& item : items_) {
+    throttle_->charge(item.at.id, item.answer.records.size(), now);
+  }
+  return static_cast<int32_t>(
+      std::chrono::duration_cast<std::chrono::milliseconds>(throttle_->pause(now)).count());
 }
 
 void FetchCall::go_on() {
@@ -344,7 +370,7 @@ void FetchCall::read_from(size_t first) {
     }
     const size_t left = max_bytes_ > total_bytes_ ? max_bytes_ - total_bytes_ : 0;
     item.args.max_bytes = std::min(item.max_bytes, left);
-    item.args.at_least_one = total_bytes_ == 0;
+    item.args.at_least_one = total_bytes_ == 0 && !exhausted_;
     storage::ColdBytes cold;
     if (services_.readers != nullptr) item.args.cold = &cold;
     item.answer = item.at.replica->fetch(item.args);
@@ -543,6 +569,7 @@ void FetchCall::finish() {
   done_ = true;
   waiter_.reset();
   FetchResponse response;
+  if (throttle_ != nullptr) response.throttle_time_ms = charge_throttle();
   if (session_ != nullptr) response.session_id = session_->id();
   if (replica_.has_value() && !incremental_) kafka::say_listening(response.unknown_tags);
   ErrorCode first_error = ErrorCode::kNone;

@@ -67,6 +67,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   void add_from_session(size_t place);
   void find_replicas(size_t first);
   void find_nearby(const metadata::Image& image, FetchItem& item);
+  void apply_throttle();
+  int32_t charge_throttle();  // returns throttle_time_ms
 
   bool worth_reading();
   // Adds what lies behind `counted`, without reading it.
@@ -100,6 +102,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   const Instant received_;
   Responder responder_;
   bool by_follower_ = false;
+  replication::RateLimit* throttle_ = nullptr;  // set for the fetches of throttled replicas
+  bool exhausted_ = false;                      // by the throttle: no records may be sent
   bool read_committed_ = false;
   std::string rack_;
   std::optional<partition::ReplicaIdentity> replica_;

@@ -67,6 +67,7 @@ class FollowerProgress {
   // is not heard, and not proposed.
   void left(Instant now) {
     heard_ = false;
+    copy_end_.reset();
     left_at_ = now;
   }
   bool heard() const { return heard_; }
@@ -81,6 +82,10 @@ class FollowerProgress {
   bool is_refused(Instant now) const {
     return refused_until_.has_value() && (!heard_since_ || now < *refused_until_);
   }
+
+  // S28: where its log ended when it first caught up. Its copy is on disk once that much is.
+  void caught_up_with(Offset end) { copy_end_ = copy_end_.value_or(end); }
+  bool has_copy_on_disk() const { return copy_end_.has_value() && durable_end() >= copy_end_; }
 
   // Where its log starts; kNoOffset: says nothing.
   void starts_at(Offset log_start) { log_start_ = std::max(log_start_, log_start); }
@@ -124,6 +129,7 @@ class FollowerProgress {
   Duration flush_lag_max_;
   std::optional<Offset> fetched_;
   std::optional<Offset> reported_;
+  std::optional<Offset> copy_end_;
   bool heard_ = false;  // since it left the set, or since this leader began
   Instant left_at_ = Instant::min();
   std::optional<Instant> refused_until_;

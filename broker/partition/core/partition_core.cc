@@ -208,6 +208,7 @@ void PartitionCore::follower_fetched(BrokerId from, Offset offset, bool agrees, 
   look(now);
   follower->asks(asked);
   follower->fetched(offset, now);
+  if (offset >= high_watermark_.value()) follower->caught_up_with(offset);
   follower->observe(log.end, samples_, durable(), now);
   consequences(log, now, effects);
 }
@@ -269,7 +270,8 @@ BrokerId PartitionCore::best_follower(absl::Span<const BrokerId> candidates, Off
 }
 
 size_t PartitionCore::min_in_sync() const {
-  return std::min(static_cast<size_t>(std::max(min_in_sync_setting_, 1)), state_.replicas.size());
+  return std::min(static_cast<size_t>(std::max(min_in_sync_setting_, 1)),
+                  state_.replication_factor());
 }
 
 bool PartitionCore::enough_in_sync() const { return in_sync_.committed().size() >= min_in_sync(); }
@@ -332,6 +334,11 @@ bool PartitionCore::may_join(const FollowerProgress& follower, const LogView& lo
   }
   // Else what is said to be deleted would be back when it leads.
   if (std::max(follower.log_start(), Offset{0}) < log.start) return false;
+  // S28: old replicas are deleted once it has joined, so its page cache is not enough.
+  if (!durable() && state_.is_adding(follower.broker()) && !follower.has_copy_on_disk() &&
+      !planted("partition: a new replica joins before its copy is on disk")) {
+    return false;
+  }
   const bool by_disk = durable() && !planted("partition: admits by the end of the log");
   const std::optional<Offset> end = follower.end(by_disk);
   return end.has_value() && *end >= high_watermark_.value() && *end >= epoch_start_ &&

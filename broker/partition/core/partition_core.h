@@ -139,6 +139,8 @@ class PartitionCore {
   std::optional<Lineage> lineage() const { return high_watermark_lineage_; }
   // Does only what is on disk count here (acks.durability)?
   bool durable() const;
+  // A replica that a move adds must report its disk in either mode (S28).
+  bool reports_durable_end() const { return durable() || state_.is_adding(self_); }
   const std::string& trouble() const { return trouble_; }
   BrokerEpoch own_epoch() const { return own_epoch_; }
   const metadata::PartitionImage& state() const { return state_; }

@@ -1,0 +1,49 @@
+// Works out from the metadata which replicas are throttled, and at what rate: by a move's own
+// throttle, or by Kafka's *.replication.throttled.* settings. Replicas in the ISR never are.
+//
+// Used on the metadata loop. The two limits are thread-safe.
+
+#pragma once
+
+#include <map>
+#include <memory>
+#include <tuple>
+
+#include "broker/replication/fetcher.h"
+#include "broker/replication/rate_limit.h"
+#include "metadata/image.h"
+#include "metadata/move_settings.h"
+
+namespace barnabas::partition {
+
+class Throttles {
+ public:
+  explicit Throttles(BrokerId self) : self_(self) {}
+
+  // Call first for each new image. True: update() may now give other results for any partition.
+  bool read_settings(const metadata::Image& image, const metadata::Delta& delta, bool all);
+  // Sets the partition's rates, and returns the lane on which this broker should fetch it.
+  replication::Lane update(const metadata::Image& image, const metadata::TopicPartition& id,
+                           const metadata::PartitionImage& state);
+  void forget(const metadata::TopicPartition& id);
+
+  replication::RateLimit& outgoing() { return outgoing_; }
+  // Shared, because fetchers end on their own loops.
+  const std::shared_ptr<replication::RateLimit>& incoming() { return incoming_; }
+
+ private:
+  enum class Side { kLeader, kFollower };
+
+  // By Kafka's settings; 0: none.
+  int64_t configured_rate(const metadata::Image& image, const metadata::TopicPartition& id,
+                          BrokerId broker, Side side);
+
+  const BrokerId self_;
+  replication::RateLimit outgoing_;
+  const std::shared_ptr<replication::RateLimit> incoming_ =
+      std::make_shared<replication::RateLimit>();
+  std::map<std::pair<BrokerId, Side>, int64_t> rates_;  // of the brokers that have one
+  std::map<std::tuple<Uuid, BrokerId, Side>, metadata::ThrottledPartitions> lists_;  // a cache
+};
+
+}  // namespace barnabas::partition
