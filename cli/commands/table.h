@@ -42,6 +42,10 @@ void define_events(Command& command);
 void define_quota_list(Command& command);
 void define_quota_set(Command& command);
 void define_quota_delete(Command& command);
+void define_acl_list(Command& command);
+void define_acl_add(Command& command);
+void define_acl_remove(Command& command);
+void define_acl_test(Command& command);
 void define_upgrade_status(Command& command);
 void define_upgrade_finalize(Command& command);
 void define_tls_init(Command& command);
@@ -115,6 +119,11 @@ inline constexpr CommandEntry kCommands[] = {
     {"quota list", "List client quotas", define_quota_list},
     {"quota set", "Set quotas of a user, a client id or an address", define_quota_set},
     {"quota delete", "Delete quotas of a user, a client id or an address", define_quota_delete},
+    {"acl", "Manage access control lists"},
+    {"acl list", "List ACLs, or those that apply to a resource", define_acl_list},
+    {"acl add", "Allow or deny operations to a principal", define_acl_add},
+    {"acl remove", "Remove ACLs", define_acl_remove},
+    {"acl test", "Show whether an operation is allowed, and which rule decides", define_acl_test},
     {"upgrade", "Finish an upgrade"},
     {"upgrade status", "Show the finalized level and the levels that each node supports",
      define_upgrade_status},

@@ -29,6 +29,7 @@ constexpr std::pair<int16_t, JavaException> kExceptions[] = {
     {41, {"NotControllerException", "This is not the correct controller for this cluster."}},
     {42, {"InvalidRequestException", "the broker does not accept such a request"}},
     {44, {"PolicyViolationException", "a policy of the cluster or the topic forbids this"}},
+    {54, {"SecurityDisabledException", "the broker has no authorizer"}},
     {56, {"KafkaStorageException", "Disk error when trying to access log file on the disk."}},
     {68, {"GroupNotEmptyException", "The group is not empty."}},
     {69, {"GroupIdNotFoundException", "The group id does not exist."}},

@@ -9,11 +9,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-int acls(const std::vector<std::string>& /*words*/, Streams streams) {
-  streams.err << "kafka-acls: there are no ACLs yet; who reaches a listener may do everything\n";
-  return 1;
-}
-
 int reassign_partitions(const std::vector<std::string>& /*words*/, Streams streams) {
   streams.err << "kafka-reassign-partitions: replicas cannot be moved yet; a new broker gets those "
                  "of new topics and partitions\n";
@@ -35,7 +30,6 @@ int storage(const std::vector<std::string>& words, Streams streams) {
 
 const std::vector<Tool>& tools_not_served() {
   static const std::vector<Tool> tools = {
-      {"kafka-acls", acls},
       {"kafka-reassign-partitions", reassign_partitions},
       {"kafka-storage", storage},
   };

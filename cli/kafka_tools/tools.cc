@@ -8,6 +8,7 @@ const std::vector<Tool>& all_tools() {
   static const std::vector<Tool> tools = {
       {"kafka-topics", topics},
       {"kafka-configs", configs},
+      {"kafka-acls", acls},
       {"kafka-consumer-groups", consumer_groups},
       {"kafka-console-producer", console_producer},
       {"kafka-console-consumer", console_consumer},

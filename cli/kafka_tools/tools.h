@@ -31,6 +31,7 @@ const std::vector<Tool>& all_tools();
 // Those that only say what is missing, or not needed.
 const std::vector<Tool>& tools_not_served();
 
+int acls(const std::vector<std::string>& words, Streams streams);
 int topics(const std::vector<std::string>& words, Streams streams);
 int configs(const std::vector<std::string>& words, Streams streams);
 int consumer_groups(const std::vector<std::string>& words, Streams streams);

@@ -46,6 +46,8 @@ class ControllerTest : public ::testing::Test {
   Options options() const {
     Options options;
     options.limits = limits_;
+    options.authorizer = authorizer_;
+    options.audit = audit_;
     options.balance_leaders = balance_leaders_;
     options.self = ControllerId{1};
     options.endpoints[ControllerId{1}] = kController;
@@ -128,6 +130,8 @@ class ControllerTest : public ::testing::Test {
 
   Limits limits_;
   bool balance_leaders_ = true;
+  acl::Authorizer* authorizer_ = nullptr;
+  AuditLog* audit_ = &no_audit_log();
   Simulation simulation_{1};
   SimNetwork network_{simulation_};
   SimExecutor& loop_;

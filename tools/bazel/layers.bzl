@@ -14,7 +14,7 @@ _FOLDERS = {
     "storage": ["disk", "directory", "kv", "journal", "log", "format"],
     "raft": ["core", "formation", "store", "transport", "node"],
     "metadata": [""],
-    "controller": ["plan", "decide", "state", "brokers", "moves", "events", "recovery", "admin", "sessions", "rpc", "server", ""],
+    "controller": ["plan", "decide", "state", "brokers", "moves", "events", "recovery", "access", "admin", "sessions", "rpc", "server", ""],
     "broker": [
         "config",
         "replication",
@@ -65,6 +65,7 @@ _FOLDERS = {
         "commands/user",
         "commands/tls",
         "commands/log",
+        "commands/acl",
         "commands/dev",
         "commands/doctor",
         "commands",

@@ -6,9 +6,11 @@
 #include <absl/strings/strip.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 
+#include "cli/commands/doctor/doctor_acls.h"
 #include "cli/commands/doctor/doctor_advice.h"
 #include "cli/commands/doctor/doctor_damage.h"
 #include "cli/commands/doctor/doctor_lost_replicas.h"
@@ -21,6 +23,7 @@
 #include "cli/commands/doctor/doctor_transactions.h"
 #include "cli/commands/table.h"
 #include "client/addresses.h"
+#include "client/admin_grpc.h"
 #include "client/wire.h"
 #include "metadata/feature_levels.h"
 
@@ -38,6 +41,9 @@ constexpr std::string_view kClientHello(
 
 constexpr std::string_view kHttpHello = "HEAD / HTTP/1.0\r\n\r\n";
 constexpr std::chrono::milliseconds kHelloLimit{1'000};
+constexpr std::chrono::milliseconds kAclsLimit{1'000};
+
+constexpr int kClusterAuthorizationFailedCode = 31;
 
 // Low enough that the first bytes of a TLS record do not pass for a frame length.
 constexpr size_t kMaxResponse = 100 << 20;
@@ -180,7 +186,8 @@ class Doctor {
       if (!examine_node(node, view.cluster_id, by_loopback)) ++unreachable;
     }
     for (const Advice& advice : shadowed_.advice()) report_.warn("settings", advice);
-    const bool works = examine_work(broker, view);
+    bool works = examine_work(broker, view);
+    works &= examine_acls();
     if (unreachable == 0 && !view.nodes.empty()) {
       for (const Advice& advice : advise_transactions(broker, options_))
         report_.warn("transactions", advice);
@@ -220,6 +227,9 @@ class Doctor {
     report_.ok("node", absl::StrCat("node ", node.id, " at ", to_string(node.at)));
     report_expiry(broker.wire(), absl::StrCat("node ", node.id), report_);
     shadowed_.ask(broker, node.id, step_deadline());
+    if (auto access = ask_broker_access(broker, node.id, step_deadline())) {
+      access_.emplace(node.id, *std::move(access));
+    }
     if (const auto slow = advise_slow_disk(broker, node.id, step_deadline())) {
       report_.warn("disk", *slow);
     }
@@ -249,6 +259,12 @@ class Doctor {
     int32_t leader = -1;
     const Answered answered = ask_quorum(broker, step_deadline(), offered, leader, controllers_);
     if (!offered) return works;
+    if (answered.error == code_text(kClusterAuthorizationFailedCode)) {
+      report_.warn("acls", {"the controllers and the brokers' settings were not checked",
+                            "this principal lacks Describe on the cluster; clients do not need it",
+                            "run barnabas doctor with an administrator's credentials"});
+      return works;
+    }
     if (!answered.ok() || leader < 0) {
       report_.fail(
           "quorum", "",
@@ -265,6 +281,22 @@ class Doctor {
                  absl::StrCat("every partition has a leader; controller ", leader, " is active"));
     }
     return works;
+  }
+
+  bool examine_acls() {
+    std::optional<StoredAcls> stored;
+    if (!controllers_.empty()) {
+      ConnectionSettings settings = options_.connection;
+      settings.controllers = controllers_;
+      // examine_damage() reports controllers that cannot be reached.
+      AdminClient client =
+          client::connect_controllers(settings, std::min(options_.timeout, kAclsLimit));
+      if (auto read = read_acls(client, {}); read.ok()) stored = std::move(read.value());
+    }
+    const AclFindings findings = advise_acls(access_, stored.has_value() ? &*stored : nullptr);
+    for (const Advice& advice : findings.warnings) report_.warn("acls", advice);
+    if (findings.failure.has_value()) report_.fail("acls", "", *findings.failure);
+    return !findings.failure.has_value();
   }
 
   bool examine_damage(const ClusterView& view) {
@@ -298,6 +330,7 @@ class Doctor {
   Endpoint given_;
   std::vector<std::string> controllers_;
   ShadowedLines shadowed_;
+  std::map<int32_t, BrokerAccess> access_;
 };
 
 }  // namespace

@@ -1,0 +1,81 @@
+#include "cli/kafka_tools/acl_requests.h"
+
+#include "common/status.h"
+#include "kafka/messages/create_acls.h"
+#include "kafka/messages/delete_acls.h"
+#include "kafka/messages/describe_acls.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+template <class Fields>
+void write_acl_filter(const acl::Filter& filter, Fields& out) {
+  out.resource_type_filter = static_cast<int8_t>(filter.resource);
+  out.resource_name_filter = filter.name;
+  out.pattern_type_filter = static_cast<int8_t>(filter.pattern);
+  out.principal_filter = filter.principal;
+  out.host_filter = filter.host;
+  out.operation = static_cast<int8_t>(filter.operation);
+  out.permission_type = static_cast<int8_t>(filter.effect);
+}
+
+template <class Result>
+absl::Status acl_status(const Result& result) {
+  if (result.error_code == 0) return absl::OkStatus();
+  return absl::InternalError(exception(result.error_code, result.error_message));
+}
+
+}  // namespace
+
+absl::StatusOr<std::set<acl::Acl>> describe_acls(WireCluster& cluster, const acl::Filter& filter) {
+  kafka::DescribeAclsRequest request;
+  write_acl_filter(filter, request);
+  const auto response = cluster.pool().ask<kafka::DescribeAclsResponse>(request);
+  if (!response.ok()) return response.status();
+  RETURN_IF_ERROR(acl_status(response->body));
+  std::set<acl::Acl> out;
+  for (const auto& resource : response->body.resources) {
+    for (const auto& entry : resource.acls) {
+      out.insert({acl::from_number<acl::Resource>(resource.resource_type),
+                  std::string(resource.resource_name),
+                  acl::from_number<acl::Pattern>(resource.pattern_type),
+                  std::string(entry.principal), std::string(entry.host),
+                  acl::from_number<acl::Operation>(entry.operation),
+                  acl::from_number<acl::Effect>(entry.permission_type)});
+    }
+  }
+  return out;
+}
+
+absl::Status create_acls(WireCluster& cluster, const std::set<acl::Acl>& acls) {
+  kafka::CreateAclsRequest request;
+  for (const acl::Acl& one : acls) {
+    auto& out = request.creations.emplace_back();
+    out.resource_type = static_cast<int8_t>(one.resource);
+    out.resource_name = one.name;
+    out.resource_pattern_type = static_cast<int8_t>(one.pattern);
+    out.principal = one.principal;
+    out.host = one.host;
+    out.operation = static_cast<int8_t>(one.operation);
+    out.permission_type = static_cast<int8_t>(one.effect);
+  }
+  const auto response = cluster.pool().ask<kafka::CreateAclsResponse>(request);
+  if (!response.ok()) return response.status();
+  for (const auto& result : response->body.results) RETURN_IF_ERROR(acl_status(result));
+  return absl::OkStatus();
+}
+
+absl::Status delete_acls(WireCluster& cluster, const std::vector<acl::Filter>& filters) {
+  kafka::DeleteAclsRequest request;
+  for (const acl::Filter& filter : filters)
+    write_acl_filter(filter, request.filters.emplace_back());
+  const auto response = cluster.pool().ask<kafka::DeleteAclsResponse>(request);
+  if (!response.ok()) return response.status();
+  for (const auto& result : response->body.filter_results) {
+    RETURN_IF_ERROR(acl_status(result));
+    for (const auto& matching : result.matching_acls) RETURN_IF_ERROR(acl_status(matching));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace barnabas::cli::kafka_tools

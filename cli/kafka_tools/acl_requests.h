@@ -1,0 +1,17 @@
+// Kafka's three ACL APIs, for kafka-acls. An error is worded as the Java tool words it.
+
+#pragma once
+
+#include <set>
+#include <vector>
+
+#include "cli/kafka_tools/setting.h"
+#include "common/acl/acl.h"
+
+namespace barnabas::cli::kafka_tools {
+
+absl::StatusOr<std::set<acl::Acl>> describe_acls(WireCluster& cluster, const acl::Filter& filter);
+absl::Status create_acls(WireCluster& cluster, const std::set<acl::Acl>& acls);
+absl::Status delete_acls(WireCluster& cluster, const std::vector<acl::Filter>& filters);
+
+}  // namespace barnabas::cli::kafka_tools
