@@ -137,3 +137,27 @@ groups:
           description: >-
             The new release's features stay off until barnabas upgrade finalize. See barnabas
             upgrade status.
+
+      - alert: RecoveryPending
+        expr: max(barnabas_recovery_pending) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "a disaster recovery is not finished, and brokers accept no clients"
+          description: Start every broker, then run barnabas quorum resume.
+
+      - alert: KeptReplicas
+        expr: barnabas_kept_replicas > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps {{ $value }} logs from before a recovery"
+          description: Read its *-kept directories with barnabas log dump, then delete them.
+
+      - alert: MetadataBackupOld
+        expr: time() - max(barnabas_quorum_last_backup_timestamp_seconds > 0) > 2 * 86400
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "the last metadata backup is more than two days old"
+          description: Check the job that runs barnabas quorum backup.

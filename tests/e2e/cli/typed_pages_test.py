@@ -122,6 +122,8 @@ class Cli(Page):
 
     def test_page(self):
         self.filled["/var/lib/barnabas/broker"] = os.path.join(self.cluster.directory, "broker-1")
+        self.filled["/etc/barnabas/controller.properties"] = os.path.join(
+            self.cluster.directory, "controller-1.properties")
         self.type_page("docs/guide/cli.md")
 
 

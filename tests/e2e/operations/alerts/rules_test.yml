@@ -274,3 +274,46 @@ tests:
               description: >-
                 The new release's features stay off until barnabas upgrade finalize. See barnabas
                 upgrade status.
+
+  - name: a recovery waits, and one broker keeps logs
+    interval: 1m
+    input_series:
+      - series: barnabas_recovery_pending{instance="controller"}
+        values: 1x10 0x60
+      - series: barnabas_kept_replicas{instance="late"}
+        values: 2x70
+      - series: barnabas_kept_replicas{instance="other"}
+        values: 0x70
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RecoveryPending
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: "a disaster recovery is not finished, and brokers accept no clients"
+              description: Start every broker, then run barnabas quorum resume.
+      - { eval_time: 12m, alertname: RecoveryPending, exp_alerts: [] }
+      - eval_time: 65m
+        alertname: KeptReplicas
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: late }
+            exp_annotations:
+              summary: "late keeps 2 logs from before a recovery"
+              description: Read its *-kept directories with barnabas log dump, then delete them.
+
+  - name: the backup job stops after one hour
+    interval: 5m
+    input_series:
+      - series: barnabas_quorum_last_backup_timestamp_seconds{instance="active"}
+        values: 0x11 3600x620
+      - series: barnabas_quorum_last_backup_timestamp_seconds{instance="standby"}
+        values: 0x632
+    alert_rule_test:
+      - { eval_time: 49h30m, alertname: MetadataBackupOld, exp_alerts: [] }
+      - eval_time: 51h
+        alertname: MetadataBackupOld
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: "the last metadata backup is more than two days old"
+              description: Check the job that runs barnabas quorum backup.

@@ -1,0 +1,85 @@
+"""`barnabas topic apply` and `topic export`."""
+
+import os
+import pty
+import subprocess
+
+import harness
+import yaml
+from clicase import CliTest
+from pages import blocks
+
+EXAMPLE = next(text for info, text in blocks("docs/guide/topics-as-code.md") if info == "yaml")
+
+
+class TopicApply(CliTest):
+    controllers = 1
+
+    def setUp(self):
+        self.apply("topics: []", "--prune", "--yes")
+
+    def apply(self, text, *words, exit_code=0, encoding="utf-8"):
+        self.file = os.path.join(self.cluster.directory, "topics.yaml")
+        with open(self.file, "w", encoding=encoding, newline="") as file:
+            file.write(text)
+        return self.run_cli("topic", "apply", "-f", self.file, *words, exit_code=exit_code, stdin="")
+
+    def exported(self):
+        return {topic.pop("name"): topic for topic in yaml.safe_load(self.run_cli("topic", "export"))["topics"]}
+
+    def test_the_example_of_the_guide_converges_and_its_export_changes_nothing(self):
+        self.assertIn("create", self.apply(EXAMPLE, "--dry-run"))
+        self.assertEqual(self.exported(), {})
+        self.apply(EXAMPLE)
+        self.assertEqual(self.exported()["orders"], {
+            "partitions": 6, "replication_factor": 3,
+            "configs": {"min.insync.replicas": 2, "retention.ms": 2592000000}})
+        self.assertEqual(self.apply(EXAMPLE), "no changes\n")
+        self.assertEqual(self.apply(EXAMPLE.replace("\n", "\r\n"), encoding="utf-16"), "no changes\n")
+        for words in ((), ("--format", "json")):
+            exported = self.run_cli("topic", "export", *words)
+            self.assertEqual(self.run_cli("topic", "apply", "-f", "-", "--prune", stdin=exported), "no changes\n")
+
+    def test_it_adds_partitions_and_sets_and_unsets_configs(self):
+        self.apply("topics: [{name: '007', partitions: 1, configs: {retention.ms: 5000, segment.ms: 9000}}]")
+        self.apply("topics: [{name: 007, partitions: 2, configs: {retention.ms: 6000}}]")
+        topic = self.exported()["007"]
+        self.assertEqual((topic["partitions"], topic["configs"]), (2, {"retention.ms": 6000}))
+
+    def test_one_error_prevents_every_change(self):
+        self.apply("topics: [{name: old, partitions: 2, replication_factor: 1}, {name: other}]")
+        before = self.exported()
+        for wrong, exit_code, words in (
+                ("name: x, partitons: 1", 2, "did you mean partitions"),
+                ("name: x, replication_factor: 9", 8, "only 3 broker(s)"),
+                ("name: x, configs: {retention.mss: 1}", 8, "retention.ms"),
+                ("name: old, configs: {retention.ms: soon}", 8, "soon"),
+                ("name: old, partitions: 1", 8, "cannot be reduced"),
+                ("name: old, replication_factor: 2", 8, "partition move"),
+                ("name: a b", 8, "INVALID_TOPIC")):
+            self.apply(f"topics:\n- name: fine\n- {{{wrong}}}\n", "--prune", "--yes", exit_code=exit_code)
+            self.assertIn("line 3", self.said)
+            self.assertIn(words, self.said)
+        self.apply("", "--prune", "--yes", exit_code=2)
+        self.assertEqual(self.exported(), before)
+
+    def test_pruning_lists_the_topics_and_needs_confirmation(self):
+        self.apply("topics: [{name: keep}, {name: drop}]")
+        self.run_cli("group", "seek", "readers", "--topic", "keep", "--to", "start", "--execute")
+        wanted = "topics: [{name: keep}, {name: new}]"
+        self.assertRegex(self.apply(wanted, "--prune", exit_code=8), r"delete +drop")
+        for reply, topics in ((b"no\n", ["drop", "keep"]), (b"yes\n", ["keep", "new"])):
+            keyboard, terminal = pty.openpty()
+            os.write(keyboard, reply)
+            ran = subprocess.run(self.cluster.tool("barnabas", "topic", "apply", "-f", self.file, "--prune",
+                                                   "--controllers", self.cluster.controllers),
+                                 stdin=terminal, capture_output=True, text=True, timeout=60, check=False)
+            os.close(keyboard)
+            os.close(terminal)
+            self.assertIn("Type yes to delete 1 topic", ran.stderr)
+            self.assertEqual(sorted(self.exported()), topics)
+        self.run_cli("topic", "describe", "__consumer_offsets")
+
+
+if __name__ == "__main__":
+    harness.main()
