@@ -141,6 +141,7 @@ absl::Status Cluster::start_controller(const std::string& name, SimExecutor& loo
   }
   settings.brokers = options_.liveness;
   settings.broker_defaults = options_.broker_defaults;
+  settings.authorizer = options_.broker.authorizer;
   settings.snapshot_after_bytes = options_.snapshot_after_bytes;
   machine.store->settle();
   auto process = ControllerProcess::start(std::move(settings), network_, loop, *machine.disk,
@@ -246,6 +247,12 @@ std::vector<std::string> Cluster::log_files(const std::string& name) {
     }
   }
   return out;
+}
+
+const acl::Authorizer* Cluster::authorizer(const std::string& name) const {
+  const Machine& node = machine(name);
+  if (node.broker != nullptr) return node.broker->authorizer();
+  return node.controller == nullptr ? nullptr : node.controller->authorizer();
 }
 
 broker::Broker* Cluster::broker(const std::string& name) {

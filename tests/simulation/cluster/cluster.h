@@ -31,7 +31,8 @@ struct ClusterOptions {
   int brokers = 3;
   NetworkOptions network;
   Duration sync_latency = std::chrono::microseconds(200);
-  // Of all brokers; node, addresses and directory are filled in.
+  // Of all brokers; node, addresses and directory are filled in. Controllers get its authorizer
+  // too.
   broker::BrokerConfig broker;
   controller::Brokers::Options liveness;
   std::map<std::string, std::string> broker_defaults = {{"default.replication.factor", "3"},
@@ -87,6 +88,7 @@ class Cluster {
   // Null when it is down.
   broker::Broker* broker(const std::string& name);
   ControllerProcess* controller(const std::string& name) { return machine(name).controller.get(); }
+  const acl::Authorizer* authorizer(const std::string& name) const;
   // The first active controller; null: none.
   ControllerProcess* active_controller();
   std::string active_controller_name();

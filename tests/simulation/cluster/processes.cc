@@ -42,6 +42,8 @@ absl::StatusOr<std::unique_ptr<ControllerProcess>> ControllerProcess::start(
   options.endpoints = settings.quorum;
   options.brokers = settings.brokers;
   options.broker_defaults = settings.broker_defaults;
+  process->authorizer_ = acl::Authorizer::make(settings.authorizer, no_audit_log());
+  options.authorizer = process->authorizer_.get();
   process->controller_ = std::make_unique<controller::Controller>(
       std::move(options), loop, process->transport_, *process->random_, store);
   process->controller_->on_fatal(
@@ -98,21 +100,23 @@ absl::StatusOr<std::unique_ptr<BrokerProcess>> BrokerProcess::start(
       new BrokerProcess(network, loop, disk, std::move(random), std::move(exited)));
   broker::BrokerEvents events;
   events.ended = [p = process.get()](absl::Status why) { p->exited_(std::move(why)); };
+  broker::BrokerSeams seams{process->transport_,
+                            disk,
+                            *process->random_,
+                            loop,
+                            {&loop},
+                            loop,
+                            nullptr,
+                            &loop,
+                            /*io_can_write=*/false,
+                            &process->files_,
+                            &process->upkeep_,
+                            {&process->reader_}};
+  process->authorizer_ = acl::Authorizer::make(config.authorizer, no_audit_log());
+  seams.authorizer = process->authorizer_.get();
   ASSIGN_OR_RETURN(process->broker_,
-                   broker::Broker::start(std::move(config),
-                                         broker::BrokerSeams{process->transport_,
-                                                             disk,
-                                                             *process->random_,
-                                                             loop,
-                                                             {&loop},
-                                                             loop,
-                                                             nullptr,
-                                                             &loop,
-                                                             /*io_can_write=*/false,
-                                                             &process->files_,
-                                                             &process->upkeep_,
-                                                             {&process->reader_}},
-                                         std::move(events), /*reachable_host=*/"localhost"));
+                   broker::Broker::start(std::move(config), std::move(seams), std::move(events),
+                                         /*reachable_host=*/"localhost"));
   return process;
 }
 

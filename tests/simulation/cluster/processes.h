@@ -13,6 +13,7 @@
 #include <string>
 
 #include "broker/server/broker.h"
+#include "common/acl/authorizer.h"
 #include "common/sim/sim_transport.h"
 #include "controller/server/controller.h"
 #include "raft/node/node.h"
@@ -35,6 +36,7 @@ class ControllerProcess {
     controller::Brokers::Options brokers;
     std::map<std::string, std::string> broker_defaults;
     uint64_t snapshot_after_bytes = uint64_t{20} << 20;
+    AuthorizerConfig authorizer;
   };
   static absl::StatusOr<std::unique_ptr<ControllerProcess>> start(
       Settings settings, SimNetwork& network, SimExecutor& loop, storage::Disk& disk,
@@ -47,6 +49,7 @@ class ControllerProcess {
 
   controller::Controller& controller() { return *controller_; }
   const raft::Node& node() const { return *node_; }
+  const acl::Authorizer* authorizer() const { return authorizer_.get(); }
   const Uuid& directory_id() const { return directory_->identity().directory_id; }
 
  private:
@@ -58,6 +61,7 @@ class ControllerProcess {
   std::unique_ptr<Random> random_;
   Exited exited_;
   std::unique_ptr<storage::DataDirectory> directory_;
+  std::unique_ptr<acl::Authorizer> authorizer_;
   std::unique_ptr<controller::Controller> controller_;
   std::unique_ptr<raft::Node> node_;
   std::unique_ptr<AdminService> admin_;
@@ -73,6 +77,7 @@ class BrokerProcess {
       storage::MemoryDisk& disk, std::unique_ptr<Random> random, Exited exited);
 
   broker::Broker& broker() { return *broker_; }
+  const acl::Authorizer* authorizer() const { return authorizer_.get(); }
 
  private:
   BrokerProcess(SimNetwork& network, SimExecutor& loop, const storage::MemoryDisk& disk,
@@ -84,6 +89,7 @@ class BrokerProcess {
   storage::DiskThread files_;
   storage::DiskThread upkeep_;
   storage::DiskThread reader_;
+  std::unique_ptr<acl::Authorizer> authorizer_;
   std::unique_ptr<broker::Broker> broker_;
 };
 
