@@ -9,7 +9,9 @@
 #include "common/grpc/grpc_tls.h"
 #include "common/net/grpc_target.h"
 #include "common/random.h"
+#include "common/sasl/client_config.h"
 #include "common/uuid.h"
+#include "kafka/errors.h"
 #include "proto/admin_service.grpc.pb.h"
 
 namespace barnabas::client {
@@ -46,13 +48,25 @@ class GrpcController final : public Controller {
     }
     channel_ = grpc::CreateCustomChannel(resolved_target(endpoint), credentials, arguments);
     stub_ = AdminService::NewStub(channel_);
+    if (settings.controllers_use_tls()) login_ = settings.sasl;
   }
 
   Reply call(const proto::AdminRequest& request, Milliseconds patience) override {
     if (stub_ == nullptr) return {Outcome::kRefused, {}, "the ssl.* settings are wrong"};
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + patience);
     Reply reply;
+    if (login_.mechanism.has_value()) {
+      const absl::StatusOr<std::string> header = sasl::authorization_header(login_);
+      if (!header.ok()) {
+        reply.outcome = Outcome::kAnswered;
+        reply.answer.mutable_error()->set_code(
+            static_cast<int32_t>(kafka::ErrorCode::kSaslAuthenticationFailed));
+        reply.answer.mutable_error()->set_message(std::string(header.status().message()));
+        return reply;
+      }
+      context.AddMetadata("authorization", *header);
+    }
+    context.set_deadline(std::chrono::system_clock::now() + patience);
     const grpc::Status status = stub_->Call(&context, request, &reply.answer);
     reply.detail = status.error_message();
     if (status.ok()) {
@@ -69,6 +83,7 @@ class GrpcController final : public Controller {
   }
 
  private:
+  sasl::ClientSettings login_;  // empty without TLS, which must protect the header
   std::shared_ptr<grpc::Channel> channel_;
   std::unique_ptr<AdminService::Stub> stub_;
 };

@@ -49,6 +49,7 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::open(const ConnectionSet
     if (!why.ok()) continue;
     // Version 3 is the newest that every broker of the last years answers.
     if (const auto code = connection->learn_versions(3, deadline); !code.ok()) return code.status();
+    RETURN_IF_ERROR(connection->log_in(deadline));
     return connection;
   }
   return why;
@@ -118,6 +119,8 @@ absl::StatusOr<std::string> Connection::exchange(kafka::MessageWriter& out, Dead
     const auto size = load_big_endian<int32_t>(wire_.first_bytes().data());
     return malformed(absl::DataLossError(absl::StrCat("a frame of ", size, " bytes")));
   }
+  const bool first_after_versions = correlation_ == 2 && !is_probe_;
+  if (reach_ == Reach::kClosed && first_after_versions) RETURN_IF_ERROR(check_login_required());
   if (reach_ != Reach::kOk) return transfer_error("answer");
   return frame;
 }

@@ -48,7 +48,7 @@ struct Versions {
 
 class Connection {
  public:
-  // Resolves, connects, and asks for the versions.
+  // Resolves, connects, asks for the versions, and logs in.
   static absl::StatusOr<std::unique_ptr<Connection>> open(const ConnectionSettings& settings,
                                                           const Endpoint& to, Deadline deadline);
 
@@ -60,6 +60,8 @@ class Connection {
   absl::Status connect(const SocketAddress& address, Deadline deadline);
   // Fills apis(). Returns the error code of the response.
   absl::StatusOr<int16_t> learn_versions(int16_t version, Deadline deadline);
+  // Does nothing without SASL. call() repeats it before the session expires.
+  absl::Status log_in(Deadline deadline);
 
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -79,6 +81,9 @@ class Connection {
   template <class Response, class Request>
   absl::StatusOr<Received<Response>> call(const Request& request, Deadline deadline,
                                           int16_t newest = INT16_MAX) {
+    if (std::chrono::steady_clock::now() >= renew_at_) {
+      if (absl::Status status = log_in(deadline); !status.ok()) return status;
+    }
     const auto version = version_of(Request::kApiKey,
                                     {Request::kMinVersion, std::min(newest, Request::kMaxVersion)});
     if (!version.ok()) return version.status();
@@ -107,6 +112,8 @@ class Connection {
   void begin(kafka::MessageWriter& out, int16_t api_key, int16_t version);
   absl::StatusOr<std::string> exchange(kafka::MessageWriter& out, Deadline deadline);
   absl::Status skip_header(ByteReader& in, int16_t api_key, int16_t version);
+  // After the broker closed the connection: an error if the reason is a missing login.
+  absl::Status check_login_required() const;
   absl::Status malformed(const absl::Status& why);
   // Describes reach_ after a failed send or receive. `step` completes "did not ... in time".
   absl::Status transfer_error(const char* step) const;
@@ -118,6 +125,8 @@ class Connection {
   Reach reach_ = Reach::kFailed;
   std::string decode_error_;
   int32_t correlation_ = 0;
+  Deadline renew_at_ = Deadline::max();
+  bool is_probe_ = false;  // opened by check_login_required()
   std::map<int16_t, Versions> apis_;
 };
 

@@ -6,9 +6,11 @@
 #include <algorithm>
 
 #include "client/connection.h"
+#include "client/kafka_login.h"
 #include "client/tls_client.h"
 #include "client/wire.h"
 #include "common/transport.h"
+#include "kafka/messages/metadata.h"
 
 namespace barnabas::client {
 namespace {
@@ -33,19 +35,25 @@ bool is_silent(const std::string& bootstrap) {
   return false;
 }
 
-// librdkafka would retry a refused handshake until its timeout, and then report only that.
-std::optional<Problem> check_tls_handshake(const ConnectionSettings& settings) {
+// librdkafka would retry a refused handshake or login until its timeout, and then report only that.
+std::optional<Problem> check_admission(const ConnectionSettings& settings,
+                                       std::chrono::milliseconds limit) {
   const std::vector<std::string> addresses =
       absl::StrSplit(settings.bootstrap, ',', absl::SkipWhitespace());
   std::optional<Problem> problem;
   for (const std::string& address : addresses) {
     const auto endpoint = parse_endpoint(address);
     if (!endpoint.ok()) continue;
-    const auto opened = Connection::open(
-        settings, *endpoint, std::chrono::steady_clock::now() + std::chrono::seconds(1));
-    if (opened.ok()) return std::nullopt;
-    if (absl::IsUnauthenticated(opened.status()) && !problem.has_value()) {
-      problem = tls_problem(opened.status(), "connect to " + address);
+    const Deadline deadline = std::chrono::steady_clock::now() + limit;
+    const auto opened = Connection::open(settings, *endpoint, deadline);
+    // A listener that wants a login says so only at the first request.
+    const absl::Status status =
+        !opened.ok() || uses_sasl(settings.protocol)
+            ? opened.status()
+            : (*opened)->call<kafka::MetadataResponse>(kafka::MetadataRequest(), deadline).status();
+    if (status.ok()) return std::nullopt;
+    if (absl::IsUnauthenticated(status) && !problem.has_value()) {
+      problem = tls_problem(status, "connect to " + address);
     }
   }
   return problem;
@@ -68,9 +76,11 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
     auto made = rdkafka_tls(stream.connection.tls);
     if (!made.ok()) return tls_problem(made.status(), "start the Kafka client").value_or(Problem{});
     encryption = *std::move(made);
-    if (!overrides_tls(stream.properties)) {
-      if (auto problem = check_tls_handshake(stream.connection)) return *std::move(problem);
-    }
+  }
+  if (stream.connection.protocol != SecurityProtocol::kPlaintext &&
+      !overrides_tls(stream.properties)) {
+    if (auto problem = check_admission(stream.connection, std::chrono::seconds(1)))
+      return *std::move(problem);
   }
   rd_kafka_conf_t* conf = rd_kafka_conf_new();
   Properties all = {{"bootstrap.servers", stream.connection.bootstrap},
@@ -88,6 +98,8 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
     all.emplace_back("message.max.bytes", "100000000");
   }
   all.insert(all.end(), encryption.properties.begin(), encryption.properties.end());
+  for (auto& property : configure_login(stream.connection, conf))
+    all.push_back(std::move(property));
   all.insert(all.end(), properties.begin(), properties.end());
   all.insert(all.end(), stream.properties.begin(), stream.properties.end());
   char error[512] = "";
@@ -110,6 +122,7 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
                    "two of the properties given with -X contradict each other",
                    "the same without -X"};
   }
+  start_token_refresh(stream.connection, handle);
   return KafkaHandle(handle);
 }
 
@@ -182,6 +195,8 @@ Result<std::vector<int32_t>> partitions_of(rd_kafka_t* handle, const StreamOptio
   }
   rd_kafka_topic_destroy(topic);
   if (error == RD_KAFKA_RESP_ERR__TIMED_OUT || error == RD_KAFKA_RESP_ERR__TRANSPORT) {
+    if (auto refusal = check_admission(stream.connection, std::chrono::milliseconds(200)))
+      return *std::move(refusal);
     Problem problem = kafka_problem(error, tried, stream);
     if (problem.exit != ExitCode::kTimedOut) return problem;
     // Nobody has said a word yet: that is not about records.

@@ -22,9 +22,7 @@ struct TlsAdvice {
 };
 
 absl::Status with_advice(absl::Status status, const TlsAdvice& advice) {
-  status.SetPayload(kTlsCausePayload, absl::Cord(advice.cause));
-  status.SetPayload(kTlsFixPayload, absl::Cord(advice.fix));
-  return status;
+  return client::with_advice(std::move(status), advice.cause, advice.fix);
 }
 
 TlsAdvice advice_for(tls::Failure failure, const Endpoint& peer) {
@@ -83,6 +81,12 @@ Reach try_handshake(Wire& wire, const Endpoint& peer,
 }
 
 }  // namespace
+
+absl::Status with_advice(absl::Status status, const std::string& cause, const std::string& fix) {
+  status.SetPayload(kTlsCausePayload, absl::Cord(cause));
+  status.SetPayload(kTlsFixPayload, absl::Cord(fix));
+  return status;
+}
 
 absl::StatusOr<std::shared_ptr<tls::Context>> tls_context(const TlsSettings& settings) {
   static Mutex mutex;

@@ -25,7 +25,9 @@ absl::StatusOr<std::shared_ptr<tls::Context>> tls_context(const TlsSettings& set
 
 // Why the last step on `wire` failed, if TLS or its absence is the reason; otherwise OK.
 absl::Status tls_error(const Wire& wire, const Endpoint& peer);
-// Set for the errors of tls_context() and tls_error().
+// Adds the usual cause and its fix to an error.
+absl::Status with_advice(absl::Status status, const std::string& cause, const std::string& fix);
+// Set for the errors of tls_context(), tls_error() and with_advice().
 std::optional<Problem> tls_problem(const absl::Status& status, const std::string& tried);
 // gRPC hides why a connection failed. This connects again to find out whether TLS is the reason.
 std::optional<Problem> diagnose_controller_tls(const ConnectionSettings& settings,

@@ -51,6 +51,7 @@ TEST(BrokerConfig, TheDefaultsThatAreShownAreThoseThatHold) {
     auto said = with(name + "=" + std::string(key.default_value) + "\n");
     ASSERT_TRUE(said.ok()) << said.status();
     said->file = silent->file;
+    said->remarks = silent->remarks;  // a SASL key warns if no listener uses it
     EXPECT_TRUE(*said == *silent) << name;
     ++compared;
   }

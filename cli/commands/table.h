@@ -48,6 +48,15 @@ void define_acl_remove(Command& command);
 void define_acl_test(Command& command);
 void define_upgrade_status(Command& command);
 void define_upgrade_finalize(Command& command);
+void define_user_list(Command& command);
+void define_user_add(Command& command);
+void define_user_passwd(Command& command);
+void define_user_delete(Command& command);
+void define_profile_list(Command& command);
+void define_profile_add(Command& command);
+void define_profile_use(Command& command);
+void define_profile_show(Command& command);
+void define_profile_delete(Command& command);
 void define_tls_init(Command& command);
 void define_verify(Command& command);
 void define_log_dump(Command& command);
@@ -129,6 +138,18 @@ inline constexpr CommandEntry kCommands[] = {
      define_upgrade_status},
     {"upgrade finalize", "Start using new formats; the previous release cannot run afterwards",
      define_upgrade_finalize},
+    {"user", "Manage users and their passwords"},
+    {"user list", "List users and their SCRAM mechanisms", define_user_list},
+    {"user add", "Add a user with a password", define_user_add},
+    {"user passwd", "Change a user's password", define_user_passwd},
+    {"user delete", "Delete a user", define_user_delete},
+    {"profile", "Manage saved addresses and logins of clusters"},
+    {"profile list", "List profiles", define_profile_list},
+    {"profile add", "Save --command-config, --bootstrap, --controllers and -X as a profile",
+     define_profile_add},
+    {"profile use", "Select the profile for later commands", define_profile_use},
+    {"profile show", "Show a profile's properties, without secrets", define_profile_show},
+    {"profile delete", "Delete a profile", define_profile_delete},
     {"tls", "Manage TLS certificates"},
     {"tls init", "Create a CA and certificates for nodes and clients", define_tls_init},
     {"verify", "Compare the replicas of topics on a running cluster", define_verify},

@@ -4,8 +4,10 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
+#include "cli/framework/profiles.h"
 #include "cli/output/duration.h"
 #include "client/addresses.h"
+#include "client/security_settings.h"
 
 namespace barnabas::cli {
 namespace {
@@ -96,9 +98,15 @@ Grammar::Grammar(CommandTable table, CommandLine& line) : table_(table), line_(l
       "Controllers as HOST:PORT,... (default: BARNABAS_CONTROLLERS, or local ports 9640-9642)");
   common.option("--bootstrap", raw_.bootstrap,
                 "Brokers as HOST:PORT,... (default: BARNABAS_BROKERS, or ask the controllers)");
+  common.option("--command-config", raw_.command_config,
+                "File with client properties, for TLS and SASL (default: BARNABAS_CONFIG)");
+  common
+      .option("--profile", raw_.profile,
+              "Saved client properties (default: BARNABAS_PROFILE, or the current profile)")
+      .excludes("--command-config");
   common.option("-X", raw_.properties,
-                "Client property as key=value: client.id, or any librdkafka property for produce "
-                "and consume");
+                "Client property as key=value: client.id, a TLS or SASL setting, or any librdkafka "
+                "property for produce and consume");
   for (const Option& option : common.options()) add_option(app_, option);
   for (const CommandEntry& entry : table) {
     if (entry.summary != nullptr) add(entry);
@@ -175,6 +183,47 @@ bool Grammar::select_hidden(const std::string& name) {
   return false;
 }
 
+// An address comes from its flag, a file named by a flag, the environment, or another file.
+std::optional<Problem> Grammar::read_client_settings(const Environment& environment) {
+  CommonOptions& common = line_.common;
+  if (auto problem = parse_pairs("-X", raw_.properties, common.properties)) return problem;
+  // A damaged profile must not stop the commands that need no cluster.
+  const bool connects = line_.command->run != nullptr || line_.path == "doctor";
+  const Environment none = [](const std::string&) { return std::nullopt; };
+  const auto refusal = [](const absl::Status& status) {
+    return Problem{ExitCode::kUsage, "read the client settings", std::string(status.message()),
+                   "--command-config, BARNABAS_CONFIG, a profile or -X has a wrong path or value",
+                   "correct it; barnabas profile list shows the profiles"};
+  };
+  auto chosen = choose_client_properties(raw_.command_config, raw_.profile,
+                                         connects || !raw_.profile.empty() ? environment : none);
+  if (!chosen.ok()) return refusal(chosen.status());
+  ClientProperties& all = common.given_properties = std::move(chosen->properties);
+  for (const auto& [key, variable, value] :
+       {std::tuple("bootstrap.controllers", "BARNABAS_CONTROLLERS", &raw_.controllers),
+        std::tuple("bootstrap.servers", "BARNABAS_BROKERS", &raw_.bootstrap)}) {
+    if (!value->empty()) all.emplace_back(key, *value);
+    const auto in_file = std::ranges::find(all, key, &ClientProperties::value_type::first);
+    if (value->empty() && in_file != all.end() && (chosen->by_flag || !environment(variable))) {
+      *value = in_file->second;
+    }
+  }
+  all.insert(all.end(), common.properties.begin(), common.properties.end());
+  for (const auto& [key, value] : all) {
+    if (key == "client.id") common.connection.client_id = value;
+  }
+  if (!connects) return std::nullopt;
+  ClientProperties others = all;
+  if (const absl::Status status = client::take_security_settings(others, common.connection);
+      !status.ok()) {
+    return refusal(status);
+  }
+  std::erase_if(common.properties, [&](const auto& typed) {
+    return std::ranges::find(others, typed) == others.end();
+  });
+  return std::nullopt;
+}
+
 std::optional<Problem> Grammar::finish_common(const Environment& environment) {
   line_.common.format = format_of(raw_.format);
   if (raw_.wide && line_.common.format == Format::kTable) line_.common.format = Format::kWide;
@@ -191,6 +240,7 @@ std::optional<Problem> Grammar::finish_common(const Environment& environment) {
   } else {
     line_.common.timeout = line_.command->default_timeout;
   }
+  if (auto problem = read_client_settings(environment)) return problem;
   if (raw_.controllers.empty()) {
     raw_.controllers = environment("BARNABAS_CONTROLLERS").value_or(kDefaultControllers);
   }
@@ -212,10 +262,6 @@ std::optional<Problem> Grammar::finish_common(const Environment& environment) {
   }
   if (raw_.bootstrap.empty()) raw_.bootstrap = environment("BARNABAS_BROKERS").value_or("");
   line_.common.connection.bootstrap = client::normalize_addresses(raw_.bootstrap);
-  if (auto problem = parse_pairs("-X", raw_.properties, line_.common.properties)) return problem;
-  for (const auto& [key, value] : line_.common.properties) {
-    if (key == "client.id") line_.common.connection.client_id = value;
-  }
   return std::nullopt;
 }
 

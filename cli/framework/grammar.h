@@ -45,12 +45,13 @@ class Grammar {
  private:
   // The words as CLI11 leaves them, before they are given their meaning.
   struct Raw {
-    std::string format = "table", timeout, controllers, bootstrap;
+    std::string format = "table", timeout, controllers, bootstrap, command_config, profile;
     std::vector<std::string> properties;
     bool wide = false, no_headers = false;
   };
 
   void add(const CommandEntry& entry);
+  std::optional<Problem> read_client_settings(const Environment& environment);
   std::optional<Problem> finish_common(const Environment& environment);
 
   CommandTable table_;

@@ -23,6 +23,8 @@ struct CommonOptions {
   bool timeout_given = false;
   client::ConnectionSettings connection;  // without a bootstrap, the controllers are asked for one
   std::vector<std::pair<std::string, std::string>> properties;  // -X
+  // For `profile add`: --command-config, then the addresses that were typed, then -X.
+  std::vector<std::pair<std::string, std::string>> given_properties;
 };
 
 // Where to start reading, or to set a group.

@@ -31,10 +31,11 @@ std::optional<Problem> check_properties(const CommandLine& line) {
   if (line.command->takes_properties) return std::nullopt;
   for (const auto& [key, value] : line.common.properties) {
     if (key == "client.id") continue;
-    return Problem{
-        ExitCode::kUsage, absl::StrCat("set ", key, "=", value), "this verb does not move records",
-        "only produce and consume take librdkafka's properties; all others take client.id",
-        "the same without -X"};
+    return Problem{ExitCode::kUsage, absl::StrCat("set ", key, "=", value),
+                   "this verb does not move records",
+                   "only produce and consume take librdkafka's properties; all others take "
+                   "client.id, TLS and SASL",
+                   "the same without -X"};
   }
   return std::nullopt;
 }

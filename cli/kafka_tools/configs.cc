@@ -1,4 +1,4 @@
-// kafka-configs: settings of topics, brokers and groups' cluster defaults.
+// kafka-configs: configs of topics and brokers, and credentials of users.
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
@@ -9,14 +9,17 @@
 #include <map>
 
 #include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/user_credentials.h"
 #include "common/escape.h"
+#include "common/status.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/incremental_alter_configs.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kConfigsPurpose[] = "Describe and alter topic and broker configs.";
+constexpr char kConfigsPurpose[] =
+    "Describe and alter topic and broker configs, and user credentials.";
 
 std::vector<Flag> config_flags() {
   return with_common({
@@ -26,16 +29,17 @@ std::vector<Flag> config_flags() {
       {"add-config", Takes::kValue, "Configs to set: k1=v1,k2=[v2,v3]"},
       {"add-config-file", Takes::kValue, "Properties file with configs to set"},
       {"delete-config", Takes::kValues, "Configs to reset to their defaults: k1,k2"},
-      {"entity-type", Takes::kValue, "topics or brokers"},
-      {"entity-name", Takes::kValue, "Topic name or broker ID"},
+      {"entity-type", Takes::kValue, "topics, brokers or users"},
+      {"entity-name", Takes::kValue, "Topic name, broker ID or user name"},
       {"entity-default", Takes::kNothing, "Cluster-wide defaults for all brokers"},
       {"topic", Takes::kValue, "Short for --entity-type topics --entity-name"},
       {"broker", Takes::kValue, "Short for --entity-type brokers --entity-name"},
+      {"user", Takes::kValue, "Short for --entity-type users --entity-name"},
       {"broker-defaults", Takes::kNothing, "Short for --entity-type brokers --entity-default"},
   });
 }
 
-enum Resource : int8_t { kTopic = 2, kBroker = 4 };
+enum Resource : int8_t { kUser = -1, kTopic = 2, kBroker = 4 };  // a user is no config resource
 enum Source : int8_t {
   kDynamicTopic = 1,
   kDynamicBroker = 2,
@@ -75,14 +79,16 @@ const char* kind_of(const Entity& entity) { return entity.type == kTopic ? "topi
 absl::StatusOr<Entity> entity_of(const Arguments& arguments) {
   if (const auto topic = arguments.value("topic")) return Entity{kTopic, *topic};
   if (const auto broker = arguments.value("broker")) return Entity{kBroker, *broker};
+  if (const auto user = arguments.value("user")) return Entity{kUser, *user};
   if (arguments.has("broker-defaults")) return Entity{kBroker, ""};
   const std::string type = arguments.value_or("entity-type", "");
   if (type.empty()) {
     return absl::InvalidArgumentError("At least one entity type must be specified");
   }
+  if (type == "users") return Entity{kUser, arguments.value_or("entity-name", "")};
   if (type != "topics" && type != "brokers") {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "Invalid entity type ", type, ": settings exist for topics and brokers (so far)"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("Invalid entity type ", type, ": it must be topics, brokers or users"));
   }
   return Entity{type == "topics" ? kTopic : kBroker, arguments.value_or("entity-name", "")};
 }
@@ -95,6 +101,9 @@ absl::StatusOr<Settings> parse_additions(const std::string& text) {
   const auto finish = [&]() -> absl::Status {
     if (word.empty()) return absl::OkStatus();
     auto setting = split_setting(word);
+    if (!setting.ok() && text.find("password") != text.npos) {
+      return absl::InvalidArgumentError("Invalid config: the form is key=value or key=[a,b]");
+    }
     if (!setting.ok()) return setting.status();
     std::string& value = setting->second;
     if (value.size() >= 2 && value.front() == '[' && value.back() == ']') {
@@ -172,6 +181,11 @@ absl::Status describe_one(WireCluster& cluster, const Entity& entity, bool all, 
 
 absl::Status describe(WireCluster& cluster, const Arguments& arguments, const Entity& entity,
                       Streams streams) {
+  if (entity.type == kUser) {
+    // The default user has no credentials.
+    return arguments.has("entity-default") ? absl::OkStatus()
+                                           : describe_credentials(cluster, entity.name, streams);
+  }
   const bool all = arguments.has("all");
   const bool one =
       !entity.name.empty() || arguments.has("entity-default") || arguments.has("broker-defaults");
@@ -239,6 +253,11 @@ absl::Status alter(WireCluster& cluster, const Arguments& arguments, const Entit
         "At least one of --add-config, --add-config-file, or --delete-config must be specified "
         "with --alter");
   }
+  if (entity.type == kUser) {
+    RETURN_IF_ERROR(alter_credentials(cluster, entity.name, *additions, removals));
+    streams.out << "Completed updating config for user " << entity.name << ".\n";
+    return absl::OkStatus();
+  }
   kafka::IncrementalAlterConfigsRequest request;
   auto& resource = request.resources.emplace_back();
   resource.resource_type = entity.type;
@@ -301,7 +320,7 @@ int configs(const std::vector<std::string>& words, Streams streams) {
                                         : alter(**cluster, *arguments, *entity, streams);
   }
   if (status.ok()) return 0;
-  streams.err << "Error while executing config command with args '" << absl::StrJoin(words, " ")
+  streams.err << "Error while executing config command with args '" << without_passwords(words)
               << "'\n"
               << status.message() << '\n';
   return 1;

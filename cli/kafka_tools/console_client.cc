@@ -8,6 +8,8 @@
 #include <set>
 
 #include "client/addresses.h"
+#include "client/security_settings.h"
+#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -60,13 +62,18 @@ absl::StatusOr<Settings> client_settings(const Arguments& arguments, std::ostrea
     if (!setting.ok()) return setting.status();
     given.push_back(*std::move(setting));
   }
-  Settings out;
-  for (auto& [name, value] : given) {
+  // stream_of() reads the security settings, under the names that they were given.
+  Settings others = given;
+  client::ConnectionSettings unused;
+  RETURN_IF_ERROR(client::take_security_settings(others, unused));
+  std::erase_if(given,
+                [&](const auto& one) { return std::ranges::find(others, one) != others.end(); });
+  Settings out = std::move(given);
+  for (auto& [name, value] : others) {
     const std::string key = own_name(name);
     if (key == "bootstrap.servers" || key == "metadata.broker.list" || is_of_java_only(key))
       continue;
     if (key == "partition.assignment.strategy") value = assignor(value);
-    if (key == "ssl.endpoint.identification.algorithm" && value.empty()) value = "none";
     if (absl::EndsWith(key, ".buffer.bytes") && value == "-1") value = "0";  // the system's choice
     if (key == kExcludeInternalTopics || client::is_kafka_property(key, value)) {
       if (!value.empty()) out.emplace_back(key, value);
@@ -97,11 +104,12 @@ absl::StatusOr<std::map<std::string, std::string>> properties_of(const Arguments
   return out;
 }
 
-StreamOptions stream_of(const Arguments& arguments, Settings settings) {
+absl::StatusOr<StreamOptions> stream_of(const Arguments& arguments, Settings settings) {
   StreamOptions out;
   out.topic = arguments.value_or("topic", "");
   out.connection.bootstrap =
       client::normalize_addresses(arguments.value_or("bootstrap-server", ""));
+  RETURN_IF_ERROR(client::take_security_settings(settings, out.connection));
   out.properties = std::move(settings);
   return out;
 }

@@ -32,7 +32,8 @@ absl::StatusOr<std::map<std::string, std::string>> properties_of(const Arguments
                                                                  const std::string& flag,
                                                                  const std::string& file_flag);
 
-StreamOptions stream_of(const Arguments& arguments, Settings settings);
+// Moves the TLS and SASL settings into the connection.
+absl::StatusOr<StreamOptions> stream_of(const Arguments& arguments, Settings settings);
 
 // The last value of a key counts; empty: there is none.
 std::string setting_of(const Settings& settings, std::string_view key);

@@ -14,6 +14,7 @@
 #include "cli/kafka_tools/record_formatter.h"
 #include "cli/output/output.h"
 #include "client/kafka_client.h"
+#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -350,8 +351,8 @@ absl::Status run_console_consumer(const Arguments& arguments, Streams streams) {
   const std::string reset = setting_of(settings, "auto.offset.reset");
   const bool from_beginning = reset == "earliest" || reset == "beginning" || reset == "smallest";
   watch_interrupts();
-  auto opened = open_kafka(RD_KAFKA_CONSUMER, stream_of(arguments, std::move(settings)), {},
-                           nullptr, nullptr);
+  ASSIGN_OR_RETURN(const StreamOptions stream, stream_of(arguments, std::move(settings)));
+  auto opened = open_kafka(RD_KAFKA_CONSUMER, stream, {}, nullptr, nullptr);
   if (!opened.ok()) return absl::InvalidArgumentError(to_text(opened.problem()));
   rd_kafka_t* const handle = opened.value().get();
   absl::Status status = begin(handle, arguments);

@@ -12,6 +12,7 @@
 #include "cli/kafka_tools/console_client.h"
 #include "cli/output/output.h"
 #include "client/kafka_client.h"
+#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -229,7 +230,7 @@ absl::Status run_console_producer(const Arguments& arguments, Streams streams) {
   const Reader reader = make_reader(*properties);
   auto settings = settings_of(arguments, streams.err);
   if (!settings.ok()) return settings.status();
-  const StreamOptions stream = stream_of(arguments, *std::move(settings));
+  ASSIGN_OR_RETURN(const StreamOptions stream, stream_of(arguments, *std::move(settings)));
   Refusals refusals{streams.err, stream.topic};
   watch_interrupts();
   auto opened = open_kafka(RD_KAFKA_PRODUCER, stream, {}, &refusals, delivered);

@@ -11,8 +11,11 @@
 #include <iostream>
 
 #include "cli/kafka_tools/exceptions.h"
+#include "client/security_settings.h"
+#include "client/tls_client.h"
 #include "common/config/properties.h"
 #include "common/escape.h"
+#include "common/status.h"
 #include "common/version.h"
 #include "kafka/errors.h"
 
@@ -77,23 +80,23 @@ absl::StatusOr<std::pair<std::string, std::string>> split_setting(std::string_vi
 
 absl::StatusOr<std::unique_ptr<WireCluster>> find_cluster(const Arguments& arguments,
                                                           std::chrono::milliseconds patience) {
+  client::ConnectionSettings settings{.bootstrap = arguments.value_or("bootstrap-server", ""),
+                                      .client_id = "barnabas"};
   if (const auto file = arguments.value("command-config")) {
-    const auto settings = read_settings(*file);
-    if (!settings.ok()) return settings.status();
-    for (const auto& [key, value] : *settings) {
-      if (key != "security.protocol" || absl::AsciiStrToUpper(value) == "PLAINTEXT") continue;
-      return absl::UnimplementedError(absl::StrCat(*file, " asks for security.protocol=", value,
-                                                   ", which this tool does not speak yet"));
-    }
+    ASSIGN_OR_RETURN(Settings properties, read_settings(*file));
+    RETURN_IF_ERROR(annotate(client::take_security_settings(properties, settings), *file));
   }
-  const client::ConnectionSettings settings{.bootstrap = arguments.value_or("bootstrap-server", ""),
-                                            .client_id = "barnabas"};
   const client::Timeouts timeouts{.timeout = patience,
                                   .failover = std::chrono::seconds(5),  // longer than an election
                                   .per_address = patience,
                                   .per_request = true};
   auto cluster = std::make_unique<WireCluster>(settings, timeouts);
-  if (absl::Status status = cluster->pool().connect(); !status.ok()) return status;
+  const absl::Status status = cluster->pool().connect();
+  if (const auto problem = client::tls_problem(status, "")) {
+    return absl::Status(status.code(), absl::StrCat(problem->came_back, "\nCause: ", problem->cause,
+                                                    "\nNext: ", problem->next));
+  }
+  if (!status.ok()) return status;
   return cluster;
 }
 

@@ -40,8 +40,8 @@ std::optional<int> settle(const absl::StatusOr<Arguments>& arguments,
 int misuse(Streams streams, const std::string& sentence, const std::string& purpose,
            const std::vector<Flag>& flags);
 
-// The cluster named by --bootstrap-server. --command-config is read for settings that this command
-// cannot honour (a security protocol), which are refused with a sentence.
+// The cluster named by --bootstrap-server. Of --command-config, only the TLS and SASL settings
+// apply.
 absl::StatusOr<std::unique_ptr<WireCluster>> find_cluster(
     const Arguments& arguments,
     std::chrono::milliseconds patience = std::chrono::milliseconds(60'000));

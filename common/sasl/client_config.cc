@@ -8,6 +8,7 @@
 
 #include <algorithm>
 
+#include "common/mutex.h"
 #include "common/sasl/fetch_url.h"
 #include "common/sasl/jaas.h"
 #include "common/sasl/jwt.h"
@@ -100,6 +101,27 @@ absl::StatusOr<std::string> fetch_token(const TokenSource& source) {
   return token;
 }
 
+// One command opens several connections, which should not ask the endpoint once each.
+absl::StatusOr<std::string> recent_token(const TokenSource& source) {
+  constexpr Duration kReuseFor = std::chrono::seconds(2);
+  struct Recent {
+    Mutex mutex;
+    std::string source;
+    std::string token;
+    Instant until{};
+  };
+  if (is_file_url(source.url)) return fetch_token(source);
+  static Recent& recent = *new Recent();
+  const std::string name = absl::StrCat(source.url, " ", source.client_id, " ", source.scope);
+  const MutexLock lock(recent.mutex);
+  if (recent.source != name || system_clock().now() >= recent.until) {
+    ASSIGN_OR_RETURN(recent.token, fetch_token(source));
+    recent.source = name;
+    recent.until = system_clock().now() + kReuseFor;
+  }
+  return recent.token;
+}
+
 }  // namespace
 
 absl::StatusOr<ClientSettings> read_client_settings(const ClientProperties& properties) {
@@ -141,7 +163,7 @@ absl::StatusOr<ClientSettings> read_client_settings(const ClientProperties& prop
 
 absl::StatusOr<std::string> client_secret(const ClientSettings& settings) {
   if (settings.mechanism != Mechanism::kOAuthBearer) return settings.password;
-  absl::StatusOr<std::string> token = fetch_token(settings.token);
+  absl::StatusOr<std::string> token = recent_token(settings.token);
   if (!token.ok()) return annotate(token.status(), "cannot get an OAuth token");
   return token;
 }

@@ -1,5 +1,6 @@
 #include "cli/commands/dev/dev.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 #include <signal.h>
@@ -14,18 +15,20 @@
 #include "cli/commands/dev/dev_command.h"
 #include "cli/commands/dev/dev_nodes.h"
 #include "cli/commands/dev/dev_plan.h"
+#include "cli/commands/dev/dev_security.h"
 #include "cli/commands/dev/dev_signals.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
 #include "common/clock.h"
+#include "common/escape.h"
 #include "common/process/logging.h"
 #include "common/process/process.h"
 
 namespace barnabas::cli {
 namespace {
 
-std::string operations_url(const Endpoint& at) {
-  return absl::StrCat("http://localhost:", at.port, "/metrics");
+std::string operations_url(const DevPlan& plan, const Endpoint& at) {
+  return absl::StrCat(plan.secure ? "https" : "http", "://localhost:", at.port, "/metrics");
 }
 
 // One run, from ready to stopped.
@@ -52,18 +55,22 @@ class DevRun {
  private:
   void ready() {
     if (stopping_) return;
+    if (const auto problem = plan_.secure ? admit_dev_admin(plan_) : std::nullopt) {
+      code_ = output_.fail(*problem);
+      return stop();
+    }
     const auto took =
         std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - begun_).count();
     announce(took);
     if (!options_.command.has_value()) return;
-    command_ = std::make_unique<DevCommand>(loop_, *options_.command,
-                                            std::vector<std::pair<std::string, std::string>>{
-                                                {"BARNABAS_BROKERS", plan_.bootstrap()},
-                                                {"BARNABAS_CONTROLLERS", plan_.controllers_list()}},
-                                            [this](int code) {
-                                              code_ = code;
-                                              stop();
-                                            });
+    std::vector<std::pair<std::string, std::string>> variables;
+    if (plan_.secure) variables = dev_client_variables(plan_);
+    variables.emplace_back("BARNABAS_BROKERS", plan_.bootstrap());
+    variables.emplace_back("BARNABAS_CONTROLLERS", plan_.controllers_list());
+    command_ = std::make_unique<DevCommand>(loop_, *options_.command, variables, [this](int code) {
+      code_ = code;
+      stop();
+    });
     if (command_->status().ok()) return;
     code_ = output_.fail({ExitCode::kFailed, absl::StrCat("run ", *options_.command),
                           std::string(command_->status().message()),
@@ -84,7 +91,11 @@ class DevRun {
           .add("cluster_id", nodes_->cluster_id());
       about.add("brokers", plan_.bootstrap()).add("controllers", plan_.controllers_list());
       about.add("data", plan_.directory);
-      if (operations.has_value()) about.add("metrics", operations_url(*operations));
+      if (operations.has_value()) about.add("metrics", operations_url(plan_, *operations));
+      if (plan_.secure) {
+        for (const auto& [name, path] : dev_client_variables(plan_))
+          about.add(absl::AsciiStrToLower(name), path);
+      }
       out << about.text() << std::endl;
       return;
     }
@@ -102,7 +113,13 @@ class DevRun {
         << "; --fresh empties it)\n"
         << " kafka    " << named(plan_.kafka_port) << "      admin  "
         << named(plan_.controller_port) << '\n';
-    if (operations.has_value()) out << " metrics  " << operations_url(*operations) << '\n';
+    if (operations.has_value()) out << " metrics  " << operations_url(plan_, *operations) << '\n';
+    if (plan_.secure) {
+      out << " secure   TLS, SASL and ACLs; these files log in as the super user admin:\n";
+      for (const auto& [name, path] : dev_client_variables(plan_)) {
+        out << "          export " << name << '=' << shell_quote(path) << '\n';
+      }
+    }
     if (!usual) out << " first:   export BARNABAS_CONTROLLERS=" << plan_.controllers_list() << '\n';
     out << " try:     echo hi | barnabas produce demo      barnabas consume demo -o start -n 1     "
            " "
@@ -206,6 +223,8 @@ void define_dev(Command& command) {
                  "Run this command against a temporary cluster, with BARNABAS_BROKERS set, and "
                  "exit with its exit code");
   command.option("--dir", options.directory, "Data directory (default: ./barnabas-data)");
+  command.option("--secure", options.secure,
+                 "Require TLS and a login, enforce ACLs, and write settings for clients");
   command.option("--fresh", options.fresh, "Delete the data of earlier runs");
   command.option("--kafka-port", options.kafka_port, "Port of the first broker (default: 9092)")
       .range(1, 65'500);

@@ -20,6 +20,7 @@ struct DevOptions {
   std::optional<int> controller_port;
   bool fresh = false;
   bool any_port = false;
+  bool secure = false;
   std::optional<std::string> command;                         // --exec
   std::vector<std::pair<std::string, std::string>> settings;  // -X: of each broker's file
 };

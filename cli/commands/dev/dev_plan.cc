@@ -16,6 +16,7 @@
 #include <system_error>
 #include <utility>
 
+#include "cli/commands/dev/dev_security.h"
 #include "cli/output/output.h"
 #include "common/config/properties.h"
 #include "common/net/port_holder.h"
@@ -85,12 +86,17 @@ Result<std::unique_ptr<FileLock>> lock_directory(const std::string& directory) {
   return lock;
 }
 
-bool is_ours(const std::string& name) {
+bool was_secure(const std::string& directory) {
+  const auto about = Properties::read_file(absl::StrCat(directory, "/", kAbout));
+  return about.ok() && about->find("secure") != nullptr;
+}
+
+bool is_ours(const std::string& name, bool secure) {
   const size_t dash = name.find('-');
   const std::string kind = name.substr(0, dash);
   const bool numbered = dash != std::string::npos && dash + 1 < name.size() &&
                         name.find_first_not_of("0123456789", dash + 1) == std::string::npos;
-  return name == "logs" || name == kAbout ||
+  return name == "logs" || name == kAbout || (secure && (name == "tls" || name == "clients")) ||
          (numbered && (kind == "controller" || kind == "broker"));
 }
 
@@ -98,9 +104,10 @@ bool is_ours(const std::string& name) {
 std::error_code empty(const std::string& directory) {
   std::error_code error;
   std::vector<fs::path> found;
+  const bool secure = was_secure(directory);
   for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
        entry.increment(error)) {
-    if (is_ours(entry->path().filename().string())) found.push_back(entry->path());
+    if (is_ours(entry->path().filename().string(), secure)) found.push_back(entry->path());
   }
   // By the last one it is known that the others are ours.
   std::stable_partition(found.begin(), found.end(),
@@ -155,6 +162,7 @@ absl::Status make_configs(const DevOptions& options, DevPlan& plan) {
     controller.set("default.replication.factor", copies);
     // Kafka's own bargain: nobody on a laptop waits for a disk that nobody would miss.
     controller.set("acks.durability", "replicated");
+    if (plan.secure) add_dev_security(plan, "controller-" + number, controller);
     auto controller_config = controller::parse_config(controller);
     if (!controller_config.ok()) return controller_config.status();
     plan.controllers.push_back(*std::move(controller_config));
@@ -163,11 +171,13 @@ absl::Status make_configs(const DevOptions& options, DevPlan& plan) {
     broker.set("node.id", number);
     broker.set("controller.quorum.voters", absl::StrJoin(voters, ","));
     broker.set("log.dirs", absl::StrCat(plan.directory, "/broker-", number));
-    broker.set("listeners", absl::StrCat("PLAINTEXT://127.0.0.1:", plan.kafka_port + i));
+    broker.set("listeners", absl::StrCat(plan.secure ? "SASL_SSL" : "PLAINTEXT",
+                                         "://127.0.0.1:", plan.kafka_port + i));
     if (metrics) broker.set("metrics.address", "127.0.0.1:0");
     broker.set("offsets.topic.replication.factor", copies);
     broker.set("transaction.state.log.replication.factor", copies);
     broker.set("group.initial.rebalance.delay.ms", "0");
+    if (plan.secure) add_dev_security(plan, "broker-" + number, broker);
     for (const auto& [key, value] : options.settings) broker.set(key, value);
     auto broker_config = broker::parse_config(broker, /*cores=*/1);
     if (!broker_config.ok()) return broker_config.status();
@@ -216,6 +226,7 @@ std::optional<Problem> look_at_data(const DevOptions& options, DevPlan& plan) {
   auto there = nodes_of_data(plan.directory);
   if (!there.ok()) return there.problem();
   plan.had_data = there.value() > 0;
+  plan.secure = options.secure || was_secure(plan.directory);
   plan.nodes = options.nodes.value_or(plan.had_data ? there.value() : 1);
   if (plan.nodes < 1 || plan.nodes > kNodesMax) {
     return problem(ExitCode::kUsage, absl::StrCat("--nodes ", plan.nodes),
@@ -248,12 +259,19 @@ std::optional<Problem> fill(const DevOptions& options, DevPlan& plan) {
   for (const auto step : {choose_directory, look_at_data, choose_ports}) {
     if (auto problem = step(options, plan)) return problem;
   }
+  if (const absl::Status status = plan.secure ? create_dev_certificates(plan) : absl::OkStatus();
+      !status.ok()) {
+    return problem(ExitCode::kFailed, std::string(status.message()),
+                   "the disk is full, or the certificates are damaged",
+                   "barnabas dev --secure --fresh");
+  }
   if (const absl::Status status = make_configs(options, plan); !status.ok()) {
     return problem(ExitCode::kUsage, std::string(status.message()),
                    "a setting given with -X is wrong", "barnabas config explain KEY");
   }
   std::ofstream about(absl::StrCat(plan.directory, "/", kAbout));
-  about << "# Made by `barnabas dev`.\nnodes=" << plan.nodes << '\n';
+  about << "# Made by `barnabas dev`.\nnodes=" << plan.nodes << '\n'
+        << (plan.secure ? "secure=true\n" : "");
   if (!about.flush()) {
     return problem(ExitCode::kFailed, absl::StrCat("cannot write ", plan.directory, "/", kAbout),
                    "the disk is full", "df ., or barnabas dev --dir DIRECTORY");

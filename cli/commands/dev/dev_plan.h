@@ -22,6 +22,7 @@ struct DevPlan {
   std::string directory;   // absolute
   bool temporary = false;  // it goes when the run ends
   bool had_data = false;
+  bool secure = false;  // asked for now, or by the run that made the data
   uint16_t kafka_port = 0;
   uint16_t controller_port = 0;
   std::vector<controller::ControllerConfig> controllers;

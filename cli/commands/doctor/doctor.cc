@@ -25,6 +25,7 @@
 #include "client/addresses.h"
 #include "client/admin_grpc.h"
 #include "client/wire.h"
+#include "common/sasl/mechanism.h"
 #include "metadata/feature_levels.h"
 
 namespace barnabas::cli {
@@ -72,6 +73,8 @@ class Doctor {
     if (const auto pending = ask_for_pending_recovery(options_.connection)) {
       report_.fail("recovery", "", *pending);
     }
+    if (first_failure == code(ExitCode::kUnauthorised))
+      return end(*first_failure, "the login failed");
     return end(first_failure.value_or(code(ExitCode::kUsage)), "no broker was reached");
   }
 
@@ -141,6 +144,23 @@ class Doctor {
       report_tls(broker, report_);
       report_.ok("api_versions", absl::StrCat("ApiVersions (", broker.apis().size(), " APIs)"));
     }
+    return log_in(attempt, broker);
+  }
+
+  int log_in(const Attempt& attempt, Connection& broker) {
+    const sasl::ClientSettings& login = options_.connection.sasl;
+    if (!uses_sasl(options_.connection.protocol) || !login.mechanism.has_value()) return 0;
+    if (const absl::Status status = broker.log_in(step_deadline()); !status.ok()) {
+      const Advice interrupted{std::string(status.message()),
+                               "the broker is overloaded, or cannot read its JWKS",
+                               "the broker's log names the reason"};
+      fail("sasl", attempt, advise_tls(status).value_or(interrupted));
+      return code(absl::IsUnauthenticated(status) ? ExitCode::kUnauthorised : ExitCode::kFailed);
+    }
+    if (!attempt.node.has_value()) {
+      report_.ok("sasl", absl::StrCat("logged in with ", sasl::name_of(*login.mechanism),
+                                      login.username.empty() ? "" : " as ", login.username));
+    }
     return 0;
   }
 
@@ -166,6 +186,10 @@ class Doctor {
     const Answered answered = ask_metadata(broker, step_deadline(), view);
     if (!answered.ok()) {
       const Attempt attempt{given_, std::nullopt, given_, by_loopback};
+      if (answered.login.has_value()) {
+        fail("sasl", attempt, *answered.login);
+        return end(code(ExitCode::kUnauthorised), "the broker requires a login");
+      }
       fail("metadata", attempt,
            advise_unanswered(attempt, answered.reach, speaker_of(broker.wire().first_bytes()),
                              answered.error));

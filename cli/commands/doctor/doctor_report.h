@@ -14,8 +14,8 @@ class DoctorReport {
  public:
   explicit DoctorReport(const Output& output) : output_(output) {}
 
-  // `step` is a stable word for programs: resolve, connect, tls, api_versions, metadata, node,
-  // leaders, quorum, certificate, settings, disk.
+  // `step` is a stable word for programs: resolve, connect, tls, api_versions, sasl, metadata,
+  // node, leaders, quorum, certificate, settings, disk.
   void ok(const std::string& step, const std::string& text);
   void fail(const std::string& step, const std::string& what, const Advice& advice);
   // Needs attention, but changes neither the verdict nor the exit code.

@@ -49,6 +49,9 @@ Answered ask_metadata(Connection& broker, Deadline deadline, ClusterView& into) 
   if (*version > 0) request.topics = std::nullopt;  // all
   if (*version >= 4) request.allow_auto_topic_creation = false;
   const auto received = broker.call_as<kafka::MetadataResponse>(request, *version, deadline);
+  if (absl::IsUnauthenticated(received.status()) && broker.reach() == Reach::kClosed) {
+    return {.reach = broker.reach(), .error = "", .login = advise_tls(received.status())};
+  }
   if (!received.ok()) return failure_of(broker);
   const auto& response = received->body;
   if (response.error_code != 0) return {Reach::kOk, code_text(response.error_code)};

@@ -40,8 +40,9 @@ struct ClusterView {
 // decode.
 struct Answered {
   Reach reach = Reach::kOk;
-  std::string error;               // set: it came, but says this
-  std::optional<Advice> tls = {};  // set: TLS is the reason
+  std::string error;                 // set: it came, but says this
+  std::optional<Advice> tls = {};    // set: TLS is the reason
+  std::optional<Advice> login = {};  // set: the listener requires SASL
   bool ok() const { return reach == Reach::kOk && error.empty(); }
 };
 

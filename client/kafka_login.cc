@@ -1,0 +1,74 @@
+#include "client/kafka_login.h"
+
+#include <algorithm>
+
+#include "common/mutex.h"
+#include "common/sasl/client_config.h"
+#include "common/sasl/jwt.h"
+#include "common/sasl/mechanism.h"
+
+namespace barnabas::client {
+namespace {
+
+// The callback's only argument of ours is the handle's opaque pointer, which its owner uses.
+struct SharedTokenSource {
+  Mutex mutex;
+  sasl::ClientSettings login GUARDED_BY(mutex);
+};
+
+SharedTokenSource& shared_token_source() {
+  static auto& source = *new SharedTokenSource();
+  return source;
+}
+
+bool logs_in_with_token(const ConnectionSettings& settings) {
+  return uses_sasl(settings.protocol) && settings.sasl.mechanism == sasl::Mechanism::kOAuthBearer;
+}
+
+void supply_token(rd_kafka_t* handle, const char* /*config*/, void* /*opaque*/) {
+  SharedTokenSource& source = shared_token_source();
+  const MutexLock lock(source.mutex);
+  const absl::StatusOr<std::string> token = sasl::client_secret(source.login);
+  if (!token.ok()) {
+    rd_kafka_oauthbearer_set_token_failure(handle, std::string(token.status().message()).c_str());
+    return;
+  }
+  // librdkafka asks again shortly before this time, which must lie in the future.
+  const WallTime now = system_clock().wall();
+  const absl::StatusOr<sasl::Jwt> jwt = sasl::parse_jwt(*token, "sub");
+  const WallTime expires =
+      std::max<WallTime>(jwt.ok() ? jwt->expires : WallTime(now + std::chrono::minutes(1)),
+                         now + std::chrono::seconds(2));
+  char error[256] = "";
+  if (rd_kafka_oauthbearer_set_token(handle, token->c_str(), expires.time_since_epoch().count(),
+                                     "barnabas", nullptr, 0, error,
+                                     sizeof error) != RD_KAFKA_RESP_ERR_NO_ERROR) {
+    rd_kafka_oauthbearer_set_token_failure(handle, error);
+  }
+}
+
+}  // namespace
+
+Properties configure_login(const ConnectionSettings& settings, rd_kafka_conf_t* conf) {
+  const sasl::ClientSettings& login = settings.sasl;
+  if (!uses_sasl(settings.protocol) || !login.mechanism.has_value()) return {};
+  const std::string mechanism = sasl::name_of(*login.mechanism);
+  if (!logs_in_with_token(settings)) {
+    return {{"sasl.mechanisms", mechanism},
+            {"sasl.username", login.username},
+            {"sasl.password", login.password}};
+  }
+  SharedTokenSource& source = shared_token_source();
+  const MutexLock lock(source.mutex);
+  source.login = login;
+  rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf, supply_token);
+  rd_kafka_conf_enable_sasl_queue(conf, 1);
+  return {{"sasl.mechanisms", mechanism}};
+}
+
+void start_token_refresh(const ConnectionSettings& settings, rd_kafka_t* handle) {
+  if (!logs_in_with_token(settings)) return;
+  rd_kafka_error_destroy(rd_kafka_sasl_background_callbacks_enable(handle));
+}
+
+}  // namespace barnabas::client
