@@ -1,4 +1,4 @@
-// Isolation levels are accepted everywhere; as long as there are no transactions, both read the
+// Isolation levels are accepted everywhere; in a partition without transactions, both read the
 // same.
 
 #include <gtest/gtest.h>

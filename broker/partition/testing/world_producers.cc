@@ -47,8 +47,7 @@ void World::deliver_batch(size_t which, BatchNumber batch, uint64_t attempt) {
   }
   if (target == kNoBroker || !node(target).up) return retry(which, attempt);
   Node& to = node(target);
-  const uint64_t incarnation = to.incarnation;
-  to.loop->post([this, &to, incarnation, which, batch, attempt] {
+  to.loop->post([this, &to, which, batch, attempt] {
     kafka::BatchOptions options;
     options.producer_id = ProducerId{batch.producer};
     options.producer_epoch = ProducerEpoch{batch.epoch};

@@ -11,6 +11,8 @@
 #include "common/escape.h"
 #include "kafka/records/marker.h"
 #include "storage/disk/posix_disk.h"
+#include "storage/log/file_names.h"
+#include "storage/log/txn_index.h"
 
 namespace barnabas::cli {
 namespace {
@@ -80,8 +82,38 @@ std::string record_line(const Output& output, const kafka::RecordView& record) {
                       ",\"headers\":", json_list(headers), "}");
 }
 
+int dump_txn_index(const Output& output, storage::Disk& disk, const DumpOptions& options) {
+  const auto fail = [&](const absl::Status& status) {
+    return output.fail({absl::IsNotFound(status) ? ExitCode::kNotFound : ExitCode::kFailed,
+                        absl::StrCat("dump ", options.path), std::string(status.message()), "",
+                        "a broker rebuilds a damaged or missing index when it starts"});
+  };
+  const absl::StatusOr<std::string> bytes = storage::read_file(disk, options.path);
+  if (!bytes.ok()) return fail(bytes.status());
+  const auto entries = storage::parse_txn_index(*bytes);
+  if (!entries.ok()) return fail(entries.status());
+  for (const storage::AbortedTransaction& entry : *entries) {
+    if (entry.last.value() < options.from || entry.first.value() > options.to) continue;
+    if (output.data()) {
+      output.out << JsonObject()
+                        .add("producer_id", entry.producer.value())
+                        .add("first_offset", entry.first.value())
+                        .add("last_offset", entry.last.value())
+                        .add("last_stable_offset", entry.last_stable.value())
+                        .text();
+    } else {
+      output.out << "aborted  offsets " << entry.first << "-" << entry.last << "  producer "
+                 << entry.producer << "  last stable offset " << entry.last_stable;
+    }
+    output.out << '\n';
+  }
+  return static_cast<int>(ExitCode::kOk);
+}
+
 int dump_log(const Output& output, const DumpOptions& options) {
   storage::PosixDisk disk(nullptr);
+  if (options.path.ends_with(storage::kTxnIndexSuffix))
+    return dump_txn_index(output, disk, options);
   const auto logs = find_logs(disk, options.path);
   if (!logs.ok()) return output.fail(logs.problem());
   if (logs.value().size() != 1) {
@@ -114,7 +146,8 @@ int dump_log(const Output& output, const DumpOptions& options) {
 
 void define_log_dump(Command& command) {
   auto& options = command.store<DumpOptions>();
-  command.option("path", options.path, "A partition's directory or a .log segment").required();
+  command.option("path", options.path, "A partition's directory, a .log segment or a .txnindex")
+      .required();
   command.option("--records", options.records,
                  "Print keys, values and headers; with --format json, one object per line");
   command.option("--from", options.from, "First offset").range(int64_t{0}, INT64_MAX);

@@ -2,8 +2,12 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
+#include <iterator>
+
 #include "cli/commands/log/batch_records.h"
 #include "cli/commands/log/log_files.h"
+#include "cli/commands/log/txn_index_check.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
 #include "storage/disk/posix_disk.h"
@@ -26,7 +30,9 @@ int verify_logs(const Output& output, const std::vector<std::string>& paths) {
   int64_t logs = 0;
   int64_t records = 0;
   std::vector<std::string> damaged;
+  TxnIndexCheck transactions;
   const auto count = [&](const kafka::BatchView& batch, uint64_t /*position*/) {
+    transactions.see(batch);
     return for_each_record(batch, [&](const kafka::RecordView& /*record*/) { ++records; });
   };
   for (const std::string& path : paths) {
@@ -34,7 +40,13 @@ int verify_logs(const Output& output, const std::vector<std::string>& paths) {
     if (!found.ok()) return output.fail(found.problem());
     for (const LogFiles& log : found.value()) {
       ++logs;
-      for (const LogDamage& damage : walk_log(disk, log, count)) {
+      transactions = {};
+      std::vector<LogDamage> problems = walk_log(disk, log, count);
+      // A damaged batch may be a marker.
+      if (std::ranges::all_of(problems, &LogDamage::torn)) {
+        std::ranges::move(transactions.check(disk, log), std::back_inserter(problems));
+      }
+      for (const LogDamage& damage : problems) {
         if (damage.torn) {
           output.note(damage_text(damage));
           continue;
