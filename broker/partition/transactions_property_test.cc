@@ -71,7 +71,8 @@ class TransactionHistory final : public TransactionalNodes {
     for (const ActiveProducer& active : leader().partition->describe_producers().producers) {
       if (active.id.value() == producer) return active;
     }
-    return {ProducerId{producer}, ProducerEpoch{0}};
+    // The other replica may remember it, and must not take its new batches for duplicates.
+    return {ProducerId{producer}, ProducerEpoch{next_epoch_ += 100}};
   }
   void append_data(int64_t producer) {
     if (producer == kProducers) {
@@ -105,7 +106,10 @@ class TransactionHistory final : public TransactionalNodes {
       if (view.high_watermark.value() == std::ssize(model_) && view.log_end == view.high_watermark)
         return;
     }
-    expect(false, "the follower does not catch up");
+    const PartitionView view = follower().partition->view();
+    expect(false, absl::StrCat("the follower ends at ", view.log_end.value(), " of ", model_.size(),
+                               ", high watermark ", view.high_watermark.value(), " ", view.trouble,
+                               leader().partition->view().trouble));
   }
   void shrink() {
     image.in_sync = {image.leader};
@@ -116,10 +120,29 @@ class TransactionHistory final : public TransactionalNodes {
     image.in_sync = {kSelf, kOther};
     commit();
   }
+  // A power cut may lose the uncommitted tail, or bring back one that was truncated.
+  void read_tail() {
+    model_.resize(static_cast<size_t>(committed_.value()));
+    const Offset end = leader().partition->view().log_end;
+    for (Offset at = committed_; at < end; at = at.next()) {
+      const Buffer bytes = leader().partition->read_log(at, 1, end).value();
+      const kafka::BatchView batch = kafka::BatchView::parse(bytes.view()).value();
+      Kind kind = batch.transactional() ? Kind::kData : Kind::kPlain;
+      if (const auto marker = kafka::read_marker(batch)) {
+        kind = marker->commit ? Kind::kCommit : Kind::kAbort;
+      }
+      const auto record = kafka::RecordReader(batch, batch.payload()).next();
+      model_.push_back({kind, batch.producer_id().value(), std::string(*record->key)});
+    }
+  }
   void change_leader(bool lagging) {
-    if (random_->chance(70)) restart(random_->chance(50) ? a : b, random_->chance(25), *random_);
+    committed_ = std::max(committed_, leader().partition->view().high_watermark);
+    if (random_->chance(70)) {
+      Node& node = random_->chance(50) ? a : b;
+      restart(node, /*clean=*/random_->chance(25), *random_);
+    }
     lead(lagging || random_->chance(50) ? image.leader : follower().id_);
-    model_.resize(static_cast<size_t>(leader().partition->view().log_end.value()));
+    read_tail();
     // The follower may have a tail that the model has just lost.
     for (int i = 0; i < 3; ++i) copy(leader(), follower());
   }
@@ -191,6 +214,8 @@ class TransactionHistory final : public TransactionalNodes {
   const bool compacted_;
   const bool deletes_;
   std::vector<Entry> model_;
+  int16_t next_epoch_ = 0;
+  Offset committed_{0};
   std::string wrong_;
 };
 
@@ -210,10 +235,10 @@ TEST(TransactionHistories, CatchInjectedBugs) {
            "transactions: compaction removes a marker that a replica needs",
            "transactions: compaction takes aborted records for committed",
        }) {
-    const Planted bug(name);
     uint64_t seed = 1;
-    while (seed <= 200 && TransactionHistory::play(seed).empty()) ++seed;
+    for (const Planted bug(name); seed <= 200 && TransactionHistory::play(seed).empty();) ++seed;
     EXPECT_LE(seed, 200U) << name;
+    EXPECT_EQ(TransactionHistory::play(seed), "") << "without the bug, seed " << seed;
   }
 }
 

@@ -107,6 +107,7 @@ TEST_F(PartitionTransactions, TheNextEpochWaitsForThePreviousMarkerAndStartsAtSe
   EXPECT_EQ(write(a, {7, 0, 1}), ErrorCode::kInvalidProducerEpoch);
   EXPECT_EQ(write(a, {7, 1, 0}, early), ErrorCode::kNone);
 
+  run(RefusedSequences::kNewLog);
   TransactionGuard unknown = guard_of(a, 8, 3);
   unknown.version_2 = true;
   EXPECT_EQ(write(a, {8, 3, 1}, unknown), ErrorCode::kOutOfOrderSequenceNumber);

@@ -116,6 +116,8 @@ class TransactionalNodes : public TwoNodes {
       EXPECT_TRUE(node.partition->close().ok());
       run();
     }
+    // The log syncs its own directory's name, but not that of "/data".
+    EXPECT_TRUE(node.disk.sync_and_wait({.files = {}, .directories = {"/"}}).ok());
     if (!clean) node.disk.crash(random);
     node.partition->abandon();
     run();

@@ -73,7 +73,8 @@ class Client {
   using Answered = absl::AnyInvocable<void(absl::StatusOr<const Response*>)>;
   // `to`: kNoBroker for any.
   template <class Response, class Request>
-  void ask(BrokerId to, const Request& request, Duration limit, Answered<Response> answered);
+  void ask(BrokerId to, const Request& request, Duration limit, Answered<Response> answered,
+           int16_t version = kVersion<Request>);
 
   // Follows the topic from now on; it is asked for until it is there.
   void follow(const std::string& topic);
@@ -117,7 +118,8 @@ class Client {
 };
 
 template <class Response, class Request>
-void Client::ask(BrokerId to, const Request& request, Duration limit, Answered<Response> answered) {
+void Client::ask(BrokerId to, const Request& request, Duration limit, Answered<Response> answered,
+                 int16_t version) {
   std::shared_ptr<KafkaLink> link = this->link(to);
   if (link == nullptr) {
     loop_.post([answered = std::move(answered)]() mutable {
@@ -126,19 +128,19 @@ void Client::ask(BrokerId to, const Request& request, Duration limit, Answered<R
     return;
   }
   kafka::MessageWriter out;
-  if (absl::Status status = request.write(out, kVersion<Request>); !status.ok()) {
+  if (absl::Status status = request.write(out, version); !status.ok()) {
     loop_.post([answered = std::move(answered), status]() mutable { answered(status); });
     return;
   }
   KafkaLink& on = *link;
   // The callback holds the link, which may lose its place in links_ before the answer comes.
-  on.call(Request::kApiKey, kVersion<Request>, out.finish(), limit,
-          [link = std::move(link),
+  on.call(Request::kApiKey, version, out.finish(), limit,
+          [link = std::move(link), version,
            answered = std::move(answered)](absl::StatusOr<Buffer> body) mutable {
             if (!body.ok()) return answered(body.status());
             ByteReader in(body->view());
             Response response;
-            if (absl::Status status = response.read(in, kVersion<Request>); !status.ok()) {
+            if (absl::Status status = response.read(in, version); !status.ok()) {
               return answered(status);
             }
             answered(&response);

@@ -2,9 +2,12 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
+#include <set>
 #include <utility>
 
 #include "kafka/records/batch.h"
+#include "kafka/records/marker.h"
 #include "kafka/records/record.h"
 
 namespace barnabas::simulation {
@@ -125,7 +128,7 @@ void Consumer::answered(int32_t epoch, const kafka::FetchResponse& response) {
   trouble_ = "nothing";
   high_watermark_ = Offset(of.high_watermark);
   reader_.high_watermark(id_, partition_, epoch, *high_watermark_);
-  if (of.records.has_value()) read(of.records->view());
+  if (of.records.has_value()) read(of);
   fetch();
 }
 
@@ -163,17 +166,31 @@ void Consumer::out_of_range(Offset log_start) {
       });
 }
 
-void Consumer::read(std::string_view records) {
-  kafka::BatchStream batches(records);
+void Consumer::read(const kafka::FetchResponse::PartitionData& data) {
+  // As Kafka's consumers do: a producer is dropped from an aborted first offset to the marker.
+  auto aborted =
+      data.aborted_transactions.value_or(decltype(data.aborted_transactions)::value_type());
+  std::set<int64_t> dropping;
+  kafka::BatchStream batches(data.records->view());
   while (const auto batch = batches.next()) {
     if (batch->next_offset() <= position_) continue;
+    if (options_.compacted) position_ = std::max(position_, batch->base_offset());
     if (!served_.served(absl::StrCat(topic_, "-", partition_), position_, *high_watermark_,
                         *batch)) {
       return;
     }
+    std::erase_if(aborted, [&](const auto& transaction) {
+      const bool begun = transaction.first_offset <= batch->last_offset().value();
+      if (begun) dropping.insert(transaction.producer_id);
+      return begun;
+    });
+    const int64_t producer = batch->producer_id().value();
+    const auto marker = kafka::read_marker(*batch);
+    if (marker.has_value() && !marker->commit) dropping.erase(producer);
+    const bool skip = batch->control() || (batch->transactional() && dropping.contains(producer));
     kafka::RecordReader reader(*batch, batch->payload());
     while (const auto record = reader.next()) {
-      if (record->offset < position_) continue;
+      if (skip || record->offset < position_) continue;
       reader_.record(id_, partition_,
                      {record->offset, batch->leader_epoch(), record->value.value_or("")});
     }

@@ -39,6 +39,7 @@ class Reader {
 struct ConsumerOptions {
   bool session = false;  // incremental fetches (KIP-227)
   bool read_committed = false;
+  bool compacted = false;  // batches may be missing
 };
 
 class Consumer {
@@ -61,7 +62,7 @@ class Consumer {
   // False: the session is not what was thought; it begins anew.
   bool keep_session(const kafka::FetchResponse& response);
   void out_of_range(Offset log_start);
-  void read(std::string_view records);
+  void read(const kafka::FetchResponse::PartitionData& data);
 
   Client& client_;
   const std::string topic_;
