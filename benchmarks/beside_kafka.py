@@ -72,7 +72,7 @@ class Node:
 class Kafka:
     """As much of a Cluster as Bench uses."""
 
-    def __init__(self, directory, kafka_port, controller_port):
+    def __init__(self, directory, kafka_port, controller_port, more_settings=lambda role, number, port: {}):
         self.directory = directory
         self.nodes = []
         self.bootstrap = ",".join(f"127.0.0.1:{kafka_port + i}" for i in range(3))
@@ -95,6 +95,8 @@ log.dirs={os.path.join(directory, str(i))}
 min.insync.replicas=2
 log.retention.check.interval.ms=1000
 """)
+                more = more_settings("controller" if controller else "broker", i % 3 + 1, port)
+                file.writelines(f"{key}={value}\n" for key, value in more.items())
         for file in files:
             run(["java", "-cp", f"{JARS}/*", "kafka.tools.StorageTool", "format", "-t",
                  "kQ3sD1l0QDmKcC0b1a2c3w", "-c", file])

@@ -161,3 +161,22 @@ groups:
         annotations:
           summary: "the last metadata backup is more than two days old"
           description: Check the job that runs barnabas quorum backup.
+
+      - alert: CertificateExpiring
+        expr: (barnabas_tls_certificate_expiry_timestamp_seconds > 0) - time() < 30 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: a certificate of {{ $labels.listener }} expires within 30 days"
+          description: >-
+            Renew it (barnabas tls init DIR --renew) and replace the file; the node reloads it. For a
+            CA, see the security guide.
+
+      - alert: CertificateReloadFailing
+        expr: barnabas_tls_reload_failing > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot load the new certificates of {{ $labels.listener }}"
+          description: >-
+            The node still uses the old certificates, and may not start again. Its log names the file.

@@ -4,6 +4,7 @@
 //	goclient CLIENT consume BOOTSTRAP TOPIC COUNT
 //	goclient CLIENT group   BOOTSTRAP TOPIC COUNT GROUP
 //	goclient franz-go copy  BOOTSTRAP INPUT OUTPUT TRANSACTIONAL_ID
+//	goclient franz-go tls   BOOTSTRAP TOPIC CA_FILE [KEYSTORE_FILE]
 //
 // CLIENT is kafka-go, sarama or, for produce only, kafka-go-conn (kafka-go's low-level API, which
 // has its own batch encoder). consume and group print "OFFSET KEY TIMESTAMP_MS" for each record.
@@ -149,6 +150,8 @@ func main() {
 	case "franz-go copy":
 		deadline.Stop()
 		franzCopy(brokers, topic, rest[0], rest[1])
+	case "franz-go tls":
+		franzOverTLS(brokers, topic, rest)
 	default:
 		log.Fatal("unknown client or action: ", client, " ", action)
 	}

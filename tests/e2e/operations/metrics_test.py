@@ -200,9 +200,10 @@ class Metrics(Watched):
         rules = yaml.safe_load(read("deploy", "prometheus", "barnabas.rules.yml"))["groups"][0]["rules"]
         alerts = [rule["alert"] for rule in rules]
         self.assertEqual(sorted(alerts), [
-            "ClientsLimited", "ClientsThrottled", "DiskFillingIn4h", "DiskFull", "DiskSlow", "KeptReplicas",
-            "LagGrowing", "MetadataBackupOld", "NoController", "Offline", "QuorumDegraded", "RecordsDamaged",
-            "RecoveryPending", "UnderMinIsr", "UnderReplicated", "UpgradeNotFinalized"])
+            "CertificateExpiring", "CertificateReloadFailing", "ClientsLimited", "ClientsThrottled",
+            "DiskFillingIn4h", "DiskFull", "DiskSlow", "KeptReplicas", "LagGrowing", "MetadataBackupOld",
+            "NoController", "Offline", "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "UnderMinIsr",
+            "UnderReplicated", "UpgradeNotFinalized"])
         for rule in rules:
             self.assertEqual(sorted(rule), ["alert", "annotations", "expr", "for", "labels"])
             self.assertIn(rule["labels"]["severity"], ("warning", "critical"))

@@ -317,3 +317,35 @@ tests:
             exp_annotations:
               summary: "the last metadata backup is more than two days old"
               description: Check the job that runs barnabas quorum backup.
+
+  - name: one node's certificate expires in 20 days and its new one is bad, another's lasts, a third has none
+    interval: 1m
+    input_series:
+      - series: barnabas_tls_certificate_expiry_timestamp_seconds{instance="soon", listener="SSL"}
+        values: 1728000x30
+      - series: barnabas_tls_certificate_expiry_timestamp_seconds{instance="later", listener="SSL"}
+        values: 8640000x30
+      - series: barnabas_tls_certificate_expiry_timestamp_seconds{instance="plaintext"}
+        values: 0x30
+      - series: barnabas_tls_reload_failing{instance="soon", listener="SSL"}
+        values: 1x30
+      - series: barnabas_tls_reload_failing{instance="later", listener="SSL"}
+        values: 1 0x29
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: CertificateExpiring
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: soon, listener: SSL }
+            exp_annotations:
+              summary: "soon: a certificate of SSL expires within 30 days"
+              description: >-
+                Renew it (barnabas tls init DIR --renew) and replace the file; the node reloads it. For a
+                CA, see the security guide.
+      - eval_time: 20m
+        alertname: CertificateReloadFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: soon, listener: SSL }
+            exp_annotations:
+              summary: "soon cannot load the new certificates of SSL"
+              description: >-
+                The node still uses the old certificates, and may not start again. Its log names the file.
