@@ -47,7 +47,7 @@ constexpr std::string_view kNotNeededPrefixes[] = {"zookeeper.ssl."};
 
 constexpr std::string_view kSecurityPrefixes[] = {
     "authorizer.", "delegation.token.",  "listener.name.", "password.encoder.", "principal.",
-    "sasl.",       "security.providers", "ssl.",
+    "sasl.",       "security.providers",
 };
 
 constexpr std::string_view kLimitPrefixes[] = {
@@ -81,8 +81,9 @@ std::string_view refusal_of(std::string_view key) {
            "ignored. Remove the line: a broker's file takes max.connections, "
            "max.connections.per.ip and max.connections.per.ip.overrides";
   }
-  return "asks for security that this version does not have (TLS, SASL, ACLs); it will not be "
-         "ignored. Remove the line, and keep brokers and controllers where only friends reach them";
+  return "asks for security that this version does not have; it will not be ignored. Remove the "
+         "line; "
+         "docs/guide/security.md describes what is supported";
 }
 
 std::vector<std::string> foreign_key_names() {
