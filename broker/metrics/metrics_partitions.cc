@@ -1,5 +1,7 @@
 #include "broker/metrics/metrics_partitions.h"
 
+#include <algorithm>
+#include <chrono>
 #include <map>
 
 #include "metadata/config_keys.h"
@@ -34,6 +36,30 @@ void show_counts(const std::vector<PartitionFacts>& partitions, BrokerId self, E
   into.gauge("barnabas_log_bytes", "Bytes in the logs of this broker", bytes);
 }
 
+double last_stable_lag(const partition::PartitionView& view) {
+  return static_cast<double>(view.high_watermark.value() - view.last_stable_offset.value());
+}
+
+double oldest_transaction_seconds(const partition::PartitionView& view) {
+  return std::chrono::duration<double>(view.oldest_transaction_age).count();
+}
+
+void show_open_transactions(const std::vector<PartitionFacts>& partitions, BrokerId self,
+                            Exposition& into) {
+  double lag = 0;
+  double oldest = 0;
+  for (const PartitionFacts& partition : partitions) {
+    if (partition.leader != self || !partition.here) continue;
+    lag = std::max(lag, last_stable_lag(partition.view));
+    oldest = std::max(oldest, oldest_transaction_seconds(partition.view));
+  }
+  into.gauge("barnabas_log_last_stable_lag_max",
+             "Most offsets that open transactions hide from read_committed in one led partition",
+             lag);
+  into.gauge("barnabas_log_open_transaction_max_seconds",
+             "Age of the oldest open transaction in the led partitions; 0 if none", oldest);
+}
+
 void show_partition(const PartitionFacts& partition, BrokerId self, Exposition& into) {
   const Labels labels = {{"topic", partition.topic},
                          {"partition", std::to_string(partition.id.index.value())}};
@@ -62,6 +88,11 @@ void show_partition(const PartitionFacts& partition, BrokerId self, Exposition& 
         partition.in_sync < partition.min_in_sync);
   gauge("kafka_cluster_partition_atminisr", "1: the ISR is at min.insync.replicas",
         partition.in_sync == partition.min_in_sync);
+  gauge("kafka_cluster_partition_laststableoffsetlag", "High watermark minus last stable offset",
+        last_stable_lag(partition.view));
+  gauge("barnabas_log_open_transaction_seconds",
+        "Age of the partition's oldest open transaction; 0 if none",
+        oldest_transaction_seconds(partition.view));
   // As kafka_exporter names them; each by the leader alone, so that they may be added up.
   gauge("kafka_topic_partition_current_offset", "High watermark",
         offset(partition.view.high_watermark));
@@ -132,6 +163,7 @@ std::vector<PartitionFacts> look_at_partitions(const ControllerSession& session,
 void PartitionCollector::collect(const std::vector<PartitionFacts>& partitions, BrokerId self,
                                  const http::MetricsQuery& query, Exposition& into) {
   show_counts(partitions, self, into);
+  show_open_transactions(partitions, self, into);
   for (const PartitionFacts& partition : partitions) {
     if (partition.here) traffic_.see(partition.id, partition.topic, partition.view.traffic);
   }

@@ -110,6 +110,26 @@ groups:
             It consumes more slowly than is produced, or not at all. barnabas group describe shows
             its members; barnabas_group_lag_seconds how old what it reads is.
 
+      - alert: LastStableOffsetBlocked
+        expr: barnabas_log_last_stable_lag_max > 0 and barnabas_log_open_transaction_max_seconds > 120
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "a transaction on {{ $labels.instance }} holds {{ $value }} offsets back from read_committed consumers"
+          description: >-
+            barnabas doctor names the transaction, and kafka_cluster_partition_laststableoffsetlag at
+            /metrics/full the partition. Restart its producer, or run barnabas txn abort.
+
+      - alert: TransactionHanging
+        expr: barnabas_log_open_transaction_max_seconds > 900
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "a transaction in a partition of {{ $labels.instance }} has been open for more than 15 minutes"
+          description: >-
+            That exceeds the default transaction.max.timeout.ms, so a timeout may never end it. Run
+            barnabas txn find-hanging --all.
+
       - alert: ClientsLimited
         expr: sum by (instance, limit) (rate(barnabas_connections_limited_total[5m])) > 0
         for: 10m

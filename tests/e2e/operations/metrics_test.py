@@ -201,9 +201,10 @@ class Metrics(Watched):
         alerts = [rule["alert"] for rule in rules]
         self.assertEqual(sorted(alerts), [
             "CertificateExpiring", "CertificateReloadFailing", "ClientsLimited", "ClientsThrottled",
-            "DiskFillingIn4h", "DiskFull", "DiskSlow", "KeptReplicas", "LagGrowing", "MetadataBackupOld",
-            "NoController", "Offline", "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "UnderMinIsr",
-            "UnderReplicated", "UpgradeNotFinalized"])
+            "DiskFillingIn4h", "DiskFull", "DiskSlow", "KeptReplicas", "LagGrowing",
+            "LastStableOffsetBlocked", "MetadataBackupOld", "NoController", "Offline",
+            "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "TransactionHanging",
+            "UnderMinIsr", "UnderReplicated", "UpgradeNotFinalized"])
         for rule in rules:
             self.assertEqual(sorted(rule), ["alert", "annotations", "expr", "for", "labels"])
             self.assertIn(rule["labels"]["severity"], ("warning", "critical"))

@@ -98,6 +98,18 @@ void draw_trims(Random& random, SwarmOptions& out) {
   if (random.chance(60) && right) trims.retention = between(random, seconds(20), seconds(120));
 }
 
+void draw_transactions(Random& random, SwarmOptions& out) {
+  out.cluster.broker.transactions.log_partitions = 1 + static_cast<int32_t>(random.below(3));
+  TransactionOptions& transactions = out.transactions;
+  transactions.version_2_percent = 50 * static_cast<uint32_t>(random.below(3));
+  transactions.pause = between(random, milliseconds(40), milliseconds(300));
+  transactions.life = between(random, seconds(1), seconds(6));
+  transactions.timeout = between(random, seconds(1), seconds(6));
+  if (!random.chance(40)) return;
+  transactions.writers = 1 + static_cast<int>(random.below(3));
+  out.cluster.broker.compaction_pause = between(random, milliseconds(500), seconds(5));
+}
+
 // Most runs have a long stretch after the hectic one, at a human pace: sessions, sequences,
 // segments and snapshots grow old there, and faults come one at a time.
 void draw_calm(Random& random, SwarmOptions& out) {
@@ -168,6 +180,7 @@ SwarmOptions draw(uint64_t seed) {
               out);
   draw_faults(*seeded_random(seed)->fork("fourth faults"), kThirdFaultCount, kAtlasFaultCount, out);
   draw_trims(*seeded_random(seed)->fork("trims"), out);
+  draw_transactions(*seeded_random(seed)->fork("transactions"), out);
   out.majority_first = seeded_random(seed)->fork("healing")->chance(40);
   // Whoever moves the leadership asks until it has moved; to a voter that is gone it never does,
   // and the same operator would have to replace that one first.
@@ -190,6 +203,7 @@ SwarmOptions draw_beyond_the_atlas(uint64_t seed) {
   work.groups.groups = 0;
   work.operators.operations.clear();
   work.trims.partitions = 0;
+  out.transactions.writers = 0;
   work.risky.partitions = 2 + static_cast<int>(random->below(3));
   work.risky.min_in_sync = 1 + static_cast<int>(random->below(2));
   work.risky.unclean = random->chance(50);
@@ -226,9 +240,10 @@ std::string to_string(const SwarmOptions& options) {
       " ms, churn ", options.workload.churn, ", risky ", options.workload.risky.partitions,
       options.workload.risky.unclean ? " unclean" : " clean", ", trims ",
       options.workload.trims.partitions, " kept for ", in_ms(options.workload.trims.retention),
-      " ms, clocks drift ", options.cluster.clock_drift_ppm, " ppm, groups ",
-      options.workload.groups.groups, " of ", options.workload.groups.members,
-      options.workload.groups.cooperative ? " cooperative" : "",
+      " ms, transactional writers ", options.transactions.writers, " (",
+      options.transactions.version_2_percent, " % in version 2), clocks drift ",
+      options.cluster.clock_drift_ppm, " ppm, groups ", options.workload.groups.groups, " of ",
+      options.workload.groups.members, options.workload.groups.cooperative ? " cooperative" : "",
       options.workload.groups.statics ? " static" : "",
       options.workload.groups.restless ? " restless" : "", " members, sessions ",
       in_ms(options.workload.groups.session_timeout), " ms, operators every ",

@@ -4,7 +4,7 @@ namespace barnabas::simulation {
 namespace {
 
 // What needs none of the clients' coming and going, nor the calm.
-#define PLAIN "churn=0,groups=0,risky=0,operations=none,calm_ms=0"
+#define PLAIN "churn=0,groups=0,risky=0,transactional=0,operations=none,calm_ms=0"
 
 // Leaderships that move, by death and by sleep, over slow disks.
 constexpr char kMoves[] =
@@ -44,11 +44,16 @@ constexpr char kSlowControllers[] =
 // Controllers that come and go while topics do.
 constexpr char kControllers[] =
     "faults=kill-active+power-controller+partition+kill-controller+isolate,between_faults_ms=250,"
-    "groups=0,risky=0,operations=none,calm_ms=0";
+    "groups=0,risky=0,transactional=0,operations=none,calm_ms=0";
 // Topics that come and go, and whose leaders do.
 constexpr char kNamesakes[] =
     "faults=kill-broker,between_faults_ms=500,fault_length_ms=500,brokers=3,churn=1,groups=0,"
-    "risky=0,trims=0,operations=none,calm_ms=0";
+    "risky=0,trims=0,transactional=0,operations=none,calm_ms=0";
+// Transactions, while leaders and coordinators lose their power.
+constexpr char kTransactions[] =
+    "faults=power-broker+kill-broker+power-all,between_faults_ms=700,fault_length_ms=500,"
+    "sync_us=3000," PLAIN
+    ",transactional=3,version_2_percent=50,topics=1,partitions=1,producers=0,trims=0";
 
 #undef PLAIN
 
@@ -61,6 +66,8 @@ const std::vector<Plant> kPlants = {
     {"controller: forgets what was asked before", kControllers},
     {"controller: gives producer ids out twice", kBlinks},
     {"controller: trusts a wiped directory", kWipes},
+    {"group: commits the offsets of an aborted transaction", kTransactions},
+    {"group: ignores require_stable", kTransactions},
     {"partition: a duplicate is answered at once", kMoves},
     {"partition: a follower never hears that it diverges", kMoves},
     {"partition: admits by the end of the log", kSlowDisks},
@@ -80,6 +87,13 @@ const std::vector<Plant> kPlants = {
     {"storage: a namesake takes over what was deleted", kNamesakes},
     {"storage: an old flush completion counts", kCutsUnderHungDisks},
     {"storage: the applied index is in another batch than the rows", kControllers},
+    {"transactions: a batch is appended unverified", kTransactions},
+    {"transactions: a fetch names no aborted transactions", kTransactions},
+    {"transactions: a marker is acknowledged before it is replicated", kTransactions},
+    {"transactions: a snapshot forgets aborted transactions", kTransactions},
+    {"transactions: compaction takes aborted records for committed", kTransactions},
+    {"transactions: the last stable offset ignores open transactions", kTransactions},
+    {"txn: a load forgets the markers of a prepared transaction", kTransactions},
 };
 
 }  // namespace barnabas::simulation

@@ -36,6 +36,7 @@ void Happenings::operator+=(const Happenings& other) {
   batches_compared += other.batches_compared;
   voter_damages += other.voter_damages;
   majorities += other.majorities;
+  transactions += other.transactions;
   simulated += other.simulated;
 }
 
@@ -47,16 +48,20 @@ std::string to_string(const Happenings& h) {
   return absl::StrFormat(
       "%d runs, %.0f simulated seconds, %d events, %d faults, %d exits, %d records acknowledged, "
       "%d consumed, %d leaderships, %d images compared, %d topics created and %d deleted, %d times "
-      "records deleted, %d majorities at work",
+      "records deleted, %d majorities at work, %d transactions committed",
       h.runs, static_cast<double>(h.simulated.count()) / 1e6, h.events, h.all_faults(), h.exits,
       h.acknowledged, h.consumed, h.leaderships, h.images, h.topics_created, h.topics_deleted,
-      h.records_deleted, h.majorities);
+      h.records_deleted, h.majorities, h.transactions);
 }
 
 Run::Run(SwarmOptions options)
     : options_(std::move(options)),
       cluster_(options_.seed, options_.cluster),
       workload_(cluster_, options_.workload, findings_),
+      transactions_(cluster_, options_.transactions, findings_,
+                    [this](BrokerId broker, const std::string& topic, int32_t partition) {
+                      return workload_.is_behind(broker, topic, partition);
+                    }),
       faults_(cluster_, options_),
       leaderships_(findings_),
       images_(findings_),
@@ -71,6 +76,8 @@ std::string Run::execute() {
     faults_.start();
     until([] { return false; }, options_.safety_phase, "");
     workload_.slow_down(options_.calm_pause_between_batches);
+    if (options_.calm_phase > Duration(0))
+      transactions_.slow_down(options_.calm_pause_between_batches);
     if (!findings_.any()) until([] { return false; }, options_.calm_phase, "");
     if (options_.majority_first) work_as_a_majority();
     faults_.heal();
@@ -98,6 +105,7 @@ bool Run::form() {
   if (!serving) return false;
   cluster_.note("all brokers serve");
   workload_.start();
+  transactions_.start();
   return until([this] { return workload_.topics_ready(); }, kFormingLimit,
                "the first topics are created");
 }
@@ -113,25 +121,29 @@ bool Run::until(absl::AnyInvocable<bool()> done, Duration limit, const char* wha
       simulation.now() + limit);
   if (!in_time && *what != 0) {
     findings_.report("I25 after healing everything works again within a bound",
-                     absl::StrCat("not in time: ", what, ". ", workload_.unfinished(), not_whole(),
-                                  describe_quorum()));
+                     absl::StrCat("not in time: ", what, ". ", workload_.unfinished(),
+                                  transactions_.unfinished(), not_whole(), describe_quorum()));
   }
   return !findings_.any();
 }
 
 bool Run::finish() {
   workload_.finish();
-  if (!until([this] { return workload_.finished() && whole(); }, options_.liveness_limit,
-             "everything is acknowledged, read and replicated")) {
+  transactions_.finish();
+  const auto transactions_done = [this] { return transactions_.unfinished().empty(); };
+  if (!until([&] { return workload_.finished() && whole() && transactions_done(); },
+             options_.liveness_limit, "everything is acknowledged, read and replicated")) {
     return false;
   }
   cluster_.note("everything is acknowledged, read and replicated");
   workload_.read_again();
-  if (!until([this] { return workload_.read_everything_again(); }, options_.liveness_limit,
-             "everything is read again")) {
+  transactions_.read_again();
+  if (!until([&] { return workload_.read_everything_again() && transactions_done(); },
+             options_.liveness_limit, "everything is read again")) {
     return false;
   }
   workload_.judge_records();
+  transactions_.judge();
   compare_replicas();
   for (const std::string& name : cluster_.names()) {
     look_at(name);
@@ -288,6 +300,7 @@ void Run::compare_replicas() {
   if (active == nullptr) return;
   const metadata::Image& image = active->controller().committed_image();
   for (const auto& [name, id] : image.topics_by_name()) {
+    if (name == TransactionStage::kTableTopic) continue;  // each replica compacts by itself
     const metadata::TopicImage& topic = *image.topic(id);
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
       const metadata::PartitionImage& state = topic.partitions[i];
@@ -366,6 +379,7 @@ void Run::count() {
   happened_.faults = faults_.counts();
   happened_.acknowledged = workload_.acknowledged();
   happened_.consumed = workload_.consumed();
+  happened_.transactions = transactions_.ledger().acknowledged();
   happened_.leaderships = leaderships_.count();
   happened_.images = images_.count();
   happened_.exits = cluster_.exits().size();

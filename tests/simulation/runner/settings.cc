@@ -103,6 +103,11 @@ const std::vector<Setting>& settings() {
       {"trims", "partitions of the topic whose records are deleted",
        number(
            [](int64_t v, SwarmOptions& o) { o.workload.trims.partitions = static_cast<int>(v); })},
+      {"transactional", "writers; 0: no transactions",
+       number([](int64_t v, SwarmOptions& o) { o.transactions.writers = static_cast<int>(v); })},
+      {"version_2_percent", "of the transactional programs", number([](int64_t v, SwarmOptions& o) {
+         o.transactions.version_2_percent = static_cast<uint32_t>(v);
+       })},
       {"retention_ms", "of that topic; 0: for ever",
        number([](int64_t v, SwarmOptions& o) { o.workload.trims.retention = milliseconds(v); })},
       {"drift_ppm", "of the clocks, at most", number([](int64_t v, SwarmOptions& o) {

@@ -189,6 +189,7 @@ TEST_F(LineageScenario, S13_P29_UnderFaultsElectionsAreCleanOrRecorded) {
     options.workload.churn = false;
     options.workload.min_in_sync = 2;
     options.workload.groups.groups = 0;
+    options.transactions.writers = 0;
     std::erase(options.workload.operators.operations, Operation::kMinInSync);
     options.workload.risky = {2, 1, true, milliseconds(20)};
     simulation::Run run(std::move(options));

@@ -349,3 +349,36 @@ tests:
               summary: "soon cannot load the new certificates of SSL"
               description: >-
                 The node still uses the old certificates, and may not start again. Its log names the file.
+
+  - name: a transaction stays open on one broker, and short ones follow each other on another
+    interval: 1m
+    input_series:
+      - series: barnabas_log_last_stable_lag_max{instance="stuck"}
+        values: 7x30
+      - series: barnabas_log_open_transaction_max_seconds{instance="stuck"}
+        values: 0+60x30
+      - series: barnabas_log_last_stable_lag_max{instance="busy"}
+        values: 50000x30
+      - series: barnabas_log_open_transaction_max_seconds{instance="busy"}
+        values: 1x30
+    alert_rule_test:
+      - { eval_time: 2m, alertname: LastStableOffsetBlocked, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: LastStableOffsetBlocked
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: stuck }
+            exp_annotations:
+              summary: "a transaction on stuck holds 7 offsets back from read_committed consumers"
+              description: >-
+                barnabas doctor names the transaction, and kafka_cluster_partition_laststableoffsetlag at
+                /metrics/full the partition. Restart its producer, or run barnabas txn abort.
+      - { eval_time: 18m, alertname: TransactionHanging, exp_alerts: [] }
+      - eval_time: 25m
+        alertname: TransactionHanging
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: stuck }
+            exp_annotations:
+              summary: "a transaction in a partition of stuck has been open for more than 15 minutes"
+              description: >-
+                That exceeds the default transaction.max.timeout.ms, so a timeout may never end it. Run
+                barnabas txn find-hanging --all.
