@@ -205,7 +205,9 @@ void ProduceCall::run(const Request& request, const ProduceRequest& message) {
         self->answered(t, p, std::move(late));
       };
       if (held != nullptr) {
-        held->add(message.topic_data[t].name, at.replica, *data.records, std::move(done));
+        // The decoded records only borrow from the frame, and these outlive the handler.
+        held->add(message.topic_data[t].name, at.replica,
+                  Buffer(request.frame.owner(), data.records->view()), std::move(done));
         continue;
       }
       std::optional<ProduceAnswer> answer = at.replica->produce(
