@@ -1,5 +1,6 @@
 #include "broker/transaction/machine.h"
 
+#include <absl/functional/function_ref.h>
 #include <gtest/gtest.h>
 #include <malloc.h>
 
@@ -29,8 +30,7 @@ class TxnMachine : public testing::Test {
     for (const auto& record : log) ASSERT_TRUE(machine->replay(record.key, record.value).ok());
     step([&](Effects& effects) { machine->loaded(now, effects); });
   }
-  template <class Step>
-  void step(Step run) {
+  void step(absl::FunctionRef<void(Effects&)> run) {
     Effects effects;
     run(effects);
     for (auto& answer : effects.answers)
