@@ -96,15 +96,34 @@ void HeldBatches::start() {
   }
   connection_->waiting_produce = weak_from_this();
   if (query_.partitions.empty()) return advance();
+  verify();
+}
+
+void HeldBatches::verify() {
   verifying_ = true;
   if (services_.verifier == nullptr) {
     return verified({std::vector(query_.partitions.size(), ErrorCode::kCoordinatorNotAvailable)});
   }
   services_.verifier->verify(
-      std::move(query_), *connection_->loop,
+      query_, *connection_->loop,
       [self = shared_from_this()](const TransactionVerifier::Result& result) {
         self->verified(result);
       });
+}
+
+// In version 2, a transaction's first batch often arrives before the previous transaction's marker,
+// which then invalidates its guard. A second verification is much cheaper than a client's backoff.
+bool HeldBatches::renew_stale_guards() {
+  query_.partitions.clear();
+  for (Batch& batch : batches_) {
+    batch.in_query = batch.in_query && batch.verification == ErrorCode::kNone &&
+                     batch.replica->check_guard(*batch.guard) == ErrorCode::kConcurrentTransactions;
+    if (!batch.in_query) continue;
+    batch.guard = batch.replica->guard_transaction(query_.producer, query_.epoch);
+    batch.guard->version_2 = true;
+    query_.partitions.push_back({batch.replica->topic(), batch.replica->id().index.value()});
+  }
+  return !query_.partitions.empty();
 }
 
 void HeldBatches::verified(const TransactionVerifier::Result& result) {
@@ -115,6 +134,7 @@ void HeldBatches::verified(const TransactionVerifier::Result& result) {
     batch.verification = result.errors[next++];
     batch.guard->stamp = result.stamp;
   }
+  if (query_.add && !std::exchange(renewed_, true) && renew_stale_guards()) return verify();
   verifying_ = false;
   advance();
 }

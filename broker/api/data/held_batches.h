@@ -47,6 +47,9 @@ class HeldBatches : public std::enable_shared_from_this<HeldBatches> {
     kafka::ErrorCode verification = kafka::ErrorCode::kNone;
   };
 
+  void verify();
+  // True if the query now has partitions that need a second verification.
+  bool renew_stale_guards();
   void verified(const TransactionVerifier::Result& result);
   // Appends this request if it is ready, and then those behind it that are.
   void advance();
@@ -60,6 +63,7 @@ class HeldBatches : public std::enable_shared_from_this<HeldBatches> {
   TransactionVerifier::Query query_;
   std::vector<Batch> batches_;
   bool verifying_ = false;
+  bool renewed_ = false;
   bool behind_another_ = false;
   std::shared_ptr<HeldBatches> next_;
 };

@@ -134,6 +134,16 @@ TEST_F(TransactionalProduce, AnAbortDuringVerificationLeavesNoOpenTransaction) {
   EXPECT_EQ(end_transaction(false, -1), ErrorCode::kInvalidRequest);
 }
 
+TEST_F(TransactionalProduce, InVersion2AMarkerDuringVerificationCostsTheClientNoRetry) {
+  send_batch(0, 12);
+  ASSERT_EQ(end_transaction(true), ErrorCode::kNone);
+  respond(0, ErrorCode::kNone);
+  EXPECT_EQ(log_end(), Offset{1});
+  respond(1, ErrorCode::kNone);
+  EXPECT_EQ(produced(12), ErrorCode::kNone);
+  EXPECT_EQ(log_end(), Offset{2});
+}
+
 TEST_F(TransactionalProduce, AParkedFetchOfASessionWakesAtTheMarkerAndNamesTheAbort) {
   send_batch(0);
   respond(0, ErrorCode::kNone);
