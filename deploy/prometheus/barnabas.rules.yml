@@ -130,6 +130,26 @@ groups:
             That exceeds the default transaction.max.timeout.ms, so a timeout may never end it. Run
             barnabas txn find-hanging --all.
 
+      - alert: TransactionMarkersStuck
+        expr: barnabas_txn_oldest_prepared_seconds > 60
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot write the markers of a decided transaction"
+          description: >-
+            One of its partitions has no leader or too few in-sync replicas. Its producer and
+            read_committed consumers wait. barnabas txn list and txn describe name the partitions.
+
+      - alert: TransactionLimitReached
+        expr: rate(barnabas_txn_over_limit_total[5m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing transactional ids or partitions"
+          description: >-
+            Producers get POLICY_VIOLATION. Make them reuse their ids, or raise
+            transaction.state.max.ids.per.partition or transaction.max.partitions.
+
       - alert: ClientsLimited
         expr: sum by (instance, limit) (rate(barnabas_connections_limited_total[5m])) > 0
         for: 10m

@@ -204,7 +204,8 @@ class Metrics(Watched):
             "DiskFillingIn4h", "DiskFull", "DiskSlow", "KeptReplicas", "LagGrowing",
             "LastStableOffsetBlocked", "MetadataBackupOld", "NoController", "Offline",
             "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "TransactionHanging",
-            "UnderMinIsr", "UnderReplicated", "UpgradeNotFinalized"])
+            "TransactionLimitReached", "TransactionMarkersStuck", "UnderMinIsr", "UnderReplicated",
+            "UpgradeNotFinalized"])
         for rule in rules:
             self.assertEqual(sorted(rule), ["alert", "annotations", "expr", "for", "labels"])
             self.assertIn(rule["labels"]["severity"], ("warning", "critical"))

@@ -382,3 +382,36 @@ tests:
               description: >-
                 That exceeds the default transaction.max.timeout.ms, so a timeout may never end it. Run
                 barnabas txn find-hanging --all.
+
+  - name: one transaction coordinator is stuck and at its limit, another was briefly
+    interval: 1m
+    input_series:
+      - series: barnabas_txn_oldest_prepared_seconds{instance="stuck"}
+        values: 0+60x30
+      - series: barnabas_txn_oldest_prepared_seconds{instance="calm"}
+        values: 0 70 0x28
+      - series: barnabas_txn_over_limit_total{instance="stuck"}
+        values: 0+5x30
+      - series: barnabas_txn_over_limit_total{instance="calm"}
+        values: 0 0 3x28
+    alert_rule_test:
+      - { eval_time: 2m, alertname: TransactionMarkersStuck, exp_alerts: [] }
+      - eval_time: 20m
+        alertname: TransactionMarkersStuck
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: stuck }
+            exp_annotations:
+              summary: "stuck cannot write the markers of a decided transaction"
+              description: >-
+                One of its partitions has no leader or too few in-sync replicas. Its producer and
+                read_committed consumers wait. barnabas txn list and txn describe name the partitions.
+      - { eval_time: 2m, alertname: TransactionLimitReached, exp_alerts: [] }
+      - eval_time: 20m
+        alertname: TransactionLimitReached
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: stuck }
+            exp_annotations:
+              summary: "stuck keeps refusing transactional ids or partitions"
+              description: >-
+                Producers get POLICY_VIOLATION. Make them reuse their ids, or raise
+                transaction.state.max.ids.per.partition or transaction.max.partitions.
