@@ -421,7 +421,8 @@ class LiveCluster(Tools):
         ran = self.run_step(Step("", "kafka-features", ["describe"]))
         self.assertRegex(ran.stdout, r"\AFeature: metadata\.version {26}SupportedMinVersion: 4\.0-IV3 +"
                                      r"SupportedMaxVersion: 4\.0-IV3 +FinalizedVersionLevel: 4\.0-IV3 +"
-                                     r"Epoch: \d+\n\Z")
+                                     r"Epoch: \d+\nFeature: transaction\.version +SupportedMinVersion: 2 +"
+                                     r"SupportedMaxVersion: 2 +FinalizedVersionLevel: 2 +Epoch: \d+\n\Z")
 
     def test_features_can_be_updated_only_to_the_levels_that_clients_see(self):
         def features(*words):
