@@ -143,6 +143,18 @@ void print_slow_disks(const Output& output, const proto::DescribeClusterAnswer& 
   }
 }
 
+// Moves leave the verdict alone: the old replicas serve until the new ones are in sync.
+void print_moves(const Output& output, const proto::DescribeClusterAnswer& cluster) {
+  if (cluster.moving() > 0) {
+    output.out << "  - " << counted(cluster.moving(), "partition is", "partitions are")
+               << " being moved: barnabas partition moves\n";
+  }
+  for (const proto::BrokerView& broker : cluster.brokers()) {
+    if (!broker.decommissioning()) continue;
+    output.out << "  - broker " << broker.id() << " is being decommissioned\n";
+  }
+}
+
 // Without an active controller records still flow, and nobody can say how the partitions are.
 int without_cluster(const Output& output, const Problem& problem,
                     const Result<proto::DescribeQuorumAnswer>& quorum) {
@@ -191,6 +203,7 @@ int status(AdminClient& client, const Output& output) {
   for (const std::string& reason : health.reasons) output.out << "  - " << reason << '\n';
   print_unreached(output, cluster);
   print_slow_disks(output, cluster);
+  print_moves(output, cluster);
   print_nodes(output, cluster, &quorum.value());
   if (output.wide()) print_told(output, cluster);
   return health.level;

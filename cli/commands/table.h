@@ -37,6 +37,10 @@ void define_txn_find_hanging(Command& command);
 void define_node_list(Command& command);
 void define_node_drain(Command& command);
 void define_node_undrain(Command& command);
+void define_node_decommission(Command& command);
+void define_partition_move(Command& command);
+void define_partition_moves(Command& command);
+void define_balance(Command& command);
 void define_node_may_restart(Command& command);
 void define_events(Command& command);
 void define_quota_list(Command& command);
@@ -117,11 +121,13 @@ inline constexpr CommandEntry kCommands[] = {
     {"txn abort", "Abort an open or hanging transaction", define_txn_abort},
     {"txn find-hanging", "Find open transactions that no coordinator will end",
      define_txn_find_hanging},
-    {"node", "List and drain brokers"},
+    {"node", "List, drain and decommission brokers"},
     {"node list", "List brokers", define_node_list},
     {"node drain", "Move partition leadership off a broker until it is undrained",
      define_node_drain},
     {"node undrain", "Let a drained broker lead partitions again", define_node_undrain},
+    {"node decommission", "Move all replicas off brokers and remove them from the cluster",
+     define_node_decommission},
     {"node may-restart", "Tell by exit code whether a broker or controller can stop now",
      define_node_may_restart},
     {"quota", "Limit what users, client ids and addresses may use"},
@@ -133,6 +139,11 @@ inline constexpr CommandEntry kCommands[] = {
     {"acl add", "Allow or deny operations to a principal", define_acl_add},
     {"acl remove", "Remove ACLs", define_acl_remove},
     {"acl test", "Show whether an operation is allowed, and which rule decides", define_acl_test},
+    {"partition", "Move partitions between brokers"},
+    {"partition move", "Move partitions to other brokers, or change their replication factor",
+     define_partition_move},
+    {"partition moves", "List queued and running moves", define_partition_moves},
+    {"balance", "Even out bytes, replicas and leaders across the brokers", define_balance},
     {"upgrade", "Finish an upgrade"},
     {"upgrade status", "Show the finalized level and the levels that each node supports",
      define_upgrade_status},

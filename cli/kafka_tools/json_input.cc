@@ -126,6 +126,30 @@ absl::StatusOr<NamedPartition> parse_entry(const JsonValue& entry, bool with_off
   return named;
 }
 
+absl::StatusOr<std::vector<int32_t>> parse_replicas(const JsonValue& entry) {
+  const JsonValue list = entry.value("replicas", JsonValue());
+  if (!list.is_array() || list.empty()) {
+    return absl::InvalidArgumentError(R"("replicas" must list at least one broker ID)");
+  }
+  std::vector<int32_t> out;
+  std::set<int64_t> seen;
+  for (const JsonValue& value : list) {
+    const auto id = json_integer(value);
+    if (!id.has_value() || *id < 0 || *id > INT32_MAX) {
+      return absl::InvalidArgumentError(value.dump() + " is not a broker ID");
+    }
+    if (!seen.insert(*id).second) {
+      return absl::InvalidArgumentError(absl::StrCat("broker ", *id, " is listed twice"));
+    }
+    out.push_back(static_cast<int32_t>(*id));
+  }
+  return out;
+}
+
+absl::Status in_json_file(const std::string& file, const absl::Status& status) {
+  return absl::InvalidArgumentError(absl::StrCat(file, ", ", status.message()));
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<NamedPartition>> parse_partitions(const std::string& text,
@@ -166,7 +190,46 @@ absl::StatusOr<std::vector<NamedPartition>> read_partitions(const std::string& f
   if (!text.ok()) return text.status();
   auto partitions = parse_partitions(*text, with_offsets);
   if (partitions.ok()) return partitions;
-  return absl::InvalidArgumentError(absl::StrCat(file, ", ", partitions.status().message()));
+  return in_json_file(file, partitions.status());
+}
+
+absl::StatusOr<std::map<TopicPartition, std::vector<int32_t>>> read_assignments(
+    const std::string& file) {
+  const auto text = read_text_file(file);
+  if (!text.ok()) return text.status();
+  const auto partitions = parse_partitions(*text, /*with_offsets=*/false);
+  if (!partitions.ok()) return in_json_file(file, partitions.status());
+  JsonDocument document{};
+  if (absl::Status status = parse_document(*text, document); !status.ok()) return status;
+  std::map<TopicPartition, std::vector<int32_t>> out;
+  for (size_t i = 0; i < partitions->size(); ++i) {
+    auto replicas = parse_replicas(document.root["partitions"][i]);
+    if (!replicas.ok()) {
+      return in_json_file(file, json_error(*text, document.entry_positions.at(i),
+                                           std::string(replicas.status().message())));
+    }
+    out[(*partitions)[i].id] = *std::move(replicas);
+  }
+  return out;
+}
+
+absl::StatusOr<std::set<std::string>> read_topic_names(const std::string& file) {
+  const auto text = read_text_file(file);
+  if (!text.ok()) return text.status();
+  JsonDocument document{};
+  if (absl::Status status = parse_document(*text, document); !status.ok()) {
+    return in_json_file(file, status);
+  }
+  const absl::Status malformed = in_json_file(
+      file, absl::InvalidArgumentError(R"(expected {"topics": [{"topic": "t"}], "version": 1})"));
+  const JsonValue& root = document.root;
+  if (!root.is_object() || !root.value("topics", JsonValue()).is_array()) return malformed;
+  std::set<std::string> out;
+  for (const JsonValue& entry : root["topics"]) {
+    if (!entry.is_object() || !entry.value("topic", JsonValue()).is_string()) return malformed;
+    out.insert(entry["topic"].get<std::string>());
+  }
+  return out;
 }
 
 }  // namespace barnabas::cli::kafka_tools

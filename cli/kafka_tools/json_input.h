@@ -1,10 +1,13 @@
-// The JSON files that kafka-delete-records and kafka-leader-election take.
+// The JSON files that kafka-delete-records, kafka-leader-election and kafka-reassign-partitions
+// take.
 
 #pragma once
 
 #include <absl/status/statusor.h>
 
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,5 +26,12 @@ absl::StatusOr<std::vector<NamedPartition>> parse_partitions(const std::string& 
                                                              bool with_offsets);
 absl::StatusOr<std::vector<NamedPartition>> read_partitions(const std::string& file,
                                                             bool with_offsets);
+
+// The same with "replicas": [1, 2, 3] in each entry. A broker has one log directory, so "log_dirs"
+// is ignored.
+absl::StatusOr<std::map<TopicPartition, std::vector<int32_t>>> read_assignments(
+    const std::string& file);
+// {"topics": [{"topic": "t"}, ...], "version": 1}
+absl::StatusOr<std::set<std::string>> read_topic_names(const std::string& file);
 
 }  // namespace barnabas::cli::kafka_tools

@@ -9,12 +9,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-int reassign_partitions(const std::vector<std::string>& /*words*/, Streams streams) {
-  streams.err << "kafka-reassign-partitions: replicas cannot be moved yet; a new broker gets those "
-                 "of new topics and partitions\n";
-  return 1;
-}
-
 // Scripts format before each first start, with an id that they make before; both may go on.
 int storage(const std::vector<std::string>& words, Streams streams) {
   if (std::find(words.begin(), words.end(), "random-uuid") != words.end()) {
@@ -30,7 +24,6 @@ int storage(const std::vector<std::string>& words, Streams streams) {
 
 const std::vector<Tool>& tools_not_served() {
   static const std::vector<Tool> tools = {
-      {"kafka-reassign-partitions", reassign_partitions},
       {"kafka-storage", storage},
   };
   return tools;

@@ -16,6 +16,7 @@ const std::vector<Tool>& all_tools() {
       {"kafka-delete-records", delete_records},
       {"kafka-log-dirs", log_dirs},
       {"kafka-leader-election", leader_election},
+      {"kafka-reassign-partitions", reassign_partitions},
       {"kafka-broker-api-versions", broker_api_versions},
       {"kafka-metadata-quorum", metadata_quorum},
       {"kafka-features", features},

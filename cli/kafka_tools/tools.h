@@ -41,6 +41,7 @@ int get_offsets(const std::vector<std::string>& words, Streams streams);
 int delete_records(const std::vector<std::string>& words, Streams streams);
 int log_dirs(const std::vector<std::string>& words, Streams streams);
 int leader_election(const std::vector<std::string>& words, Streams streams);
+int reassign_partitions(const std::vector<std::string>& words, Streams streams);
 int broker_api_versions(const std::vector<std::string>& words, Streams streams);
 int metadata_quorum(const std::vector<std::string>& words, Streams streams);
 int features(const std::vector<std::string>& words, Streams streams);

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cli/kafka_tools/reassignments.h"
 #include "common/uuid.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/describe_topic_partitions.h"
@@ -17,10 +18,15 @@ namespace {
 constexpr int8_t kTopicResource = 2;
 constexpr int8_t kDefaultConfig = 5;
 
+constexpr int32_t kMovesTimeoutMs = 2000;
+
 struct Partition {
   int32_t leader = -1;
   std::vector<int32_t> replicas, in_sync;
   std::optional<std::vector<int32_t>> eligible, last_known;  // where the broker tells
+  ActiveReassignment move = {};
+
+  size_t replication_factor() const { return replicas.size() - move.adding.size(); }
 };
 
 struct Topic {
@@ -102,6 +108,26 @@ absl::Status add_settings(WireCluster& cluster, std::map<std::string, Topic>& to
   return absl::OkStatus();
 }
 
+// Only a partition with a replica outside the ISR can be moving. The moves are optional: the user
+// may not be allowed to list them, and the controllers may be down.
+void add_moves(WireCluster& cluster, std::map<std::string, Topic>& topics) {
+  const bool any_lags = std::any_of(topics.begin(), topics.end(), [](const auto& topic) {
+    const auto& partitions = topic.second.partitions;
+    return std::any_of(partitions.begin(), partitions.end(), [](const auto& partition) {
+      return partition.second.in_sync.size() < partition.second.replicas.size();
+    });
+  });
+  if (!any_lags) return;
+  for (const auto& [id, move] :
+       active_reassignments(cluster, kMovesTimeoutMs).value_or(ActiveReassignments())) {
+    const auto topic = topics.find(id.topic);
+    if (topic == topics.end() || !topic->second.partitions.contains(id.partition)) continue;
+    Partition& partition = topic->second.partitions[id.partition];
+    // A queued move has added no replica yet.
+    if (move.replicas.size() == partition.replicas.size()) partition.move = move;
+  }
+}
+
 std::string ids(const std::optional<std::vector<int32_t>>& list) {
   return list.has_value() ? absl::StrJoin(*list, ",") : "N/A";
 }
@@ -109,15 +135,19 @@ std::string ids(const std::optional<std::vector<int32_t>>& list) {
 void print(const Topic& topic, int32_t index, const Partition& partition, Streams streams) {
   streams.out << "\tTopic: " << topic.name << "\tPartition: " << index
               << "\tLeader: " << (partition.leader < 0 ? "none" : std::to_string(partition.leader))
-              << "\tReplicas: " << ids(partition.replicas) << "\tIsr: " << ids(partition.in_sync)
-              << "\tElr: " << ids(partition.eligible)
+              << "\tReplicas: " << ids(partition.replicas) << "\tIsr: " << ids(partition.in_sync);
+  if (!partition.move.replicas.empty()) {
+    streams.out << "\tAdding Replicas: " << ids(partition.move.adding)
+                << "\tRemoving Replicas: " << ids(partition.move.removing);
+  }
+  streams.out << "\tElr: " << ids(partition.eligible)
               << "\tLastKnownElr: " << ids(partition.last_known) << '\n';
 }
 
 void print_head(const Topic& topic, Streams streams) {
   size_t replicas = 0;
   for (const auto& [index, partition] : topic.partitions) {
-    replicas = std::max(replicas, partition.replicas.size());
+    replicas = std::max(replicas, partition.replication_factor());
   }
   streams.out << "Topic: " << topic.name << "\tTopicId: " << topic.id.text()
               << "\tPartitionCount: " << topic.partitions.size()
@@ -134,7 +164,7 @@ struct Filter {
   bool any() const { return under_replicated || unavailable || under_min || at_min; }
   bool passes(const Topic& topic, const Partition& partition) const {
     const auto in_sync = static_cast<int64_t>(partition.in_sync.size());
-    return (under_replicated && partition.in_sync.size() < partition.replicas.size()) ||
+    return (under_replicated && partition.in_sync.size() < partition.replication_factor()) ||
            (unavailable && live.count(partition.leader) == 0) ||
            (under_min && (partition.leader < 0 || in_sync < topic.min_in_sync)) ||
            (at_min && in_sync == topic.min_in_sync);
@@ -181,6 +211,7 @@ absl::Status describe_topics(WireCluster& cluster, const Arguments& arguments,
   if (!status.ok()) return status;
   for (auto& [name, topic] : topics) topic.name = name;
   if (status = add_settings(cluster, topics); !status.ok()) return status;
+  add_moves(cluster, topics);
 
   Filter filter{arguments.has("under-replicated-partitions"),
                 arguments.has("unavailable-partitions"),

@@ -14,6 +14,7 @@
 #include "cli/commands/doctor/doctor_advice.h"
 #include "cli/commands/doctor/doctor_damage.h"
 #include "cli/commands/doctor/doctor_lost_replicas.h"
+#include "cli/commands/doctor/doctor_moves.h"
 #include "cli/commands/doctor/doctor_recovery.h"
 #include "cli/commands/doctor/doctor_report.h"
 #include "cli/commands/doctor/doctor_settings.h"
@@ -344,9 +345,17 @@ class Doctor {
                     "barnabas upgrade status, then barnabas upgrade finalize"});
     }
     for (const Advice& advice : advise_kept_replicas(*cluster)) report_.warn("recovery", advice);
+    examine_moves(*cluster);
     const std::vector<Advice> damage = advise_damage(*cluster);
     for (const Advice& advice : damage) report_.fail("damage", "", advice);
     return damage.empty();
+  }
+
+  void examine_moves(const proto::DescribeClusterAnswer& cluster) {
+    client::ConnectionSettings settings = options_.connection;
+    settings.controllers = controllers_;
+    AdminClient admin = client::connect_controllers(settings, options_.timeout);
+    for (const Advice& advice : advise_moves(admin, cluster)) report_.warn("moves", advice);
   }
 
   const DoctorOptions& options_;

@@ -105,8 +105,8 @@ Result<std::vector<Stuck>> what_needs_it(AdminClient& client, int32_t node,
     for (const proto::PartitionView& partition : topic.partitions()) {
       const auto& in_sync = partition.in_sync();
       if (std::find(in_sync.begin(), in_sync.end(), node) == in_sync.end()) continue;
-      const int32_t least =
-          metadata::effective_min_in_sync(settings, static_cast<size_t>(partition.replicas_size()));
+      const int32_t least = metadata::effective_min_in_sync(
+          settings, static_cast<size_t>(partition.replicas_size() - partition.adding_size()));
       if (in_sync.size() > least) continue;
       out.push_back({absl::StrCat(topic.name(), ":", partition.index()),
                      absl::StrCat(in_sync.size() - 1, " of ", partition.replicas_size(),

@@ -53,7 +53,7 @@ int node_list(AdminClient& client, const Output& output) {
          output.wide() ? absl::StrCat(broker.epoch()) : "",
          output.wide() ? absl::StrCat(broker.metadata_index()) : "",
          broker.since_heartbeat_ms() < 0 ? "-" : text_of(Milliseconds(broker.since_heartbeat_ms())),
-         broker.draining() ? "draining" : ""});
+         broker.decommissioning() ? "decommissioning" : (broker.draining() ? "draining" : "")});
   }
   output.print(table);
   return 0;

@@ -90,8 +90,10 @@ void describe(const Output& output, const proto::TopicView& topic, const Partiti
     std::string note;
     if (partition.leader() < 0) {
       note = "no leader";
-    } else if (partition.in_sync_size() < partition.replicas_size()) {
+    } else if (partition.in_sync_size() < partition.replicas_size() - partition.adding_size()) {
       note = "under-replicated";
+    } else if (partition.adding_size() + partition.removing_size() > 0) {
+      note = "moving";
     }
     const auto known = logs.logs.find({topic.name(), partition.index()});
     const PartitionLog log = known == logs.logs.end() ? PartitionLog{} : known->second;

@@ -437,8 +437,7 @@ class LiveCluster(Tools):
             self.assertIn(said, ran.stderr)
 
     def test_tools_without_a_purpose_here_say_so_in_a_line(self):
-        for tool, code, said in [("kafka-reassign-partitions", 1, "cannot be moved yet"),
-                                 ("kafka-storage", 0, "nothing needs to be formatted")]:
+        for tool, code, said in [("kafka-storage", 0, "nothing needs to be formatted")]:
             ran = self.run_step(Step("", tool, ["format"]))
             self.assertEqual((ran.returncode, ran.stdout, ran.stderr.count("\n")), (code, "", 1), tool)
             self.assertIn(said, ran.stderr)

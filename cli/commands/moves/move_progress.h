@@ -1,0 +1,38 @@
+// Waits for moves, and reports their progress on stderr.
+
+#pragma once
+
+#include <absl/functional/function_ref.h>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "cli/framework/command.h"
+
+namespace barnabas::cli {
+
+struct Remaining {
+  bool done = false;
+  int64_t count = 0;
+  int64_t bytes = 0;
+  std::string blocked = {};  // one partition that cannot proceed, and why
+};
+
+// The moves in a list.
+Remaining remaining_moves(const proto::ListReassignmentsAnswer& list);
+
+struct Waiting {
+  std::string tried;  // completes "could not ..."
+  const char* one;    // what Remaining::count counts
+  const char* many;
+  std::string resume;  // the command that waits again
+};
+
+// Lists the moves until `measure` says that they are done, or fails. Gives up after --timeout if
+// that was given, or when no controller responds for a minute. The moves continue in either case.
+std::optional<Problem> wait_for_moves(
+    const Context& context, proto::ListReassignmentsRequest request, const Waiting& waiting,
+    absl::FunctionRef<Result<Remaining>(const proto::ListReassignmentsAnswer&)> measure);
+
+}  // namespace barnabas::cli

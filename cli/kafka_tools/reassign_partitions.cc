@@ -1,0 +1,290 @@
+// kafka-reassign-partitions: generates, executes, verifies, cancels and lists reassignments.
+
+#include <absl/algorithm/container.h>
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+
+#include "cli/kafka_tools/json_input.h"
+#include "cli/kafka_tools/reassignments.h"
+#include "cli/output/json_text.h"
+#include "common/status.h"
+#include "controller/plan/planner.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+constexpr char kReassignPurpose[] = "Move partitions between brokers.";
+
+std::string dashed(const TopicPartition& id) { return absl::StrCat(id.topic, "-", id.partition); }
+
+std::string dashed_list(const Assignments& partitions) {
+  return absl::StrJoin(partitions, ",",
+                       [](std::string* out, const auto& entry) { *out += dashed(entry.first); });
+}
+
+const char* plural_s(size_t count) { return count == 1 ? "" : "s"; }
+
+std::string assignment_json(const Assignments& assignments) {
+  std::vector<std::string> entries;
+  for (const auto& [id, replicas] : assignments) {
+    entries.push_back(
+        JsonObject()
+            .add("topic", id.topic)
+            .add("partition", id.partition)
+            .add_json("replicas", "[" + absl::StrJoin(replicas, ",") + "]")
+            .add_json("log_dirs", json_strings(std::vector<std::string>(replicas.size(), "any")))
+            .text());
+  }
+  return JsonObject().add("version", 1).add_json("partitions", json_list(entries)).text();
+}
+
+class ReassignTool {
+ public:
+  ReassignTool(WireCluster& cluster, const Arguments& arguments, std::ostream& out)
+      : cluster_(cluster), arguments_(arguments), out_(out) {}
+
+  absl::Status run() {
+    if (arguments_.has("generate")) return generate();
+    ASSIGN_OR_RETURN(active_, active_reassignments(cluster_));
+    if (arguments_.has("list")) return list();
+    ASSIGN_OR_RETURN(targets_, read_assignments(arguments_.value_or("reassignment-json-file", "")));
+    for (const auto& [id, replicas] : targets_) topics_.insert(id.topic);
+    ASSIGN_OR_RETURN(current_, current_assignments(cluster_, topics_));
+    if (arguments_.has("execute")) return execute();
+    return arguments_.has("verify") ? verify() : cancel();
+  }
+
+ private:
+  absl::Status list() {
+    out_ << (active_.empty() ? "No partition reassignments found.\n"
+                             : "Current partition reassignments:\n");
+    for (const auto& [id, move] : active_) {
+      out_ << dashed(id) << ": replicas: " << absl::StrJoin(move.replicas, ",") << '.';
+      if (!move.adding.empty()) out_ << " adding: " << absl::StrJoin(move.adding, ",") << '.';
+      if (!move.removing.empty()) out_ << " removing: " << absl::StrJoin(move.removing, ",") << '.';
+      out_ << '\n';
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<std::map<int32_t, plan::Broker>> listed_brokers() {
+    std::map<int32_t, plan::Broker> out;
+    const std::vector<client::Node> nodes = cluster_.pool().nodes();
+    const std::string list = arguments_.value_or("broker-list", "");
+    size_t with_rack = 0;
+    for (const absl::string_view word : absl::StrSplit(list, ',')) {
+      int32_t id = 0;
+      const bool is_number = absl::SimpleAtoi(word, &id);
+      const auto node = absl::c_find_if(nodes, [&](const auto& one) { return one.id == id; });
+      if (!is_number || node == nodes.end()) {
+        return absl::InvalidArgumentError(absl::StrCat("Unknown broker id ", word));
+      }
+      const std::string rack = arguments_.has("disable-rack-aware") ? "" : node->rack.value_or("");
+      with_rack += rack.empty() ? 0 : 1;
+      if (!out.try_emplace(id, plan::Broker{BrokerId{id}, rack}).second) {
+        return absl::InvalidArgumentError(
+            absl::StrCat("Broker list contains duplicate entries: [", id, "]"));
+      }
+    }
+    if (with_rack == 0 || with_rack == out.size()) return out;
+    return absl::InvalidArgumentError(
+        "Not all brokers have rack information. Use --disable-rack-aware to ignore racks.");
+  }
+
+  // Unlike Kafka's tool, this keeps replicas where they are as far as balance allows.
+  absl::Status generate() {
+    ASSIGN_OR_RETURN(topics_,
+                     read_topic_names(arguments_.value_or("topics-to-move-json-file", "")));
+    ASSIGN_OR_RETURN(current_, current_assignments(cluster_, topics_));
+    for (const std::string& topic : topics_) {
+      if (current_.contains({topic, 0})) continue;
+      return absl::NotFoundError(absl::StrCat("Topic ", topic, " not found."));
+    }
+    ASSIGN_OR_RETURN(auto brokers, listed_brokers());
+    plan::Layout layout;
+    std::vector<TopicPartition> ids;
+    uint32_t topic_number = 0;
+    for (const auto& [id, replicas] : current_) {
+      ids.push_back(id);
+      plan::Partition& partition = layout.partitions.emplace_back();
+      partition.topic = id.partition == 0 ? ++topic_number : topic_number;
+      for (const int32_t replica : replicas) {
+        brokers.try_emplace(replica, plan::Broker{BrokerId{replica}, "", plan::Role::kLeaving});
+        partition.replicas.push_back(BrokerId{replica});
+      }
+    }
+    for (const auto& [id, broker] : brokers) layout.brokers.push_back(broker);
+    const plan::Plan plan = plan::plan_balance(layout, /*ignored_bytes=*/0);
+    if (!plan.stranded.empty()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(dashed(ids[plan.stranded.front()]),
+                       " has more replicas than --broker-list has brokers."));
+    }
+    Assignments proposed = current_;
+    for (const plan::Move& move : plan.moves) {
+      absl::c_transform(move.replicas, proposed[ids[move.partition]].begin(),
+                        [](BrokerId id) { return id.value(); });
+    }
+    out_ << "Current partition replica assignment\n"
+         << assignment_json(current_) << "\n\nProposed partition reassignment configuration\n"
+         << assignment_json(proposed) << '\n';
+    return absl::OkStatus();
+  }
+
+  absl::Status execute() {
+    ASSIGN_OR_RETURN(const int64_t throttle, arguments_.number_or("throttle", -1));
+    if (targets_.empty()) {
+      return absl::InvalidArgumentError("Partition reassignment list cannot be empty");
+    }
+    if (!active_.empty() && !arguments_.has("additional")) {
+      return absl::AbortedError(
+          "Cannot execute because there is an existing partition assignment. Use --additional to "
+          "add to it, or to change its throttle.");
+    }
+    const std::set<int32_t> running = running_brokers();
+    Assignments rollback;
+    for (const auto& [id, replicas] : targets_) {
+      if (!current_.contains(id))
+        return absl::NotFoundError("Unable to find partition: " + dashed(id));
+      rollback[id] = current_[id];
+      for (const int32_t broker : replicas) {
+        if (running.contains(broker)) continue;
+        return absl::NotFoundError(absl::StrCat("Unknown broker id ", broker));
+      }
+    }
+    out_ << "Current partition replica assignment\n\n"
+         << assignment_json(rollback)
+         << "\n\nSave this to use as the --reassignment-json-file option during rollback\n";
+    if (throttle >= 0) {
+      out_ << "Warning: You must run --verify periodically, until the reassignment completes, to "
+              "ensure the throttle is removed.\n";
+      RETURN_IF_ERROR(set_throttles(cluster_, active_, current_, targets_, throttle));
+      out_ << "The inter-broker throttle limit was set to " << throttle << " B/s\n";
+    }
+    RETURN_IF_ERROR(alter(targets_, "Error reassigning partition(s):"));
+    out_ << "Successfully started partition reassignment" << plural_s(targets_.size()) << " for "
+         << dashed_list(targets_) << '\n';
+    return absl::OkStatus();
+  }
+
+  absl::Status verify() {
+    out_ << "Status of partition reassignment:\n";
+    for (const auto& [id, target] : targets_) {
+      if (active_.contains(id)) {
+        out_ << "Reassignment of partition " << dashed(id) << " is still in progress.\n";
+      } else if (current_[id] == target) {
+        out_ << "Reassignment of partition " << dashed(id) << " is completed.\n";
+      } else {
+        out_ << "There is no active reassignment of partition " << dashed(id)
+             << ", but replica set is " << absl::StrJoin(current_[id], ",") << " rather than "
+             << absl::StrJoin(target, ",") << ".\n";
+      }
+    }
+    out_ << '\n';
+    return active_.empty() ? remove_throttles() : absl::OkStatus();
+  }
+
+  absl::Status cancel() {
+    Assignments cancelled;
+    for (const auto& [id, target] : targets_) {
+      if (active_.contains(id)) cancelled[id] = {};
+    }
+    RETURN_IF_ERROR(alter(cancelled, "Error cancelling partition reassignments for:"));
+    if (cancelled.empty()) {
+      out_ << "None of the specified partition reassignments are active.\n";
+    } else {
+      out_ << "Successfully cancelled partition reassignment" << plural_s(cancelled.size())
+           << " for: " << dashed_list(cancelled) << '\n';
+    }
+    return remove_throttles();
+  }
+
+  absl::Status alter(const Assignments& targets, std::string headline) {
+    const bool allow_factor_change = !arguments_.has("disallow-replication-factor-change");
+    ASSIGN_OR_RETURN(const auto refused,
+                     alter_reassignments(cluster_, targets, allow_factor_change));
+    for (const auto& [id, why] : refused) absl::StrAppend(&headline, "\n", dashed(id), ": ", why);
+    return refused.empty() ? absl::OkStatus() : absl::AbortedError(headline);
+  }
+
+  absl::Status remove_throttles() {
+    if (arguments_.has("preserve-throttles")) return absl::OkStatus();
+    std::set<int32_t> brokers = running_brokers();
+    for (const auto& [id, target] : targets_) brokers.insert(target.begin(), target.end());
+    out_ << "Clearing broker-level throttles on broker" << plural_s(brokers.size()) << ' '
+         << absl::StrJoin(brokers, ",") << "\nClearing topic-level throttles on topic"
+         << plural_s(topics_.size()) << ' ' << absl::StrJoin(topics_, ",") << '\n';
+    return clear_throttles(cluster_, brokers, topics_);
+  }
+
+  std::set<int32_t> running_brokers() {
+    std::set<int32_t> out;
+    for (const client::Node& node : cluster_.pool().nodes()) out.insert(node.id);
+    return out;
+  }
+
+  WireCluster& cluster_;
+  const Arguments& arguments_;
+  std::ostream& out_;
+  ActiveReassignments active_;
+  Assignments targets_;  // from the file
+  std::set<std::string> topics_;
+  Assignments current_;  // of those topics
+};
+
+// Empty if the action has the flags that it needs.
+std::string reassign_misuse(const Arguments& arguments) {
+  const std::vector<std::string> actions = {"generate", "execute", "verify", "cancel", "list"};
+  if (absl::c_count_if(actions, [&](const auto& action) { return arguments.has(action); }) != 1) {
+    return "Command must include exactly one action: --" + absl::StrJoin(actions, ", --");
+  }
+  std::vector<std::string> needed = {"bootstrap-server"};
+  if (arguments.has("generate")) {
+    needed.insert(needed.end(), {"topics-to-move-json-file", "broker-list"});
+  } else if (!arguments.has("list")) {
+    needed.emplace_back("reassignment-json-file");
+  }
+  for (const std::string& flag : needed) {
+    if (!arguments.has(flag)) return absl::StrCat("Missing required argument \"[", flag, "]\"");
+  }
+  if (arguments.has("throttle") && !arguments.has("execute")) return "--throttle needs --execute";
+  return "";
+}
+
+}  // namespace
+
+int reassign_partitions(const std::vector<std::string>& words, Streams streams) {
+  const std::vector<Flag> flags = with_common({
+      {"generate", Takes::kNothing, "Propose an assignment"},
+      {"execute", Takes::kNothing, "Start the moves in the file"},
+      {"verify", Takes::kNothing, "Show whether they are done, and then remove throttles"},
+      {"cancel", Takes::kNothing, "Cancel the moves in the file"},
+      {"list", Takes::kNothing, "List the moves in progress"},
+      {"reassignment-json-file", Takes::kValue, "JSON file with partitions and their replicas"},
+      {"topics-to-move-json-file", Takes::kValue, "JSON file with topics (for --generate)"},
+      {"broker-list", Takes::kValue, "Comma-separated broker IDs (for --generate)"},
+      {"disable-rack-aware", Takes::kNothing, "Ignore racks (for --generate)"},
+      {"throttle", Takes::kValue, "Bytes per second and broker"},
+      {"additional", Takes::kNothing, "Execute although other moves are in progress"},
+      {"preserve-throttles", Takes::kNothing, "Do not remove throttles"},
+      {"disallow-replication-factor-change", Takes::kNothing, "Refuse to change replica counts"},
+      {"replica-alter-log-dirs-throttle", Takes::kValue, "No effect: a broker has one directory"},
+      {"timeout", Takes::kValue, "No effect: a broker has one directory"},
+  });
+  const auto arguments = Arguments::parse(flags, words);
+  if (const auto code = settle(arguments, flags, kReassignPurpose, streams)) return *code;
+  if (const std::string wrong = reassign_misuse(*arguments); !wrong.empty()) {
+    return misuse(streams, wrong, kReassignPurpose, flags);
+  }
+  const auto cluster = find_cluster(*arguments);
+  const absl::Status status =
+      cluster.ok() ? ReassignTool(**cluster, *arguments, streams.out).run() : cluster.status();
+  if (status.ok()) return 0;
+  // Kafka's tool prints its errors on stdout, and refusals without a prefix.
+  streams.out << (absl::IsAborted(status) ? "" : "Error: ") << status.message() << '\n';
+  return 1;
+}
+
+}  // namespace barnabas::cli::kafka_tools

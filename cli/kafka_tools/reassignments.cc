@@ -1,0 +1,170 @@
+#include "cli/kafka_tools/reassignments.h"
+
+#include <absl/algorithm/container.h>
+#include <absl/strings/str_cat.h>
+
+#include "kafka/errors.h"
+#include "kafka/messages/alter_partition_reassignments.h"
+#include "kafka/messages/incremental_alter_configs.h"
+#include "kafka/messages/list_partition_reassignments.h"
+#include "metadata/move_settings.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+constexpr size_t kReassignmentsPerRequest = 5000;
+
+// By (resource type, name) and key. A key without a value is deleted.
+using ThrottleChanges = std::map<std::pair<metadata::ResourceType, std::string>,
+                                 std::map<std::string, std::optional<std::string>>>;
+
+// The controller stores these settings, so any broker takes them, also for one that is down.
+absl::Status change_throttles(WireCluster& cluster, const ThrottleChanges& changes) {
+  kafka::IncrementalAlterConfigsRequest request;
+  for (const auto& [resource, values] : changes) {
+    auto& entry = request.resources.emplace_back();
+    entry.resource_type = static_cast<int8_t>(resource.first);
+    entry.resource_name = resource.second;
+    for (const auto& [key, value] : values) {
+      auto& config = entry.configs.emplace_back();
+      config.name = key;
+      config.config_operation = static_cast<int8_t>(value.has_value() ? 0 : 1);
+      config.value = value;
+    }
+  }
+  const auto answer = cluster.pool().ask<kafka::IncrementalAlterConfigsResponse>(request);
+  if (!answer.ok()) return answer.status();
+  for (const auto& result : answer->body.responses) {
+    const auto error = static_cast<kafka::ErrorCode>(result.error_code);
+    // A deleted topic or a removed broker has no throttle.
+    if (error == kafka::ErrorCode::kNone || error == kafka::ErrorCode::kUnknownTopicOrPartition ||
+        error == kafka::ErrorCode::kBrokerIdNotRegistered) {
+      continue;
+    }
+    return absl::InternalError(exception(result.error_code, result.error_message));
+  }
+  return absl::OkStatus();
+}
+
+std::vector<int32_t> ids_not_in(std::vector<int32_t> ids, const std::vector<int32_t>& others) {
+  std::erase_if(ids, [&](int32_t id) { return absl::c_linear_search(others, id); });
+  return ids;
+}
+
+}  // namespace
+
+absl::StatusOr<ActiveReassignments> active_reassignments(WireCluster& cluster, int32_t timeout_ms) {
+  kafka::ListPartitionReassignmentsRequest request;
+  request.timeout_ms = timeout_ms;
+  request.topics.reset();
+  const auto answer = cluster.pool().ask<kafka::ListPartitionReassignmentsResponse>(request);
+  if (!answer.ok()) return answer.status();
+  if (answer->body.error_code != 0) {
+    return absl::InternalError(exception(answer->body.error_code, answer->body.error_message));
+  }
+  ActiveReassignments out;
+  for (const auto& topic : answer->body.topics) {
+    for (const auto& partition : topic.partitions) {
+      out[{std::string(topic.name), partition.partition_index}] = {
+          partition.replicas, partition.adding_replicas, partition.removing_replicas};
+    }
+  }
+  return out;
+}
+
+absl::StatusOr<Assignments> current_assignments(WireCluster& cluster,
+                                                const std::set<std::string>& topics) {
+  const auto answer = cluster.pool().metadata(std::vector(topics.begin(), topics.end()));
+  if (!answer.ok()) return answer.status();
+  Assignments out;
+  for (const auto& topic : answer->body.topics) {
+    const auto error = static_cast<kafka::ErrorCode>(topic.error_code);
+    if (error == kafka::ErrorCode::kUnknownTopicOrPartition) continue;
+    if (error != kafka::ErrorCode::kNone) {
+      return absl::InternalError(exception(topic.error_code, std::nullopt));
+    }
+    for (const auto& partition : topic.partitions) {
+      out[{std::string(topic.name.value_or("")), partition.partition_index}] =
+          partition.replica_nodes;
+    }
+  }
+  return out;
+}
+
+absl::StatusOr<std::map<TopicPartition, std::string>> alter_reassignments(
+    WireCluster& cluster, const Assignments& targets, bool allow_factor_change) {
+  std::map<TopicPartition, std::string> refused;
+  for (auto next = targets.begin(); next != targets.end();) {
+    kafka::AlterPartitionReassignmentsRequest request;
+    request.allow_replication_factor_change = allow_factor_change;
+    for (size_t i = 0; i < kReassignmentsPerRequest && next != targets.end(); ++i, ++next) {
+      if (request.topics.empty() || request.topics.back().name != next->first.topic) {
+        request.topics.emplace_back().name = next->first.topic;
+      }
+      auto& partition = request.topics.back().partitions.emplace_back();
+      partition.partition_index = next->first.partition;
+      if (!next->second.empty()) partition.replicas = next->second;
+    }
+    const auto answer = cluster.pool().ask<kafka::AlterPartitionReassignmentsResponse>(request);
+    if (!answer.ok()) return answer.status();
+    if (answer->body.error_code != 0) {
+      return absl::InternalError(exception(answer->body.error_code, answer->body.error_message));
+    }
+    for (const auto& topic : answer->body.responses) {
+      for (const auto& partition : topic.partitions) {
+        if (partition.error_code == 0) continue;
+        refused[{std::string(topic.name), partition.partition_index}] =
+            sentence(partition.error_code, partition.error_message);
+      }
+    }
+  }
+  return refused;
+}
+
+absl::Status set_throttles(WireCluster& cluster, const ActiveReassignments& active,
+                           const Assignments& current, const Assignments& targets, int64_t rate) {
+  Assignments sources;
+  Assignments destinations;
+  for (const auto& [id, move] : active) {
+    sources[id] = ids_not_in(move.replicas, move.adding);
+    destinations[id] = move.adding;
+  }
+  for (const auto& [id, target] : targets) {
+    destinations[id] = ids_not_in(target, sources.try_emplace(id, current.at(id)).first->second);
+  }
+  ThrottleChanges changes;
+  const auto add = [&](const Assignments& replicas, const char* key) {
+    for (const auto& [id, brokers] : replicas) {
+      auto& values = changes[{metadata::ResourceType::kTopic, id.topic}];
+      std::string& list = *values.try_emplace(key, "").first->second;
+      for (const int32_t broker : brokers) {
+        absl::StrAppend(&list, list.empty() ? "" : ",", id.partition, ":", broker);
+        auto& rates = changes[{metadata::ResourceType::kBroker, std::to_string(broker)}];
+        rates[metadata::kLeaderThrottledRate] = std::to_string(rate);
+        rates[metadata::kFollowerThrottledRate] = std::to_string(rate);
+      }
+    }
+  };
+  add(sources, metadata::kLeaderThrottledReplicas);
+  add(destinations, metadata::kFollowerThrottledReplicas);
+  return change_throttles(cluster, changes);
+}
+
+absl::Status clear_throttles(WireCluster& cluster, const std::set<int32_t>& brokers,
+                             const std::set<std::string>& topics) {
+  ThrottleChanges changes;
+  for (const int32_t broker : brokers) {
+    auto& values = changes[{metadata::ResourceType::kBroker, std::to_string(broker)}];
+    values[metadata::kLeaderThrottledRate].reset();
+    values[metadata::kFollowerThrottledRate].reset();
+    values[metadata::kLogDirThrottledRate].reset();
+  }
+  for (const std::string& topic : topics) {
+    auto& values = changes[{metadata::ResourceType::kTopic, topic}];
+    values[metadata::kLeaderThrottledReplicas].reset();
+    values[metadata::kFollowerThrottledReplicas].reset();
+  }
+  return change_throttles(cluster, changes);
+}
+
+}  // namespace barnabas::cli::kafka_tools
