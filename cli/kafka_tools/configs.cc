@@ -1,4 +1,4 @@
-// kafka-configs: configs of topics and brokers, and credentials of users.
+// kafka-configs: configs of topics and brokers, credentials of users, and client quotas.
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <map>
 
+#include "cli/kafka_tools/quota_configs.h"
 #include "cli/kafka_tools/setting.h"
 #include "cli/kafka_tools/user_credentials.h"
 #include "common/escape.h"
@@ -19,7 +20,7 @@ namespace barnabas::cli::kafka_tools {
 namespace {
 
 constexpr char kConfigsPurpose[] =
-    "Describe and alter topic and broker configs, and user credentials.";
+    "Describe and alter topic and broker configs, user credentials and client quotas.";
 
 std::vector<Flag> config_flags() {
   return with_common({
@@ -29,17 +30,22 @@ std::vector<Flag> config_flags() {
       {"add-config", Takes::kValue, "Configs to set: k1=v1,k2=[v2,v3]"},
       {"add-config-file", Takes::kValue, "Properties file with configs to set"},
       {"delete-config", Takes::kValues, "Configs to reset to their defaults: k1,k2"},
-      {"entity-type", Takes::kValue, "topics, brokers or users"},
-      {"entity-name", Takes::kValue, "Topic name, broker ID or user name"},
-      {"entity-default", Takes::kNothing, "Cluster-wide defaults for all brokers"},
+      {"entity-type", Takes::kValues, "topics, brokers, users, clients or ips"},
+      {"entity-name", Takes::kValues, "Topic name, broker ID, user name, client id or IP address"},
+      {"entity-default", Takes::kNothing, "The default for all brokers, users, clients or ips"},
       {"topic", Takes::kValue, "Short for --entity-type topics --entity-name"},
       {"broker", Takes::kValue, "Short for --entity-type brokers --entity-name"},
       {"user", Takes::kValue, "Short for --entity-type users --entity-name"},
+      {"client", Takes::kValue, "Short for --entity-type clients --entity-name"},
+      {"ip", Takes::kValue, "Short for --entity-type ips --entity-name"},
+      {"user-defaults", Takes::kNothing, "Short for --entity-type users --entity-default"},
+      {"client-defaults", Takes::kNothing, "Short for --entity-type clients --entity-default"},
+      {"ip-defaults", Takes::kNothing, "Short for --entity-type ips --entity-default"},
       {"broker-defaults", Takes::kNothing, "Short for --entity-type brokers --entity-default"},
   });
 }
 
-enum Resource : int8_t { kUser = -1, kTopic = 2, kBroker = 4 };  // a user is no config resource
+enum Resource : int8_t { kClient = -1, kTopic = 2, kBroker = 4 };  // kClient is not Kafka's
 enum Source : int8_t {
   kDynamicTopic = 1,
   kDynamicBroker = 2,
@@ -71,24 +77,33 @@ const char* source_name(int8_t source) {
 
 struct Entity {
   Resource type = kTopic;
-  std::string name;  // of a broker: "" is the default of all
+  std::string name;           // of a broker: "" is the default of all
+  QuotaTargets clients = {};  // of kClient
 };
+
+// Only users have credentials, and not the default user.
+bool may_have_credentials(const Entity& entity) {
+  return entity.clients.size() == 1 && entity.clients[0].type == "users" &&
+         entity.clients[0].named == entity.clients[0].name.has_value();
+}
 
 const char* kind_of(const Entity& entity) { return entity.type == kTopic ? "topic" : "broker"; }
 
-absl::StatusOr<Entity> entity_of(const Arguments& arguments) {
+absl::StatusOr<Entity> entity_of(const Arguments& arguments,
+                                 const std::vector<std::string>& words) {
+  if (const QuotaTargets clients = quota_targets(arguments, words); !clients.empty()) {
+    return Entity{kClient, clients[0].name.value_or(""), clients};
+  }
   if (const auto topic = arguments.value("topic")) return Entity{kTopic, *topic};
   if (const auto broker = arguments.value("broker")) return Entity{kBroker, *broker};
-  if (const auto user = arguments.value("user")) return Entity{kUser, *user};
   if (arguments.has("broker-defaults")) return Entity{kBroker, ""};
   const std::string type = arguments.value_or("entity-type", "");
   if (type.empty()) {
     return absl::InvalidArgumentError("At least one entity type must be specified");
   }
-  if (type == "users") return Entity{kUser, arguments.value_or("entity-name", "")};
   if (type != "topics" && type != "brokers") {
-    return absl::InvalidArgumentError(
-        absl::StrCat("Invalid entity type ", type, ": it must be topics, brokers or users"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "Invalid entity type ", type, ": it must be topics, brokers, users, clients or ips"));
   }
   return Entity{type == "topics" ? kTopic : kBroker, arguments.value_or("entity-name", "")};
 }
@@ -181,10 +196,10 @@ absl::Status describe_one(WireCluster& cluster, const Entity& entity, bool all, 
 
 absl::Status describe(WireCluster& cluster, const Arguments& arguments, const Entity& entity,
                       Streams streams) {
-  if (entity.type == kUser) {
-    // The default user has no credentials.
-    return arguments.has("entity-default") ? absl::OkStatus()
-                                           : describe_credentials(cluster, entity.name, streams);
+  if (entity.type == kClient) {
+    RETURN_IF_ERROR(describe_quotas(cluster, entity.clients, streams));
+    return may_have_credentials(entity) ? describe_credentials(cluster, entity.name, streams)
+                                        : absl::OkStatus();
   }
   const bool all = arguments.has("all");
   const bool one =
@@ -253,7 +268,11 @@ absl::Status alter(WireCluster& cluster, const Arguments& arguments, const Entit
         "At least one of --add-config, --add-config-file, or --delete-config must be specified "
         "with --alter");
   }
-  if (entity.type == kUser) {
+  if (entity.type == kClient) {
+    const std::string& key = additions->empty() ? removals.front() : additions->begin()->first;
+    if (!may_have_credentials(entity) || !key.starts_with("SCRAM-")) {
+      return alter_quotas(cluster, entity.clients, *additions, removals, streams);
+    }
     RETURN_IF_ERROR(alter_credentials(cluster, entity.name, *additions, removals));
     streams.out << "Completed updating config for user " << entity.name << ".\n";
     return absl::OkStatus();
@@ -304,12 +323,14 @@ int configs(const std::vector<std::string>& words, Streams streams) {
     return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kConfigsPurpose,
                   flags);
   }
-  const auto entity = entity_of(*arguments);
+  const auto entity = entity_of(*arguments, words);
   if (!entity.ok()) {
     return misuse(streams, std::string(entity.status().message()), kConfigsPurpose, flags);
   }
-  const bool named = !entity->name.empty() || arguments->has("entity-default") ||
-                     arguments->has("broker-defaults");
+  const bool named = entity->type == kClient
+                         ? std::ranges::all_of(entity->clients, &QuotaTarget::named)
+                         : !entity->name.empty() || arguments->has("entity-default") ||
+                               arguments->has("broker-defaults");
   if (arguments->has("alter") && !named) {
     return misuse(streams, "an entity name must be specified with --alter", kConfigsPurpose, flags);
   }

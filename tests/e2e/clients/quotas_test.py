@@ -70,6 +70,21 @@ class Quotas(harness.ClusterTest):
         node = self.cluster.of("broker")[0]
         harness.wait_until("the log names the quota", lambda: "connection_creation_rate" in self.cluster.log_of(node))
 
+    def test_kafka_configs_sets_describes_and_deletes_quotas(self):
+        def configs(words):
+            return self.cluster.barnabas("kafka-configs", "--bootstrap-server", self.cluster.bootstrap,
+                                         *words.split()).stdout
+
+        entity = "--entity-type users --entity-name alice --entity-type clients --entity-default"
+        self.assertEqual(configs(f"--alter {entity} --add-config request_percentage=12.5,producer_byte_rate=1024"),
+                         "Completed updating config for user alice.\n")
+        shown = ("Quota configs for user-principal 'alice', the default client-id are "
+                 "producer_byte_rate=1024.0, request_percentage=12.5\n")
+        harness.wait_until("every broker shows it", lambda: configs(f"--describe {entity}") == shown)
+        self.assertEqual(configs("--describe --entity-type clients"), "")
+        configs("--alter --user alice --client-defaults --delete-config request_percentage,producer_byte_rate")
+        self.assertEqual(self.cluster.asked("quota", "list")["entities"], [])
+
     def test_mistakes_are_explained_and_store_nothing(self):
         for words, said in [(["--user", "a", "speed=1"], "unknown quota 'speed'"),
                             (["--user", "a", "producer_byte_rate=fast"], "not a number"),
