@@ -19,11 +19,11 @@ struct Fuzzer {
 };
 
 extern const Fuzzer kRequests, kBatches, kDecompression, kJournal, kSegments, kIndexes,
-    kProducerSnapshots, kRaftFiles, kProperties;
+    kProducerSnapshots, kRaftFiles, kProperties, kLogins;
 
 inline constexpr const Fuzzer* kFuzzers[] = {
     &kRequests, &kBatches,           &kDecompression, &kJournal,    &kSegments,
-    &kIndexes,  &kProducerSnapshots, &kRaftFiles,     &kProperties,
+    &kIndexes,  &kProducerSnapshots, &kRaftFiles,     &kProperties, &kLogins,
 };
 
 }  // namespace barnabas::fuzz
