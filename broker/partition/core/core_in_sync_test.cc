@@ -27,6 +27,24 @@ TEST(CoreInSync, S14_AReplicaJoinsByItsDurableEndNotByItsLogEnd) {
   EXPECT_EQ(members(replica.report(kC, 100)), (std::vector<BrokerId>{kSelf, kB, kC}));
 }
 
+TEST(CoreInSync, S28_ANewReplicaJoinsOnlyWithItsCopyOnDisk) {
+  CoreReplica replica;
+  replica.state.durability = replica.state.durability_wanted = Durability::kReplicated;
+  replica.state.replicas = {kSelf, kB};
+  replica.state.in_sync = {kSelf};
+  replica.state.adding = {kB};
+  replica.lead();
+  Effects effects;
+  replica.core.set_min_in_sync(2, replica.log, replica.now, effects);
+  replica.append(100);
+  ASSERT_EQ(replica.mark(), 100);  // min ISR counts only the original replica
+  EXPECT_FALSE(replica.fetch(kB, 100).propose.has_value());
+  replica.append(10);
+  replica.fetch(kB, 110);
+  EXPECT_FALSE(replica.report(kB, 99).propose.has_value());
+  EXPECT_EQ(members(replica.report(kB, 100)), (std::vector<BrokerId>{kSelf, kB}));
+}
+
 TEST(CoreInSync, S14_AReplicaMustHaveReachedTheStartOfTheLeadersEpoch) {
   CoreReplica replica;
   replica.state.in_sync = {kSelf, kB};

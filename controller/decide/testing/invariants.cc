@@ -18,29 +18,6 @@ bool contains(const std::vector<BrokerId>& list, BrokerId broker) {
   return std::find(list.begin(), list.end(), broker) != list.end();
 }
 
-std::string broken_removal(const Image& image, const std::string& topic,
-                           const PartitionImage& before, const PartitionImage& after) {
-  const int32_t min = metadata::effective_min_in_sync(metadata::topic_settings(image, topic),
-                                                      after.replication_factor());
-  for (BrokerId replica : before.replicas) {
-    if (after.has_replica(replica)) continue;
-    if (after.leader == kNoBroker) return "S27: a replica is removed without a leader";
-    if (after.leader_epoch == before.leader_epoch) {
-      return "S27: a replica is removed within a leader epoch";
-    }
-    const bool counted = !before.is_adding(replica) || before.is_in_sync(replica);
-    if (counted && static_cast<int32_t>(after.in_sync.size()) < min &&
-        after.lineage == before.lineage) {
-      return "S27: a replica is removed while too few others are in sync";
-    }
-  }
-  for (BrokerId replica : after.original_replicas()) {
-    if (after.is_in_sync(replica) || contains(before.original_replicas(), replica)) continue;
-    return "S27: a move completes before its new replica is in sync";
-  }
-  return "";
-}
-
 std::string broken_step(const Image& image, const std::string& topic, const PartitionImage& before,
                         const PartitionImage& after) {
   if (before == after) return "";
@@ -71,6 +48,29 @@ std::string broken_step(const Image& image, const std::string& topic, const Part
 }
 
 }  // namespace
+
+std::string broken_removal(const Image& image, const std::string& topic,
+                           const PartitionImage& before, const PartitionImage& after) {
+  const int32_t min = metadata::effective_min_in_sync(metadata::topic_settings(image, topic),
+                                                      after.replication_factor());
+  for (BrokerId replica : before.replicas) {
+    if (after.has_replica(replica)) continue;
+    if (after.leader == kNoBroker) return "S27: a replica is removed without a leader";
+    if (after.leader_epoch == before.leader_epoch) {
+      return "S27: a replica is removed within a leader epoch";
+    }
+    const bool counted = !before.is_adding(replica) || before.is_in_sync(replica);
+    if (counted && static_cast<int32_t>(after.in_sync.size()) < min &&
+        after.lineage == before.lineage) {
+      return "S27: a replica is removed while too few others are in sync";
+    }
+  }
+  for (BrokerId replica : after.original_replicas()) {
+    if (after.is_in_sync(replica) || contains(before.original_replicas(), replica)) continue;
+    return "S27: a move completes before its new replica is in sync";
+  }
+  return "";
+}
 
 std::string broken_partition(const Image& image, const std::string& topic,
                              const PartitionImage& now, bool at_rest) {

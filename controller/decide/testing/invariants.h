@@ -23,4 +23,9 @@ std::string broken_progress(const metadata::Image& before, const metadata::Image
 std::string broken_invariant(const metadata::Image& before, const metadata::Image& after,
                              bool at_rest);
 
+// S27, for two consecutive states of a partition. `image` holds the later one.
+std::string broken_removal(const metadata::Image& image, const std::string& topic,
+                           const metadata::PartitionImage& before,
+                           const metadata::PartitionImage& after);
+
 }  // namespace barnabas::controller

@@ -90,6 +90,7 @@ Workload::Workload(Cluster& cluster, WorkloadOptions options, Findings& findings
                leaders_behind()),
       groups_(cluster, options_.groups, findings),
       operators_(cluster, options_.operators, findings),
+      moves_(cluster, options_.moves, findings),
       risky_(cluster, options_.risky, findings) {}
 
 Workload::~Workload() { cluster_.simulation().kill(kWorkloadNode); }
@@ -192,6 +193,7 @@ void Workload::created(int topic, Uuid id) {
   for (int i = 0; i < options_.topics; ++i) topics.push_back(topic_name(i));
   groups_.start(topics, options_.partitions);
   operators_.start(std::move(topics), options_.partitions);
+  moves_.start();
   risky_.start();
   if (options_.trims.partitions == 0) return;
   trimmer_client_ = new_client("trimmer");
@@ -245,7 +247,7 @@ bool Workload::finished() const {
   }
   const auto known_end = [&](const TopicPartition& of) { return ledger_.known_end(of); };
   if (!groups_.finished(known_end) || !operators_.finished()) return false;
-  if (!risky_.finished()) return false;
+  if (!risky_.finished() || !moves_.unfinished().empty()) return false;
   if (trimmer_ != nullptr && !trimmer_->finished()) return false;
   return std::all_of(readers_.begin(), readers_.end(), [&](const auto& reader) {
     return reader->at_end(ledger_.known_end(reader->partition()));
@@ -257,6 +259,7 @@ std::string Workload::unfinished() const {
   std::string out =
       groups_.unfinished([&](const TopicPartition& of) { return ledger_.known_end(of); });
   out += operators_.unfinished();
+  out += moves_.unfinished();
   out += risky_.unfinished();
   out += passing_.unfinished();
   if (!topics_ready()) {

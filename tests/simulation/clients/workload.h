@@ -16,6 +16,7 @@
 #include "tests/simulation/checks/metadata/topics_known.h"
 #include "tests/simulation/clients/consumer.h"
 #include "tests/simulation/clients/groups.h"
+#include "tests/simulation/clients/move_operator.h"
 #include "tests/simulation/clients/operators.h"
 #include "tests/simulation/clients/passing_topics.h"
 #include "tests/simulation/clients/producer.h"
@@ -38,6 +39,7 @@ struct WorkloadOptions {
   bool churn = true;  // topics come and go
   GroupOptions groups;
   OperatorOptions operators;
+  MoveOptions moves;
   RiskyOptions risky;
   TrimOptions trims;
   // Faults come that may lose what was acknowledged: only that nothing false is served counts.
@@ -56,6 +58,7 @@ class Workload {
     options_.pause_between_batches = pause_between_batches;
     groups_.slow_down();
     operators_.slow_down();
+    moves_.slow_down();
     passing_.slow_down();
     risky_.slow_down(pause_between_batches);
     if (trimmer_ != nullptr) trimmer_->slow_down();
@@ -65,6 +68,7 @@ class Workload {
     finishing_ = true;
     groups_.finish();
     operators_.finish();
+    moves_.finish();
     passing_.finish();
     risky_.finish();
     if (trimmer_ != nullptr) trimmer_->finish();
@@ -147,6 +151,7 @@ class Workload {
   PassingTopics passing_;
   Groups groups_;
   Operators operators_;
+  MoveOperator moves_;
   RiskyRecords risky_;
 };
 

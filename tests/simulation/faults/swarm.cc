@@ -110,6 +110,18 @@ void draw_transactions(Random& random, SwarmOptions& out) {
   out.cluster.broker.compaction_pause = between(random, milliseconds(500), seconds(5));
 }
 
+// Only where a broker is to spare.
+void draw_moves(Random& random, SwarmOptions& out) {
+  if (out.cluster.brokers < 4 || !random.chance(80)) return;
+  MoveOptions& moves = out.workload.moves;
+  moves.every = between(random, milliseconds(150), milliseconds(1500));
+  // Drains and wipes expect every broker to be registered.
+  moves.decommissions = !has(out, Operation::kDrain) &&
+                        std::count(out.faults.begin(), out.faults.end(), Fault::kWipeBroker) == 0;
+  // A move may come to need the broker that stays away.
+  out.majority_first = false;
+}
+
 // Most runs have a long stretch after the hectic one, at a human pace: sessions, sequences,
 // segments and snapshots grow old there, and faults come one at a time.
 void draw_calm(Random& random, SwarmOptions& out) {
@@ -182,6 +194,7 @@ SwarmOptions draw(uint64_t seed) {
   draw_trims(*seeded_random(seed)->fork("trims"), out);
   draw_transactions(*seeded_random(seed)->fork("transactions"), out);
   out.majority_first = seeded_random(seed)->fork("healing")->chance(40);
+  draw_moves(*seeded_random(seed)->fork("moves"), out);
   // Whoever moves the leadership asks until it has moved; to a voter that is gone it never does,
   // and the same operator would have to replace that one first.
   if (std::count(out.faults.begin(), out.faults.end(), Fault::kWipeController) > 0) {
@@ -202,6 +215,7 @@ SwarmOptions draw_beyond_the_atlas(uint64_t seed) {
   work.churn = false;
   work.groups.groups = 0;
   work.operators.operations.clear();
+  work.moves = {};
   work.trims.partitions = 0;
   out.transactions.writers = 0;
   work.risky.partitions = 2 + static_cast<int>(random->below(3));
@@ -247,7 +261,9 @@ std::string to_string(const SwarmOptions& options) {
       options.workload.groups.statics ? " static" : "",
       options.workload.groups.restless ? " restless" : "", " members, sessions ",
       in_ms(options.workload.groups.session_timeout), " ms, operators every ",
-      in_ms(options.workload.operators.every), " ms:", operations, "; a fault every ",
+      in_ms(options.workload.operators.every), " ms:", operations, ", moves every ",
+      in_ms(options.workload.moves.every), " ms",
+      options.workload.moves.decommissions ? " with decommissions" : "", "; a fault every ",
       in_ms(options.between_faults), " ms, up to ", in_ms(options.fault_length_max), " ms, for ",
       in_ms(options.safety_phase), " ms, then every ", in_ms(options.calm_between_faults),
       " ms for ", in_ms(options.calm_phase), " ms:", faults,

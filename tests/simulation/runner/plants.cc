@@ -54,17 +54,24 @@ constexpr char kTransactions[] =
     "faults=power-broker+kill-broker+power-all,between_faults_ms=700,fault_length_ms=500,"
     "sync_us=3000," PLAIN
     ",transactional=3,version_2_percent=50,topics=1,partitions=1,producers=0,trims=0";
+// Partitions that move while their brokers die.
+constexpr char kReassignments[] =
+    "faults=kill-broker+power-broker,between_faults_ms=300,fault_length_ms=3000,brokers=5,"
+    "min_isr=2," PLAIN ",moves_every_ms=150";
 
 #undef PLAIN
 
 }  // namespace
 
 const std::vector<Plant> kPlants = {
+    {"controller: a cancelled move drops in-sync replicas", kReassignments},
+    {"controller: a move completes too early", kReassignments},
     {"controller: a new incarnation keeps its leaderships", kBlinks},
     {"controller: elects in another decision than it fences", kBlinks},
     {"controller: elects outside the in-sync set", kMoves},
     {"controller: forgets what was asked before", kControllers},
     {"controller: gives producer ids out twice", kBlinks},
+    {"controller: removes a replica in the same epoch", kReassignments},
     {"controller: trusts a wiped directory", kWipes},
     {"group: commits the offsets of an aborted transaction", kTransactions},
     {"group: ignores require_stable", kTransactions},

@@ -44,6 +44,7 @@ bool set_faults(const std::string& text, SwarmOptions& options) {
 
 bool set_operations(const std::string& text, SwarmOptions& options) {
   options.workload.operators.operations.clear();
+  options.workload.moves = {};
   if (text == "none") return true;
   for (const std::string& name : std::vector<std::string>(absl::StrSplit(text, '+'))) {
     std::optional<Operation> known;
@@ -91,7 +92,13 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) { o.workload.groups.members = static_cast<int>(v); })},
       {"restless", "0: members live on",
        number([](int64_t v, SwarmOptions& o) { o.workload.groups.restless = v != 0; })},
-      {"operations", "of operators, by '+', or none", set_operations},
+      {"operations", "of operators, by '+', or none; also turns moves off", set_operations},
+      {"moves_every_ms", "about; 0: no partition moves", number([](int64_t v, SwarmOptions& o) {
+         o.workload.moves.every = milliseconds(v);
+         o.majority_first &= v == 0;
+       })},
+      {"decommissions", "1: moves also replace brokers; not with drain or wipe-broker",
+       number([](int64_t v, SwarmOptions& o) { o.workload.moves.decommissions = v != 0; })},
       {"operations_every_ms", "about",
        number([](int64_t v, SwarmOptions& o) { o.workload.operators.every = milliseconds(v); }, 1)},
       {"spares", "controllers that do not vote yet", number([](int64_t v, SwarmOptions& o) {

@@ -69,6 +69,13 @@ void MetadataHistory::partition(const metadata::Image& image, const std::string&
     report("I31 each change of a partition has an epoch of its own",
            absl::StrCat("epoch ", partition.partition_epoch.value(), " says two things"));
   }
+  if (partition.partition_epoch == before.partition_epoch.next()) {
+    const std::string removal = controller::broken_removal(image, topic, before, partition);
+    if (!removal.empty()) report(removal, "in one change");
+  }
+  // The change that admits a move's last new replica also removes the old leader.
+  const bool moved_to_leader = before.leader != kNoBroker && before.is_adding(partition.leader) &&
+                               !partition.has_replica(before.leader);
   if (partition.lineage != before.lineage) {
     ++unclean_elections_;
     // Whoever was chosen uncleanly a moment ago may turn out to be damaged.
@@ -77,7 +84,8 @@ void MetadataHistory::partition(const metadata::Image& image, const std::string&
     }
   } else if (partition.leader != before.leader && partition.leader != kNoBroker &&
              partition.partition_epoch == before.partition_epoch.next() &&
-             !before.is_in_sync(partition.leader) && !partition.is_in_sync(before.leader)) {
+             !before.is_in_sync(partition.leader) && !partition.is_in_sync(before.leader) &&
+             !moved_to_leader) {
     // One step only: what lies between two looks that are further apart is not known. And a leader
     // that stays in the set vouches for whom it lets in, also for one that leads in its place.
     ++eligible_elections_;
