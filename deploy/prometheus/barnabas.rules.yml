@@ -220,3 +220,27 @@ groups:
           summary: "{{ $labels.instance }} cannot load the new certificates of {{ $labels.listener }}"
           description: >-
             The node still uses the old certificates, and may not start again. Its log names the file.
+
+      - alert: ReplicationDenied
+        expr: rate(barnabas_cluster_action_denials_total[2m]) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} keeps denying requests that need ClusterAction"
+          description: Its audit log names the principal. If that is a broker, run barnabas doctor.
+
+      - alert: AuthorizerMissing
+        expr: barnabas_authorizer_enabled == 0 and on () max(barnabas_authorizer_enabled) == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} allows every request, while other nodes enforce ACLs"
+          description: Set authorizer.class.name and super.users on it, and restart it.
+
+      - alert: AuditLogFailing
+        expr: increase(barnabas_audit_write_errors_total[15m]) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its audit log, and loses events"
+          description: Its log names the file and the error.

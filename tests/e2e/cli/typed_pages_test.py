@@ -17,7 +17,7 @@ import harness
 from harness import wait_until
 from pages import read, typed
 
-TYPED = ["docs/guide/quotas.md",
+TYPED = ["docs/guide/acls.md", "docs/guide/quotas.md",
          "docs/guide/transactions.md",
          "docs/guide/cli.md", "docs/guide/coming-from-kafka.md", "docs/guide/troubleshooting.md"]
 UNTIL_INTERRUPTED = re.compile(r"--watch|barnabas dev(?!.*--exec)")
@@ -115,6 +115,14 @@ class Page(harness.ClusterTest):
                                  rf"\A{pattern_of(shown)}\Z", f"{page}: {command}\n{said}")
         print(f"{page}: {len(commands)} commands typed, none left out", file=sys.stderr)
         return printed
+
+
+class Acls(Page):
+    controllers, brokers = 1, 1
+    settings = {"authorizer.class.name": "StandardAuthorizer", "super.users": "User:ANONYMOUS"}
+
+    def test_page(self):
+        self.type_page("docs/guide/acls.md")
 
 
 class Cli(Page):

@@ -200,10 +200,10 @@ class Metrics(Watched):
         rules = yaml.safe_load(read("deploy", "prometheus", "barnabas.rules.yml"))["groups"][0]["rules"]
         alerts = [rule["alert"] for rule in rules]
         self.assertEqual(sorted(alerts), [
-            "CertificateExpiring", "CertificateReloadFailing", "ClientsLimited", "ClientsThrottled",
-            "DiskFillingIn4h", "DiskFull", "DiskSlow", "KeptReplicas", "LagGrowing",
-            "LastStableOffsetBlocked", "MetadataBackupOld", "NoController", "Offline",
-            "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "TransactionHanging",
+            "AuditLogFailing", "AuthorizerMissing", "CertificateExpiring", "CertificateReloadFailing",
+            "ClientsLimited", "ClientsThrottled", "DiskFillingIn4h", "DiskFull", "DiskSlow", "KeptReplicas",
+            "LagGrowing", "LastStableOffsetBlocked", "MetadataBackupOld", "NoController", "Offline",
+            "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "ReplicationDenied", "TransactionHanging",
             "TransactionLimitReached", "TransactionMarkersStuck", "UnderMinIsr", "UnderReplicated",
             "UpgradeNotFinalized"])
         for rule in rules:

@@ -415,3 +415,41 @@ tests:
               description: >-
                 Producers get POLICY_VIOLATION. Make them reuse their ids, or raise
                 transaction.state.max.ids.per.partition or transaction.max.partitions.
+
+  - name: a broker denies its followers, one has no authorizer, and an audit log cannot be written
+    interval: 1m
+    input_series:
+      - series: barnabas_cluster_action_denials_total{instance="strict"}
+        values: 0+60x70
+      - series: barnabas_cluster_action_denials_total{instance="open"}
+        values: 0x10 1x60
+      - series: barnabas_authorizer_enabled{instance="strict"}
+        values: 1x70
+      - series: barnabas_authorizer_enabled{instance="open"}
+        values: 0x70
+      - series: barnabas_audit_write_errors_total{instance="strict"}
+        values: 0x10 3x60
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: ReplicationDenied
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: strict }
+            exp_annotations:
+              summary: "strict keeps denying requests that need ClusterAction"
+              description: Its audit log names the principal. If that is a broker, run barnabas doctor.
+      - { eval_time: 30m, alertname: AuthorizerMissing, exp_alerts: [] }
+      - eval_time: 65m
+        alertname: AuthorizerMissing
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: open }
+            exp_annotations:
+              summary: "open allows every request, while other nodes enforce ACLs"
+              description: Set authorizer.class.name and super.users on it, and restart it.
+      - eval_time: 15m
+        alertname: AuditLogFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: strict }
+            exp_annotations:
+              summary: "strict cannot write its audit log, and loses events"
+              description: Its log names the file and the error.
+      - { eval_time: 40m, alertname: AuditLogFailing, exp_alerts: [] }
