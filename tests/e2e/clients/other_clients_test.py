@@ -161,6 +161,24 @@ class ConsoleTools(harness.ClusterTest):
         said = re.sub(r"Non-consecutive offsets in .*\n  -1 is followed by \d+\n", "", ran.stderr)
         self.assertNotRegex(said, "(?i)offset|mismatch")
 
+    @needs("java")
+    def test_the_dump_tool_reads_markers_aborted_transactions_and_snapshots(self):
+        self.cluster.create("ended", segment_bytes=16384)
+        # The second input has a bad line, and so aborts. The large values fill the segment.
+        for text in ("a=1\n", "b=2\nbad\n", f"c={'3' * 12000}\n", f"d={'4' * 12000}\n"):
+            self.cluster.barnabas("produce", "ended", "--txn", "dumper", "-f", "%k=%v", "-z", "none",
+                                  stdin=text, check="bad" not in text)
+        directory = logfiles.partition_directory(
+            self.cluster, self.cluster.leader("ended"), "ended", 0)
+        stem = os.path.join(directory, "0" * 20)
+        files = [stem + ".log", stem + ".txnindex", os.path.join(directory, f"{6:020}.snapshot")]
+        ran = self.ran("DumpLogSegments", "--deep-iteration", "--files", ",".join(files))
+        self.assertEqual(re.findall(r"endTxnMarker: (\w+)", ran.stdout), ["COMMIT", "ABORT", "COMMIT"])
+        self.assertRegex(ran.stdout, r"producerId: \d+ firstOffset: 2 lastOffset: 3 lastStableOffset: 4")
+        self.assertRegex(ran.stdout, r"producerId: \d+ producerEpoch: \d+ coordinatorEpoch: \d+ ")
+        self.assertIn("offsets 2-3", self.cluster.barnabas("log", "dump", files[1]).stdout)
+        self.assertEqual(self.cluster.asked("log", "verify", directory)["damage"], [])
+
 
 if __name__ == "__main__":
     harness.main()
