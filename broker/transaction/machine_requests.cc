@@ -185,6 +185,9 @@ void Machine::run(Token token, EndCommand& command, Now now, Effects& effects) {
     if (!command.bump_epoch) {
       const bool retry = metadata.state != State::kEmpty && command.commit == metadata.commits();
       if (!retry) return refuse(ErrorCode::kInvalidTxnState);
+      // To a deposed coordinator, the EndTxn of a later transaction looks like this retry. Only the
+      // current one can commit a record.
+      store(*entry, now, effects);
       return reply(entry, token, {.producer = metadata.current()}, effects);
     }
     // The producer cannot know whether a write has started the transaction. So it may abort one

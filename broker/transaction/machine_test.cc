@@ -160,6 +160,22 @@ TEST_F(TxnMachine, ANewInstanceAbortsAndFencesTheOldOne) {
   EXPECT_EQ(results.at(second).producer, (Producer{old.id, 2}));
 }
 
+TEST_F(TxnMachine, ARepeatedEndSucceedsOnlyIfTheCoordinatorCanStillCommitRecords) {
+  const Producer producer = begin();
+  call(end(producer, true));
+  write_markers();
+  EXPECT_EQ(call(end(producer, true)).error, ErrorCode::kNone);
+
+  Effects effects;
+  machine->handle(++last_token, end(producer, true), now, effects);
+  EXPECT_TRUE(effects.answers.empty());
+  ASSERT_EQ(effects.appends.size(), 1u);
+  step([&](Effects& next) {
+    machine->append_failed(effects.appends[0].id, ErrorCode::kNotLeaderOrFollower, next);
+  });
+  EXPECT_NE(results.at(last_token).error, ErrorCode::kNone);
+}
+
 TEST_F(TxnMachine, RetriesGetTheSameResultFromANewCoordinator) {
   const Producer first = call(init()).producer;
   const Producer second = call(init(first)).producer;
