@@ -5,6 +5,7 @@
     DIR/broker-1/            its data (and, below, its own log files)
     DIR/log/broker-1.out     what it printed
     DIR/bin/                 the binaries that the cluster runs, unless --bin named others
+    DIR/tls/, DIR/clients/   of a secured cluster (security.py)
     DIR/lock                 empty; held by whoever changes the cluster
     DIR/ledger.txt           of the quickstart: what it sent (tests/tools/ledger_file.h)
 
@@ -26,12 +27,15 @@ import time
 import metadata
 import ports
 import processes
+from security import PROTOCOL, Security, SetupError
 
 DAEMONS = {"controller": "barnabas-controller", "broker": "barnabas-broker"}
 POLL = 0.005
 # All that is written into the directory, by the quickstart too. What else lies there is the user's.
 MADE = re.compile(r"cluster\.json\.new|ledger\.txt|(broker|controller)-\d+(\.properties)?|"
                   r"log/(broker|controller)-\d+\.out|"
+                  r"tls/(ca\.(pem|key)|(broker|controller)-\d+\.pem|client\.properties)|"
+                  r"clients/(kcat\.conf|(client|barnabas)\.properties)(\.new)?|"
                   r"bin/(barnabas(-broker|-controller)?|ledger)(\.new)?")
 
 
@@ -79,6 +83,7 @@ class Cluster:
         self.nodes, self.settings, self.controller_settings = [], {}, {}
         self.metrics_port = 0  # of the first node, the next has the next; 0: free ones
         self.bin = os.path.join(self.directory, "bin")
+        self.secure = False
         self.patience = 30.0  # seconds for anything to come up
         # How to come by other ports or numbers where there is data.
         self.afresh = f"another --dir, or after deploy/cluster.sh down --wipe --dir {self.directory}"
@@ -120,12 +125,13 @@ class Cluster:
         self.bin = state["bin"]
         self.patience = state["patience"]
         self.metrics_port = state.get("metrics_port", 0)
+        self.secure = state.get("secure", False)
         return self
 
     def save(self):
         state = {"nodes": [vars(node) for node in self.nodes], "settings": self.settings,
                  "controller_settings": self.controller_settings, "bin": self.bin,
-                 "patience": self.patience, "metrics_port": self.metrics_port}
+                 "patience": self.patience, "metrics_port": self.metrics_port, "secure": self.secure}
         with open(self.file + ".new", "w", encoding="utf-8") as file:
             json.dump(state, file, indent=1)
         os.replace(self.file + ".new", self.file)
@@ -176,6 +182,22 @@ class Cluster:
     def controllers(self):
         return ",".join(f"127.0.0.1:{node.port}" for node in self.of("controller"))
 
+    @property
+    def security(self):
+        return Security(self.directory, self.bin)
+
+    @property
+    def protocol(self):
+        return PROTOCOL if self.secure else "PLAINTEXT"
+
+    @contextlib.contextmanager
+    def securing(self):
+        try:
+            yield self.security
+        except SetupError as error:
+            raise ClusterError("secure the cluster", str(error), "",
+                               f"deploy/cluster.sh status --dir {self.directory}") from None
+
     # ---- starting
 
     def properties_of(self, node):
@@ -183,8 +205,10 @@ class Cluster:
         lines = {"node.id": node.number, "controller.quorum.voters": voters,
                  "log.dirs": os.path.join(self.directory, node.name),
                  "metrics.address": f"127.0.0.1:{self.metrics_port_of(node)}"}
+        if self.secure:
+            lines.update(self.security.node_settings(node.name))
         if node.role == "broker":
-            lines["listeners"] = f"PLAINTEXT://127.0.0.1:{node.port}"
+            lines["listeners"] = f"{self.protocol}://127.0.0.1:{node.port}"
             # No others will come, so the first consumer need not wait for them.
             brokers = len(self.of("broker"))
             if brokers < 3:
@@ -198,6 +222,9 @@ class Cluster:
     def start(self, node):
         """Starts the process and returns at once."""
         self.check_port(node)
+        if self.secure:
+            with self.securing() as security:
+                security.certify(node.role, node.number)
         path = os.path.join(self.directory, node.name + ".properties")
         with open(path, "w", encoding="utf-8") as file:
             file.writelines(f"{key}={value}\n" for key, value in self.properties_of(node).items())
@@ -229,7 +256,11 @@ class Cluster:
 
     def ready(self, node):
         """By its own word: it serves, and an active controller has it."""
-        connection = http.client.HTTPConnection(self.metrics_of(node), timeout=1.0)
+        if self.secure:
+            connection = http.client.HTTPSConnection(self.metrics_of(node), timeout=1.0,
+                                                     context=self.security.context())
+        else:
+            connection = http.client.HTTPConnection(self.metrics_of(node), timeout=1.0)
         try:
             connection.request("GET", "/healthz/ready")
             return connection.getresponse().status == 200
@@ -265,7 +296,8 @@ class Cluster:
 
     def knows(self, port, ids):
         try:
-            return ids <= metadata.known_brokers(port)
+            broker = next(node for node in self.of("broker") if node.port == port) if self.secure else None
+            return ids <= metadata.known_brokers(port, tls=broker and self.security.context(broker.name))
         except (OSError, ValueError):
             return False
 
@@ -289,13 +321,26 @@ class Cluster:
         self.check_ports()
         stopped = [node for node in self.nodes if not node.alive()]
         try:
+            if self.secure:
+                self.start_secured_quorum(stopped)
             for node in stopped:
-                self.start(node)
+                if not self.secure or node.role == "broker":
+                    self.start(node)
             self.wait_writable(watched=stopped)
         except ClusterError:
             for node in stopped:
                 self.kill(node)
             raise
+
+    def start_secured_quorum(self, stopped):
+        """Stores the super user before the brokers start, so that each knows it once it serves."""
+        controllers = [node for node in stopped if node.role == "controller"]
+        for node in controllers:
+            self.start(node)
+        for node in controllers:
+            self.wait_node(node)
+        with self.securing() as security:
+            security.admit_admin(self.of("controller")[0].name, self.bootstrap, self.controllers, self.patience)
 
     def wait_writable(self, watched=()):
         brokers = self.of("broker")
@@ -373,7 +418,7 @@ class Cluster:
                 os.remove(path)
         os.remove(self.file)  # the last: until then it can be repeated
         os.remove(os.path.join(self.directory, "lock"))  # who waits for it makes another one
-        for place in ("bin", "log", ""):
+        for place in ("bin", "log", "tls", "clients", ""):
             with contextlib.suppress(OSError):  # there is something of the user's
                 os.rmdir(os.path.join(self.directory, place))
         return stubborn

@@ -3,6 +3,7 @@
 import argparse
 import json
 import os
+import shlex
 import signal
 import sys
 import time
@@ -18,6 +19,7 @@ HELP = """a local Barnabas cluster, as processes on loopback
 
   up       start it, or what does not run of it; returns when it takes writes, and prints
            BOOTSTRAP=... and CONTROLLERS=... (so: eval "$(deploy/cluster.sh up --dir D)")
+           --secure: also KCAT_CONFIG=..., COMMAND_CONFIG=... (Java) and BARNABAS_CONFIG=...
   down     end it: SIGTERM, and SIGKILL for what does not go within 20 s; data stays (--wipe: goes)
   status   role, id, pid, port, state, memory and processor time of each process
   kill     SIGKILL: kill broker 2, kill controller 1, kill all
@@ -49,6 +51,9 @@ def arguments():
     up.add_argument("--metrics-port", type=int,
                     help="for metrics and health of the first node, the next has the next (free "
                     "ones, which status shows)")
+    up.add_argument("--secure", action="store_true",
+                    help="require TLS and a login, enforce ACLs, and write settings for clients; "
+                    "the cluster stays secured")
     up.add_argument("--build", choices=["opt", "asan", "tsan"],
                     help="build with this configuration first (opt, where nothing runs yet)")
     up.add_argument("--bin", help="a directory with the binaries: build nothing")
@@ -97,6 +102,10 @@ def up(cluster, args):
     if args.metrics_port is not None:
         cluster.metrics_port = args.metrics_port
     running = [node for node in cluster.nodes if node.alive()]
+    if args.secure and not cluster.secure and running:
+        raise ClusterError("secure the cluster", "it is running in plaintext", "",
+                           f"deploy/cluster.sh down --dir {cluster.directory}, then the same again")
+    cluster.secure |= args.secure
     cluster.check_ports()
     if args.bin:
         cluster.bin = os.path.abspath(args.bin)
@@ -110,6 +119,9 @@ def up(cluster, args):
               f"deploy/cluster.sh restart all --dir {cluster.directory}", file=sys.stderr)
     print(f"BOOTSTRAP={cluster.bootstrap}")
     print(f"CONTROLLERS={cluster.controllers}")
+    if cluster.secure:
+        for variable, path in cluster.security.client_files().items():
+            print(f"{variable}={shlex.quote(path)}")
 
 
 def rows(cluster):
@@ -133,6 +145,7 @@ def status(cluster, args):
         print(json.dumps({"directory": cluster.directory, "bootstrap": cluster.bootstrap,
                           "controllers": cluster.controllers, "bin": cluster.bin, "nodes": found}))
         return
+    scheme = "https://" if cluster.secure else "http://"
     print(f"{'role':<11}{'id':>3}{'pid':>9}{'port':>7}  {'state':<8}{'RSS MiB':>8}{'CPU s':>8}"
           f"{'up s':>9}  metrics and health")
     for row in found:
@@ -140,7 +153,7 @@ def status(cluster, args):
         print(f"{row['role']:<11}{row['id']:>3}{row['pid'] or '-':>9}{row['port']:>7}  "
               f"{row['state']:<8}{row['rss_kib'] // 1024 if there else '-':>8}"
               f"{row['cpu_seconds'] if there else '-':>8}{row['uptime_seconds'] if there else '-':>9}"
-              f"  {'http://' + row['metrics'] if row['metrics'] else '-'}")
+              f"  {scheme + row['metrics'] if row['metrics'] else '-'}")
 
 
 def chosen(cluster, args):

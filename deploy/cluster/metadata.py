@@ -22,9 +22,10 @@ def _string(data, at):
     return (None, at) if length < 0 else (data[at:at + length].decode(), at + length)
 
 
-def known_brokers(port, timeout=1.0):
+def known_brokers(port, timeout=1.0, tls=None):
     """The ids of the brokers that the broker on 127.0.0.1:port names; OSError if it does not say."""
-    with socket.create_connection(("127.0.0.1", port), timeout=timeout) as connection:
+    with socket.create_connection(("127.0.0.1", port), timeout=timeout) as plain, (
+            tls.wrap_socket(plain, server_hostname="127.0.0.1") if tls else plain) as connection:
         connection.sendall(struct.pack(">i", len(_REQUEST)) + _REQUEST)
         (length,) = struct.unpack(">i", _read(connection, 4))
         answer = _read(connection, length)

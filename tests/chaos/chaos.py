@@ -55,6 +55,7 @@ def parse_options() -> argparse.Namespace:
     add("--report", type=Path, metavar="FILE.html", help="default: report.html in the run's directory")
     add("--rate", type=int, default=200, metavar="N", help="records per second of each producer (default: 200)")
     add("--topic-config", action="append", default=[], metavar="KEY=VALUE", help="for every workload's topic")
+    add("--secure", action="store_true", help="use TLS, SASL and ACLs on every port")
     add("--keep", action="store_true", help="keep the history, logs and data of a clean run too")
     add("--check", type=Path, metavar="DIR", help="only check the history of a kept run")
     options = parser.parse_args()
@@ -83,10 +84,12 @@ def make_plan(options: argparse.Namespace) -> Plan:
     words = ["tests/chaos/run.sh", "--minutes", f"{options.minutes:g}", "--seed", options.seed, "--faults",
              options.faults, "--workloads", options.workloads, "--rate", options.rate]
     words += [word for config in options.topic_config for word in ("--topic-config", config)]
+    words += ["--secure"] if options.secure else []
     words += ["--bin", options.bin] if options.bin else []
     return Plan(options.minutes * 60, options.seed, choose("fault", options.faults, faults.load()),
                 choose("workload", options.workloads, workloads.load()), options.rate,
-                dict(config.split("=", 1) for config in options.topic_config), shlex.join(map(str, words)))
+                dict(config.split("=", 1) for config in options.topic_config), shlex.join(map(str, words)),
+                options.secure)
 
 
 def build_binaries(directory: Path) -> Path:

@@ -35,7 +35,10 @@ class Context:
 
     def config(self) -> dict[str, Any]:
         """Short backoffs, so that write gaps measure the cluster and not the client."""
-        return {"bootstrap.servers": self.bootstrap, "reconnect.backoff.max.ms": 500, "retry.backoff.max.ms": 300,
+        login = self.history.parent / "clients" / "kcat.conf"  # of a secured cluster
+        lines = login.read_text(encoding="utf-8").splitlines() if login.exists() else []
+        return {**dict(line.split("=", 1) for line in lines),
+                "bootstrap.servers": self.bootstrap, "reconnect.backoff.max.ms": 500, "retry.backoff.max.ms": 300,
                 "topic.metadata.refresh.interval.ms": 2000, "socket.connection.setup.timeout.ms": 3000}
 
     def consumer(self, **settings: Any) -> Consumer:

@@ -33,6 +33,7 @@ class Plan:
     rate: int
     topic_configs: dict[str, str]
     command: str
+    secure: bool = False
 
 
 class Runner:
@@ -110,6 +111,8 @@ class Runner:
         self.say(f"starting {NODES_PER_ROLE} controllers and {NODES_PER_ROLE} brokers in {bed.path}")
         bed.topics = {workload.name: workload.guarantee for workload in self.workloads if workload.guarantee}
         history.write_run(bed.history, bed.topics, command=self.plan.command)
+        if self.plan.secure:
+            bed.make_secure()
         try:
             bed.wait_healthy()
         except Stuck as stuck:

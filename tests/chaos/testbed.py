@@ -123,6 +123,17 @@ class Testbed(harness.Barnabas):
             clock.write_bytes(bytes(16))
             node.environment = {"LD_PRELOAD": str(library), "CHAOS_CLOCK": str(clock)}
 
+    def make_secure(self) -> None:
+        """Creates the certificates, starts the controllers and stores the clients' user."""
+        self.secure = True
+        controllers = self.of("controller")
+        with self.securing() as security:
+            for node in self.nodes:
+                security.certify(node.role, node.number, node.address)
+            self.start_nodes(controllers)
+            self.poll_until(lambda: all(map(self.serves, controllers)), RECOVERY_SECONDS)
+            security.admit_admin(controllers[0].name, self.bootstrap, self.controllers, RECOVERY_SECONDS)
+
     def record(self, kind: str, **fields: Any) -> None:
         history.add_event(self.history, "suite", kind, **fields)
 
@@ -142,7 +153,7 @@ class Testbed(harness.Barnabas):
                                                      for voter in self.of("controller"))
         lines["metrics.address"] = f"{node.address}:0"
         if node.role == "broker":
-            lines["listeners"] = lines["advertised.listeners"] = f"PLAINTEXT://{node.address}:{node.port}"
+            lines["listeners"] = lines["advertised.listeners"] = f"{self.protocol}://{node.address}:{node.port}"
         return lines
 
     # ---- processes
@@ -279,6 +290,9 @@ class Testbed(harness.Barnabas):
     def coordinator(self, group: str) -> int:
         broker = self.of("broker")[0]
         with contextlib.suppress(OSError), wire.Connection(broker.port, broker.address) as connection:
+            if self.secure:
+                connection.socket = self.security.context(broker.name).wrap_socket(
+                    connection.socket, server_hostname=broker.address)
             if response := connection.ask(wire.header(FIND_COORDINATOR, 0) + wire.string(group)):
                 return int(struct.unpack_from(">ihi", response)[2])
         return -1

@@ -5,6 +5,7 @@
 //	goclient CLIENT group   BOOTSTRAP TOPIC COUNT GROUP
 //	goclient franz-go copy  BOOTSTRAP INPUT OUTPUT TRANSACTIONAL_ID
 //	goclient franz-go tls   BOOTSTRAP TOPIC CA_FILE [KEYSTORE_FILE]
+//	goclient franz-go sasl  BOOTSTRAP TOPIC CA_FILE MECHANISM USER SECRET
 //
 // CLIENT is kafka-go, sarama or, for produce only, kafka-go-conn (kafka-go's low-level API, which
 // has its own batch encoder). consume and group print "OFFSET KEY TIMESTAMP_MS" for each record.
@@ -152,6 +153,8 @@ func main() {
 		franzCopy(brokers, topic, rest[0], rest[1])
 	case "franz-go tls":
 		franzOverTLS(brokers, topic, rest)
+	case "franz-go sasl":
+		franzWithLogin(brokers, topic, rest[0], rest[1], rest[2], rest[3])
 	default:
 		log.Fatal("unknown client or action: ", client, " ", action)
 	}

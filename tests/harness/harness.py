@@ -104,6 +104,8 @@ class Barnabas(Cluster):
     def barnabas(self, *words, check=True, stdin=None, timeout=120):
         """The completed command; JSON verbs: .json()."""
         command = self.tool("barnabas", *words, "--controllers", self.controllers)
+        if self.secure:
+            command += ["--command-config", self.security.client_files()["BARNABAS_CONFIG"]]
         ran = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=timeout)
         if check and ran.returncode != 0:
             raise AssertionError(f"barnabas {' '.join(map(str, words))}: {ran.returncode}\n"

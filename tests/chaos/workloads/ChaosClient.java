@@ -9,14 +9,18 @@ import java.io.BufferedOutputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
@@ -47,6 +51,7 @@ public final class ChaosClient {
   private static volatile boolean stopping = false;
   private static String history, bootstrap, topic;
   private static int partitions, rate;
+  private static final Properties login = new Properties();  // of a secured cluster
 
   private interface Task {
     void run(Writer writer) throws Exception;
@@ -98,6 +103,7 @@ public final class ChaosClient {
 
   private static Map<String, Object> config(Map<String, Object> more) {
     Map<String, Object> config = new HashMap<>(more);
+    login.forEach((key, value) -> config.put((String) key, value));
     config.put("bootstrap.servers", bootstrap);
     config.put("reconnect.backoff.max.ms", 500);
     config.put("retry.backoff.max.ms", 300);
@@ -221,6 +227,8 @@ public final class ChaosClient {
 
   public static void main(String[] words) throws Exception {
     history = words[0];
+    Path settings = Path.of(history).resolveSibling("clients/client.properties");
+    if (Files.exists(settings)) login.load(new StringReader(Files.readString(settings)));
     bootstrap = words[1];
     topic = words[2];
     partitions = Integer.parseInt(words[3]);
