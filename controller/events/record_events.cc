@@ -113,7 +113,7 @@ class RecordDescriber {
                        config.name()));
     } else if (config.type() == proto::RESOURCE_BROKER_FILE) {
       if (config.name() == metadata::kRecoveryResource) add("cluster_resumed");
-    } else if (config.type() != proto::RESOURCE_RETIRED_BROKER) {
+    } else if (config.type() == proto::RESOURCE_CLIENT_QUOTA) {
       add("quota_changed");
     }
   }
@@ -132,12 +132,12 @@ std::vector<proto::Event> events_of(const Record& record,
 const std::set<std::string>& event_types() {
   static const std::set<std::string> kTypes = [] {
     std::set<std::string> types = {
-        "broker_drained",       "broker_fenced",         "broker_registered",   "broker_stopping",
-        "broker_undrained",     "broker_unfenced",       "broker_unregistered", "cluster_resumed",
-        "quota_changed",        "config_changed",        kControllerElected,    "feature_finalized",
-        "isr_changed",          "leader_changed",        "leader_lost",         "partition_created",
-        "replicas_changed",     "topic_created",         "topic_deleted",       "unclean_election",
-        "decommission_started", "decommission_cancelled"};
+        "broker_drained",   "broker_fenced",          "broker_registered",    "broker_stopping",
+        "broker_undrained", "broker_unfenced",        "broker_unregistered",  "cluster_resumed",
+        "config_changed",   "decommission_cancelled", "decommission_started", "feature_finalized",
+        "isr_changed",      "leader_changed",         "leader_lost",          "partition_created",
+        "quota_changed",    "replicas_changed",       "topic_created",        "topic_deleted",
+        "unclean_election", kControllerElected};
     for (int i = 0; i < Record::descriptor()->field_count(); ++i) {
       const google::protobuf::FieldDescriptor& kind = *Record::descriptor()->field(i);
       if (kind.number() > kLastDescribedRecord) types.insert(generic_type(kind));

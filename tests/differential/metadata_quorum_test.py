@@ -37,7 +37,8 @@ class MetadataQuorum(harness.ClusterTest):
         self.assertEqual((code, sorted(self.voters())), (0, [1, 2, 3, 4]), printed)
 
         active = self.cluster.active_controller().number
-        removal = ("remove-controller", "--controller-id", str(active), "--controller-directory-id", self.voters()[active])
+        removal = ("remove-controller", "--controller-id", str(active),
+                   "--controller-directory-id", self.voters()[active])
         code, printed = self.tool(*removal)
         self.assertEqual(code, 0, printed)
         wait_until("it is no voter", lambda: active not in self.voters())

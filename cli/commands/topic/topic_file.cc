@@ -1,9 +1,11 @@
 #include "cli/commands/topic/topic_file.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
 #include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
@@ -66,6 +68,26 @@ std::vector<YAML::Node> load_documents(const std::string& text) {
   return YAML::LoadAll(text);
 }
 
+// The first line with a typical artifact of editing or pasting, for which yaml-cpp's own message
+// is obscure or names another line.
+std::optional<std::string> find_artifact(const std::string& text) {
+  const bool is_json = text.starts_with("{");
+  int number = 0;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    ++number;
+    const absl::string_view content =
+        line.substr(std::min(line.find_first_not_of(' '), line.size()));
+    const auto found = [&](const char* what) { return absl::StrCat("line ", number, ": ", what); };
+    if (absl::StartsWith(content, "```")) return found("remove the Markdown code fence");
+    if (absl::StartsWith(content, "//")) return found("a comment starts with #, not //");
+    if (absl::StrContains(content.substr(0, content.find('#')), "\xc2\xa0")) {
+      return found("replace the no-break space (U+00A0) with a space");
+    }
+    if (!is_json && absl::StartsWith(content, "\t")) return found("indent with spaces, not tabs");
+  }
+  return std::nullopt;
+}
+
 class TopicFileReader {
  public:
   TopicFile read(const std::string& text) {
@@ -77,6 +99,8 @@ class TopicFileReader {
     if (!has_topics_ && out_.errors.empty()) {
       fail(YAML::Mark(), "the file has no 'topics:' list; write 'topics: []' for no topics");
     }
+    if (out_.errors.empty()) return std::move(out_);
+    if (auto artifact = find_artifact(text)) out_.errors.insert(out_.errors.begin(), *artifact);
     return std::move(out_);
   }
 

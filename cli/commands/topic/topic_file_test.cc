@@ -45,6 +45,10 @@ TEST(TopicFile, NamesTheLineAndCauseOfEachMistake) {
        "line 4: 'retention.ms' needs a value"},
       {"topics:\n- name: a\n  configs: [a=1]", "line 3: 'configs' must be a map"},
       {"topics:\n- &self {name: a, <<: *self}", "cannot refer to itself"},
+      {"topics:\n\t- name: a\n\t  partitions: 1", "line 2: indent with spaces"},
+      {"topics:\n- name:\xc2\xa0x", "line 2: replace the no-break space"},
+      {"```yaml\ntopics: []\n```", "line 1: remove the Markdown"},
+      {"// mine\n{\"topics\": []}", "line 1: a comment starts with #"},
       {"topics: [", "invalid YAML"},
       {"{topics: []},\n", "invalid YAML"}};
   for (const auto& [text, expected] : cases) {

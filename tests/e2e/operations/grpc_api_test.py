@@ -26,7 +26,8 @@ stubs = importlib.import_module("proto.admin_service_pb2_grpc")
 
 
 def creation(*names):
-    return admin.CreateTopicsRequest(topics=[{"name": name, "partitions": 1, "replication_factor": 1} for name in names])
+    return admin.CreateTopicsRequest(
+        topics=[{"name": name, "partitions": 1, "replication_factor": 1} for name in names])
 
 
 class GrpcApi(harness.ClusterTest):
@@ -69,7 +70,8 @@ class GrpcApi(harness.ClusterTest):
         self.assertEqual(self.failure(self.stub.CreateTopics, creation("a b")).code(), grpc.StatusCode.INVALID_ARGUMENT)
         self.assertEqual(self.failure(self.stub.DescribeTopics, admin.DescribeTopicsRequest(names=["none"])).code(),
                          grpc.StatusCode.NOT_FOUND)
-        self.assertEqual([topic.error.code for topic in self.stub.CreateTopics(creation("once", "twice")).topics], [36, 0])
+        partial = self.stub.CreateTopics(creation("once", "twice"))
+        self.assertEqual([topic.error.code for topic in partial.topics], [36, 0])
         called = self.stub.Call(admin.AdminRequest(create_topics=creation("once")))
         self.assertEqual(called.create_topics.topics[0].error.code, 36)
 
