@@ -30,7 +30,8 @@ struct Usage {
   std::optional<NodeName> self = {};
   bool needs_node_certificate = false;  // its own certificate must name `self`
   // Accepted peers with a certificate of this role become nodes, if its own certificate names
-  // `self`. It then asks for a client certificate even with ssl.client.auth=none.
+  // `self` and its trust store has the CA of that certificate. It then asks for a client
+  // certificate even with ssl.client.auth=none.
   std::optional<Role> accepts_nodes = {};
   // Dialled peers must be nodes of this role, which replaces the check of the host name.
   std::optional<Role> dials_nodes = {};

@@ -85,6 +85,18 @@ TEST_F(TlsSessions, ACommonNameOrAnotherCaDoesNotMakeANode) {
   EXPECT_EQ(Connected(ca_.node("broker-2"), open).server.principal().node, 2);
 }
 
+TEST_F(TlsSessions, ACaForClientsCannotCertifyABroker) {
+  const TestAuthority clients;
+  TlsSettings listener = ca_.settings("broker-1");
+  listener.truststore.location = clients.path("ca");
+  TlsSettings peer = clients.settings("broker-2");
+  peer.truststore.location = ca_.path("ca");
+  const Usage usage{.self = NodeName{Role::kBroker, 1}, .accepts_nodes = Role::kBroker};
+  const Connected link(Context::create(peer).value(), Context::create(listener, usage).value());
+  ASSERT_TRUE(link.ok);
+  EXPECT_EQ(link.server.principal().node, std::nullopt);
+}
+
 // CVE-2026-24281: a reverse look-up of 127.0.0.2 must not help.
 TEST_F(TlsSessions, AClientLearnsWhyAHandshakeFailed) {
   EXPECT_TRUE(Connected(alice_, server_, "127.0.0.1").ok);

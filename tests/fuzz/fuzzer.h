@@ -19,11 +19,11 @@ struct Fuzzer {
 };
 
 extern const Fuzzer kRequests, kBatches, kDecompression, kJournal, kSegments, kIndexes,
-    kProducerSnapshots, kRaftFiles, kProperties, kLogins;
+    kProducerSnapshots, kRaftFiles, kProperties, kLogins, kCertificates;
 
 inline constexpr const Fuzzer* kFuzzers[] = {
-    &kRequests, &kBatches,           &kDecompression, &kJournal,    &kSegments,
-    &kIndexes,  &kProducerSnapshots, &kRaftFiles,     &kProperties, &kLogins,
+    &kRequests,          &kBatches,   &kDecompression, &kJournal, &kSegments,     &kIndexes,
+    &kProducerSnapshots, &kRaftFiles, &kProperties,    &kLogins,  &kCertificates,
 };
 
 }  // namespace barnabas::fuzz

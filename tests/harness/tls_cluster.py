@@ -26,15 +26,15 @@ class TlsCluster(harness.Barnabas):
         return subprocess.run(self.tool("barnabas", "tls", "init", directory or self.certificates, *words),
                               capture_output=True, text=True, timeout=60, check=True).stdout
 
-    def file(self, name):
+    def tls_file(self, name):
         return os.path.join(self.certificates, name)
 
     def flags_of(self, client):
-        return ["--command-config", self.file(f"client-{client}.properties")]
+        return ["--command-config", self.tls_file(f"client-{client}.properties")]
 
     def stores_of(self, node):
-        return {"ssl.keystore.location": self.file(f"{node.name}.pem"),
-                "ssl.truststore.location": self.file("ca.pem"), "ssl.client.auth": "required"}
+        return {"ssl.keystore.location": self.tls_file(f"{node.name}.pem"),
+                "ssl.truststore.location": self.tls_file("ca.pem"), "ssl.client.auth": "required"}
 
     def security_of(self, node):
         lines = {**self.stores_of(node), "listener.security.protocol.map": "CONTROLLER:SSL"}
@@ -52,9 +52,9 @@ class TlsCluster(harness.Barnabas):
 
     def context(self, keystore="client-alice"):
         """For Python's TLS client. `keystore` may be None."""
-        context = ssl.create_default_context(cafile=self.file("ca.pem"))
+        context = ssl.create_default_context(cafile=self.tls_file("ca.pem"))
         if keystore:
-            context.load_cert_chain(self.file(f"{keystore}.pem"))
+            context.load_cert_chain(self.tls_file(f"{keystore}.pem"))
         return context
 
     def connect(self, port, keystore="client-alice"):
@@ -86,11 +86,11 @@ class TlsCluster(harness.Barnabas):
         return all(self.ready(self.node("broker", number)) for number in ids)
 
     def ledger_flags(self):
-        with open(self.file("client-alice.kcat.conf"), encoding="utf-8") as file:
+        with open(self.tls_file("client-alice.kcat.conf"), encoding="utf-8") as file:
             return ["--set", ",".join(file.read().splitlines())]
 
     def kcat(self, *words, stdin=None):
-        return subprocess.run(["kcat", "-F", self.file("client-alice.kcat.conf"), "-b", self.bootstrap, *words],
+        return subprocess.run(["kcat", "-F", self.tls_file("client-alice.kcat.conf"), "-b", self.bootstrap, *words],
                               input=stdin, capture_output=True, text=True, timeout=60, check=True).stdout
 
 

@@ -17,13 +17,13 @@ namespace {
 class Reader {
  public:
   Reader(const VerifyOptions& options, const Ledger& ledger) : options_(options), ledger_(ledger) {
-    client_ = connect(RD_KAFKA_CONSUMER, options.bootstrap,
-                      {{"enable.partition.eof", "false"},
-                       {"queued.min.messages", "1000000"},
-                       {"fetch.error.backoff.ms", "20"},
-                       {"check.crcs", "true"},
-                       {"auto.offset.reset", "error"}},
-                      nullptr, nullptr);
+    Properties properties = {{"enable.partition.eof", "false"},
+                             {"queued.min.messages", "1000000"},
+                             {"fetch.error.backoff.ms", "20"},
+                             {"check.crcs", "true"},
+                             {"auto.offset.reset", "error"}};
+    properties.insert(properties.end(), options.properties.begin(), options.properties.end());
+    client_ = connect(RD_KAFKA_CONSUMER, options.bootstrap, properties, nullptr, nullptr);
     partitions_ = partitions_of(client_, ledger.topic, options.patience);
     topic_ = rd_kafka_topic_new(client_, ledger.topic.c_str(), nullptr);
     queue_ = rd_kafka_queue_new(client_);

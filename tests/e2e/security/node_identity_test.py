@@ -22,7 +22,7 @@ def replica_fetch(connection, broker):
 
 def durable_report(connection, broker):
     response = connection.ask(wire.header(15000, 0) + b"\0" + struct.pack(">iq", broker, NO_SUCH_EPOCH) + b"\1\0")
-    return struct.unpack_from(">h", response, 5)[0]
+    return struct.unpack_from(">h", response, 9)[0]
 
 
 def marker(connection, commit):
@@ -76,10 +76,10 @@ class NodeIdentity(TlsTest):
 
     def corporate_keystore(self, name):
         """A certificate without a node URI, which only ssl.node.mapping.rules can identify."""
-        key, certificate = self.cluster.file(f"{name}.corp.key"), self.cluster.file(f"{name}.corp.crt")
+        key, certificate = self.cluster.tls_file(f"{name}.corp.key"), self.cluster.tls_file(f"{name}.corp.crt")
         subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", f"/O=corp/CN={name}",
-                        "-addext", "basicConstraints=CA:FALSE", "-CA", self.cluster.file("ca.pem"),
-                        "-CAkey", self.cluster.file("ca.key"), "-keyout", key, "-out", certificate],
+                        "-addext", "basicConstraints=CA:FALSE", "-CA", self.cluster.tls_file("ca.pem"),
+                        "-CAkey", self.cluster.tls_file("ca.key"), "-keyout", key, "-out", certificate],
                        capture_output=True, check=True, timeout=60)
         return {"ssl.keystore.location": certificate, "ssl.keystore.key.location": key}
 
@@ -115,8 +115,8 @@ class NodeIdentity(TlsTest):
         for keystore, method, role in (("client-admin", "RaftService/Stream", "controller"),
                                        ("broker-1", "RaftService/Stream", "controller"),
                                        ("client-admin", "ControllerService/Session", "broker")):
-            pem = self.cluster.file(f"{keystore}.pem")
-            ran = subprocess.run([os.path.join(HOME, "grpcurl"), "-cacert", self.cluster.file("ca.pem"), "-cert", pem,
+            pem = self.cluster.tls_file(f"{keystore}.pem")
+            ran = subprocess.run([os.path.join(HOME, "grpcurl"), "-cacert", self.cluster.tls_file("ca.pem"), "-cert", pem,
                                   "-key", pem, "-import-path", self.cluster.directory, "-proto", "streams.proto",
                                   self.cluster.controllers.split(",")[0], f"barnabas.{method}"],
                                  capture_output=True, text=True, timeout=60, check=False)

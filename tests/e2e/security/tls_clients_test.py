@@ -22,7 +22,7 @@ class TlsClients(TlsTest):
     @classmethod
     def prepare(cls):
         """PUBLIC asks for no certificate, speaks TLS 1.2, and has an RSA key from an intermediate CA."""
-        file = cls.cluster.file
+        file = cls.cluster.tls_file
 
         def issue(name, *words):
             run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", f"/CN={name}",
@@ -46,7 +46,7 @@ class TlsClients(TlsTest):
     def test_librdkafka(self):
         self.cluster.create("kcat", replicas=1)
         public = ["kcat", "-b", self.public, "-X", "security.protocol=SSL", "-t", "kcat",
-                  "-X", f"ssl.ca.location={self.cluster.file('root.crt')}"]
+                  "-X", f"ssl.ca.location={self.cluster.tls_file('root.crt')}"]
         self.cluster.kcat("-P", "-t", "kcat", stdin=TEXT)
         run(*public, "-P", stdin=TEXT)
         self.assertEqual(self.cluster.kcat("-C", "-t", "kcat", "-e").split(), RECORDS * 2)
@@ -58,17 +58,17 @@ class TlsClients(TlsTest):
                                        ("public", self.public, ("root.crt",))):
             self.cluster.create(topic, replicas=1)
             self.assertEqual(run(os.path.join(HOME, "goclient"), "franz-go", "tls", address, topic,
-                                 *map(self.cluster.file, stores), stdin=TEXT).split(), RECORDS)
+                                 *map(self.cluster.tls_file, stores), stdin=TEXT).split(), RECORDS)
 
     @needs("java")
     def test_java(self):
         self.cluster.create("java", replicas=1)
-        trust, public = self.cluster.file("trust.p12"), self.cluster.file("public.properties")
+        trust, public = self.cluster.tls_file("trust.p12"), self.cluster.tls_file("public.properties")
         run("keytool", *(f"-J{flag}" for flag in JVM), "-importcert", "-noprompt", "-file",
-            self.cluster.file("root.crt"), "-keystore", trust, "-storepass", "changeit")
+            self.cluster.tls_file("root.crt"), "-keystore", trust, "-storepass", "changeit")
         with open(public, "w", encoding="utf-8") as file:
             file.write(f"security.protocol=SSL\nssl.truststore.location={trust}\nssl.truststore.password=changeit\n")
-        ways = ((self.cluster.bootstrap, self.cluster.file("client-alice.properties")), (self.public, public))
+        ways = ((self.cluster.bootstrap, self.cluster.tls_file("client-alice.properties")), (self.public, public))
 
         def tool(name, way, *words, stdin=None):
             return run("java", *JVM, "-cp", f"{HOME}/java/*", f"org.apache.kafka.tools.{name}", "--topic", "java",
@@ -81,7 +81,7 @@ class TlsClients(TlsTest):
                                   "--max-messages", "6", "--timeout-ms", "30000",
                                   "--command-property", "enable.auto.commit=false").split(), RECORDS * 2)
         # Our CLI reads the trust store that keytool wrote.
-        self.assertEqual(run(*self.cluster.tool("barnabas", "consume", "java", "--from", "start", "-n", 1,
+        self.assertEqual(run(*self.cluster.tool("barnabas", "consume", "java", "-o", "start", "-n", 1,
                                                 "--bootstrap", self.public, "--command-config", public)), "small\n")
 
 

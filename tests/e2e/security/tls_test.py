@@ -34,7 +34,7 @@ class Serving(TlsTest):
         self.cluster.create("board", replicas=1)
         large = "x" * 900_000
         self.cluster.barnabas("produce", "board", stdin=f"one\n{large}\n")
-        self.assertEqual(self.cluster.barnabas("consume", "board", "--from", "start", "-n", 2).stdout.split(),
+        self.assertEqual(self.cluster.barnabas("consume", "board", "-o", "start", "-n", 2).stdout.split(),
                          ["one", large])
         with self.cluster.connect(self.cluster.node("broker", 1).port) as alice:
             self.assertEqual(alice.produce_error("board", wire.batch(wire.record(b"no"))), 29)
@@ -77,8 +77,8 @@ class Serving(TlsTest):
         with self.cluster.connect(self.cluster.node("broker", 1).port) as connection:
             for node, listener in zip(self.cluster.nodes, ("CONTROLLER", "SSL")):
                 first = serial_at(self.cluster, node.port)
-                path = self.cluster.file(f"{node.name}.pem")
-                with open(path, encoding="ascii") as own, open(self.cluster.file("ca.key"), encoding="ascii") as key:
+                path = self.cluster.tls_file(f"{node.name}.pem")
+                with open(path, encoding="ascii") as own, open(self.cluster.tls_file("ca.key"), encoding="ascii") as key:
                     text = own.read()
                     mismatched = key.read() + text[text.index("-----BEGIN CERTIFICATE"):]
                 with open(path, "w", encoding="ascii") as own:
@@ -106,7 +106,7 @@ class Mistakes(TlsTest):
     def run_with(self, changes, *words):
         """Runs the CLI with the admin's settings and these changes."""
         path = os.path.join(self.cluster.directory, "changed.properties")
-        with open(self.cluster.file("client-admin.properties"), encoding="utf-8") as file:
+        with open(self.cluster.tls_file("client-admin.properties"), encoding="utf-8") as file:
             lines = {**dict(line.split("=", 1) for line in file.read().splitlines()), **changes}
         with open(path, "w", encoding="utf-8") as file:
             file.writelines(f"{key}={value}\n" for key, value in lines.items() if value is not None)
@@ -142,8 +142,7 @@ class Mistakes(TlsTest):
         for changes, host, cause in self.cases():
             with self.subTest(cause):
                 if host == "127.0.0.1":
-                    ran = self.run_with(changes, "topic", "list", "--controllers", self.cluster.controllers,
-                                        "--timeout", "300ms")
+                    ran = self.run_with(changes, "topic", "list", "--controllers", self.cluster.controllers)
                     self.assertIn(cause, ran.stderr)
                 if cause != "wrong protocol":
                     ran = self.run_with(changes, "produce", "t", "--bootstrap",
@@ -157,11 +156,11 @@ class Mistakes(TlsTest):
             file.write(b"\xfe\xed\xfe\xed\0\0\0\2")
         node = self.cluster.add("broker")
         self.addCleanup(self.cluster.forget, [node])
-        foreign = shutil.copy(f"{self.other}/ca.pem", self.cluster.file("foreign.crt"))
+        foreign = shutil.copy(f"{self.other}/ca.pem", self.cluster.tls_file("foreign.crt"))
         self.cluster.tls_init("--broker", 2)
         for changes, words in (({"ssl.keystore.location": jks}, "keytool -importkeystore"),
-                               ({"ssl.keystore.location": self.cluster.file("broker-1.pem")}, "belongs to broker-1"),
-                               ({"ssl.keystore.location": self.cluster.file("client-alice.pem")}, "names no node"),
+                               ({"ssl.keystore.location": self.cluster.tls_file("broker-1.pem")}, "belongs to broker-1"),
+                               ({"ssl.keystore.location": self.cluster.tls_file("client-alice.pem")}, "names no node"),
                                ({"ssl.truststore.location": foreign}, "other nodes would refuse")):
             self.cluster.changes[node.name] = {"listeners": f"SSL://127.0.0.1:{node.port}", **changes}
             self.cluster.start(node)
