@@ -147,6 +147,17 @@ TEST_F(QuorumVerbs, WhoKnowsOfALeaderIsPreferredToWhoDoesNot) {
   EXPECT_EQ(seen.value().leader(), 2);
 }
 
+TEST_F(QuorumVerbs, TheLeaderIsFoundBehindARemovedControllerThatNamesAFormerOne) {
+  script = [&](const Request& /*request*/) {
+    const int ask = asked[Request::kDescribeQuorum];
+    quorum().set_answered_by(ask == 1 ? 4 : ask == 2 ? 3 : 2);
+    quorum().set_leader(ask == 1 ? 3 : 2);
+  };
+  const auto seen = describe_quorum(client);
+  ASSERT_TRUE(seen.ok());
+  EXPECT_EQ(seen.value().answered_by(), 2);
+}
+
 TEST_F(QuorumVerbs, StatusIsTheLeadersAndShowsWhatTroublesTheFollowerThatWasAsked) {
   script = [&](const Request& /*request*/) {
     const bool follower = asked[Request::kDescribeQuorum] == 1;

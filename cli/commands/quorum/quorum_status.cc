@@ -92,6 +92,14 @@ Result<proto::DescribeQuorumAnswer> describe_quorum(AdminClient& client) {
     troubles[seen.answered_by()] = seen.trouble();
     break;
   }
+  // A removed controller keeps naming the last leader that it heard from.
+  for (const std::string& endpoint : endpoints) {
+    if (seen.leader() < 0 || seen.leader() == seen.answered_by()) break;
+    const auto other = client.call_any(request(), tried, endpoint);
+    if (!other.ok()) continue;
+    const proto::DescribeQuorumAnswer& view = other.value().describe_quorum();
+    if (view.leader() == view.answered_by()) seen = view;
+  }
   if (seen.leader() < 0 || seen.leader() != seen.answered_by()) return seen;
   for (const proto::VoterView& voter : seen.voters()) {
     const bool behind = voter.lag() > 0 && !voter.snapshotting() && voter.since_contact_ms() >= 0;
