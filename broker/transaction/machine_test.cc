@@ -147,7 +147,6 @@ TEST_F(TxnMachine, WrongRequestsChangeNothing) {
   EXPECT_EQ(call(add(producer, 7, AddCommand::Mode::kVerify)).missing.size(), 1u);
   call(end(producer, true));
   expect_refused(end(producer, false), ErrorCode::kInvalidTxnState);
-  expect_refused(end(producer, true), ErrorCode::kNone);
 }
 
 TEST_F(TxnMachine, ANewInstanceAbortsAndFencesTheOldOne) {

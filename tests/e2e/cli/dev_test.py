@@ -41,6 +41,21 @@ class Board(unittest.TestCase):
         consumer.close()
         self.assertEqual(got, [f"message {i}" for i in range(100)])
 
+    def test_a_transaction_commits_its_offsets(self):
+        config = {"bootstrap.servers": os.environ["BARNABAS_BROKERS"]}
+        consumer = Consumer({**config, "group.id": "copy"})
+        producer = Producer({**config, "transactional.id": "copy"})
+        producer.init_transactions(30)
+        producer.begin_transaction()
+        producer.list_topics("copies", 30)
+        producer.produce("copies", b"one")
+        self.assertEqual(producer.flush(30), 0)
+        producer.send_offsets_to_transaction([TopicPartition("copies", 0, 1)],
+                                             consumer.consumer_group_metadata(), 30)
+        producer.commit_transaction(30)
+        self.assertEqual(consumer.committed([TopicPartition("copies", 0)], 30)[0].offset, 1)
+        consumer.close()
+
     def test_that_fails_if_told_to(self):
         self.assertNotIn("FAIL", os.environ)
 
@@ -112,7 +127,7 @@ class DevVerb(unittest.TestCase):
         os.mkdir(temporary)
         ran = self.ran("dev", "--exec", self.suite(), environment={"TMPDIR": temporary})
         self.assertEqual(ran.returncode, 0, ran.stderr)
-        self.assertIn("Ran 2 tests", ran.stderr)
+        self.assertIn("Ran 3 tests", ran.stderr)
         self.assertIn("ready in", ran.stderr)
         self.assertEqual(ran.stdout, "")
         self.assertEqual(os.listdir(temporary), [], "its data is gone")
