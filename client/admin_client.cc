@@ -146,17 +146,22 @@ Result<proto::AdminAnswer> AdminClient::call_any(proto::AdminRequest request,
       endpoint.empty() ? endpoints_ : std::vector<std::string>{endpoint};
   std::string last;
   bool all_refuse = true;
+  std::optional<Problem> denial;
   for (const std::string& one : asked) {
     const Controller::Reply reply = at(one).call(request, std::min(timeout_, kQuickLook));
     if (reply.outcome == Controller::Outcome::kAnswered) {
       const auto& error = reply.answer.error();
       if (error.code() == 0) return reply.answer;
+      if (exit_of(error.code()) == ExitCode::kUnauthorised) {
+        denial = problem_of(error.code(), error.message(), tried, "");
+      }
       last = absl::StrCat(one, ": ", code_text(error.code()), ": ", error.message());
     } else {
       last = absl::StrCat(one, ": ", text_of(reply));
     }
     if (reply.outcome != Controller::Outcome::kRefused) all_refuse = false;
   }
+  if (denial.has_value()) return *std::move(denial);
   return all_refuse ? unreachable(tried) : timed_out(tried, last, false, timeout_);
 }
 

@@ -16,6 +16,7 @@
 #include "broker/config/listener_security.h"
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"
+#include "common/sasl/mechanism.h"
 #include "common/sasl/server_config.h"
 #include "common/tls/config.h"
 #include "metadata/config_keys.h"
@@ -245,6 +246,19 @@ void read_sasl(ConfigReader& reader, BrokerConfig& out) {
     if (uses_sasl(listener.protocol)) names.push_back(listener.name);
   }
   out.sasl = sasl::read_server_settings(reader, names, out.metrics_tls.has_value());
+  for (const ListenerConfig& listener : out.listeners) {
+    if (listener.protocol != SecurityProtocol::kSaslPlaintext || out.allow_insecure_listener ||
+        is_loopback(listener.bind.host) ||
+        std::ranges::all_of(out.sasl.listeners[listener.name].mechanisms,
+                            [](sasl::Mechanism one) { return sasl::hash_of(one).has_value(); })) {
+      continue;
+    }
+    reader.fail(
+        "listeners",
+        absl::StrCat("PLAIN and OAUTHBEARER would send secrets unencrypted to the listener ",
+                     listener.name,
+                     ". Use SASL_SSL or only SCRAM, or write allow.insecure.listener=true"));
+  }
 }
 
 void read_advertised_map(ConfigReader& reader, BrokerConfig& out) {

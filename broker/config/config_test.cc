@@ -256,13 +256,22 @@ TEST(BrokerConfig, WhatIsMissingIsSaidWithAnExample) {
 }
 
 TEST(BrokerConfig, SecurityThatIsNotHereIsRefusedAndItsSecretsAreNotShown) {
-  for (const char* line : {"ssl.keystore.password=hunter2\n", "sasl.jaas.config=hunter2\n",
-                           "authorizer.secret=hunter2\n"}) {
+  for (const char* line :
+       {"ssl.keystore.password=hunter2\n", "delegation.token.secret.key=hunter2\n",
+        "authorizer.secret=hunter2\n"}) {
     const auto config = with(line);
     ASSERT_FALSE(config.ok()) << line;
     EXPECT_EQ(config.status().message().find("hunter2"), absl::string_view::npos);
     EXPECT_NE(config.status().message().find("server.properties:4"), absl::string_view::npos);
   }
+}
+
+TEST(BrokerConfig, PasswordsCrossANetworkUnencryptedOnlyIfAllowed) {
+  const std::string listener = "listeners=SASL_PLAINTEXT://0.0.0.0:9092\n";
+  const std::string plain = "sasl.enabled.mechanisms=PLAIN\n";
+  EXPECT_TRUE(with(listener).ok());
+  EXPECT_NE(with(listener + plain).status().message().find("unencrypted"), absl::string_view::npos);
+  EXPECT_TRUE(with(listener + plain + "allow.insecure.listener=true\n").ok());
 }
 
 TEST(BrokerConfig, ALimitThatIsNotHereIsRefusedAsWhatItIs) {

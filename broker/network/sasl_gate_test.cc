@@ -30,7 +30,9 @@ class SaslGateTest : public testing::Test {
     listener.max_session[sasl::Mechanism::kPlain] = kSession;
     return out;
   }
-  static std::string plain(const std::string& user, const char* password) { return '\0' + user + '\0' + password; }
+  static std::string plain(const std::string& user, const char* password) {
+    return '\0' + user + '\0' + password;
+  }
 
   auto handshake(Client& client, const char* mechanism = "PLAIN", int16_t version = 1) {
     kafka::SaslHandshakeRequest request;
@@ -53,7 +55,8 @@ class SaslGateTest : public testing::Test {
   }
 
   testing_support::KafkaPort port_;
-  sasl::Authenticator authenticator_{settings(), {port_.broker, port_.broker, nullptr, no_audit_log()}};
+  sasl::Authenticator authenticator_{settings(),
+                                     {port_.broker, port_.broker, nullptr, no_audit_log()}};
 };
 
 TEST_F(SaslGateTest, NoOtherApiIsServedBeforeALogin) {
@@ -66,11 +69,14 @@ TEST_F(SaslGateTest, NoOtherApiIsServedBeforeALogin) {
     header.request_api_version = api.max;
     ASSERT_TRUE(header.write(out, kafka::request_header_version(api.key, api.max)).ok());
     client->send(flatten(out.finish()));
-    EXPECT_TRUE(port_.until([&] { return client->is_closed; }) && client->frames.empty()) << api.name;
+    EXPECT_TRUE(port_.until([&] { return client->is_closed; }) && client->frames.empty())
+        << api.name;
   }
   Exposition metrics;
   sasl::Authenticator::collect(&authenticator_, metrics);
-  EXPECT_NE(metrics.text().find(absl::StrCat("failures_total{mechanism=\"none\"} ", api::all_apis().size() - 3)), std::string::npos);
+  EXPECT_NE(metrics.text().find(
+                absl::StrCat("failures_total{mechanism=\"none\"} ", api::all_apis().size() - 3)),
+            std::string::npos);
 }
 
 TEST_F(SaslGateTest, RequestsBehindALoginRunAsItsUserOrNotAtAll) {

@@ -158,6 +158,8 @@ void print_moves(const Output& output, const proto::DescribeClusterAnswer& clust
 // Without an active controller records still flow, and nobody can say how the partitions are.
 int without_cluster(const Output& output, const Problem& problem,
                     const Result<proto::DescribeQuorumAnswer>& quorum) {
+  // A refused caller has learned nothing about the cluster's health.
+  if (problem.exit == ExitCode::kUnauthorised) return output.fail(problem);
   Health health;
   const bool silent = !quorum.ok();
   health.level = silent ? kStatusDown : kStatusDegraded;

@@ -4,10 +4,16 @@
 
 #include "cli/kafka_tools/tools.h"
 #include "common/random.h"
+#include "common/sasl/mechanism.h"
 #include "common/uuid.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
+
+int delegation_tokens(const std::vector<std::string>& /*words*/, Streams streams) {
+  streams.err << "kafka-delegation-tokens: " << sasl::kNoDelegationTokens << '\n';
+  return 1;
+}
 
 // Scripts format before each first start, with an id that they make before; both may go on.
 int storage(const std::vector<std::string>& words, Streams streams) {
@@ -24,6 +30,7 @@ int storage(const std::vector<std::string>& words, Streams streams) {
 
 const std::vector<Tool>& tools_not_served() {
   static const std::vector<Tool> tools = {
+      {"kafka-delegation-tokens", delegation_tokens},
       {"kafka-storage", storage},
   };
   return tools;

@@ -21,14 +21,18 @@ class AuthenticatorTest : public testing::Test {
   }
 
   void set_password(const std::string& password) {
-    authenticator_.replace_users({{"alice", {{ScramHash::kSha512, make_credential(ScramHash::kSha512, password, 4096)}}}}, "id");
+    authenticator_.replace_users(
+        {{"alice", {{ScramHash::kSha512, make_credential(ScramHash::kSha512, password, 4096)}}}},
+        "id");
   }
 
   Verdict check(const char* listener, Secret secret) {
     std::optional<Verdict> verdict;
-    authenticator_.check(authenticator_.settings().listeners.at(listener), "host", std::move(secret), [&](Verdict given) { verdict = std::move(given); });
+    authenticator_.check(authenticator_.settings().listeners.at(listener), "host",
+                         std::move(secret), [&](Verdict given) { verdict = std::move(given); });
     was_immediate_ = verdict.has_value();
-    EXPECT_TRUE(simulation_.run_until([&] { return verdict.has_value(); }, simulation_.now() + std::chrono::seconds(5)));
+    EXPECT_TRUE(simulation_.run_until([&] { return verdict.has_value(); },
+                                      simulation_.now() + std::chrono::seconds(5)));
     return verdict.value_or(Verdict());
   }
   bool accepts(const char* listener, Secret secret) {
@@ -38,7 +42,8 @@ class AuthenticatorTest : public testing::Test {
   // Valid for 100 s. Later claims replace earlier ones.
   std::string claims(const std::string& more = "") const {
     const int64_t now = thread_.clock().wall().time_since_epoch().count() / 1000;
-    return absl::StrCat(R"({"sub":"alice","iss":"provider","aud":["x","kafka"],"exp":)", now + 100, more, "}");
+    return absl::StrCat(R"({"sub":"alice","iss":"provider","aud":["x","kafka"],"exp":)", now + 100,
+                        more, "}");
   }
 
   Simulation simulation_{1};
@@ -47,7 +52,13 @@ class AuthenticatorTest : public testing::Test {
   absl::StatusOr<std::string> jwks_ = signer_.jwks();
   int fetches_ = 0;
   bool was_immediate_ = false;
-  Authenticator authenticator_{settings(), {thread_, thread_, [this](const TokenSettings&) { ++fetches_; return jwks_; }, no_audit_log()}};
+  Authenticator authenticator_{settings(),
+                               {thread_, thread_,
+                                [this](const TokenSettings&) {
+                                  ++fetches_;
+                                  return jwks_;
+                                },
+                                no_audit_log()}};
 };
 
 TEST_F(AuthenticatorTest, HashesOnItsThreadAndForgetsAChangedPassword) {
@@ -81,11 +92,12 @@ TEST_F(AuthenticatorTest, ChecksTheSignatureAndEveryClaim) {
   const std::string without_signature = signer_.sign(claims(), "none");
   for (const std::string& token :
        {admin.substr(0, admin.rfind('.')) + good.substr(good.rfind('.')),
-        without_signature.substr(0, without_signature.rfind('.') + 1), signer_.sign(claims(), "HS256"),
-        signer_.sign(claims(), "RS256"), TestSigner("first").sign(claims()), good + "\xff",
-        signer_.sign(claims(R"(,"exp":-1e300)")), signer_.sign(claims(R"(,"exp":"never")")),
-        signer_.sign(claims(R"(,"nbf":1e300)")), signer_.sign(claims(R"(,"iss":"other")")),
-        signer_.sign(claims(R"(,"aud":"other")")), signer_.sign(claims(R"(,"sub":"a\nb")")),
+        without_signature.substr(0, without_signature.rfind('.') + 1),
+        signer_.sign(claims(), "HS256"), signer_.sign(claims(), "RS256"),
+        TestSigner("first").sign(claims()), good + "\xff", signer_.sign(claims(R"(,"exp":-1e300)")),
+        signer_.sign(claims(R"(,"exp":"never")")), signer_.sign(claims(R"(,"nbf":1e300)")),
+        signer_.sign(claims(R"(,"iss":"other")")), signer_.sign(claims(R"(,"aud":"other")")),
+        signer_.sign(claims(R"(,"sub":"a\nb")")),
         signer_.sign(R"({"sub":"alice","iss":"provider","aud":"kafka"})")}) {
     EXPECT_EQ(check("STORED", {true, "", token}).kind, Verdict::Kind::kRejected) << token;
   }
@@ -97,7 +109,8 @@ TEST_F(AuthenticatorTest, AnUnknownKeyCausesOneFetchAndAFailedFetchKeepsTheKeys)
   jwks_ = second.jwks();
   const int before = fetches_;
   for (int i = 0; i < 100; ++i) {
-    authenticator_.check(authenticator_.settings().listeners.at("STORED"), "host", {true, "", second.sign(claims())}, [](const Verdict&) {});
+    authenticator_.check(authenticator_.settings().listeners.at("STORED"), "host",
+                         {true, "", second.sign(claims())}, [](const Verdict&) {});
   }
   EXPECT_TRUE(accepts("STORED", {true, "", second.sign(claims())}));
   EXPECT_EQ(fetches_, before + 1);

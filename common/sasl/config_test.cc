@@ -19,8 +19,11 @@ std::pair<ServerSettings, std::string> read_lines(const std::string& lines) {
 }
 
 TEST(Jaas, ReadsQuotesCommentsAndBareWords) {
-  const auto entry = parse_jaas(kPlainLine + R"(/* c */ username = a-b.c password='x"y' user_d="1\\2\";" ; // e)");
-  EXPECT_THAT(entry.value().options, testing::ElementsAre(testing::Pair("password", "x\"y"), testing::Pair("user_d", "1\\2\";"), testing::Pair("username", "a-b.c")));
+  const auto entry =
+      parse_jaas(kPlainLine + R"(/* c */ username = a-b.c password='x"y' user_d="1\\2\";" ; // e)");
+  EXPECT_THAT(entry.value().options, testing::ElementsAre(testing::Pair("password", "x\"y"),
+                                                          testing::Pair("user_d", "1\\2\";"),
+                                                          testing::Pair("username", "a-b.c")));
 }
 
 TEST(Jaas, ParsesWhatItFormats) {
@@ -38,23 +41,29 @@ TEST(Jaas, ParsesWhatItFormats) {
 
 TEST(ServerConfig, TheMostSpecificKeyWins) {
   const auto [settings, errors] = read_lines(
-      "sasl.enabled.mechanisms=plain\nlistener.name.out.sasl.enabled.mechanisms=SCRAM-SHA-512,PLAIN\n"
+      "sasl.enabled.mechanisms=plain\nlistener.name.out.sasl.enabled.mechanisms=SCRAM-SHA-512,"
+      "PLAIN\n"
       "connections.max.reauth.ms=5\nlistener.name.out.scram-sha-512.connections.max.reauth.ms=0\n"
-      "listener.name.in.plain.sasl.jaas.config=" + kPlainLine + "username=x password=y user_a=b;");
+      "listener.name.in.plain.sasl.jaas.config=" +
+      kPlainLine + "username=x password=y user_a=b;");
   EXPECT_EQ(errors, "");
-  EXPECT_THAT(settings.listeners.at("IN").plain_users, testing::ElementsAre(testing::Pair("a", "b")));
+  EXPECT_THAT(settings.listeners.at("IN").plain_users,
+              testing::ElementsAre(testing::Pair("a", "b")));
   EXPECT_TRUE(settings.listeners.at("OUT").plain_users.empty());
-  EXPECT_THAT(settings.listeners.at("OUT").max_session, testing::ElementsAre(testing::Key(Mechanism::kPlain)));
+  EXPECT_THAT(settings.listeners.at("OUT").max_session,
+              testing::ElementsAre(testing::Key(Mechanism::kPlain)));
 }
 
 // CVE-2023-25194: a setting never names code to run.
 TEST(ServerConfig, ErrorsSayWhyAndShowNoSecret) {
-  const std::string oauth = "sasl.enabled.mechanisms=OAUTHBEARER\nsasl.oauthbearer.jwks.endpoint.url=";
+  const std::string oauth =
+      "sasl.enabled.mechanisms=OAUTHBEARER\nsasl.oauthbearer.jwks.endpoint.url=";
   for (const auto& [lines, why] : std::map<std::string, std::string>{
            {"sasl.enabled.mechanisms=GSSAPI", "Kerberos"},
            {"sasl.kerberos.service.name=kafka", "Kerberos"},
            {"delegation.token.secret.key=hunter2", "delegation tokens"},
-           {"sasl.jaas.config=com.sun.security.auth.module.JndiLoginModule required a=hunter2;", "Java classes"},
+           {"sasl.jaas.config=com.sun.security.auth.module.JndiLoginModule required a=hunter2;",
+            "Java classes"},
            {"sasl.server.callback.handler.class=my.Handler", "Java classes"},
            {"sasl.jaas.config=" + kPlainLine + "user_a=\"hunter2\"", "\";\" is missing"},
            {"sasl.jaas.confg=hunter2", "is sasl.jaas.config meant"},
@@ -68,8 +77,11 @@ TEST(ServerConfig, ErrorsSayWhyAndShowNoSecret) {
 }
 
 TEST(ClientConfig, ReadsJavaAndLibrdkafkaNames) {
-  const auto java = read_client_settings({{"sasl.mechanism", "PLAIN"}, {"sasl.jaas.config", kPlainLine + "username=a password=\"b:c\";"}});
-  const auto rdkafka = read_client_settings({{"sasl.mechanisms", "PLAIN"}, {"sasl.username", "a"}, {"sasl.password", "b:c"}});
+  const auto java =
+      read_client_settings({{"sasl.mechanism", "PLAIN"},
+                            {"sasl.jaas.config", kPlainLine + "username=a password=\"b:c\";"}});
+  const auto rdkafka = read_client_settings(
+      {{"sasl.mechanisms", "PLAIN"}, {"sasl.username", "a"}, {"sasl.password", "b:c"}});
   EXPECT_EQ(authorization_header(java.value()).value(), "Basic YTpiOmM=");
   EXPECT_EQ(authorization_header(rdkafka.value()).value(), "Basic YTpiOmM=");
   EXPECT_FALSE(read_client_settings({{"sasl.mechanism", "PLAIN"}, {"sasl.username", "a"}}).ok());

@@ -28,10 +28,11 @@ class ServerSessionTest : public testing::Test {
   }
 
   ServerSession begin(const char* mechanism, const std::string& nonce = kServerNonce) {
-    ServerSession session(settings_, {[this](ScramHash hash, const std::string& user) {
-                                        return user == "user" ? credential_ : decoy_credential(hash, "seed", user);
-                                      },
-                                      [nonce] { return nonce; }});
+    ServerSession session(
+        settings_, {[this](ScramHash hash, const std::string& user) {
+                      return user == "user" ? credential_ : decoy_credential(hash, "seed", user);
+                    },
+                    [nonce] { return nonce; }});
     EXPECT_EQ(session.handshake(mechanism).kind, Step::Kind::kReply);
     return session;
   }
@@ -40,8 +41,11 @@ class ServerSessionTest : public testing::Test {
   Step finish_with(const std::string& start) {
     ServerSession session = begin("SCRAM-SHA-256");
     const std::string bare = "n=user,r="s + kClientNonce;
-    const std::string transcript = bare + "," + session.receive("n,," + bare, now_).reply + "," + start;
-    return session.receive(start + ",p=" + absl::Base64Escape(client_proof(ScramHash::kSha256, salted_, transcript)), now_);
+    const std::string transcript =
+        bare + "," + session.receive("n,," + bare, now_).reply + "," + start;
+    return session.receive(
+        start + ",p=" + absl::Base64Escape(client_proof(ScramHash::kSha256, salted_, transcript)),
+        now_);
   }
 
   Step log_in_plain(ServerSession& session, const std::string& user) {
@@ -58,7 +62,8 @@ class ServerSessionTest : public testing::Test {
 TEST_F(ServerSessionTest, BothSidesMatchTheRfcExample) {
   ServerSession server = begin("SCRAM-SHA-256");
   ClientExchange client(Mechanism::kScramSha256, "user", "pencil", kClientNonce);
-  const std::string last = **client.next_message(server.receive(client.first_message(), now_).reply);
+  const std::string last =
+      **client.next_message(server.receive(client.first_message(), now_).reply);
   EXPECT_TRUE(last.ends_with(",p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=")) << last;
   EXPECT_FALSE(server.is_logged_in());
   const Step done = server.receive(last, now_);
@@ -77,7 +82,8 @@ TEST_F(ServerSessionTest, TheFinalMessageNeedsTheServersNonceAndTheSameHeader) {
   const std::string nonce = std::string(kClientNonce) + kServerNonce;
   EXPECT_EQ(finish_with("c=biws,r=" + nonce).kind, Step::Kind::kLoggedIn);
   EXPECT_EQ(finish_with("c=biws,r="s + kClientNonce + nonce).kind, Step::Kind::kLoggedIn);
-  for (const std::string& start : {"c=biws,r="s + kClientNonce, "c=biws,r=x" + nonce, "c=eSws,r=" + nonce}) {
+  for (const std::string& start :
+       {"c=biws,r="s + kClientNonce, "c=biws,r=x" + nonce, "c=eSws,r=" + nonce}) {
     EXPECT_EQ(finish_with(start).kind, Step::Kind::kFailed) << start;
   }
 }
@@ -106,7 +112,10 @@ TEST_F(ServerSessionTest, AClientCannotActAsAnotherUser) {
 
 TEST_F(ServerSessionTest, RefusesKerberosAndDelegationTokensByName) {
   EXPECT_TRUE(ServerSession(settings_, {}).handshake("GSSAPI").reason.starts_with("Kerberos"));
-  EXPECT_NE(begin("SCRAM-SHA-256").receive("n,,n=user,r=x,tokenauth=true", now_).reply.find("delegation tokens"), std::string::npos);
+  EXPECT_NE(begin("SCRAM-SHA-256")
+                .receive("n,,n=user,r=x,tokenauth=true", now_)
+                .reply.find("delegation tokens"),
+            std::string::npos);
 }
 
 TEST_F(ServerSessionTest, ReauthenticationExtendsTheSessionOfTheSameUserOnly) {

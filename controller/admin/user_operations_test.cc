@@ -35,7 +35,8 @@ class UserOperationsTest : public ControllerTest {
 
 TEST_F(UserOperationsTest, EachUserIsChangedCompletelyOrNotAtAll) {
   lead_with_brokers();
-  proto::AdminRequest request = upsert({"good", "", "weak", "short", "md5", "twice", "twice", "partly"});
+  proto::AdminRequest request =
+      upsert({"good", "", "weak", "short", "md5", "twice", "twice", "partly"});
   change(request, 2).mutable_set(0)->set_iterations(4095);
   change(request, 3).mutable_set(0)->set_stored_key("");
   change(request, 4).mutable_set(0)->set_mechanism(257);

@@ -244,3 +244,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write its audit log, and loses events"
           description: Its log names the file and the error.
+
+      - alert: LoginsFailing
+        expr: sum without (mechanism) (rate(barnabas_login_failures_total[5m])) > 0.1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "logins keep failing at {{ $labels.instance }}"
+          description: A client has a wrong password or protocol, or is guessing. The audit log names the user and the address.
+
+      - alert: JwksUnavailable
+        expr: barnabas_jwks_refresh_failing > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot read its JWKS"
+          description: Tokens signed with a new key cannot log in. The log of the node says why the read fails.

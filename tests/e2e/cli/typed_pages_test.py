@@ -17,7 +17,8 @@ import harness
 from harness import wait_until
 from pages import read, typed
 
-TYPED = ["docs/guide/acls.md", "docs/guide/quotas.md",
+TYPED = ["docs/guide/authentication.md",
+         "docs/guide/acls.md", "docs/guide/quotas.md",
          "docs/guide/transactions.md",
          "docs/guide/cli.md", "docs/guide/coming-from-kafka.md", "docs/guide/troubleshooting.md"]
 UNTIL_INTERRUPTED = re.compile(r"--watch|barnabas dev(?!.*--exec)")
@@ -123,6 +124,14 @@ class Acls(Page):
 
     def test_page(self):
         self.type_page("docs/guide/acls.md")
+
+
+class Authentication(Page):
+    controllers, brokers = 1, 1
+
+    def test_page(self):
+        self.environment["XDG_CONFIG_HOME"] = self.place
+        self.type_page("docs/guide/authentication.md")
 
 
 class Cli(Page):

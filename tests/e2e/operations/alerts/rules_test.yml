@@ -453,3 +453,31 @@ tests:
               summary: "strict cannot write its audit log, and loses events"
               description: Its log names the file and the error.
       - { eval_time: 40m, alertname: AuditLogFailing, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
+      - series: barnabas_login_failures_total{instance="bad", mechanism="PLAIN"}
+        values: 0+60x30
+      - series: barnabas_login_failures_total{instance="calm", mechanism="PLAIN"}
+        values: 0+1x30
+      - series: barnabas_jwks_refresh_failing{instance="bad"}
+        values: 1x30
+      - series: barnabas_jwks_refresh_failing{instance="calm"}
+        values: 1 1 0x28
+    alert_rule_test:
+      - { eval_time: 3m, alertname: LoginsFailing, exp_alerts: [] }
+      - eval_time: 25m
+        alertname: LoginsFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad }
+            exp_annotations:
+              summary: "logins keep failing at bad"
+              description: A client has a wrong password or protocol, or is guessing. The audit log names the user and the address.
+      - { eval_time: 3m, alertname: JwksUnavailable, exp_alerts: [] }
+      - eval_time: 25m
+        alertname: JwksUnavailable
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad }
+            exp_annotations:
+              summary: "bad cannot read its JWKS"
+              description: Tokens signed with a new key cannot log in. The log of the node says why the read fails.
