@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "client/broker_pool.h"
 #include "kafka/errors.h"
 
 namespace barnabas::client {
@@ -31,6 +32,29 @@ std::optional<Problem> add_owners(TransactionPort& port, std::vector<OpenTransac
     if (const auto owner = owners.find(each.producer.id); owner != owners.end()) {
       each.owner = *owner->second;
     }
+  }
+  return std::nullopt;
+}
+
+// A leader whose replica of __transaction_state is out of service silently lists none of its ids.
+std::optional<Problem> check_coordinators(TransactionPort& port) {
+  const auto is_outage = [](int code) {
+    return passes(code) || code == static_cast<int>(kafka::ErrorCode::kKafkaStorageError);
+  };
+  const auto partitions = port.partitions(kTransactionStateTopic, std::nullopt);
+  if (!partitions.ok()) {
+    const int code = partitions.problem().error_code;
+    // Otherwise the topic does not exist, or this user may not see it.
+    return code == 0 || is_outage(code) ? std::optional(partitions.problem()) : std::nullopt;
+  }
+  const auto states = port.producers(partitions.value(), std::nullopt);
+  if (!states.ok()) return states.problem();
+  for (const auto& [partition, state] : states.value()) {
+    if (!is_outage(state.code)) continue;
+    return problem_of(
+        state.code, "",
+        absl::StrCat("ask the coordinator of ", partition.topic, ":", partition.partition),
+        partition.topic);
   }
   return std::nullopt;
 }
@@ -76,6 +100,9 @@ Result<OpenTransactions> find_open_transactions(TransactionPort& port,
   if (found.open.empty()) return found;
   if (auto problem = add_owners(port, found.open)) return *problem;
   if (auto problem = drop_ended(port, broker, found)) return *problem;
+  if (std::ranges::any_of(found.open, &OpenTransaction::hanging)) {
+    if (auto problem = check_coordinators(port)) return *problem;
+  }
   return found;
 }
 

@@ -16,7 +16,6 @@ namespace {
 
 using kafka::ErrorCode;
 
-constexpr char kTransactionStateTopic[] = "__transaction_state";
 constexpr size_t kPartitionsPerDescribe = 500;
 constexpr int16_t kStableInitProducerId = 5;
 

@@ -110,6 +110,10 @@ TEST_F(TxnVerbs, AbortWritesAMarkerOnlyForAHangingTransaction) {
   EXPECT_NE(abort_at("12"), 0);
   EXPECT_TRUE(fake.markers.empty());
   fake.list_problem.reset();
+  fake.logs[{"__transaction_state", 3}].code = 6;
+  EXPECT_NE(abort_at("12"), 0);
+  EXPECT_TRUE(fake.markers.empty());
+  fake.logs[{"__transaction_state", 3}].code = 29;
   EXPECT_EQ(abort_at("12"), 0);
   EXPECT_THAT(fake.markers, testing::ElementsAre(std::pair(TopicPartition{"board", 1}, 9)));
 }

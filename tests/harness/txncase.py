@@ -1,6 +1,8 @@
 """A cluster for tests of transactions, and ways to leave a transaction open or hanging."""
 
+import shutil
 import subprocess
+from pathlib import Path
 
 import confluent_kafka
 from clicase import CliTest
@@ -29,10 +31,10 @@ class TransactionTest(CliTest):
         return producer
 
     def lose_transaction_state(self):
-        """Makes every open transaction hang: deletes the coordinators' records and restarts the brokers."""
-        self.run_cli("topic", "alter", STATE, "-c", "cleanup.policy=compact,delete")
-        wait_until("the records are deleted", lambda: self.asked("topic", "trim", STATE, "--before", "end"))
+        """Makes every open transaction hang: restarts the brokers without the coordinators' records."""
         self.cluster.stop([self.cluster.node("broker", number + 1) for number in range(self.brokers)])
+        for path in Path(self.cluster.directory).glob(f"broker-*/{STATE}-*"):
+            shutil.rmtree(path)
         self.heal()
         wait_until("the coordinators have loaded", lambda: self.asked("txn", "list") == {"transactions": []})
 
