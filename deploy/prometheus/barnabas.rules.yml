@@ -260,3 +260,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot read its JWKS"
           description: Tokens signed with a new key cannot log in. The log of the node says why the read fails.
+
+      - alert: MovesBlocked
+        expr: max(barnabas_moves_blocked) + max(barnabas_decommission_blocked_brokers) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "a partition move or a decommission cannot proceed"
+          description: barnabas partition moves names the stopped broker or the full disk.
+
+      - alert: MovesStalled
+        expr: >-
+          max(barnabas_moves_remaining_bytes) >= (max(barnabas_moves_remaining_bytes offset 15m) > 0)
+          and max(barnabas_moves_blocked) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "partition moves make no progress"
+          description: The throttle must exceed the rate of the producers. Raise it with --throttle.

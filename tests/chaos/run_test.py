@@ -77,6 +77,17 @@ class Restarts(SuiteTest):
         self.assertIn("stop-leader: healed (exit status 0)", output)
 
 
+class Moves(SuiteTest):
+    def test_three_brokers_grow_to_six_and_retire_while_leaders_are_killed(self):
+        output = self.expect("--seed 1 --minutes 0.01 --faults grow-and-shrink --workloads idempotent,group", 0,
+                             "^CLEAN: .* 0 unconfirmed")
+        self.assertIn("brokers 1, 2, 3 were decommissioned", output)
+
+    def test_random_moves_lose_nothing(self):
+        self.expect("--seed 1 --minutes 0.2 --faults move-partitions,kill-leader --workloads idempotent,compacted", 0,
+                    "^CLEAN: .* 0 unconfirmed")
+
+
 class PowerCuts(SuiteTest):
     OPTIONS = "--seed 1 --minutes 0.1 --faults power-cut-all --workloads acks-all"
 

@@ -4,6 +4,8 @@ import contextlib
 import json
 import os
 import random
+import re
+import shutil
 import signal
 import struct
 import subprocess
@@ -57,6 +59,7 @@ class Server(Node):
         self.may_exit = False  # a fault justifies an exit with an error status
         self.stop_may_fail = False  # a fault justifies an error status, but only after SIGTERM
         self.held_down = False  # a fault prevents a restart
+        self.retiring = False  # it is being decommissioned, after which it exits and cannot start
 
     def state(self) -> str:
         if self.child is None or self.child.poll() is not None:
@@ -85,19 +88,24 @@ class Testbed(harness.Barnabas):
         self.on_poll: Callable[[], None] = lambda: None
         (directory / "log").mkdir()
         first = harness.free_ports(2 * NODES_PER_ROLE)
+        self.spares: list[Server] = []  # brokers with empty disks that are not in the cluster
         self.nodes: list[Server] = [
             Server(role, number + 1, first + index * NODES_PER_ROLE + number)
             for index, role in enumerate(("controller", "broker")) for number in range(NODES_PER_ROLE)]
 
     def prepare(self, needs: set[str], disk_bytes: int) -> None:
         """Sets up what the chosen faults need, and notes what this machine lacks."""
+        if "spares" in needs:
+            first = harness.free_ports(NODES_PER_ROLE)
+            self.spares = [Server("broker", NODES_PER_ROLE + 1 + index, first + index)
+                           for index in range(NODES_PER_ROLE)]
         try:
             namespaces = Namespaces()
         except PermissionError as error:
             self.unavailable = {"network": str(error), "disk": str(error)}
         steps = {"network": lambda: self.prepare_network(namespaces), "clock": self.prepare_clocks,
                  "disk": lambda: self.prepare_disks(namespaces, disk_bytes)}
-        for need in sorted(needs - self.unavailable.keys()):
+        for need in sorted(needs & steps.keys() - self.unavailable.keys()):
             try:
                 steps[need]()
             except (CannotRun, OSError) as error:
@@ -107,18 +115,18 @@ class Testbed(harness.Barnabas):
     def prepare_network(self, namespaces: Namespaces) -> None:
         self.network = Network(namespaces, self.path, self.cleanup)
         self.network.restore(self.network.drop([([CLIENTS], [CLIENTS])], percent=50))  # probes nftables
-        links = [self.network.add(node.name, number) for number, node in enumerate(self.nodes)]
-        for node, link in zip(self.nodes, links, strict=True):
+        links = [self.network.add(node.name, number) for number, node in enumerate(self.machines)]
+        for node, link in zip(self.machines, links, strict=True):
             node.address, node.prefix = link
 
     def prepare_disks(self, namespaces: Namespaces, size: int) -> None:
-        for node in self.nodes:
+        for node in self.machines:
             node.disk = Disk(namespaces, self.path / node.name, size, self.cleanup)
 
     def prepare_clocks(self) -> None:
         library = self.path / "clock_shift.so"
         run("cc", "-O2", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("clock_shift.c"))
-        for node in self.nodes:
+        for node in self.machines:
             clock = self.path / f"{node.name}.clock"
             clock.write_bytes(bytes(16))
             node.environment = {"LD_PRELOAD": str(library), "CHAOS_CLOCK": str(clock)}
@@ -140,8 +148,13 @@ class Testbed(harness.Barnabas):
     # ---- addresses
 
     @property
+    def machines(self) -> list[Server]:
+        return [*self.nodes, *self.spares]
+
+    @property
     def bootstrap(self) -> str:
-        return ",".join(f"{node.address}:{node.port}" for node in self.of("broker"))
+        """Includes the spares, which may have replaced all other brokers by the time a client starts again."""
+        return ",".join(f"{node.address}:{node.port}" for node in self.machines if node.role == "broker")
 
     @property
     def controllers(self) -> str:
@@ -177,6 +190,27 @@ class Testbed(harness.Barnabas):
                     stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=environment, start_new_session=True)
             node.terminating = False
 
+    def add_brokers(self, count: int) -> None:
+        self.nodes.extend(self.spares.pop(0) for _ in range(count))
+        self.wait_healthy()
+
+    def remove_brokers(self, nodes: list[Server]) -> None:
+        """Turns decommissioned brokers into spares."""
+        if not self.poll_until(lambda: not any(node.child for node in nodes), STOP_SECONDS):
+            raise Stuck("a decommissioned broker kept running", ", ".join(node.name for node in nodes))
+        for node in nodes:
+            self.wipe_data(node)
+            node.retiring = False
+            self.nodes.remove(node)
+            self.spares.append(node)
+
+    def wipe_data(self, node: Server) -> None:
+        for entry in (self.path / node.name).iterdir():
+            if entry.is_dir():
+                shutil.rmtree(entry)
+            else:
+                entry.unlink()
+
     def kill_nodes(self, nodes: list[Server]) -> list[Server]:
         """Returns those that died of the SIGKILL."""
         self.note_exits()
@@ -206,7 +240,9 @@ class Testbed(harness.Barnabas):
         for node in self.nodes:
             if node.child and (status := node.child.poll()) is not None:
                 node.child = None
-                if status > 0:
+                if node.retiring and re.search("(was|has been) decommissioned", log_tail(self.output_of(node))):
+                    expected = status >= 0
+                elif status > 0:
                     expected = node.may_exit or node.terminating and node.stop_may_fail
                 else:  # a node that has just started has no signal handler yet
                     expected = node.terminating and status in (0, -signal.SIGTERM)
@@ -249,7 +285,7 @@ class Testbed(harness.Barnabas):
             status = self.query("status")
             voters = (status.get("quorum") or {}).get("voters", [])
             return (status.get("verdict") == "healthy" and len(voters) == NODES_PER_ROLE
-                    and len(status["cluster"]["brokers"]) == NODES_PER_ROLE
+                    and len(status["cluster"]["brokers"]) == len(self.of("broker"))
                     and all(int(voter["lag"]) == 0 for voter in voters) and all(map(self.serves, self.nodes)))
 
         self.start_nodes(self.nodes)
@@ -280,7 +316,7 @@ class Testbed(harness.Barnabas):
         groups = [topic for topic, guarantee in self.topics.items() if guarantee.group]
         ids = [f"{topic}-1" for topic, guarantee in self.topics.items() if guarantee.transactional]
         transactions = self.query("txn", "describe", *ids).get("transactions", []) if ids else []
-        numbers = {"leader": self.leaders.values() or range(1, NODES_PER_ROLE + 1),
+        numbers = {"leader": self.leaders.values() or [node.number for node in self.of("broker")],
                    "coordinator": [self.coordinator(group) for group in groups or ["group"]]
                    + [found["coordinator"] for found in transactions],
                    "controller": [self.query("quorum", "status").get("leader")]}

@@ -1,9 +1,9 @@
 """An end-to-end test: a Python file that starts real processes (see run.sh and tests/harness)."""
 
-def e2e_test(src, size = "medium", data = [], tags = [], **kwargs):
-    """The test is named after its file: faults/damage_test.py is :damage_test."""
+def e2e_test(src, size = "medium", data = [], tags = [], name = None, **kwargs):
+    """The test is named after its file: faults/damage_test.py is :damage_test, unless `name` is set."""
     native.sh_test(
-        name = src.split("/")[-1][:-len(".py")],
+        name = name or src.split("/")[-1][:-len(".py")],
         size = size,
         srcs = ["//tests/e2e:run.sh"],
         args = ["%s/%s" % (native.package_name(), src)],

@@ -1,7 +1,6 @@
 """A node restarts with an empty disk. A controller regains its vote with `barnabas quorum replace`."""
 
 import random
-import shutil
 
 from testbed import RECOVERY_SECONDS, Stuck, Testbed
 
@@ -15,11 +14,7 @@ def wipe(bed: Testbed, rng: random.Random) -> Steps:
     before = identity.read_bytes()
     old = {voter["directory"] for voter in bed.voters() if voter["id"] == node.number}
     bed.kill_nodes([node])
-    for entry in directory.iterdir():
-        if entry.is_dir():
-            shutil.rmtree(entry)
-        else:
-            entry.unlink()
+    bed.wipe_data(node)
     bed.start_nodes([node])
     yield f"restarted {node.name} with an empty disk"
     bed.start_nodes(bed.nodes)

@@ -17,7 +17,8 @@ import harness
 from harness import wait_until
 from pages import read, typed
 
-TYPED = ["docs/guide/authentication.md",
+TYPED = ["docs/guide/grow-and-shrink.md",
+         "docs/guide/authentication.md",
          "docs/guide/acls.md", "docs/guide/quotas.md",
          "docs/guide/transactions.md",
          "docs/guide/cli.md", "docs/guide/coming-from-kafka.md", "docs/guide/troubleshooting.md"]
@@ -167,6 +168,16 @@ class ComingFromKafka(Page):
         for words in ("process.roles=broker,controller", "write allow.insecure.listener=true",
                       "ssl.key.password", "not needed here: num.io.threads"):
             self.assertIn(words, said)
+
+
+class GrowAndShrink(Page):
+    controllers = 1
+
+    def test_page(self):
+        self.cluster.create("orders", partitions=6)
+        self.cluster.restart(self.cluster.add("broker"))
+        self.cluster.wait_writable()
+        self.type_page("docs/guide/grow-and-shrink.md")
 
 
 class Quotas(Page):

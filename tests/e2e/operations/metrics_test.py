@@ -201,11 +201,12 @@ class Metrics(Watched):
         alerts = [rule["alert"] for rule in rules]
         self.assertEqual(sorted(alerts), [
             "AuditLogFailing", "AuthorizerMissing", "CertificateExpiring", "CertificateReloadFailing",
-            "ClientsLimited", "ClientsThrottled", "DiskFillingIn4h", "DiskFull", "DiskSlow", "JwksUnavailable",
-            "KeptReplicas", "LagGrowing", "LastStableOffsetBlocked", "LoginsFailing", "MetadataBackupOld",
-            "NoController", "Offline", "QuorumDegraded", "RecordsDamaged", "RecoveryPending",
-            "ReplicationDenied", "TransactionHanging", "TransactionLimitReached", "TransactionMarkersStuck",
-            "UnderMinIsr", "UnderReplicated", "UpgradeNotFinalized"])
+            "ClientsLimited", "ClientsThrottled", "DiskFillingIn4h", "DiskFull", "DiskSlow",
+            "JwksUnavailable", "KeptReplicas", "LagGrowing", "LastStableOffsetBlocked", "LoginsFailing",
+            "MetadataBackupOld", "MovesBlocked", "MovesStalled", "NoController", "Offline",
+            "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "ReplicationDenied",
+            "TransactionHanging", "TransactionLimitReached", "TransactionMarkersStuck", "UnderMinIsr",
+            "UnderReplicated", "UpgradeNotFinalized"])
         for rule in rules:
             self.assertEqual(sorted(rule), ["alert", "annotations", "expr", "for", "labels"])
             self.assertIn(rule["labels"]["severity"], ("warning", "critical"))

@@ -481,3 +481,31 @@ tests:
             exp_annotations:
               summary: "bad cannot read its JWKS"
               description: Tokens signed with a new key cannot log in. The log of the node says why the read fails.
+
+  - name: moves progress for 40 minutes, then stall, and are then blocked
+    interval: 1m
+    input_series:
+      - series: barnabas_moves_remaining_bytes{instance="active"}
+        values: 0x4 9000-100x35 5500x70
+      - series: barnabas_moves_blocked{instance="active"}
+        values: 0x9 1x3 0x66 1x30
+      - series: barnabas_decommission_blocked_brokers{instance="active"}
+        values: 0x110
+    alert_rule_test:
+      - { eval_time: 13m, alertname: MovesBlocked, exp_alerts: [] }
+      - { eval_time: 39m, alertname: MovesStalled, exp_alerts: [] }
+      - eval_time: 75m
+        alertname: MovesStalled
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: "partition moves make no progress"
+              description: The throttle must exceed the rate of the producers. Raise it with --throttle.
+      - { eval_time: 100m, alertname: MovesStalled, exp_alerts: [] }
+      - eval_time: 100m
+        alertname: MovesBlocked
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: "a partition move or a decommission cannot proceed"
+              description: barnabas partition moves names the stopped broker or the full disk.
