@@ -104,10 +104,10 @@ class ReassignTool {
     }
     ASSIGN_OR_RETURN(auto brokers, listed_brokers());
     plan::Layout layout;
-    std::vector<TopicPartition> ids;
+    std::vector<TopicPartition> listed;
     uint32_t topic_number = 0;
     for (const auto& [id, replicas] : current_) {
-      ids.push_back(id);
+      listed.push_back(id);
       plan::Partition& partition = layout.partitions.emplace_back();
       partition.topic = id.partition == 0 ? ++topic_number : topic_number;
       for (const int32_t replica : replicas) {
@@ -119,12 +119,12 @@ class ReassignTool {
     const plan::Plan plan = plan::plan_balance(layout, /*ignored_bytes=*/0);
     if (!plan.stranded.empty()) {
       return absl::InvalidArgumentError(
-          absl::StrCat(dashed(ids[plan.stranded.front()]),
+          absl::StrCat(dashed(listed[plan.stranded.front()]),
                        " has more replicas than --broker-list has brokers."));
     }
     Assignments proposed = current_;
     for (const plan::Move& move : plan.moves) {
-      absl::c_transform(move.replicas, proposed[ids[move.partition]].begin(),
+      absl::c_transform(move.replicas, proposed[listed[move.partition]].begin(),
                         [](BrokerId id) { return id.value(); });
     }
     out_ << "Current partition replica assignment\n"
