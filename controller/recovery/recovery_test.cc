@@ -11,6 +11,7 @@
 #include "controller/recovery/backup.h"
 #include "controller/recovery/restore.h"
 #include "controller/recovery/resume.h"
+#include "metadata/config_keys.h"
 #include "metadata/feature_levels.h"
 #include "storage/testing/memory_disk.h"
 
