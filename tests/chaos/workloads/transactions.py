@@ -22,6 +22,7 @@ CALL_SECONDS = 5
 # librdkafka has the original protocol, in which a delayed request can join the next transaction of the same epoch.
 # A transaction this slow may have left such a request behind, so its producer is replaced.
 SUSPECT_SECONDS = 1.5
+MAX_IDLE_MS = 3000  # ends a hang of send_offsets_to_transaction; see docs/guide/clients.md
 SETTLE_SECONDS = 60
 FENCED = {KafkaError._FENCED, KafkaError.PRODUCER_FENCED, KafkaError.INVALID_PRODUCER_EPOCH}
 
@@ -34,7 +35,8 @@ def raise_if_unexpected(error: KafkaException) -> None:
 def new_producer(context: Context, transactional_id: str, timeout_ms: int) -> Producer | None:
     """Completes the id's previous transaction. None if the workload stops first."""
     producer = Producer({**context.config(), "transactional.id": transactional_id, "log_level": 3, "linger.ms": 2,
-                         "transaction.timeout.ms": timeout_ms, "retry.backoff.ms": 20})
+                         "transaction.timeout.ms": timeout_ms, "retry.backoff.ms": 20,
+                         "connections.max.idle.ms": MAX_IDLE_MS})
     while not context.stopping.is_set():
         try:
             producer.init_transactions(CALL_SECONDS)

@@ -28,7 +28,8 @@ def main():
     bootstrap, source, target, transactional_id = sys.argv[1:]
     common = {"bootstrap.servers": bootstrap, "log_level": 3, "reconnect.backoff.max.ms": 300,
               "retry.backoff.ms": 20, "retry.backoff.max.ms": 200}
-    producer = Producer({**common, "transactional.id": transactional_id})
+    # The idle limit ends a hang of send_offsets_to_transaction; see docs/guide/clients.md.
+    producer = Producer({**common, "transactional.id": transactional_id, "connections.max.idle.ms": 3000})
     retried(producer.init_transactions)
     consumer = Consumer({**common, "group.id": target, "enable.auto.commit": False, "auto.offset.reset": "earliest",
                          "session.timeout.ms": 4000, "heartbeat.interval.ms": 300, "fetch.wait.max.ms": 100})
