@@ -34,13 +34,14 @@ class OtherClients(LoginTest):
         self.assertEqual(said.splitlines(), [*(f"{mechanism}: read all, re-authenticated" for mechanism in MECHANISMS),
                                              "wrong: SaslAuthenticationException"])
 
-    @unittest.skipUnless(glob.glob(f"{KAFKA}/kafka-tools-4*.jar"), "needs Apache Kafka in BARNABAS_KAFKA")
+    @unittest.skipUnless(glob.glob(f"{KAFKA}/kafka_2*.jar"), "needs Apache Kafka in BARNABAS_KAFKA")
     def test_apache_kafka_configs_manages_a_user(self):
         words = ["--bootstrap-server", self.cluster.bootstrap, "--entity-type", "users", "--entity-name", "bob",
                  "--command-config", self.cluster.security.client_files()["COMMAND_CONFIG"]]
         configs = [*JAVA, "-cp", f"{KAFKA}/*", "kafka.admin.ConfigCommand", *words]
         self.output(*configs, "--alter", "--add-config", "SCRAM-SHA-512=[iterations=8192,password=from-java]")
-        self.run_cli("group", "list", "--command-config", self.java_settings("bob", "SCRAM-SHA-512", "bob", "from-java"))
+        self.run_cli("group", "list", "--command-config",
+                     self.java_settings("bob", "SCRAM-SHA-512", "bob", "from-java"))
         described = self.output(*configs, "--describe")
         self.assertIn("SCRAM-SHA-512=iterations=8192", described)
         self.assertEqual(self.run_cli("kafka-configs", *words, "--describe"), described)
@@ -50,8 +51,9 @@ class OtherClients(LoginTest):
         for mechanism in MECHANISMS:
             self.cluster.create("go-" + mechanism, replicas=1)
             secret = self.provider.token("alice") if mechanism == "OAUTHBEARER" else PASSWORD
-            self.assertEqual(self.output(os.path.join(fetched.HOME, "goclient"), "franz-go", "sasl", self.cluster.bootstrap,
-                                         "go-" + mechanism, self.ca, mechanism, "alice", secret), mechanism + "\n")
+            said = self.output(os.path.join(fetched.HOME, "goclient"), "franz-go", "sasl", self.cluster.bootstrap,
+                               "go-" + mechanism, self.ca, mechanism, "alice", secret)
+            self.assertEqual(said, mechanism + "\n")
 
 
 if __name__ == "__main__":

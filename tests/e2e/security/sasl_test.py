@@ -12,9 +12,10 @@ import unittest
 
 import confluent_kafka
 import harness
-import kafka
 from harness import wait_until
 from logins import CLIENT_SECRET, MECHANISMS, PASSWORD, LoginTest
+
+import kafka
 
 UNAUTHORISED = 5
 
@@ -69,8 +70,9 @@ class Logins(LoginTest):
         for words in (["doctor"], ["produce", "any"], ["group", "list"]):
             said = self.run_cli(*words, "--command-config", wrong, exit_code=UNAUTHORISED)
             self.assertIn("wrong user name or password", said)
-        self.assertIn("SASL_AUTHENTICATION_FAILED",
-                      self.run_cli("topic", "list", "--command-config", wrong, exit_code=UNAUTHORISED))
+        for words in (["topic", "list"], ["status"]):
+            self.assertIn("SASL_AUTHENTICATION_FAILED",
+                          self.run_cli(*words, "--command-config", wrong, exit_code=UNAUTHORISED))
         anonymous = ["--command-config", self.java_settings("anonymous", "PLAIN", security_protocol="SSL")]
         for words in (["doctor"], ["consume", "any"]):
             self.assertIn("requires a SASL login", self.run_cli(*words, *anonymous, exit_code=UNAUTHORISED))
@@ -118,7 +120,8 @@ class Logins(LoginTest):
         server = ["--bootstrap-server", self.cluster.bootstrap]
         java = self.cluster.security.client_files()["COMMAND_CONFIG"]
         configs = ["kafka-configs", *server, "--command-config", java, "--entity-type", "users", "--entity-name", "eve"]
-        self.assertEqual(self.run_cli(*configs, "--alter", "--add-config", "SCRAM-SHA-256=[iterations=5000,password=a,b]"),
+        credential = "SCRAM-SHA-256=[iterations=5000,password=a,b]"
+        self.assertEqual(self.run_cli(*configs, "--alter", "--add-config", credential),
                          "Completed updating config for user eve.\n")
         self.assertEqual(self.run_cli(*configs, "--describe"),
                          "SCRAM credential configs for user-principal 'eve' are SCRAM-SHA-256=iterations=5000\n")
@@ -131,8 +134,8 @@ class Logins(LoginTest):
         self.assertEqual(self.run_cli(*configs, "--describe"), "")
         self.cluster.create("console", replicas=2)
         self.run_cli("kafka-console-producer", *server, "--topic", "console", "--producer.config", java, stdin="one\n")
-        self.assertEqual(self.run_cli("kafka-console-consumer", *server, "--topic", "console", "--consumer.config", java,
-                                      "--partition", 0, "--from-beginning", "--max-messages", 1), "one\n")
+        self.assertEqual(self.run_cli("kafka-console-consumer", *server, "--topic", "console", "--partition", 0,
+                                      "--consumer.config", java, "--from-beginning", "--max-messages", 1), "one\n")
 
     def test_a_profile_holds_a_login(self):
         self.run_cli("profile", "add", "work", "--use", "--ca", self.ca, "--user", "alice", stdin=PASSWORD)
@@ -190,8 +193,8 @@ class JaasUsers(harness.ClusterTest):
         self.assertIn("the listener does not use SASL", self.doctor("PLAIN", self.cluster.bootstrap).stdout)
 
     def test_describe_configs_hides_the_passwords(self):
-        ran = subprocess.run(self.cluster.tool("barnabas", "kafka-configs", "--bootstrap-server", self.cluster.bootstrap,
-                                               "--describe", "--all", "--broker", 1),
+        ran = subprocess.run(self.cluster.tool("barnabas", "kafka-configs", "--describe", "--all", "--broker", 1,
+                                               "--bootstrap-server", self.cluster.bootstrap),
                              capture_output=True, text=True, timeout=60, check=True)
         self.assertIn("sasl.jaas.config=null sensitive=true", ran.stdout)
         self.assertNotIn("hunter2", ran.stdout)
@@ -199,8 +202,8 @@ class JaasUsers(harness.ClusterTest):
 
 class OneCommand(unittest.TestCase):
     SCRIPT = ('echo hi | barnabas produce demo && kcat -C -e -q -t demo && '
-              'barnabas kafka-topics --bootstrap-server "$BARNABAS_BROKERS" --command-config "$COMMAND_CONFIG" --list && '
-              '! BARNABAS_CONFIG= barnabas topic list')
+              'barnabas kafka-topics --bootstrap-server "$BARNABAS_BROKERS" --command-config "$COMMAND_CONFIG" '
+              '--list && ! BARNABAS_CONFIG= barnabas topic list')
 
     def setUp(self):
         self.directory = tempfile.mkdtemp(dir=harness.temporary())
