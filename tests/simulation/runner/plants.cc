@@ -52,7 +52,7 @@ constexpr char kNamesakes[] =
 // Transactions, while leaders and coordinators lose their power.
 constexpr char kTransactions[] =
     "faults=power-broker+kill-broker+power-all,between_faults_ms=700,fault_length_ms=500,"
-    "sync_us=3000," PLAIN
+    "sync_us=3000,majority=0," PLAIN
     ",transactional=3,version_2_percent=50,topics=1,partitions=1,producers=0,trims=0";
 // Partitions that move while their brokers die.
 constexpr char kReassignments[] =
