@@ -184,7 +184,8 @@ class Coordinator(harness.ClusterTest):
             producer.begin_transaction()
             for partition in range(3):
                 producer.produce("out", value, partition=partition)
-            producer.send_offsets_to_transaction([confluent_kafka.TopicPartition("wire", offset % 2, offset)], group, 60)
+            offsets = [confluent_kafka.TopicPartition("wire", offset % 2, offset)]
+            producer.send_offsets_to_transaction(offsets, group, 60)
             self.assertEqual(producer.flush(60), 0)
 
         group = consumer().consumer_group_metadata()
