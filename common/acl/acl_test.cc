@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "common/acl/host.h"
+#include "common/random.h"
 
 namespace barnabas::acl {
 namespace {
@@ -57,6 +58,27 @@ TEST(Acl, HostsMatchByValue) {
        {"localhost", "10.0.0.0/33", "10.0.0.0/", "::/129", "/8", "10.0.0.0/-1"}) {
     EXPECT_FALSE(can_match_an_address(host)) << host;
     EXPECT_FALSE(host_matches(host, "10.0.0.0")) << host;
+  }
+}
+
+TEST(Acl, NetworksMatchLikeIntegerPrefixesAndDamagedOnesDoNotCrash) {
+  const auto random = seeded_random(11);
+  const auto dotted = [](uint64_t address) {
+    std::string out;
+    for (int shift = 24; shift >= 0; shift -= 8) {
+      out += std::to_string((address >> shift) & 0xff) + (shift > 0 ? "." : "");
+    }
+    return out;
+  };
+  for (int round = 0; round < 3000; ++round) {
+    const uint64_t network = random->below(uint64_t{1} << 32);
+    const uint64_t client = network ^ (uint64_t{1} << random->below(32));
+    const uint64_t bits = random->below(33);
+    std::string host = dotted(network) + "/" + std::to_string(bits);
+    ASSERT_EQ(host_matches(host, dotted(client)), (network ^ client) >> (32 - bits) == 0) << host;
+    host.insert(random->below(host.size()), random->below(60),
+                static_cast<char>(random->below(256)));
+    ASSERT_TRUE(can_match_an_address(host) || !host_matches(host, dotted(client))) << host;
   }
 }
 

@@ -41,7 +41,8 @@ AclFlags& acl_flags(Command& command, bool needs_principal) {
       flags.principal.insert(0, "User:");
     }
     for (const std::string& words : flags.operation_words) {
-      for (const std::string& word : std::vector<std::string>(absl::StrSplit(words, ','))) {
+      const std::vector<std::string> split = absl::StrSplit(words, ',');
+      for (const std::string& word : split) {
         const auto operation = acl::from_name<acl::Operation>(word);
         if (operation <= acl::Operation::kAny) {
           return acl_usage(absl::StrCat("--op ", word), "there is no such operation");

@@ -9,9 +9,19 @@ import harness
 import wire
 from clicase import CliTest
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer
-from confluent_kafka.admin import (AclBinding, AclBindingFilter, AclOperation, AclPermissionType,
-                                   AdminClient, NewTopic, ResourcePatternType, ResourceType,
-                                   ScramCredentialInfo, ScramMechanism, UserScramCredentialUpsertion)
+from confluent_kafka.admin import (
+    AclBinding,
+    AclBindingFilter,
+    AclOperation,
+    AclPermissionType,
+    AdminClient,
+    NewTopic,
+    ResourcePatternType,
+    ResourceType,
+    ScramCredentialInfo,
+    ScramMechanism,
+    UserScramCredentialUpsertion,
+)
 from fetched import HOME, needs
 from harness import wait_until
 
@@ -135,27 +145,6 @@ class Anonymous(CliTest):
         self.problem("acl", "remove", "dave", "--topic", "t", "--op", "read", exit_code=3)
         self.assertEqual(self.asked("acl", "list", "dave"), {"acls": []})
 
-    @needs("java")
-    def test_the_drop_in_prints_what_apache_kafkas_tool_prints(self):
-        role = "--allow-principal User:erin --producer --consumer --topic t --group g --transactional-id x " \
-               "--resource-pattern-type prefixed"
-        steps = [f"--add {role}", "--list --principal User:erin", f"--remove --force {role}"]
-        apache = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", os.path.join(HOME, "java", "*"),
-                  "org.apache.kafka.tools.AclCommand"]
-        printed = []
-        for tool in (apache, self.cluster.tool("barnabas", "kafka-acls")):
-            address = self.cluster.bootstrap.split(",")[0]
-            lines = []
-            for step, acls in zip(steps, (7, 7, 0)):
-                ran = subprocess.run([*tool, "--bootstrap-server", address, *step.split()], text=True,
-                                     capture_output=True, timeout=120)
-                self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
-                self.assertEqual(len(self.asked("acl", "list", "erin")["acls"]), acls)
-                # Kafka prints sets in the order of their hashes.
-                lines.append(sorted(line.strip() for line in ran.stdout.splitlines()))
-            printed.append(lines)
-        self.assertEqual(printed[0], printed[1])
-
 
 class Users(CliTest):
     """Clients log in with SCRAM. The plaintext listener is for the broker and the test's administrator."""
@@ -228,6 +217,26 @@ class Users(CliTest):
         self.assertEqual(change["request"]["users"][0]["set"], [{"mechanism": 1, "iterations": 4096}])
         for node in (broker, controller):
             self.assertNotIn("hunter2", self.cluster.log_of(node))
+
+    @needs("java")
+    def test_the_drop_in_prints_what_apache_kafkas_tool_prints(self):
+        role = "--allow-principal User:erin --producer --consumer --topic t --group g --transactional-id x " \
+               "--resource-pattern-type prefixed"
+        steps = [f"--add {role}", "--list --principal User:erin", f"--remove --force {role}"]
+        apache = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", os.path.join(HOME, "java", "*"),
+                  "org.apache.kafka.tools.AclCommand"]
+        printed = []
+        for tool in (apache, self.cluster.tool("barnabas", "kafka-acls")):
+            lines = []
+            for step, acls in zip(steps, (7, 7, 0), strict=True):
+                ran = subprocess.run([*tool, "--bootstrap-server", self.cluster.bootstrap, *step.split()],
+                                     text=True, capture_output=True, timeout=120)
+                self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
+                self.assertEqual(len(self.asked("acl", "list", "erin")["acls"]), acls)
+                # Kafka prints sets in the order of their hashes.
+                lines.append(sorted(line.strip() for line in ran.stdout.splitlines()))
+            printed.append(lines)
+        self.assertEqual(printed[0], printed[1])
 
 
 if __name__ == "__main__":
