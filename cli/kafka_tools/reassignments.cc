@@ -1,6 +1,7 @@
 #include "cli/kafka_tools/reassignments.h"
 
 #include <absl/algorithm/container.h>
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
 #include "kafka/errors.h"
@@ -18,11 +19,33 @@ constexpr size_t kReassignmentsPerRequest = 5000;
 using ThrottleChanges = std::map<std::pair<metadata::ResourceType, std::string>,
                                  std::map<std::string, std::optional<std::string>>>;
 
-// The controller stores these settings, so any broker takes them, also for one that is down.
+absl::Status first_error(const kafka::IncrementalAlterConfigsResponse& response) {
+  for (const auto& result : response.responses) {
+    const auto error = static_cast<kafka::ErrorCode>(result.error_code);
+    // A deleted topic or a removed broker has no throttle.
+    if (error == kafka::ErrorCode::kNone || error == kafka::ErrorCode::kUnknownTopicOrPartition ||
+        error == kafka::ErrorCode::kBrokerIdNotRegistered) {
+      continue;
+    }
+    return absl::InternalError(exception(result.error_code, result.error_message));
+  }
+  return absl::OkStatus();
+}
+
+// A broker's settings can only be sent to that broker, so one that is down is skipped.
 absl::Status change_throttles(WireCluster& cluster, const ThrottleChanges& changes) {
-  kafka::IncrementalAlterConfigsRequest request;
+  using Response = kafka::IncrementalAlterConfigsResponse;
+  std::set<int32_t> running;
+  for (const client::Node& node : cluster.pool().nodes()) running.insert(node.id);
+  std::map<std::optional<int32_t>, kafka::IncrementalAlterConfigsRequest> by_broker;
   for (const auto& [resource, values] : changes) {
-    auto& entry = request.resources.emplace_back();
+    std::optional<int32_t> broker;
+    if (int32_t id = 0; resource.first == metadata::ResourceType::kBroker &&
+                        absl::SimpleAtoi(resource.second, &id)) {
+      if (!running.contains(id)) continue;
+      broker = id;
+    }
+    auto& entry = by_broker[broker].resources.emplace_back();
     entry.resource_type = static_cast<int8_t>(resource.first);
     entry.resource_name = resource.second;
     for (const auto& [key, value] : values) {
@@ -32,16 +55,11 @@ absl::Status change_throttles(WireCluster& cluster, const ThrottleChanges& chang
       config.value = value;
     }
   }
-  const auto answer = cluster.pool().ask<kafka::IncrementalAlterConfigsResponse>(request);
-  if (!answer.ok()) return answer.status();
-  for (const auto& result : answer->body.responses) {
-    const auto error = static_cast<kafka::ErrorCode>(result.error_code);
-    // A deleted topic or a removed broker has no throttle.
-    if (error == kafka::ErrorCode::kNone || error == kafka::ErrorCode::kUnknownTopicOrPartition ||
-        error == kafka::ErrorCode::kBrokerIdNotRegistered) {
-      continue;
-    }
-    return absl::InternalError(exception(result.error_code, result.error_message));
+  for (const auto& [broker, request] : by_broker) {
+    const auto answer = broker.has_value() ? cluster.pool().ask_broker<Response>(*broker, request)
+                                           : cluster.pool().ask<Response>(request);
+    if (!answer.ok()) return answer.status();
+    if (absl::Status status = first_error(answer->body); !status.ok()) return status;
   }
   return absl::OkStatus();
 }

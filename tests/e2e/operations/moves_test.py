@@ -34,7 +34,7 @@ class GrowAndShrink(MovesCase):
         cluster.create("load", partitions=6, min_insync_replicas=2)
         cluster.create("cached", partitions=4, acks_durability="replicated")
         self.fill("cached")
-        self.run_cli("consume", "cached", "-g", "readers", "-o", "start", "-n", 200)
+        self.run_cli("group", "seek", "readers", "--topic", "cached", "--to", "end", "--execute")
         producer = self.produce("load", "--seconds", "600", "--rate", "200")
         producer.wait_progress()
         error = self.problem("node", "decommission", 1, exit_code=PRECONDITION)
