@@ -69,7 +69,8 @@ class DropIn(clicase.CliTest):
         self.run_cli("topic", "create", "u", "--assign", "0=1")
         for replicas, said in (("[]", "empty|at least one"), ("[2, 2]", "duplicate|twice"), ("[9]", "Unknown broker"),
                                ("[1, 2]", "replication factor")):
-            path = self.file("bad.json", f'{{"partitions": [{{"topic": "u", "partition": 0, "replicas": {replicas}}}]}}')
+            entry = f'{{"topic": "u", "partition": 0, "replicas": {replicas}}}'
+            path = self.file("bad.json", f'{{"partitions": [{entry}]}}')
             self.assertRegex(self.tool("--execute", "--additional", "--disallow-replication-factor-change",
                                        "--reassignment-json-file", path, exit_code=1), said)
         self.assertEqual(self.replicas("u"), [[1]])
