@@ -104,6 +104,8 @@ class Coordinator(harness.ClusterTest):
     controllers = 1
     settings = {"offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3,
                 "transaction.max.partitions": 4, "group.initial.rebalance.delay.ms": 0}
+    # Keeps the coordinators in place after the restart: the client calls below are made only once.
+    controller_settings = {"auto.leader.rebalance.enable": "false"}
 
     @classmethod
     def setUpClass(cls):
