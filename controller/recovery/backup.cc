@@ -51,7 +51,7 @@ absl::StatusOr<Backup> decode_backup(std::string_view bytes) {
   }
   ByteReader in(content);
   in.read_bytes(kBackupMagic.size());
-  if (const int version = in.read_int8(); version != kBackupVersion) {
+  if (const int version = in.read_uint8(); version != kBackupVersion) {
     return absl::FailedPreconditionError(
         absl::StrCat("the backup has format ", version, ", which needs a newer release"));
   }

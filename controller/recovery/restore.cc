@@ -167,7 +167,7 @@ absl::Status check_target(storage::Disk& disk, const std::string& directory, Con
 absl::StatusOr<std::string> install_recovery(storage::Disk& disk, const std::string& directory,
                                              ControllerId node, const Backup& source, WallTime now,
                                              Random& random) {
-  const std::string archive =
+  std::string archive =
       absl::StrCat(directory, "/before-recovery.", now.time_since_epoch().count());
   RETURN_IF_ERROR(disk.make_directories(archive));
   RETURN_IF_ERROR(storage::replace_file(
