@@ -30,6 +30,9 @@ def fill(bed: Testbed, rng: random.Random) -> Steps:
     node.held_down = node.stop_may_fail = True
     yield f"filled {node.name}'s disk"
     filler.unlink()
+    directory = node.disk.open()
+    os.fsync(directory)  # or a power cut would bring the file back
+    os.close(directory)
     node.held_down = node.stop_may_fail = False
     yield Effect(result == errno.ENOSPC, f"a test write returned: {os.strerror(result)}")
 
