@@ -36,7 +36,7 @@ struct NewPassword {
 absl::StatusOr<NewPassword> parse_credential(const std::string& key, std::string_view text) {
   constexpr std::string_view kIterations = "iterations=";
   constexpr std::string_view kPassword = "password=";
-  const absl::Status invalid = absl::InvalidArgumentError(
+  absl::Status invalid = absl::InvalidArgumentError(
       absl::StrCat("Invalid credential: the form is ", key, "=[iterations=8192,password=SECRET]"));
   if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
   NewPassword out;

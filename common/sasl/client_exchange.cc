@@ -22,7 +22,7 @@ std::string ClientExchange::first_message() const {
 }
 
 absl::StatusOr<std::optional<std::string>> ClientExchange::next_message(std::string_view reply) {
-  const std::optional<std::string> complete;
+  std::optional<std::string> complete;
   const std::optional<ScramHash> hash = hash_of(mechanism_);
   if (!hash.has_value()) {
     if (reply.empty()) return complete;
