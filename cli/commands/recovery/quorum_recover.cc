@@ -170,7 +170,7 @@ int quorum_recover(const Context& context, const RecoverOptions& options) {
                                   ? controller::check_target(disk, config->directory, config->node)
                                   : config.status();
   if (!target.ok()) {
-    return output.fail(recover_problem(target, "--config must name this controller's file",
+    return output.fail(recover_problem(target, "-c must name this controller's file",
                                        "barnabas config check FILE"));
   }
   std::unique_ptr<storage::Lock> lock;
@@ -218,7 +218,7 @@ int quorum_recover(const Context& context, const RecoverOptions& options) {
 
 void define_quorum_recover(Command& command) {
   auto& options = command.store<RecoverOptions>();
-  command.option("-c,--config", options.config,
+  command.option("-c,--config-file", options.config,
                  "Properties file of the stopped controller (default: KAFKA_* variables)");
   command.option("--from", options.from, "Backup to restore (default: the controller's own files)");
   command.option("--dry-run", options.dry_run, "Show what may be lost, and change nothing");
