@@ -150,7 +150,8 @@ TEST_F(MoveScenario, ThreeBrokersGrowToSixAndRetireWhileLeadersAreKilled) {
   ask(request);
   EXPECT_GT(kill_leaders_until([&] { return has_no_moves(); }), 0);
 
-  decommission({1, 2, 3}, 40'000);
+  pass(seconds(6));
+  decommission({1, 2, 3}, 20'000);
   EXPECT_GT(kill_leaders_until([&] { return has_brokers(3); }), 1);
   EXPECT_TRUE(more_is_acknowledged(seconds(10))) << run_->report();
   add_empty_brokers({1, 2, 3});

@@ -73,8 +73,9 @@ void MetadataHistory::partition(const metadata::Image& image, const std::string&
     const std::string removal = controller::broken_removal(image, topic, before, partition);
     if (!removal.empty()) report(removal, "in one change");
   }
-  // The change that admits a move's last new replica also removes the old leader.
-  const bool moved_to_leader = before.leader != kNoBroker && before.is_adding(partition.leader) &&
+  // The change that admits the last replica that a move waits for also removes the old leader.
+  const bool moved_to_leader = before.leader != kNoBroker && before.is_moving() &&
+                               before.has_replica(partition.leader) &&
                                !partition.has_replica(before.leader);
   if (partition.lineage != before.lineage) {
     ++unclean_elections_;
