@@ -116,9 +116,10 @@ class NodeIdentity(TlsTest):
                                        ("broker-1", "RaftService/Stream", "controller"),
                                        ("client-admin", "ControllerService/Session", "broker")):
             pem = self.cluster.tls_file(f"{keystore}.pem")
-            ran = subprocess.run([os.path.join(HOME, "grpcurl"), "-cacert", self.cluster.tls_file("ca.pem"), "-cert", pem,
-                                  "-key", pem, "-import-path", self.cluster.directory, "-proto", "streams.proto",
-                                  self.cluster.controllers.split(",")[0], f"barnabas.{method}"],
+            ran = subprocess.run([os.path.join(HOME, "grpcurl"), "-cacert", self.cluster.tls_file("ca.pem"),
+                                  "-cert", pem, "-key", pem, "-import-path", self.cluster.directory,
+                                  "-proto", "streams.proto", self.cluster.controllers.split(",")[0],
+                                  f"barnabas.{method}"],
                                  capture_output=True, text=True, timeout=60, check=False)
             self.assertIn(f"it needs a {role}'s certificate", ran.stderr)
 

@@ -75,10 +75,11 @@ class Serving(TlsTest):
     def test_certificates_reload_and_a_bad_pair_leaves_the_old_one_in_use(self):
         failing = 'barnabas_tls_reload_failing{listener="%s"}'
         with self.cluster.connect(self.cluster.node("broker", 1).port) as connection:
-            for node, listener in zip(self.cluster.nodes, ("CONTROLLER", "SSL")):
+            for node, listener in zip(self.cluster.nodes, ("CONTROLLER", "SSL"), strict=True):
                 first = serial_at(self.cluster, node.port)
                 path = self.cluster.tls_file(f"{node.name}.pem")
-                with open(path, encoding="ascii") as own, open(self.cluster.tls_file("ca.key"), encoding="ascii") as key:
+                other_key = self.cluster.tls_file("ca.key")
+                with open(path, encoding="ascii") as own, open(other_key, encoding="ascii") as key:
                     text = own.read()
                     mismatched = key.read() + text[text.index("-----BEGIN CERTIFICATE"):]
                 with open(path, "w", encoding="ascii") as own:
@@ -158,9 +159,10 @@ class Mistakes(TlsTest):
         self.addCleanup(self.cluster.forget, [node])
         foreign = shutil.copy(f"{self.other}/ca.pem", self.cluster.tls_file("foreign.crt"))
         self.cluster.tls_init("--broker", 2)
+        file = self.cluster.tls_file
         for changes, words in (({"ssl.keystore.location": jks}, "keytool -importkeystore"),
-                               ({"ssl.keystore.location": self.cluster.tls_file("broker-1.pem")}, "belongs to broker-1"),
-                               ({"ssl.keystore.location": self.cluster.tls_file("client-alice.pem")}, "names no node"),
+                               ({"ssl.keystore.location": file("broker-1.pem")}, "belongs to broker-1"),
+                               ({"ssl.keystore.location": file("client-alice.pem")}, "names no node"),
                                ({"ssl.truststore.location": foreign}, "other nodes would refuse")):
             self.cluster.changes[node.name] = {"listeners": f"SSL://127.0.0.1:{node.port}", **changes}
             self.cluster.start(node)
