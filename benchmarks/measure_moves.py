@@ -40,12 +40,23 @@ class Topic:
     def __init__(self, bench: "Moves", cluster: Any, brokers: list[int], name: str, replicas: int) -> None:
         self.bench, self.cluster, self.brokers, self.name, self.replicas = bench, cluster, brokers, name, replicas
         self.shift = 0
-        assignment = ",".join(":".join(map(str, each)) for each in self.assignment())
-        wait(f"{name} is created", lambda: self.run("kafka-topics", "--create", "--if-not-exists", "--topic", name,
-                                                    "--replica-assignment", assignment,
-                                                    "--config", "min.insync.replicas=1").returncode == 0)
+        self.create()
         bench.kload(cluster, "produce", "--topic", name, "--size", RECORD_BYTES,
                     "--count", bench.args.megabytes * 1_000_000 // RECORD_BYTES)
+
+    def create(self) -> None:
+        """Retries while the brokers start."""
+        assignment = ",".join(":".join(map(str, each)) for each in self.assignment())
+        deadline = time.monotonic() + LONGEST_WAIT_SECONDS
+        while True:
+            try:
+                self.ask("kafka-topics", "--create", "--if-not-exists", "--topic", self.name,
+                         "--replica-assignment", assignment, "--config", "min.insync.replicas=1")
+                return
+            except ClusterError:
+                if time.monotonic() > deadline:
+                    raise
+                time.sleep(1)
 
     def assignment(self) -> list[list[int]]:
         return [[self.brokers[(index + self.shift + replica) % 3] for replica in range(self.replicas)]
