@@ -46,12 +46,12 @@ bool run_batch(std::string_view input) {
   kafka::RecordReader reader(*batch, *records);
   Offset next{100};
   while (const auto record = reader.next()) {
-    CHECK_EQ(record->offset, next);
+    CHECK(verdict.recompress || record->offset == next) << "only a rebuilt batch is renumbered";
     CHECK_EQ(record->headers().size(), static_cast<size_t>(record->header_count));
     next = next.next();
   }
   CHECK(reader.status().ok()) << reader.status();
-  CHECK_EQ(next, batch->next_offset());
+  CHECK(verdict.recompress || next == batch->next_offset());
   return true;
 }
 
