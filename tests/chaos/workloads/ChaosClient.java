@@ -51,7 +51,7 @@ public final class ChaosClient {
   private static volatile boolean stopping = false;
   private static String history, bootstrap, topic;
   private static int partitions, rate;
-  private static final Properties login = new Properties();  // of a secured cluster
+  private static final Properties login = new Properties(); // of a secured cluster
 
   private interface Task {
     void run(Writer writer) throws Exception;
@@ -228,7 +228,8 @@ public final class ChaosClient {
   public static void main(String[] words) throws Exception {
     history = words[0];
     Path settings = Path.of(history).resolveSibling("clients/client.properties");
-    if (Files.exists(settings)) login.load(new StringReader(Files.readString(settings)));
+    if (Files.exists(settings))
+      login.load(new StringReader(Files.readString(settings)));
     bootstrap = words[1];
     topic = words[2];
     partitions = Integer.parseInt(words[3]);

@@ -17,27 +17,35 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 public final class Logins {
-  private static String exercise(Properties config, String topic, long milliseconds) throws Exception {
+  private static String exercise(Properties config, String topic, long milliseconds)
+      throws Exception {
     int sent = 0;
     double renewals;
-    try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+    try (var producer =
+             new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
       long until = 0;
       do {
         producer.send(new ProducerRecord<>(topic, 0, null, "record")).get();
-        if (sent++ == 0) until = System.currentTimeMillis() + milliseconds;
+        if (sent++ == 0)
+          until = System.currentTimeMillis() + milliseconds;
         Thread.sleep(50);
       } while (System.currentTimeMillis() < until);
-      renewals = producer.metrics().entrySet().stream()
-          .filter(metric -> metric.getKey().name().equals("successful-reauthentication-total"))
-          .mapToDouble(metric -> (double) metric.getValue().metricValue()).sum();
+      renewals =
+          producer.metrics()
+              .entrySet()
+              .stream()
+              .filter(metric -> metric.getKey().name().equals("successful-reauthentication-total"))
+              .mapToDouble(metric -> (double) metric.getValue().metricValue())
+              .sum();
     } catch (ExecutionException error) {
       return error.getCause().getClass().getSimpleName();
     }
-    try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+    try (var consumer =
+             new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
       var partitions = List.of(new TopicPartition(topic, 0));
       consumer.assign(partitions);
       consumer.seekToBeginning(partitions);
-      for (int read = 0; read < sent; ) read += consumer.poll(Duration.ofMillis(100)).count();
+      for (int read = 0; read < sent;) read += consumer.poll(Duration.ofMillis(100)).count();
     }
     return renewals > 0 ? "read all, re-authenticated" : "read all";
   }

@@ -16,9 +16,9 @@ public final class Copier {
 
   public static void main(String[] words) {
     String bootstrap = words[0], input = words[1], output = words[2];
-    var producer = new KafkaProducer<>(
-        Map.of("bootstrap.servers", bootstrap, "transactional.id", words[3]),
-        new StringSerializer(), new StringSerializer());
+    var producer =
+        new KafkaProducer<>(Map.of("bootstrap.servers", bootstrap, "transactional.id", words[3]),
+            new StringSerializer(), new StringSerializer());
     producer.initTransactions();
     var consumer = new KafkaConsumer<>(
         Map.of("bootstrap.servers", bootstrap, "group.id", output, "enable.auto.commit", false,
@@ -29,7 +29,8 @@ public final class Copier {
     consumer.subscribe(List.of(input));
     for (int number = 1;;) {
       ConsumerRecords<String, String> records = consumer.poll(Duration.ofMillis(100));
-      if (records.isEmpty()) continue;
+      if (records.isEmpty())
+        continue;
       boolean committed = false;
       producer.beginTransaction();
       try {

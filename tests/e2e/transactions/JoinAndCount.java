@@ -19,9 +19,11 @@ public final class JoinAndCount {
   public static void main(String[] words) {
     Duration second = Duration.ofSeconds(1), grace = Duration.ofHours(1);
     StreamsBuilder builder = new StreamsBuilder();
-    KStream<String, String> paid = builder.<String, String>stream("orders").join(
-        builder.<String, String>stream("payments"), (order, payment) -> order + "+" + payment,
-        JoinWindows.ofTimeDifferenceAndGrace(second, grace));
+    KStream<String, String> paid =
+        builder.<String, String>stream("orders").join(builder.<String, String>stream("payments"),
+            (order, payment)
+                -> order + "+" + payment,
+            JoinWindows.ofTimeDifferenceAndGrace(second, grace));
     paid.to("paid");
     paid.groupBy((key, value) -> value.substring(0, value.indexOf('+')))
         .windowedBy(TimeWindows.ofSizeAndGrace(second, grace))
@@ -44,7 +46,8 @@ public final class JoinAndCount {
     KafkaStreams streams = new KafkaStreams(builder.build(), config);
     streams.setStateListener((now, before) -> {
       System.out.println(now);
-      if (now == KafkaStreams.State.ERROR) Runtime.getRuntime().halt(1);
+      if (now == KafkaStreams.State.ERROR)
+        Runtime.getRuntime().halt(1);
     });
     streams.start();
   }
