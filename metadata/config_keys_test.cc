@@ -223,7 +223,8 @@ TEST(TopicSettings, MinInSyncIsNeverMoreThanThereAreReplicas) {
 // What is said to have an effect changes the settings of a topic, and nothing else does.
 TEST(ConfigKeys, AnEffectIsClaimedWhereThereIsOne) {
   for (const ConfigKey& key : topic_keys()) {
-    if (key.name == "discard.damaged.offsets") continue;  // read by the scrubber
+    if (key.name == "discard.damaged.offsets") continue;      // read by the scrubber
+    if (key.name.ends_with(".throttled.replicas")) continue;  // read by move_settings.h
     std::vector<std::string> values = {"true", "false", "0.1", "1", "2", "100"};
     for (const absl::string_view one : absl::StrSplit(
              absl::string_view(key.allowed.data(), key.allowed.size()), ',', absl::SkipEmpty())) {
