@@ -406,6 +406,7 @@ class Learned(ControllerDisk):
         cluster = self.cluster
         broker, dead = cluster.node("broker", 1), cluster.node("controller", 1)
         learned = self.path(broker, "controllers")
+        harness.wait_until("a disk thread has written the file", lambda: os.path.exists(learned))
         self.assertEqual(self.endpoints(learned), sorted(cluster.controllers.split(",")))
         cluster.settings["controller.quorum.voters"] = f"1@127.0.0.1:{dead.port}"
         self.addCleanup(cluster.settings.clear)
@@ -425,6 +426,7 @@ class Learned(ControllerDisk):
                          to_do="It goes on looking; barnabas quorum status")
         cluster.restart(dead)
         cluster.wait_node(broker)
+        harness.wait_until("a disk thread has written the file", lambda: os.path.exists(learned))
         self.assertEqual(self.endpoints(learned), sorted(cluster.controllers.split(",")))
 
 

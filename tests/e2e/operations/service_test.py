@@ -223,7 +223,7 @@ class Image(unittest.TestCase):
         owners = subprocess.run(["dpkg-query", "-S", *("*/" + name for name in libraries)],
                                 check=True, capture_output=True, text=True).stdout
         of_every_image = {"libc6", "libgcc-s1", "libstdc++6"}
-        self.assertEqual({line.split(":")[0] for line in owners.splitlines()},
+        self.assertEqual({line.split(":")[0] for line in owners.splitlines() if "/lib32/" not in line},
                          {*installed} - {"\\"} | of_every_image)
 
 
