@@ -1,5 +1,7 @@
 """Client quotas, as librdkafka sees them."""
 
+import subprocess
+
 import harness
 import wire
 from confluent_kafka import Consumer, Producer, TopicPartition
@@ -72,8 +74,8 @@ class Quotas(harness.ClusterTest):
 
     def test_kafka_configs_sets_describes_and_deletes_quotas(self):
         def configs(words):
-            return self.cluster.barnabas("kafka-configs", "--bootstrap-server", self.cluster.bootstrap,
-                                         *words.split()).stdout
+            command = self.cluster.tool("barnabas", "kafka-configs", "--bootstrap-server", self.cluster.bootstrap)
+            return subprocess.run(command + words.split(), check=True, stdout=subprocess.PIPE, text=True).stdout
 
         entity = "--entity-type users --entity-name alice --entity-type clients --entity-default"
         self.assertEqual(configs(f"--alter {entity} --add-config request_percentage=12.5,producer_byte_rate=1024"),

@@ -72,7 +72,7 @@ class Refusals(harness.ClusterTest):
         self.assert_refused(
             self.run_daemon(broker, {**self.spare(), "listeners": "PLAINTEXT://0.0.0.0:29999"}),
             "can read, write and delete everything",
-            "write allow.insecure.listener=true; else bind to 127.0.0.1")
+            "write allow.insecure.listener=true; else use SSL or bind to 127.0.0.1")
 
     def test_a_missing_settings_file_is_named(self):
         for binary in ("barnabas-broker", "barnabas-controller"):

@@ -50,10 +50,9 @@ exec {script} ${{1/#start/restart}} $node --dir {self.cluster.directory}
     def test_addresses(self):
         self.follow("Addresses")
 
-    def test_roll(self):
-        before = self.cluster.node("broker", 2).pid
-        self.follow("Rolling restart")
-        self.assertNotEqual(self.cluster.node("broker", 2).pid, before)
+    def test_may_restart(self):
+        """The script in the first block has its own test, rolling_restart_test."""
+        self.follow("Rolling restart", 1)
 
     def test_drain(self):
         self.follow("Drain a broker")

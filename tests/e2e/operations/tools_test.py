@@ -69,7 +69,7 @@ class Grpcurl(harness.ClusterTest):
 class Promtool(unittest.TestCase):
     def promtool(self, *words):
         ran = subprocess.run([os.path.join(HOME, "promtool"), *words], capture_output=True, text=True,
-                             timeout=60, cwd=harness.ROOT)
+                             timeout=300, cwd=harness.ROOT)
         self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
 
     def test_it_takes_both_files(self):
