@@ -18,7 +18,7 @@ TEST_F(ControllerTest, S2_AControllerThatIsNotActiveDecidesNothing) {
 TEST_F(ControllerTest, TheFirstActiveControllerFinalizesTheFeatureLevel) {
   node_->lead();
   run(milliseconds(10));
-  EXPECT_EQ(image().feature_level("metadata.version"), kNewestMetadataVersion);
+  EXPECT_EQ(image().feature_level("metadata.version"), metadata::kNewestMetadataVersion);
 }
 
 TEST_F(ControllerTest, S1_OneDecisionIsOneEntry) {

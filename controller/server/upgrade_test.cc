@@ -47,9 +47,9 @@ TEST(Upgrade, ALevelIsFinalizedOnlyOnceEveryNodeSupportsIt) {
     quorum.start_all();
     ASSERT_TRUE(quorum.run_until([&] { return quorum.everybody_serves(); }));
     for (const int id : {1, 2, 3}) {
-      restart_with(quorum, id, kNewestMetadataVersion);
+      restart_with(quorum, id, metadata::kNewestMetadataVersion);
       EXPECT_EQ(quorum.change(finalize_request(2)), kCannotFinalize);
-      restart_broker_with(quorum, id, kNewestMetadataVersion);
+      restart_broker_with(quorum, id, metadata::kNewestMetadataVersion);
     }
     EXPECT_EQ(quorum.change(finalize_request(2, /*validate_only=*/true)), 0);
     EXPECT_EQ(level_of(quorum), 1);
@@ -57,16 +57,16 @@ TEST(Upgrade, ALevelIsFinalizedOnlyOnceEveryNodeSupportsIt) {
     const int follower = quorum.active_id() % 3 + 1;
     restart_with(quorum, follower, 1);
     EXPECT_EQ(quorum.change(finalize_request(2)), kCannotFinalize) << "rolled back";
-    restart_with(quorum, follower, kNewestMetadataVersion);
+    restart_with(quorum, follower, metadata::kNewestMetadataVersion);
     quorum.kill_controller(follower);
     quorum.run(seconds(3));
     EXPECT_EQ(quorum.change(finalize_request(2)), kCannotFinalize) << "silent";
-    restart_with(quorum, follower, kNewestMetadataVersion);
+    restart_with(quorum, follower, metadata::kNewestMetadataVersion);
 
     EXPECT_EQ(quorum.change(finalize_request(0)), 0);
     quorum.kill_controller(quorum.active_id(), Simulation::Death::kPower);
-    EXPECT_EQ(level_of(quorum), kNewestMetadataVersion);
-    EXPECT_EQ(quorum.change(finalize_request(kNewestMetadataVersion)), 0);
+    EXPECT_EQ(level_of(quorum), metadata::kNewestMetadataVersion);
+    EXPECT_EQ(quorum.change(finalize_request(metadata::kNewestMetadataVersion)), 0);
     EXPECT_EQ(quorum.change(finalize_request(1)), 95);
     EXPECT_EQ(quorum.change(finalize_request(99)), 95);
   }
