@@ -25,7 +25,7 @@ struct IdleProposer : Proposer {
   void propose(InSyncProposal) override {}
 };
 
-struct CountingWaiter : Waiter {
+struct AtomicWaiter : Waiter {
   void wake() override { wakes.fetch_add(1); }
   std::atomic<int> wakes{0};
 };
@@ -80,7 +80,7 @@ TEST(PartitionThreads, EveryRequestIsAnsweredOnceOnItsOwnLoop) {
 
   std::atomic<int> wrong_thread{0};
   Countdown answers(2 * kRequests), elections_over(1);
-  auto waiter = std::make_shared<CountingWaiter>();
+  auto waiter = std::make_shared<AtomicWaiter>();
   for (LoopThread* io : {&first, &second}) {
     EventLoop& loop = io->loop();
     for (int i = 0; i < kRequests; ++i) {

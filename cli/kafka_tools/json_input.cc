@@ -220,7 +220,7 @@ absl::StatusOr<std::set<std::string>> read_topic_names(const std::string& file) 
   if (absl::Status status = parse_document(*text, document); !status.ok()) {
     return in_json_file(file, status);
   }
-  const absl::Status malformed = in_json_file(
+  absl::Status malformed = in_json_file(
       file, absl::InvalidArgumentError(R"(expected {"topics": [{"topic": "t"}], "version": 1})"));
   const JsonValue& root = document.root;
   if (!root.is_object() || !root.value("topics", JsonValue()).is_array()) return malformed;

@@ -91,7 +91,7 @@ absl::StatusOr<std::unique_ptr<WireCluster>> find_cluster(const Arguments& argum
                                   .per_address = patience,
                                   .per_request = true};
   auto cluster = std::make_unique<WireCluster>(settings, timeouts);
-  const absl::Status status = cluster->pool().connect();
+  absl::Status status = cluster->pool().connect();
   if (const auto problem = client::tls_problem(status, "")) {
     return absl::Status(status.code(), absl::StrCat(problem->came_back, "\nCause: ", problem->cause,
                                                     "\nNext: ", problem->next));

@@ -57,7 +57,7 @@ std::string expand_groups(const std::string& replacement,
 }  // namespace
 
 absl::StatusOr<NameRules::Rule> NameRules::take_rule(std::string_view& text) {
-  const absl::Status malformed = absl::InvalidArgumentError(absl::StrCat(
+  absl::Status malformed = absl::InvalidArgumentError(absl::StrCat(
       "expected DEFAULT or RULE:pattern/replacement/[LU] at \"", std::string(text), "\""));
   Rule rule;
   if (text.starts_with("DEFAULT")) {

@@ -88,7 +88,8 @@ class CountLeveler {
     // With replicas of this size, counts and bytes become equal together.
     const double ideal = std::max(0.0, static_cast<double>(source.bytes - target.bytes) /
                                            static_cast<double>(source.count() - target.count()));
-    const double average = 1 + static_cast<double>(source.bytes / source.count());
+    const int64_t whole_average = source.bytes / source.count();
+    const double average = 1 + static_cast<double>(whole_average);
     const double misfit = std::abs(static_cast<double>(draft_.bytes(item)) - ideal) / average;
     // From -1, if the move spreads the topic, to 1, if it concentrates it.
     const double on_source = draft_.topic_count(item, from);

@@ -20,7 +20,7 @@ absl::StatusOr<std::string> SegmentedLog::read_txn_index(Offset base) const {
 
 absl::Status SegmentedLog::remove_txn_index(Offset base) {
   if (!txn_indexes_.contains(base)) return absl::OkStatus();
-  const absl::Status removed = disk_.unlink(offset_path(directory(), base, kTxnIndexSuffix));
+  absl::Status removed = disk_.unlink(offset_path(directory(), base, kTxnIndexSuffix));
   if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
   txn_indexes_.erase(base);
   directory_dirty_ = true;
