@@ -29,9 +29,9 @@ std::string broken_step(const Image& image, const std::string& topic, const Part
     return "I32: a new leader in an old epoch";
   }
   const bool unclean = after.lineage != before.lineage;
-  // The change that admits a move's last new replica also completes the move.
-  const bool admitted = before.leader != kNoBroker && before.is_adding(after.leader) &&
-                        !after.has_replica(before.leader);
+  // The change that admits the last replica that a move waits for also completes the move.
+  const bool admitted = before.leader != kNoBroker && before.is_moving() &&
+                        before.has_replica(after.leader) && !after.has_replica(before.leader);
   if (after.leader != before.leader && after.leader != kNoBroker && !unclean && !admitted &&
       !before.is_in_sync(after.leader) && !contains(before.eligible, after.leader)) {
     return "I34: an unclean election that was not recorded";
