@@ -21,10 +21,14 @@ enum class Level : int32_t {
   kReassignments = 4,
   // The quorum stores ACLs, SCRAM credentials and client quotas.
   kSecurity = 5,
+  // Groups use the consumer protocol, and the quorum stores group settings.
+  kConsumerGroups = 6,
+  // Share groups and their delivery state.
+  kShareGroups = 7,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);
-inline constexpr int32_t kNewestMetadataVersion = static_cast<int32_t>(Level::kSecurity);
+inline constexpr int32_t kNewestMetadataVersion = static_cast<int32_t>(Level::kShareGroups);
 
 inline bool is_finalized(const Image& image, Level level) {
   return image.feature_level(kMetadataVersion) >= static_cast<int32_t>(level);
