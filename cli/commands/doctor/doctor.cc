@@ -15,6 +15,7 @@
 #include "cli/commands/doctor/doctor_damage.h"
 #include "cli/commands/doctor/doctor_lost_replicas.h"
 #include "cli/commands/doctor/doctor_moves.h"
+#include "cli/commands/doctor/doctor_quotas.h"
 #include "cli/commands/doctor/doctor_recovery.h"
 #include "cli/commands/doctor/doctor_report.h"
 #include "cli/commands/doctor/doctor_settings.h"
@@ -217,6 +218,9 @@ class Doctor {
       for (const Advice& advice : advise_transactions(broker, options_))
         report_.warn("transactions", advice);
     }
+    const bool anonymous = options_.connection.protocol == SecurityProtocol::kPlaintext;
+    for (const Advice& advice : advise_quotas(broker, anonymous, step_deadline()))
+      report_.warn("quotas", advice);
     report_other_expiries(options_.connection, controllers_, report_);
     const bool intact = examine_damage(view);
     if (unreachable > 0) {

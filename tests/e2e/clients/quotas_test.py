@@ -39,6 +39,13 @@ class Quotas(harness.ClusterTest):
         self.assertEqual(errors, [None] * count)
         return throttles
 
+    def test_doctor_names_a_tiny_byte_rate_and_a_user_quota_without_logins(self):
+        self.assertNotIn("quota", self.cluster.barnabas("doctor").stdout)
+        self.limit("--user", "alice", "producer_byte_rate=10")
+        said = self.cluster.barnabas("doctor").stdout
+        self.assertIn("user alice has producer_byte_rate=10,", said)
+        self.assertIn("the quota of user alice does not apply on this listener", said)
+
     def test_a_producer_over_its_quota_is_throttled_and_others_are_not(self):
         self.limit("--client", "greedy", "producer_byte_rate=200000")
         self.cluster.create("written", replicas=2)
