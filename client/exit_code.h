@@ -1,7 +1,7 @@
 // What a process that called `barnabas` learns from its exit code. Stable: scripts branch on it.
 //
 // `barnabas status` has a scale of its own (0 healthy, 1 degraded, 2 down), so that monitoring can
-// use it as it is; a usage error there is 64, because 2 is taken.
+// use it as it is; a refused caller gets 5, and a usage error is 64, because 2 is taken.
 
 #pragma once
 

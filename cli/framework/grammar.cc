@@ -15,7 +15,7 @@ namespace {
 constexpr const char* kExitCodes =
     "exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 exists, 5 unauthorized, 6 unreachable,\n"
     "            7 timed out, 8 precondition, 9 partial (status: 0 healthy, 1 degraded, 2 down,\n"
-    "            64 usage)";
+    "            5 unauthorized, 64 usage)";
 
 Format format_of(const std::string& word) {
   if (word == "wide") return Format::kWide;
