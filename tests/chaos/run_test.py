@@ -88,6 +88,13 @@ class Moves(SuiteTest):
                     "^CLEAN: .* 0 unconfirmed")
 
 
+class Secured(SuiteTest):
+    def test_logins_acls_and_quotas_survive_kills(self):
+        output = self.expect("--seed 1 --minutes 0.5 --secure --faults kill-all,kill-leader,throttle "
+                             "--workloads idempotent,transactions,admin", 0, "^CLEAN: .* 0 unconfirmed")
+        self.assertIn("brokers throttled a client", output)
+
+
 class PowerCuts(SuiteTest):
     OPTIONS = "--seed 1 --minutes 0.1 --faults power-cut-all --workloads acks-all"
 

@@ -236,6 +236,9 @@ class Testbed(harness.Barnabas):
         self.poll_until(lambda: not any(node.child for node in nodes), seconds)
         return not self.kill_nodes(nodes)
 
+    def log_since(self, node: Server, position: int) -> bytes:
+        return Path(self.output_of(node)).read_bytes()[position:]
+
     def note_exits(self) -> None:
         for node in self.nodes:
             if node.child and (status := node.child.poll()) is not None:
