@@ -6,19 +6,15 @@
 #include <atomic>
 #include <utility>
 
-#include "broker/api/addresses.h"
-#include "broker/api/brokers_only.h"
 #include "broker/api/reader_pool.h"
 #include "broker/quota/client_throttle.h"
 #include "broker/replication/rate_limit.h"
-#include "kafka/extensions/on_disk.h"
 #include "kafka/records/batch.h"
 
 namespace barnabas::api {
 
 using kafka::ErrorCode;
 using kafka::FetchRequest;
-using kafka::FetchResponse;
 
 class FetchWaiter final : public partition::Waiter {
  public:
@@ -48,27 +44,6 @@ Offset behind(const Buffer& records, Offset from) {
   return from;
 }
 
-// Asks the authorizer once for consecutive partitions of a topic.
-class TopicReadCheck {
- public:
-  TopicReadCheck(const acl::Access& access, bool follower)
-      : access_(access), needed_(!follower && !access.unrestricted()) {}
-
-  bool operator()(std::string_view topic) {
-    if (needed_ && topic != last_) {
-      last_ = topic;
-      allowed_ = access_.check(acl::Operation::kRead, acl::Resource::kTopic, topic);
-    }
-    return allowed_;
-  }
-
- private:
-  const acl::Access& access_;
-  const bool needed_;
-  std::optional<std::string_view> last_;
-  bool allowed_ = true;
-};
-
 }  // namespace
 
 FetchCall::FetchCall(Services& services, const Request& request, Responder responder)
@@ -85,177 +60,6 @@ FetchCall::FetchCall(Services& services, const Request& request, Responder respo
 FetchCall::~FetchCall() {
   if (timer_ != 0) connection_->loop->cancel(timer_);
   if (session_ != nullptr) services_.fetch_sessions.finish(session_, connection_->loop->now());
-}
-
-ErrorCode FetchCall::identify(const FetchRequest& message) {
-  const int32_t id = version_ >= 15 ? message.replica_state.replica_id : message.replica_id;
-  by_follower_ = id >= 0;
-  if (!by_follower_) return ErrorCode::kNone;
-  if (!may_act_as_broker(services_, *connection_, id, "Fetch") ||
-      !access_.check(acl::Operation::kClusterAction, acl::Resource::kCluster)) {
-    return ErrorCode::kClusterAuthorizationFailed;
-  }
-  // Without an epoch (before version 15) anybody could claim to be a broker.
-  if (version_ < 15) return ErrorCode::kClusterAuthorizationFailed;
-  services_.session.with_image([&](const metadata::Image& image) {
-    replica_ = api::identify(image, BrokerId{id}, BrokerEpoch{message.replica_state.replica_epoch});
-  });
-  return replica_.has_value() ? ErrorCode::kNone : ErrorCode::kStaleBrokerEpoch;
-}
-
-ErrorCode FetchCall::open_session(const FetchRequest& message) {
-  if (version_ < 7 || message.session_epoch == -1) {
-    if (version_ >= 7 && message.session_id != 0) {
-      services_.fetch_sessions.close(message.session_id);
-    }
-    return ErrorCode::kNone;
-  }
-  const std::optional<BrokerId> owner =
-      replica_.has_value() ? std::optional<BrokerId>(replica_->broker) : std::nullopt;
-  const Instant now = connection_->loop->now();
-  if (message.session_epoch == 0) {
-    if (message.session_id != 0) services_.fetch_sessions.close(message.session_id);
-    // By name there would be two kinds of sessions; whoever speaks an older version loses only
-    // speed by going without.
-    if (version_ >= 13) session_ = services_.fetch_sessions.open(owner, now);
-    return ErrorCode::kNone;
-  }
-  if (version_ < 13) return ErrorCode::kFetchSessionIdNotFound;
-  FetchSessions::Held held =
-      services_.fetch_sessions.begin(message.session_id, message.session_epoch, owner, now);
-  session_ = std::move(held.session);
-  incremental_ = session_ != nullptr;
-  return held.error;
-}
-
-// A name is short, and what is kept for it is long, and stays for as long as the fetch or its
-// session does. Nobody reads more partitions than there are, but for some that were just deleted.
-bool FetchCall::names_too_many(const FetchRequest& message) const {
-  constexpr size_t kAlwaysTaken = 10'000;
-  size_t named = session_ == nullptr ? 0 : session_->partitions().size();
-  for (const FetchRequest::FetchTopic& topic : message.topics) named += topic.partitions.size();
-  if (named <= kAlwaysTaken) return false;
-  size_t there = 0;
-  services_.session.with_image(
-      [&](const metadata::Image& image) { there = image.partition_count(); });
-  return named > kAlwaysTaken + 2 * there;
-}
-
-void FetchCall::take_from_message(const FetchRequest& message) {
-  for (const FetchRequest::FetchTopic& topic : message.topics) {
-    for (const FetchRequest::FetchPartition& asked : topic.partitions) {
-      if (session_ != nullptr) {
-        SessionPartition entry;
-        entry.id = {topic.topic_id, PartitionIndex{asked.partition}};
-        entry.offset = Offset{asked.fetch_offset};
-        entry.leader_epoch = LeaderEpoch{asked.current_leader_epoch};
-        entry.last_fetched_epoch = LeaderEpoch{asked.last_fetched_epoch};
-        entry.log_start = Offset{asked.log_start_offset};
-        entry.max_bytes = asked.partition_max_bytes;
-        entry.directory = asked.replica_directory_id;
-        entry.on_disk = kafka::says_on_disk(asked.unknown_tags);
-        session_->set(entry);
-        continue;
-      }
-      FetchItem& item = items_.emplace_back();
-      item.topic = std::string(topic.topic);
-      item.topic_id = topic.topic_id;
-      item.index = asked.partition;
-      item.max_bytes = static_cast<size_t>(std::max(asked.partition_max_bytes, 0));
-      item.args.offset = Offset{asked.fetch_offset};
-      item.args.leader_epoch = LeaderEpoch{asked.current_leader_epoch};
-      item.args.last_fetched_epoch = LeaderEpoch{asked.last_fetched_epoch};
-      item.args.log_start = Offset{asked.log_start_offset};
-      item.args.replica = replica_;
-      if (replica_.has_value() && !asked.replica_directory_id.is_none()) {
-        item.args.replica->directory = asked.replica_directory_id;
-        item.args.on_disk = kafka::says_on_disk(asked.unknown_tags);
-      }
-    }
-  }
-  if (session_ == nullptr) return;
-  for (const FetchRequest::ForgottenTopic& topic : message.forgotten_topics_data) {
-    for (int32_t index : topic.partitions) {
-      session_->forget({topic.topic_id, PartitionIndex{index}});
-    }
-  }
-  take_from_session();
-}
-
-// The first answer of a session names everything.
-void FetchCall::take_from_session() {
-  const std::vector<size_t> awake = session_->awake(connection_->loop->now());
-  items_.reserve(awake.size());
-  for (const size_t place : awake) add_from_session(place);
-  if (incremental_) start_ = session_->next_start();
-}
-
-void FetchCall::add_from_session(size_t place) {
-  const SessionPartition& entry = session_->partitions()[place];
-  FetchItem& item = items_.emplace_back();
-  item.place = place;
-  item.topic_id = entry.id.topic;
-  item.index = entry.id.index.value();
-  item.max_bytes = static_cast<size_t>(std::max(entry.max_bytes, 0));
-  item.limit_left = item.max_bytes;
-  item.args.offset = item.counted = entry.offset;
-  item.args.leader_epoch = entry.leader_epoch;
-  item.args.last_fetched_epoch = entry.last_fetched_epoch;
-  item.args.log_start = entry.log_start;
-  item.args.on_disk = entry.on_disk;
-  item.args.replica = replica_;
-  if (replica_.has_value() && !entry.directory.is_none()) {
-    item.args.replica->directory = entry.directory;
-  }
-}
-
-void FetchCall::find_replicas(size_t first) {
-  const absl::Span<FetchItem> items = absl::MakeSpan(items_).subspan(first);
-  services_.session.with_image([&](const metadata::Image& image) {
-    // Each request of a session is checked again, so a revoked permission ends its reads.
-    TopicReadCheck may_read(access_, by_follower_);
-    for (FetchItem& item : items) {
-      const metadata::TopicImage* topic =
-          version_ >= 13 ? image.topic(item.topic_id) : image.topic_by_name(item.topic);
-      if ((topic != nullptr || version_ < 13) &&
-          !may_read(topic != nullptr ? topic->name : item.topic)) {
-        item.at.error = ErrorCode::kTopicAuthorizationFailed;
-        continue;
-      }
-      item.at = seek(topic, item.index);
-      if (topic == nullptr && version_ >= 13) item.at.error = ErrorCode::kUnknownTopicId;
-      // KIP-110: where the topic itself says zstd. Where producers choose, the client may well know
-      // it: aiokafka before 0.14 reads zstd and speaks version 4.
-      if (version_ < 10 && topic != nullptr &&
-          metadata::topic_settings(image, topic->name, services_.options.self,
-                                   services_.options.topic_defaults)
-                  .compression_type == "zstd") {
-        item.at.error = ErrorCode::kUnsupportedCompressionType;
-      }
-      if (item.at.error == ErrorCode::kNone) find_nearby(image, item);
-    }
-  });
-  for (FetchItem& item : items) {
-    find_replica(services_, item.at);
-    item.args.asked = received_;
-    item.args.read_committed = read_committed_;
-    item.args.any_replica = !replica_.has_value() && version_ >= 11;
-  }
-}
-
-// KIP-392: the in-sync replicas in the consumer's rack. Where this broker is in it, or nobody is,
-// there is nothing to prefer.
-void FetchCall::find_nearby(const metadata::Image& image, FetchItem& item) {
-  if (rack_.empty() || replica_.has_value() || !services_.options.rack_aware_fetch) return;
-  const metadata::PartitionImage* state = image.partition(item.at.id);
-  for (const BrokerId member : state->in_sync) {
-    const metadata::BrokerImage* broker = image.broker(member);
-    if (broker == nullptr || broker->fenced || broker->rack != rack_) continue;
-    // A client would not find it, and ask here again without end.
-    if (!has_listener(*broker, connection_->listener)) continue;
-    if (member == services_.options.self) return item.args.nearby.clear();
-    item.args.nearby.push_back(member);
-  }
 }
 
 void FetchCall::run(const FetchRequest& message) {
@@ -510,128 +314,6 @@ bool FetchCall::must_follow(const FetchItem& item) const {
   if (!replica_.has_value() || !incremental_) return false;
   const SessionPartition& told = session_->partitions()[item.place];
   return told.told_log_start != kNoOffset && told.told_log_start < item.answer.log_start;
-}
-
-bool FetchCall::has_news(const FetchItem& item) {
-  const partition::FetchAnswer& answer = item.answer;
-  if (!incremental_ || answer.error != ErrorCode::kNone || answer.diverging.has_value() ||
-      answer.preferred != kNoBroker || !answer.records.empty()) {
-    return true;
-  }
-  // Told before, perhaps, but to a follower of another epoch, which keeps no wish of the last one.
-  if (replica_.has_value() && item.args.log_start < answer.log_start) return true;
-  const SessionPartition& told = session_->partitions()[item.place];
-  return told.told_high_watermark != answer.high_watermark ||
-         told.told_last_stable != answer.last_stable_offset ||
-         told.told_log_start != answer.log_start;
-}
-
-void FetchCall::answer_item(FetchItem& item, FetchResponse::PartitionData& out) {
-  partition::FetchAnswer& answer = item.answer;
-  out.partition_index = item.index;
-  ErrorCode error = answer.error;
-  if (error == ErrorCode::kKafkaStorageError && version_ <= 5) {
-    error = ErrorCode::kNotLeaderOrFollower;
-  }
-  out.error_code = code(error);
-  out.high_watermark = answer.high_watermark.value();
-  out.last_stable_offset = answer.last_stable_offset.value();
-  out.log_start_offset = answer.log_start.value();
-  out.preferred_read_replica = answer.preferred.value();
-  for (const storage::AbortedTransaction& aborted : answer.aborted) {
-    auto& named = out.aborted_transactions->emplace_back();
-    named.producer_id = aborted.producer.value();
-    named.first_offset = aborted.first.value();
-  }
-  if (!read_committed_) out.aborted_transactions.reset();
-  if (version_ >= 12 && answer.diverging.has_value()) {
-    out.diverging_epoch.epoch = answer.diverging->epoch.value();
-    out.diverging_epoch.end_offset = answer.diverging->end.value();
-  }
-  const bool moved =
-      error == ErrorCode::kNotLeaderOrFollower || error == ErrorCode::kFencedLeaderEpoch;
-  if (moved && version_ >= 16 && answer.leader.leader != kNoBroker) {
-    out.current_leader.leader_id = answer.leader.leader.value();
-    out.current_leader.leader_epoch = answer.leader.epoch.value();
-    new_leaders_.push_back(answer.leader.leader);
-  }
-  if (session_ != nullptr) {
-    SessionPartition& told = session_->partitions()[item.place];
-    const bool known = error == ErrorCode::kNone;
-    told.told_high_watermark = known ? answer.high_watermark : kNoOffset;
-    told.told_last_stable = known ? answer.last_stable_offset : kNoOffset;
-    told.told_log_start = known ? answer.log_start : kNoOffset;
-  }
-  out.records = std::move(answer.records);
-}
-
-void FetchCall::finish() {
-  done_ = true;
-  waiter_.reset();
-  FetchResponse response;
-  if (throttle_ != nullptr) response.throttle_time_ms = charge_throttle();
-  if (session_ != nullptr) response.session_id = session_->id();
-  if (replica_.has_value() && !incremental_) kafka::say_listening(response.unknown_tags);
-  ErrorCode first_error = ErrorCode::kNone;
-  for (size_t i = 0; i < items_.size(); ++i) {
-    FetchItem& item = items_[(start_ + i) % items_.size()];
-    if (!replica_.has_value() && item.at.replica != nullptr) {
-      item.at.replica->count_fetch(item.answer);
-    }
-    if (!has_news(item)) continue;
-    if (first_error == ErrorCode::kNone) first_error = item.answer.error;
-    const bool same_topic =
-        !response.responses.empty() && response.responses.back().topic_id == item.topic_id &&
-        response.responses.back().topic == std::string_view(version_ < 13 ? item.topic : "");
-    if (!same_topic) {
-      FetchResponse::FetchableTopicResponse& topic = response.responses.emplace_back();
-      if (version_ >= 13) topic.topic_id = item.topic_id;
-      if (version_ < 13) topic.topic = item.topic;
-    }
-    answer_item(item, response.responses.back().partitions.emplace_back());
-  }
-  if (!new_leaders_.empty()) {
-    services_.session.with_image([&](const metadata::Image& image) {
-      for (BrokerId leader : new_leaders_) {
-        add_node_endpoint(image, leader, *connection_, services_.options, response.node_endpoints,
-                          texts_);
-      }
-    });
-  }
-  // The session is free before the client can have the answer, and so the next request.
-  if (session_ != nullptr) {
-    services_.fetch_sessions.finish(session_, connection_->loop->now());
-    session_.reset();
-  }
-  count(first_error);
-  responder_.send(response, code(first_error), 64 + 96 * items_.size());
-}
-
-void FetchCall::count(ErrorCode error) const {
-  const Instant now = connection_->loop->now();
-  const Duration waited = parked_ == Instant{} ? Duration::zero() : now - parked_;
-  services_.metrics.fetched(by_follower_, code(error), now - received_, waited);
-}
-
-void FetchCall::refuse(ErrorCode error, const FetchRequest& message) {
-  FetchResponse response;
-  response.error_code = code(error);
-  // Versions before 7 have no error for the whole; those before 13 may look only at partitions.
-  if (version_ < 13 && error == ErrorCode::kClusterAuthorizationFailed) {
-    for (const FetchRequest::FetchTopic& topic : message.topics) {
-      auto& out = response.responses.emplace_back();
-      out.topic = topic.topic;
-      for (const FetchRequest::FetchPartition& asked : topic.partitions) {
-        auto& partition = out.partitions.emplace_back();
-        partition.partition_index = asked.partition;
-        partition.error_code = code(error);
-        partition.high_watermark = -1;
-        partition.records = Buffer();
-      }
-    }
-  }
-  count(error);
-  responder_.send(response, code(error));
 }
 
 }  // namespace barnabas::api

@@ -1,0 +1,249 @@
+#include "broker/config/listener_settings.h"
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "broker/config/listener_security.h"
+#include "common/sasl/mechanism.h"
+#include "common/sasl/server_config.h"
+#include "common/tls/config.h"
+
+namespace barnabas::broker {
+namespace {
+
+bool is_loopback(std::string_view host) {
+  return host == "localhost" || host == "::1" || host.substr(0, 4) == "127.";
+}
+
+std::optional<uint16_t> parse_port(std::string_view text) {
+  int port = -1;
+  if (!absl::SimpleAtoi(absl::string_view(text.data(), text.size()), &port)) return std::nullopt;
+  if (port < 0 || port > 65535) return std::nullopt;
+  return static_cast<uint16_t>(port);
+}
+
+struct NamedEndpoint {
+  std::string name;
+  Endpoint endpoint;
+};
+
+// NAME://host:port, with an empty host for all addresses and [..] around IPv6.
+std::optional<NamedEndpoint> parse_listener(const std::string& text) {
+  const size_t colon = text.find("://");
+  if (colon == std::string::npos || colon == 0) return std::nullopt;
+  NamedEndpoint out;
+  out.name = text.substr(0, colon);
+  const std::string address = text.substr(colon + 3);
+  const size_t last = address.rfind(':');
+  if (last == std::string::npos) return std::nullopt;
+  const auto port = parse_port(std::string_view(address).substr(last + 1));
+  if (!port.has_value()) return std::nullopt;
+  out.endpoint.port = *port;
+  out.endpoint.host = address.substr(0, last);
+  if (out.endpoint.host.size() > 2 && out.endpoint.host.front() == '[') {
+    out.endpoint.host = out.endpoint.host.substr(1, out.endpoint.host.size() - 2);
+  }
+  return out;
+}
+
+std::map<std::string, std::string> protocol_map(ConfigReader& reader) {
+  std::map<std::string, std::string> out;
+  for (const char* own : {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}) out[own] = own;
+  std::set<std::string> seen;
+  for (const std::string& entry : reader.list("listener.security.protocol.map")) {
+    const std::vector<std::string> parts = absl::StrSplit(entry, ':');
+    if (parts.size() != 2 || parts[0].empty()) {
+      reader.fail("listener.security.protocol.map",
+                  absl::StrCat("\"", entry, "\" is not of the form NAME:PROTOCOL"));
+      continue;
+    }
+    if (!seen.insert(parts[0]).second) {
+      reader.fail("listener.security.protocol.map",
+                  absl::StrCat("the listener ", parts[0], " is there twice"));
+    }
+    out[parts[0]] = parts[1];
+  }
+  return out;
+}
+
+void read_listeners(ConfigReader& reader, BrokerConfig& out) {
+  const std::map<std::string, std::string> protocols = protocol_map(reader);
+  std::vector<std::string> texts = reader.list("listeners");
+  if (!reader.has("listeners")) texts = {"PLAINTEXT://127.0.0.1:9092"};
+  if (texts.empty())
+    reader.fail("listeners", "there must be one, as in PLAINTEXT://127.0.0.1:9092");
+  out.allow_insecure_listener = reader.boolean("allow.insecure.listener", false);
+  const std::vector<std::string> of_controllers = reader.list("controller.listener.names");
+  std::set<std::string> names;
+  std::set<uint16_t> ports;
+  for (const std::string& text : texts) {
+    const auto parsed = parse_listener(text);
+    if (!parsed.has_value()) {
+      return reader.fail("listeners", absl::StrCat("\"", text,
+                                                   "\" is not of the form NAME://host:port, as in "
+                                                   "PLAINTEXT://127.0.0.1:9092"));
+    }
+    ListenerConfig& listener = out.listeners.emplace_back();
+    listener.name = parsed->name;
+    listener.bind = parsed->endpoint;
+    const std::string host = listener.bind.host.empty() ? "*" : listener.bind.host;
+    if (!names.insert(listener.name).second) {
+      reader.fail("listeners", absl::StrCat("the name ", listener.name, " is there twice"));
+    }
+    if (std::find(of_controllers.begin(), of_controllers.end(), listener.name) !=
+        of_controllers.end()) {
+      reader.contradict("listeners", "controller.listener.names",
+                        absl::StrCat("the listener ", listener.name,
+                                     " is that of a controller, which does not speak to Kafka's "
+                                     "clients. Leave it to the file of barnabas-controller"));
+      continue;
+    }
+    if (listener.bind.port != 0 && !ports.insert(listener.bind.port).second) {
+      reader.fail("listeners", absl::StrCat("the port ", listener.bind.port, " is there twice"));
+    }
+    const auto protocol = protocols.find(listener.name);
+    if (protocol == protocols.end()) {
+      return reader.fail(
+          "listeners", absl::StrCat("the listener ", listener.name, " has no protocol: add ",
+                                    listener.name, ":PLAINTEXT to listener.security.protocol.map"));
+    }
+    const auto known = parse_security_protocol(protocol->second);
+    if (!known.has_value()) {
+      return reader.fail(
+          "listener.security.protocol.map",
+          absl::StrCat(protocol->second, " is not PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"));
+    }
+    listener.protocol = *known;
+    if (listener.protocol != SecurityProtocol::kPlaintext || is_loopback(listener.bind.host))
+      continue;
+    if (!out.allow_insecure_listener) {
+      reader.fail("listeners",
+                  absl::StrCat("whoever reaches ", host, ":", listener.bind.port,
+                               " can read, write and delete everything, as there is no encryption "
+                               "and no password. If that network is yours alone, write "
+                               "allow.insecure.listener=true; else use SSL or bind to 127.0.0.1"));
+      continue;
+    }
+    out.remarks.push_back(
+        absl::StrCat("the listener ", listener.name, " on ", host, ":", listener.bind.port,
+                     " is open to everybody who reaches it, without encryption or password "
+                     "(allow.insecure.listener=true)"));
+  }
+}
+
+// Whoever reaches it sees names of topics and groups, so it is treated like the other listeners.
+void read_metrics_address(ConfigReader& reader, BrokerConfig& out) {
+  const std::string text = reader.text("metrics.address", "");
+  if (text.empty()) return;
+  const auto endpoint = parse_endpoint(text);
+  if (!endpoint.ok()) {
+    return reader.fail("metrics.address", absl::StrCat("\"", text,
+                                                       "\" is not HOST:PORT, as in "
+                                                       "127.0.0.1:9700 (port 0: a free one)"));
+  }
+  out.metrics_address = *endpoint;
+  if (is_loopback(endpoint->host) || out.metrics_tls.has_value()) return;
+  if (!out.allow_insecure_listener) {
+    return reader.fail("metrics.address",
+                       absl::StrCat("whoever reaches ", text,
+                                    " sees the names of topics and "
+                                    "groups, without a password. If that network is yours alone, "
+                                    "write allow.insecure.listener=true; else use 127.0.0.1"));
+  }
+  out.remarks.push_back(absl::StrCat("metrics and health at ", text,
+                                     " are open to everybody who reaches them "
+                                     "(allow.insecure.listener=true)"));
+}
+
+void read_advertised_map(ConfigReader& reader, BrokerConfig& out) {
+  auto rules = parse_advertised_map(reader.text("advertised.map", ""));
+  if (!rules.ok()) return reader.fail("advertised.map", std::string(rules.status().message()));
+  out.advertised_map = *std::move(rules);
+  if (!out.advertised_map.empty() && !out.advertised.empty()) {
+    reader.contradict("advertised.map", "advertised.listeners",
+                      "both say what clients are told; the map may name auto for some networks");
+  }
+}
+
+// An advertised listener without a host means the machine's name, as in Kafka. A listener that is
+// bound to one address is reachable only there.
+std::string default_host(const BrokerConfig& config, const std::string& name) {
+  for (const ListenerConfig& listener : config.listeners) {
+    const std::string& host = listener.bind.host;
+    if (listener.name == name && !host.empty() && host != "0.0.0.0" && host != "::") return host;
+  }
+  return look_at_host().name;
+}
+
+void read_advertised(ConfigReader& reader, BrokerConfig& out) {
+  const std::vector<std::string> texts = reader.list("advertised.listeners");
+  if (texts.empty() || (texts.size() == 1 && texts[0] == "auto")) return;
+  std::set<std::string> names;
+  for (const std::string& text : texts) {
+    auto parsed = parse_listener(text);
+    if (!parsed.has_value()) {
+      return reader.fail("advertised.listeners",
+                         absl::StrCat("\"", text, "\" is not of the form NAME://host:port"));
+    }
+    if (parsed->endpoint.host.empty()) parsed->endpoint.host = default_host(out, parsed->name);
+    if (parsed->endpoint.host.empty() || parsed->endpoint.host == "0.0.0.0") {
+      reader.fail("advertised.listeners",
+                  "no client can connect to 0.0.0.0; name the host as clients see it, or write "
+                  "advertised.listeners=auto");
+    }
+    names.insert(parsed->name);
+    out.advertised.push_back({parsed->name, parsed->endpoint.host, parsed->endpoint.port, ""});
+    const bool known = std::any_of(out.listeners.begin(), out.listeners.end(),
+                                   [&](const auto& own) { return own.name == parsed->name; });
+    if (!known) {
+      reader.contradict("advertised.listeners", "listeners",
+                        absl::StrCat("no listener is named ", parsed->name));
+    }
+  }
+  for (const ListenerConfig& listener : out.listeners) {
+    if (!names.contains(listener.name)) {
+      reader.contradict("advertised.listeners", "listeners",
+                        absl::StrCat("the listener ", listener.name, " is not advertised"));
+    }
+  }
+}
+
+}  // namespace
+
+void read_listener_settings(ConfigReader& reader, BrokerConfig& out) {
+  read_listeners(reader, out);
+  read_listener_security(reader, out);
+  read_metrics_address(reader, out);
+  read_advertised(reader, out);
+  read_advertised_map(reader, out);
+}
+
+void read_sasl(ConfigReader& reader, BrokerConfig& out) {
+  std::vector<std::string> names;
+  for (const ListenerConfig& listener : out.listeners) {
+    if (uses_sasl(listener.protocol)) names.push_back(listener.name);
+  }
+  out.sasl = sasl::read_server_settings(reader, names, out.metrics_tls.has_value());
+  for (const ListenerConfig& listener : out.listeners) {
+    if (listener.protocol != SecurityProtocol::kSaslPlaintext || out.allow_insecure_listener ||
+        is_loopback(listener.bind.host) ||
+        std::ranges::all_of(out.sasl.listeners[listener.name].mechanisms,
+                            [](sasl::Mechanism one) { return sasl::hash_of(one).has_value(); })) {
+      continue;
+    }
+    reader.fail(
+        "listeners",
+        absl::StrCat("PLAIN and OAUTHBEARER would send secrets unencrypted to the listener ",
+                     listener.name,
+                     ". Use SASL_SSL or only SCRAM, or write allow.insecure.listener=true"));
+  }
+}
+
+}  // namespace barnabas::broker

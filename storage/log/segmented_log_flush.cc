@@ -1,0 +1,146 @@
+// SegmentedLog: flushing and closing.
+
+#include <algorithm>
+#include <utility>
+
+#include "common/status.h"
+#include "storage/log/segmented_log.h"
+
+namespace barnabas::storage {
+
+// Not the first records of a file, whose name is new: a start looks for what they would follow.
+std::optional<FlushWork> SegmentedLog::for_the_journal(size_t room) {
+  FlushWork work;
+  work.ticket = {.incarnation = incarnation_,
+                 .generation = generation_,
+                 .end = end_,
+                 .journaled = true,
+                 .last = last_};
+  const absl::StatusOr<Buffer> batches = read(durable_end_, room, end_, /*at_least_one=*/false,
+                                              /*cold=*/nullptr);
+  if (!batches.ok()) return std::nullopt;
+  Offset next = durable_end_;
+  kafka::BatchStream stream(batches->view());
+  while (const auto batch = stream.next()) next = batch->next_offset();
+  if (next != end_) return std::nullopt;  // too much
+  work.journal = {.log = {}, .first = durable_end_, .before = *last_durable_, .batches = *batches};
+  // To say it later would take this back as well; what is left below follows something else (S22).
+  void_from_.reset();
+  constexpr uint64_t kWriteBackEvery = uint64_t{1} << 20;
+  const uint64_t size = active().size();
+  if (size < written_back_) written_back_ = 0;  // of the segment before
+  if (size - written_back_ >= kWriteBackEvery) {
+    written_back_ = size;
+    work.write_back = active().file().value_or(nullptr);
+  }
+  return work;
+}
+
+// A follower's log is read by nobody until it leads, and then near its end. The memory that the
+// rest would fill is better used for what leaders' consumers read, or at once for what comes next:
+// a page that was never touched, or was given back to the machine's host, costs as much as the
+// write.
+FlushWork::Pages SegmentedLog::take_unread_pages() {
+  constexpr uint64_t kKept = uint64_t{16} << 20;
+  // The page cache holds aligned pieces up to this size, and keeps one that a range only cuts.
+  constexpr uint64_t kAtOnce = uint64_t{2} << 20;
+  const uint64_t size = active().size();
+  if (size < looked_to_) looked_to_ = 0;  // another segment, or a shorter one
+  if (size < looked_to_ + kKept + kAtOnce) return {};
+  const uint64_t from = std::exchange(looked_to_, (size - kKept) / kAtOnce * kAtOnce);
+  if (std::exchange(read_, false) || !copied_) return {};
+  return {active().file().value_or(nullptr), from, looked_to_};
+}
+
+std::optional<FlushWork> SegmentedLog::begin_flush(size_t journal_room) {
+  if (!closed_ && has_staged_segments()) {
+    if (failure_.ok() && name_is_durable(*segments_.front())) (void)failed_with(publish_staged());
+    directory_dirty_ = true;
+  }
+  if (closed_ || (dirty_files_.empty() && !directory_dirty_ && !parent_dirty_)) return std::nullopt;
+  if (journal_room > 0 && !directory_dirty_ && !parent_dirty_ && !truncation_pending_ &&
+      failure_.ok()) {
+    if (durable_end_ == end_) return std::nullopt;  // the journal has it all
+    if (last_durable_.has_value()) {
+      if (std::optional<FlushWork> work = for_the_journal(journal_room)) return work;
+    }
+  }
+  if (active().active()) (void)failed_with(active().write_ahead(options_.spare_bytes));
+  FlushWork work;
+  work.set.files = std::exchange(dirty_files_, {});
+  if (std::exchange(directory_dirty_, false)) work.set.directories.push_back(directory());
+  if (std::exchange(parent_dirty_, false))
+    work.set.directories.push_back(parent_directory(directory()));
+  in_flight_ = work.set;
+  work.unread = take_unread_pages();
+  if (early_name_.has_value() && early_name_->state == Name::kMade) {
+    early_name_->state = Name::kInFlight;
+  }
+  work.ticket = {.incarnation = incarnation_,
+                 .generation = generation_,
+                 .end = published_end(),
+                 .journaled = false,
+                 .last = published_end() == end_ ? last_ : std::nullopt};
+  // Not what lies below: until this round is through, nothing else may have it.
+  if (journal_room > 0 && void_from_.has_value()) {
+    work.journal = {.log = {}, .first = *void_from_, .before = {}, .batches = {}};
+    void_from_.reset();
+  }
+  return work;
+}
+
+bool SegmentedLog::complete_flush(const FlushTicket& ticket, const absl::Status& status) {
+  if (ticket.incarnation != incarnation_) return false;
+  if (!status.ok()) {
+    reached("storage: a log failed");
+    // Final, whatever the code: what the round named may be gone (P13).
+    if (failure_.ok())
+      failure_ = annotate(status, absl::StrCat("the log ", directory(), " failed"));
+    return false;
+  }
+  if (!ticket.journaled) in_flight_ = {};
+  if (ticket.generation == generation_ && !ticket.journaled) {
+    truncation_pending_ = false;
+    settled_end_ = std::max(settled_end_, ticket.end);
+    if (early_name_.has_value() && early_name_->state == Name::kInFlight) {
+      early_name_->state = Name::kDurable;
+    }
+  }
+  const bool counts =
+      ticket.generation == generation_ || planted("storage: an old flush completion counts");
+  if (!counts) reached("storage: a flush completion was too old to count");
+  if (!counts || ticket.end <= durable_end_) return false;
+  durable_end_ = ticket.end;
+  last_durable_ = ticket.last;
+  return true;
+}
+
+absl::Status SegmentedLog::close() {
+  RETURN_IF_ERROR(usable());
+  if (has_staged_segments()) {
+    RETURN_IF_ERROR(failed_with(disk_.sync_and_wait({.files = {}, .directories = {directory()}})));
+    RETURN_IF_ERROR(failed_with(publish_staged()));
+  }
+  if (active().size() > 0) {
+    ASSIGN_OR_RETURN(const std::vector<FilePtr> indexes, active().close());
+    for (const FilePtr& file : indexes) mark_dirty(file);
+    directory_dirty_ = true;
+  }
+  if (epochs_dirty_) RETURN_IF_ERROR(write_epochs());
+  // With what a round has taken that may never come back.
+  SyncSet set = in_flight_;
+  set.files.insert(set.files.end(), dirty_files_.begin(), dirty_files_.end());
+  set.directories.push_back(directory());
+  if (parent_dirty_) set.directories.push_back(parent_directory(directory()));
+  // Until that is done the log is as dirty as it was: else the journal would let go of the only
+  // copy.
+  RETURN_IF_ERROR(failed_with(disk_.sync_and_wait(set)));
+  closed_ = true;
+  in_flight_ = {};
+  dirty_files_.clear();
+  tail_.clear();
+  durable_end_ = settled_end_ = end_;
+  return absl::OkStatus();
+}
+
+}  // namespace barnabas::storage
