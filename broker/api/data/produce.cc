@@ -32,6 +32,8 @@ using kafka::ProduceRequest;
 using kafka::ProduceResponse;
 using partition::ProduceAnswer;
 
+constexpr int16_t kFirstProduceByTopicId = 13;
+
 // Where a topic's setting gets its value from, for whoever is to change it.
 std::string place_of(std::string_view key, const metadata::Image& image, std::string_view topic,
                      const Options& options) {
@@ -48,15 +50,17 @@ std::string place_of(std::string_view key, const metadata::Image& image, std::st
   return "not known";
 }
 
-// The error for all partitions of the topic, whether or not they exist.
+// The error for all partitions of the topic, whether or not they exist. An unknown topic id has no
+// name to check.
 ErrorCode authorize_produce(const acl::Access& access, const ProduceRequest& message,
-                            std::string_view topic) {
+                            std::string_view topic, bool unknown_id) {
   if (message.transactional_id.has_value() &&
       !access.check(acl::Operation::kWrite, acl::Resource::kTransactionalId,
                     *message.transactional_id)) {
     return ErrorCode::kTransactionalIdAuthorizationFailed;
   }
-  const bool allowed = access.check(acl::Operation::kWrite, acl::Resource::kTopic, topic);
+  const bool allowed =
+      unknown_id || access.check(acl::Operation::kWrite, acl::Resource::kTopic, topic);
   return allowed ? ErrorCode::kNone : ErrorCode::kTopicAuthorizationFailed;
 }
 
@@ -68,16 +72,20 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
         version_(request.version),
         responder_(std::move(responder)) {}
 
-  void run(const Request& request, const ProduceRequest& message);
+  void run(const Request& request, ProduceRequest& message);
 
  private:
+  // Finds the partitions in the image and lays out the response. Fills in the names of topics that
+  // the request gives by id; the name stays empty if the id is unknown.
+  std::vector<std::vector<Sought>> look_up(ProduceRequest& message);
+  bool by_id() const { return version_ >= kFirstProduceByTopicId; }
   // What makes a batch unwelcome before its partition looks at it; kNone: nothing does.
   ProduceAnswer check(const Request& request, const ProduceRequest& message,
                       const ProduceRequest::TopicProduceData& topic,
                       const ProduceRequest::PartitionProduceData& data) const;
   // Tells the replica of batches that were refused with a retriable error before they reached it,
   // so that a pipelined batch does not overtake them. `replica` is null while it is not open.
-  void keep_order(const Request& request, std::string_view topic,
+  void keep_order(const Request& request, const ProduceRequest::TopicProduceData& topic,
                   const ProduceRequest::PartitionProduceData& data, partition::Partition* replica,
                   ErrorCode error) const;
   // Says of a limit that a batch is over where it is set.
@@ -147,30 +155,40 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
   return answer;
 }
 
-void ProduceCall::run(const Request& request, const ProduceRequest& message) {
-  acks_ = message.acks;
+std::vector<std::vector<Sought>> ProduceCall::look_up(ProduceRequest& message) {
   std::vector<std::vector<Sought>> sought(message.topic_data.size());
   services_.session.with_image([&](const metadata::Image& image) {
     transactions_finalized_ = message.transactional_id.has_value() &&
                               metadata::is_finalized(image, metadata::Level::kTransactions);
     for (size_t t = 0; t < message.topic_data.size(); ++t) {
-      const ProduceRequest::TopicProduceData& topic = message.topic_data[t];
-      const metadata::TopicImage* known = image.topic_by_name(topic.name);
+      ProduceRequest::TopicProduceData& topic = message.topic_data[t];
+      const metadata::TopicImage* known =
+          by_id() ? image.topic(topic.topic_id) : image.topic_by_name(topic.name);
+      topic.name = texts_.emplace_back(known != nullptr ? known->name : topic.name);
       sought[t].reserve(topic.partition_data.size());
-      for (const auto& data : topic.partition_data) sought[t].push_back(seek(known, data.index));
+      for (const auto& data : topic.partition_data) {
+        sought[t].push_back(seek(known, data.index));
+        if (by_id() && known == nullptr) sought[t].back().error = ErrorCode::kUnknownTopicId;
+      }
     }
   });
 
   response_.responses.resize(message.topic_data.size());
   for (size_t t = 0; t < message.topic_data.size(); ++t) {
     const ProduceRequest::TopicProduceData& topic = message.topic_data[t];
-    response_.responses[t].name = texts_.emplace_back(topic.name);
+    response_.responses[t].name = topic.name;
+    response_.responses[t].topic_id = topic.topic_id;
     response_.responses[t].partition_responses.resize(topic.partition_data.size());
     for (size_t p = 0; p < topic.partition_data.size(); ++p) {
       response_.responses[t].partition_responses[p].index = topic.partition_data[p].index;
     }
   }
+  return sought;
+}
 
+void ProduceCall::run(const Request& request, ProduceRequest& message) {
+  acks_ = message.acks;
+  std::vector<std::vector<Sought>> sought = look_up(message);
   const Duration timeout =
       std::clamp<Duration>(std::chrono::milliseconds(message.timeout_ms), Duration::zero(),
                            services_.options.request_timeout_max);
@@ -180,7 +198,8 @@ void ProduceCall::run(const Request& request, const ProduceRequest& message) {
                         : nullptr;
   const acl::Access access = access_of(services_, *connection_, "Produce");
   for (size_t t = 0; t < message.topic_data.size(); ++t) {
-    const ErrorCode denied = authorize_produce(access, message, message.topic_data[t].name);
+    const std::string_view name = message.topic_data[t].name;
+    const ErrorCode denied = authorize_produce(access, message, name, by_id() && name.empty());
     for (size_t p = 0; p < message.topic_data[t].partition_data.size(); ++p) {
       const ProduceRequest::PartitionProduceData& data = message.topic_data[t].partition_data[p];
       ProduceAnswer refusal;
@@ -195,7 +214,7 @@ void ProduceCall::run(const Request& request, const ProduceRequest& message) {
       }
       ++pending_;
       if (refusal.error == ErrorCode::kKafkaStorageError) find_replica(services_, at);
-      keep_order(request, message.topic_data[t].name, data, at.replica.get(), refusal.error);
+      keep_order(request, message.topic_data[t], data, at.replica.get(), refusal.error);
       if (refusal.error != ErrorCode::kNone) {
         answered(t, p, std::move(refusal));
         continue;
@@ -206,8 +225,8 @@ void ProduceCall::run(const Request& request, const ProduceRequest& message) {
       };
       if (held != nullptr) {
         // The decoded records only borrow from the frame, and these outlive the handler.
-        held->add(message.topic_data[t].name, at.replica,
-                  Buffer(request.frame.owner(), data.records->view()), std::move(done));
+        held->add(name, at.replica, Buffer(request.frame.owner(), data.records->view()),
+                  std::move(done));
         continue;
       }
       std::optional<ProduceAnswer> answer = at.replica->produce(
@@ -219,25 +238,30 @@ void ProduceCall::run(const Request& request, const ProduceRequest& message) {
   if (--pending_ == 0) finish();
 }
 
-void ProduceCall::keep_order(const Request& request, std::string_view topic,
+void ProduceCall::keep_order(const Request& request, const ProduceRequest::TopicProduceData& topic,
                              const ProduceRequest::PartitionProduceData& data,
                              partition::Partition* replica, ErrorCode error) const {
   EarlyRefusals& early = connection_->early_refusals;
+  // Stands for the name while the id is unknown. No topic has a '#' in its name.
+  const auto id_as_name = [&] { return "#" + topic.topic_id.text(); };
   if (replica != nullptr) {
     if (!early.empty()) {
-      for (const auto& batch : early.take(topic, data.index, request.received))
-        replica->note_refused(batch);
+      for (const std::string& key : {id_as_name(), std::string(topic.name)}) {
+        for (const auto& batch : early.take(key, data.index, request.received))
+          replica->note_refused(batch);
+      }
     }
     if (error == ErrorCode::kKafkaStorageError) replica->was_refused(*data.records, error);
     return;
   }
-  const bool retriable = error == ErrorCode::kNotLeaderOrFollower ||
-                         error == ErrorCode::kUnknownTopicOrPartition ||
-                         error == ErrorCode::kKafkaStorageError;
+  const bool retriable =
+      error == ErrorCode::kNotLeaderOrFollower || error == ErrorCode::kUnknownTopicOrPartition ||
+      error == ErrorCode::kUnknownTopicId || error == ErrorCode::kKafkaStorageError;
   if (!retriable) return;
   const auto batch = kafka::BatchView::parse(data.records->view());
   if (batch.ok() && batch->has_producer()) {
-    early.add(topic, data.index, partition::RefusedBatch::of(*batch, error, request.received));
+    early.add(topic.name.empty() ? id_as_name() : std::string(topic.name), data.index,
+              partition::RefusedBatch::of(*batch, error, request.received));
   }
 }
 

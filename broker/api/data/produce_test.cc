@@ -34,6 +34,11 @@ class Produce : public testing::Test {
     data.records = records;
     return out;
   }
+  static ProduceRequest by_id(const Uuid& topic, const Buffer& records, int32_t index = 0) {
+    ProduceRequest out = request("", records, -1, index);
+    out.topic_data[0].topic_id = topic;
+    return out;
+  }
   Answer<ProduceResponse> call(const ProduceRequest& message, int16_t version = 9) {
     return port.call<ProduceResponse>(*client, message, version);
   }
@@ -70,6 +75,38 @@ TEST_F(Produce, AllServedVersionsAreAnswered) {
     const auto stamped = call(request("stamped", batch_of(2)), version);
     EXPECT_GE(stamped.body.responses.at(0).partition_responses.at(0).log_append_time_ms, before);
   }
+}
+
+TEST_F(Produce, Version13NamesTopicsById) {
+  port.add_topic("other");
+  const Uuid board = port.add_topic("board");
+  EXPECT_EQ(error(by_id(board, batch_of(2)), 13), ErrorCode::kNone);
+  EXPECT_EQ(last.body.responses[0].topic_id, board);
+  EXPECT_EQ(port.partitions.find({board, PartitionIndex{0}})->view().log_end, Offset{2});
+  EXPECT_EQ(error(by_id(board, batch_of(1), 1), 13), ErrorCode::kUnknownTopicOrPartition);
+  EXPECT_EQ(error(by_id(Uuid(), batch_of(1)), 13), ErrorCode::kUnknownTopicId);
+  EXPECT_EQ(error(by_id(port.add_topic("__transaction_state"), batch_of(1)), 13),
+            ErrorCode::kInvalidTopicException);
+}
+
+TEST_F(Produce, TheIdOfADeletedTopicDoesNotReachItsSuccessor) {
+  const Uuid deleted = port.add_topic("board");
+  port.remove_topic(deleted);
+  const Uuid successor = port.add_topic("board");
+  EXPECT_EQ(error(by_id(deleted, idempotent_batch(1, 5, 0)), 13), ErrorCode::kUnknownTopicId);
+  EXPECT_EQ(last.body.responses[0].topic_id, deleted);
+  EXPECT_EQ(port.partitions.find({successor, PartitionIndex{0}})->view().log_end, Offset{0});
+}
+
+TEST_F(Produce, ABatchBehindOneWithAnUnknownTopicIdGetsTheSameRetriableError) {
+  const Uuid id = KafkaPort().add_topic("board");  // every port draws the same ids
+  const auto send = [&](int32_t sequence) {
+    return error(by_id(id, idempotent_batch(1, 5, sequence)), 13);
+  };
+  EXPECT_EQ(send(0), ErrorCode::kUnknownTopicId);
+  ASSERT_EQ(port.add_topic("board"), id);
+  EXPECT_EQ(send(1), ErrorCode::kUnknownTopicId);
+  for (int32_t sequence : {0, 1}) EXPECT_EQ(send(sequence), ErrorCode::kNone);
 }
 
 TEST_F(Produce, FromVersion8OnTheRecordsAreNamedForWhichABatchIsRefused) {

@@ -8,15 +8,15 @@ namespace {
 // Produce: 0-2 are announced because old librdkafka turns compression off without them, and are
 // not served; 12 means that the broker adds partitions to transactions (KIP-890), 13 topic ids.
 // OffsetCommit: Kafka 4 begins with 2, but sarama before 1.41 (2023) sends 1, whatever is
-// announced. FindCoordinator: 6 is about share groups.
+// announced. FindCoordinator: 6 adds a key type that only Apache Kafka's own brokers ask for.
 constexpr Api kApis[] = {
-    {0, "Produce", 0, 12, 3, true, handle_produce},
+    {0, "Produce", 0, 13, 3, true, handle_produce},
     {1, "Fetch", 4, 18, 4, true, handle_fetch},
     {2, "ListOffsets", 1, 11, 1, true, handle_list_offsets},
     {3, "Metadata", 0, 13, 0, true, handle_metadata},
     {8, "OffsetCommit", 1, 10, 1, true, handle_offset_commit},
     {9, "OffsetFetch", 1, 10, 1, true, handle_offset_fetch},
-    {10, "FindCoordinator", 0, 5, 0, true, handle_find_coordinator},
+    {10, "FindCoordinator", 0, 6, 0, true, handle_find_coordinator},
     {11, "JoinGroup", 0, 9, 0, true, handle_join_group},
     {12, "Heartbeat", 0, 4, 0, true, handle_heartbeat},
     {13, "LeaveGroup", 0, 5, 0, true, handle_leave_group},

@@ -102,15 +102,14 @@ TEST(Versions, BeyondThoseThatAreServedCloseTheConnection) {
 }
 
 // What is written here is what clients count on: an API or a version more is a decision, and one
-// less breaks somebody. Those that are there are stable in the reference, and Produce and the group
-// APIs end before the transaction protocol of KIP-890 and share groups.
+// less breaks somebody. All of these versions are stable in Apache Kafka.
 TEST(Versions, AreTheseAndNoOthers) {
   struct Range {
     int16_t key, min, max;
     bool operator==(const Range&) const = default;
   };
   const std::vector<Range> expected = {
-      {0, 0, 12}, {1, 4, 18}, {2, 1, 11}, {3, 0, 13}, {8, 1, 10}, {9, 1, 10}, {10, 0, 5},
+      {0, 0, 13}, {1, 4, 18}, {2, 1, 11}, {3, 0, 13}, {8, 1, 10}, {9, 1, 10}, {10, 0, 6},
       {11, 0, 9}, {12, 0, 4}, {13, 0, 5}, {14, 0, 5}, {15, 0, 6}, {16, 0, 5}, {17, 0, 1},
       {18, 0, 5}, {19, 2, 7}, {20, 1, 6}, {21, 0, 2}, {22, 0, 5}, {23, 2, 4}, {24, 0, 5},
       {25, 0, 4}, {26, 0, 5}, {27, 1, 2}, {28, 0, 5}, {29, 1, 3}, {30, 1, 3}, {31, 1, 3},
