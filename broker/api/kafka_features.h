@@ -16,11 +16,17 @@ inline constexpr int16_t kKafkasMetadataVersion = 25;
 // Clients use the protocol of KIP-890 if this feature has level 2.
 inline constexpr std::string_view kTransactionVersion = "transaction.version";
 
+// Level 1: share groups (KIP-932).
+inline constexpr std::string_view kShareVersion = "share.version";
+
 // 0: the feature is off.
 inline int16_t kafka_feature_level(const metadata::Image& image, std::string_view name) {
   if (name == metadata::kMetadataVersion) return kKafkasMetadataVersion;
   if (name == kTransactionVersion) {
     return metadata::is_finalized(image, metadata::Level::kTransactions) ? 2 : 0;
+  }
+  if (name == kShareVersion) {
+    return metadata::is_finalized(image, metadata::Level::kShareGroups) ? 1 : 0;
   }
   return static_cast<int16_t>(image.feature_level(name));
 }

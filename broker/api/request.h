@@ -47,6 +47,8 @@ struct ConnectionFacts {
   SecurityProtocol protocol = SecurityProtocol::kPlaintext;  // of the listener
   // Null until a request arrives while the cluster has a client quota. On `loop` only.
   mutable std::shared_ptr<quota::ClientThrottle> throttle;
+  // Closes the share sessions that the connection has opened. Runs on `loop`, when it closes.
+  mutable std::function<void()> on_close;
 };
 
 struct Request {

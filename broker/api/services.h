@@ -38,6 +38,11 @@ namespace barnabas::sasl {
 class Authenticator;
 }
 
+namespace barnabas::share {
+class Service;
+class StateAdmin;
+}  // namespace barnabas::share
+
 namespace barnabas::transaction {
 class Service;
 }
@@ -103,6 +108,8 @@ struct Services {
   acl::Authorizer* authorizer = nullptr;         // nullptr: every request is allowed
   AuditLog* audit = &no_audit_log();             // never null
   quota::Quotas* quotas = nullptr;               // nullptr: no client is throttled
+  share::Service* shares = nullptr;              // nullptr: this broker serves no share groups
+  share::StateAdmin* share_states = nullptr;     // set together with `shares`
 };
 
 }  // namespace barnabas::api

@@ -91,6 +91,13 @@ void handle_describe_transactions(Services&, Request, Responder);
 void handle_list_transactions(Services&, Request, Responder);
 void handle_write_txn_markers(Services&, Request, Responder);
 void handle_describe_producers(Services&, Request, Responder);
+void handle_share_fetch(Services&, Request, Responder);
+void handle_share_acknowledge(Services&, Request, Responder);
+void handle_initialize_share_group_state(Services&, Request, Responder);
+void handle_read_share_group_state(Services&, Request, Responder);
+void handle_write_share_group_state(Services&, Request, Responder);
+void handle_delete_share_group_state(Services&, Request, Responder);
+void handle_read_share_group_state_summary(Services&, Request, Responder);
 void handle_durable_report(Services&, Request, Responder);
 
 }  // namespace barnabas::api

@@ -310,6 +310,7 @@ BrokerConfig check_config(const Properties& properties, int cores,
   out.audit = read_audit_config(reader);
   warn_if_replication_is_denied(reader, out);
   out.transactions = read_transaction_settings(reader);
+  out.shares = read_share_settings(reader);
   out.topic_defaults = metadata::read_topic_defaults(reader, out.topic_default_lines);
   check_topic_defaults(reader, out);
   findings.insert(findings.end(), reader.findings().begin(), reader.findings().end());

@@ -18,6 +18,7 @@
 #include "broker/config/advertised_map.h"
 #include "broker/config/client_limits.h"
 #include "broker/config/host_facts.h"
+#include "broker/config/share_settings.h"
 #include "broker/config/transaction_settings.h"
 #include "common/clock.h"
 #include "common/config/access_config.h"
@@ -111,6 +112,7 @@ struct BrokerConfig {
   int32_t group_max_size = INT32_MAX;
 
   TransactionSettings transactions;
+  ShareSettings shares;
 
   // By their broker-level keys. Values that were set at runtime override them.
   metadata::ConfigMap topic_defaults;

@@ -1,0 +1,24 @@
+// The headers of a record in a share group's dead letter topic, as KIP-1191 names them. Numbers are
+// decimal text. With errors.deadletterqueue.copy.record.enable, the record also has the key, value
+// and headers of the original, unless retention or compaction has removed that.
+
+#pragma once
+
+#include <string_view>
+
+namespace barnabas::kafka::dead_letter {
+
+inline constexpr std::string_view kHeaderPrefix = "__dlq.errors.";
+
+inline constexpr std::string_view kTopicHeader = "__dlq.errors.topic";
+inline constexpr std::string_view kPartitionHeader = "__dlq.errors.partition";
+inline constexpr std::string_view kOffsetHeader = "__dlq.errors.offset";
+inline constexpr std::string_view kGroupHeader = "__dlq.errors.group";
+inline constexpr std::string_view kDeliveryCountHeader = "__dlq.errors.delivery.count";
+inline constexpr std::string_view kMessageHeader = "__dlq.errors.message";
+
+// The values of kMessageHeader.
+inline constexpr std::string_view kRejected = "Offset rejected by client.";
+inline constexpr std::string_view kExhausted = "Offset delivery count exceeded the threshold.";
+
+}  // namespace barnabas::kafka::dead_letter

@@ -1,0 +1,34 @@
+#include "kafka/extensions/share_status.h"
+
+#include <string_view>
+
+#include "common/bytes.h"
+
+namespace barnabas::kafka {
+
+void add_share_status(UnknownTags& tags, const ShareStatus& status,
+                      std::deque<std::string>& storage) {
+  if (status == ShareStatus{}) return;
+  const auto error = std::string_view(status.dead_letter_error).substr(0, kMaxDeadLetterErrorBytes);
+  ByteWriter out;
+  out.write_int64(status.waiting);
+  out.write_int64(status.pending_dead_letters);
+  out.write_uint16(static_cast<uint16_t>(error.size()));
+  out.write_bytes(error);
+  tags.add({kShareStatusTag, storage.emplace_back(out.take())});
+}
+
+ShareStatus read_share_status(const UnknownTags& tags) {
+  for (const UnknownTag& tag : tags.all()) {
+    if (tag.tag != kShareStatusTag) continue;
+    ByteReader in(tag.bytes);
+    ShareStatus status;
+    status.waiting = in.read_int64();
+    status.pending_dead_letters = in.read_int64();
+    status.dead_letter_error = in.read_bytes(in.read_uint16());
+    if (in.ok()) return status;
+  }
+  return {};
+}
+
+}  // namespace barnabas::kafka
