@@ -14,6 +14,7 @@
 #include "common/status.h"
 #include "metadata/default_layers.h"
 #include "metadata/discarded_offsets.h"
+#include "metadata/group_settings.h"
 #include "metadata/key_tables.h"
 #include "metadata/move_settings.h"
 
@@ -41,6 +42,13 @@ std::vector<ConfigKey> make_broker_keys() {
     const bool same = std::find(std::begin(kSameEverywhere), std::end(kSameEverywhere),
                                 key.broker_key) != std::end(kSameEverywhere);
     keys.back().change = same ? KeyChange::kCluster : KeyChange::kBroker;
+  }
+  keys.insert(keys.end(), group_broker_key_table().begin(), group_broker_key_table().end());
+  for (const ConfigKey& key : group_key_table()) {
+    if (key.broker_key.empty()) continue;
+    keys.push_back(key);
+    keys.back().name = key.broker_key;
+    keys.back().broker_key = {};
   }
   std::sort(keys.begin(), keys.end(),
             [](const ConfigKey& a, const ConfigKey& b) { return a.name < b.name; });
@@ -254,6 +262,7 @@ std::string allowed_values(const ConfigKey& key) {
 }
 
 absl::Span<const ConfigKey> topic_keys() { return topic_key_table(); }
+absl::Span<const ConfigKey> group_keys() { return group_key_table(); }
 absl::Span<const ConfigKey> static_broker_keys() { return static_key_table(); }
 absl::Span<const ConfigKey> controller_keys() { return controller_key_table(); }
 
@@ -263,6 +272,7 @@ absl::Span<const ConfigKey> broker_keys() {
 }
 
 const ConfigKey* find_topic_key(std::string_view name) { return find(topic_keys(), name); }
+const ConfigKey* find_group_key(std::string_view name) { return find(group_keys(), name); }
 const ConfigKey* find_broker_key(std::string_view name) { return find(broker_keys(), name); }
 const ConfigKey* find_static_broker_key(std::string_view name) {
   return find(static_broker_keys(), name);
@@ -283,6 +293,18 @@ absl::Status check_topic_config(std::string_view key, std::string_view value) {
   const ConfigKey* found = find_topic_key(key);
   return found == nullptr ? unknown_key(topic_keys(), "topic configuration", key)
                           : check_value(*found, value);
+}
+
+absl::Status check_group_config(std::string_view key, std::string_view value) {
+  const ConfigKey* found = find_group_key(key);
+  if (found == nullptr) return unknown_key(group_keys(), "group configuration", key);
+  if (value.size() > kMaxGroupSettingBytes) {
+    return bad_value(*found, value, absl::StrCat("it exceeds ", kMaxGroupSettingBytes, " bytes"));
+  }
+  if (key == "share.auto.offset.reset" && !parse_share_offset_reset(value).has_value()) {
+    return bad_value(*found, value, "earliest, latest or by_duration:PnDTnHnMn.nS is expected");
+  }
+  return check_value(*found, value);
 }
 
 absl::Status check_broker_config(std::string_view key, std::string_view value) {

@@ -31,7 +31,7 @@ struct ConfigKey {
   KeyType type;
   std::string_view default_value;
   std::string_view documentation;
-  std::string_view broker_key;  // topics: the broker-level synonym, empty: none
+  std::string_view broker_key;  // topics, groups: broker-level synonym, empty: none
   int64_t min = INT64_MIN;
   int64_t max = INT64_MAX;
   std::string_view allowed = {};  // comma separated, for enumerations; empty: any
@@ -54,8 +54,13 @@ const ConfigKey* find_topic_key(std::string_view name);
 // OK, or a sentence that names key, value and what is allowed, with the nearest key if unknown.
 absl::Status check_topic_config(std::string_view key, std::string_view value);
 
+// Of a consumer group or share group. See group_settings.h.
+absl::Span<const ConfigKey> group_keys();
+const ConfigKey* find_group_key(std::string_view name);
+absl::Status check_group_config(std::string_view key, std::string_view value);
+
 // Defaults of all brokers (resource type broker, name "") that may be changed while they run: the
-// synonyms of topic keys, and those of topics that are created without saying how.
+// synonyms of topic and group keys, and those of topics that are created without saying how.
 absl::Span<const ConfigKey> broker_keys();
 const ConfigKey* find_broker_key(std::string_view name);
 absl::Status check_broker_config(std::string_view key, std::string_view value);

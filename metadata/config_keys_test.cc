@@ -11,7 +11,7 @@ namespace barnabas::metadata {
 namespace {
 
 TEST(ConfigKeys, AreSortedAndTheirDefaultsPassTheirOwnCheck) {
-  for (const auto keys : {topic_keys(), broker_keys(), static_broker_keys()}) {
+  for (const auto keys : {topic_keys(), group_keys(), broker_keys(), static_broker_keys()}) {
     for (const ConfigKey& key : keys) {
       EXPECT_FALSE(key.documentation.empty()) << key.name;
       EXPECT_EQ(key.documentation.back(), '.') << key.name;
@@ -225,6 +225,7 @@ TEST(ConfigKeys, AnEffectIsClaimedWhereThereIsOne) {
   for (const ConfigKey& key : topic_keys()) {
     if (key.name == "discard.damaged.offsets") continue;      // read by the scrubber
     if (key.name.ends_with(".throttled.replicas")) continue;  // read by move_settings.h
+    if (key.name.starts_with("errors.deadletter")) continue;  // read by group_settings.h
     std::vector<std::string> values = {"true", "false", "0.1", "1", "2", "100"};
     for (const absl::string_view one : absl::StrSplit(
              absl::string_view(key.allowed.data(), key.allowed.size()), ',', absl::SkipEmpty())) {

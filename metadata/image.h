@@ -84,10 +84,11 @@ struct TopicImage {
   friend bool operator==(const TopicImage&, const TopicImage&) = default;
 };
 
-// The first two are numbered as Kafka's config resources. See proto::ResourceType.
+// The first three are numbered as Kafka's config resources. See proto::ResourceType.
 enum class ResourceType {
   kTopic = 2,
   kBroker = 4,
+  kGroup = 32,
   kBrokerFile = 100,
   kClientQuota = 101,
   kRetiredBroker = 104

@@ -38,6 +38,8 @@ constexpr ConfigKey kTopicKeys[] = {
      "Ranges, as PARTITION:FIRST-LAST, in which damaged records without a good copy are given up. "
      "Intact records are kept.",
      ""},
+    {"errors.deadletterqueue.group.enable", KeyType::kBool, "false",
+     "Whether brokers may write the dead letters of share groups to this topic.", ""},
     {"file.delete.delay.ms", KeyType::kLong, "60000",
      "How long a deleted segment's files stay on disk.", "log.segment.delete.delay.ms", 0},
     {"flush.messages", KeyType::kLong, kLongMaxText,

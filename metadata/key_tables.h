@@ -12,6 +12,9 @@ namespace barnabas::metadata {
 absl::Span<const ConfigKey> topic_key_table();
 // Defaults of all brokers that are no synonym of a topic key.
 absl::Span<const ConfigKey> broker_only_key_table();
+absl::Span<const ConfigKey> group_key_table();
+// Limits of all groups, and the bounds of group keys.
+absl::Span<const ConfigKey> group_broker_key_table();
 // Of a broker's own file: read once, at its start.
 absl::Span<const ConfigKey> static_key_table();
 // Of a controller's own file, and of no broker's.

@@ -17,6 +17,7 @@ enum class ConfigSource : int8_t {
   kBrokerDefault = 3,  // changed at run time, for all brokers
   kFile = 4,
   kDefault = 5,
+  kGroup = 8,
 };
 
 }  // namespace barnabas::api

@@ -122,6 +122,21 @@ std::vector<ConfigView> topic_configs(const Image& image, std::string_view topic
   return out;
 }
 
+std::vector<ConfigView> group_configs(const Image& image, std::string_view group,
+                                      const Options& options) {
+  const ConfigMap* own = image.configs(ResourceType::kGroup, group);
+  const Defaults defaults(image, options);
+  std::vector<ConfigView> out;
+  for (const ConfigKey& key : metadata::group_keys()) {
+    ConfigView& view = out.emplace_back(key);
+    view.value = key.default_value;
+    add_if_set(own, key.name, ConfigSource::kGroup, view);
+    if (!key.broker_key.empty()) defaults.add(key.broker_key, key.default_value, view);
+    settle(view);
+  }
+  return out;
+}
+
 std::vector<ConfigView> broker_configs(const Image& image, const Options& options) {
   const Defaults defaults(image, options);
   std::vector<ConfigView> out;

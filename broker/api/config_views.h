@@ -2,6 +2,7 @@
 // value that holds, where that stands, and what would hold without it.
 //
 //   a topic's key    set on the topic > its broker-level key
+//   a group's key    set on the group > its broker-level key
 //   a broker's key   changed for this broker > changed for all > files > built in
 //   a file's key     this broker's file > built in                               (read only)
 //   advertised.listeners   changed for this broker > this broker's file > built in
@@ -41,6 +42,8 @@ struct ConfigView {
 };
 
 std::vector<ConfigView> topic_configs(const metadata::Image& image, std::string_view topic,
+                                      const Options& options);
+std::vector<ConfigView> group_configs(const metadata::Image& image, std::string_view group,
                                       const Options& options);
 std::vector<ConfigView> broker_configs(const metadata::Image& image, const Options& options);
 // Those that were changed, only.

@@ -10,8 +10,8 @@ constexpr std::string_view kNoQuotas =
 constexpr std::string_view kNoTiering =
     "NOT ENFORCED: Barnabas has no tiered storage. All records stay on the local disk until "
     "log.retention.ms or log.retention.bytes deletes them";
-constexpr std::string_view kClassicGroupsOnly =
-    "has no effect: only the classic consumer group protocol is supported";
+constexpr std::string_view kAllGroupProtocols =
+    "has no effect: the classic, consumer and share protocols are always enabled";
 constexpr std::string_view kNoReporters =
     "has no effect: Barnabas cannot load Java plugins. Set metrics.address and scrape it with "
     "Prometheus";
@@ -57,12 +57,15 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"cordoned.log.dirs", "NOT ENFORCED: new partitions are still placed on this broker"},
     {"create.topic.policy.class.name", kNoPolicy},
     {"eligible.leader.replicas.enable", "has no effect: eligible leader replicas are always on"},
-    {"group.consumer.*", kClassicGroupsOnly},
+    {"errors.deadletterqueue.auto.create.topics.enable",
+     "has no effect: create dead letter topics with `barnabas topic create`"},
+    {"group.consumer.*", kNotTunable},
     {"group.coordinator.append.*", kNotTunable},
-    {"group.coordinator.new.enable", kClassicGroupsOnly},
-    {"group.coordinator.rebalance.protocols", kClassicGroupsOnly},
-    {"group.share.*", kClassicGroupsOnly},
-    {"group.streams.*", kClassicGroupsOnly},
+    {"group.coordinator.new.enable", kAllGroupProtocols},
+    {"group.coordinator.rebalance.protocols", kAllGroupProtocols},
+    {"group.share.enable", kAllGroupProtocols},
+    {"group.share.*", kNotTunable},
+    {"group.streams.*", "has no effect: streams groups are not supported"},
     {"initial.broker.registration.timeout.ms",
      "has no effect: a broker waits until the controllers respond"},
     {"inter.broker.protocol.version", "has no effect: see `barnabas upgrade status`"},
@@ -112,8 +115,8 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"rlmm.config.*", kNoTiering},
     {"rsm.config.*", kNoTiering},
     {"server.max.startup.time.ms", kNotTunable},
-    {"share.coordinator*", kClassicGroupsOnly},
-    {"share.fetch.*", kClassicGroupsOnly},
+    {"share.coordinator*", kNotTunable},
+    {"share.fetch.*", kNotTunable},
     {"socket.connection.setup.timeout.max.ms", kNotTunable},
     {"socket.connection.setup.timeout.ms", kNotTunable},
     {"socket.listen.backlog.size", kNotTunable},

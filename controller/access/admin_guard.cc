@@ -1,5 +1,6 @@
 #include "controller/access/admin_guard.h"
 
+#include <absl/strings/ascii.h>
 #include <glog/logging.h>
 
 #include <memory>
@@ -11,6 +12,7 @@
 #include "controller/access/audit_json.h"
 #include "controller/access/permissions.h"
 #include "controller/decide/decided.h"
+#include "metadata/group_settings.h"
 
 namespace barnabas::controller {
 namespace {
@@ -53,8 +55,9 @@ struct AdminCaller {
   Failure check(Operation operation, Resource resource,
                 std::string_view name = acl::kClusterName) const {
     if (access.check(operation, resource, name)) return {};
-    return {resource == Resource::kTopic ? ErrorCode::kTopicAuthorizationFailed
-                                         : ErrorCode::kClusterAuthorizationFailed,
+    return {resource == Resource::kTopic   ? ErrorCode::kTopicAuthorizationFailed
+            : resource == Resource::kGroup ? ErrorCode::kGroupAuthorizationFailed
+                                           : ErrorCode::kClusterAuthorizationFailed,
             acl::denial_message(principal.name, operation, resource)};
   }
 
@@ -82,6 +85,7 @@ class EntryGuard {
     return caller_->check(operation_, Resource::kTopic, name);
   }
   Failure check_deletion(const metadata::Image& image, const proto::TopicName& topic) const;
+  Failure check_group_settings(const proto::ConfigResource& group) const;
   void filter_descriptions();
 
   // `judge(entry, result)` returns why an entry is denied, and names it in `result`. `results`
@@ -142,6 +146,20 @@ Failure EntryGuard::check_deletion(const metadata::Image& image,
   return check_topic(known->name);
 }
 
+// Brokers write dead letters on behalf of the caller that names their topic.
+Failure EntryGuard::check_group_settings(const proto::ConfigResource& group) const {
+  Failure failure = caller_->check(operation_, Resource::kGroup, group.name());
+  for (const proto::ConfigChange& change : group.changes()) {
+    if (failure.failed() || change.key() != metadata::kDeadLetterTopicKey ||
+        change.operation() == proto::ConfigChange::DELETE) {
+      continue;
+    }
+    const std::string topic(absl::StripAsciiWhitespace(change.value()));
+    if (!topic.empty()) failure = caller_->check(Operation::kWrite, Resource::kTopic, topic);
+  }
+  return failure;
+}
+
 void EntryGuard::filter_descriptions() {
   answered_ = [caller = caller_, answered = std::move(answered_)](AdminAnswer answer) mutable {
     if (answer.has_describe_topics()) {
@@ -165,6 +183,7 @@ void EntryGuard::run(const metadata::Image& image) {
     result.set_type(resource.type());
     result.set_name(resource.name());
     if (resource.type() == proto::RESOURCE_TOPIC) return check_topic(resource.name());
+    if (resource.type() == proto::RESOURCE_GROUP) return check_group_settings(resource);
     return caller_->check(operation_, Resource::kCluster);
   };
   switch (request_.kind_case()) {

@@ -22,6 +22,7 @@ bool is_public_setting(const Message& entry) {
   if (field == nullptr || field->cpp_type() != FieldDescriptor::CPPTYPE_STRING) return false;
   const std::string name = entry.GetReflection()->GetString(entry, field);
   const metadata::ConfigKey* key = metadata::find_topic_key(name);
+  if (key == nullptr) key = metadata::find_group_key(name);
   if (key == nullptr) key = metadata::find_broker_key(name);
   if (key == nullptr) key = metadata::find_static_broker_key(name);
   return key != nullptr && key->type != metadata::KeyType::kPassword;

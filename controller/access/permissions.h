@@ -12,7 +12,7 @@ enum class Scope {
   kCluster,
   kTopics,           // each topic that the request names or the response lists
   kTopicsOrCluster,  // the same, or the cluster in place of all of them
-  kConfigResources,  // each topic; the cluster for every other resource
+  kConfigResources,  // each topic and group; the cluster for every other resource
 };
 
 struct OperationPermission {

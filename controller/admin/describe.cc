@@ -151,7 +151,8 @@ proto::DescribeConfigsAnswer describe_configs(const Image& image,
           image.all_configs(),
           metadata::configs_of(image.all_configs(), ResourceType::kBrokerFile, broker));
       add_entries(&values, resource->mutable_entries());
-    } else if (!topic && asked.type() != static_cast<int32_t>(ResourceType::kBroker)) {
+    } else if (!topic && asked.type() != proto::RESOURCE_BROKER &&
+               asked.type() != proto::RESOURCE_GROUP) {
       set_error(resource->mutable_error(), ErrorCode::kInvalidRequest,
                 absl::StrCat("Unknown resource type ", asked.type(), "."));
     } else if (topic && image.topic_by_name(asked.name()) == nullptr) {

@@ -9,12 +9,14 @@
 #include <map>
 #include <set>
 
+#include "controller/decide/group_configs.h"
 #include "controller/decide/partition_sweep.h"
 #include "metadata/advertised.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
 #include "metadata/discarded_offsets.h"
 #include "metadata/feature_levels.h"
+#include "metadata/group_settings.h"
 #include "metadata/move_settings.h"
 
 namespace barnabas::controller {
@@ -42,6 +44,7 @@ bool is_one_broker(const Resource& resource) {
 
 const ConfigKey* find_key(const Resource& resource, const std::string& key) {
   if (resource.first == ResourceType::kTopic) return metadata::find_topic_key(key);
+  if (resource.first == ResourceType::kGroup) return metadata::find_group_key(key);
   if (const ConfigKey* known = metadata::find_broker_key(key)) return known;
   const ConfigKey* of_file = metadata::find_static_broker_key(key);
   const bool can_be = of_file != nullptr && of_file->change == metadata::KeyChange::kBroker;
@@ -50,9 +53,10 @@ const ConfigKey* find_key(const Resource& resource, const std::string& key) {
 
 Failure check(const Resource& resource, const std::string& key, const std::string& value) {
   const absl::Status status =
-      resource.first == ResourceType::kTopic ? metadata::check_topic_config(key, value)
-      : !is_one_broker(resource)             ? metadata::check_broker_config(key, value)
-                                             : metadata::check_one_broker_config(key, value);
+      resource.first == ResourceType::kTopic   ? metadata::check_topic_config(key, value)
+      : resource.first == ResourceType::kGroup ? metadata::check_group_config(key, value)
+      : !is_one_broker(resource)               ? metadata::check_broker_config(key, value)
+                                               : metadata::check_one_broker_config(key, value);
   if (status.ok()) return {};
   // A key that exists and is not for this place is another mistake than one that does not exist.
   return {
@@ -91,6 +95,7 @@ Failure check_resource(const Image& image, const proto::ConfigResource& asked) {
   if (asked.type() == static_cast<int32_t>(ResourceType::kBroker)) {
     return check_broker_name(image, asked.name());
   }
+  if (asked.type() == proto::RESOURCE_GROUP) return check_group_resource(image, asked.name());
   if (asked.type() == static_cast<int32_t>(ResourceType::kBrokerFile) && !asked.name().empty() &&
       metadata::is_finalized(image, metadata::Level::kBrokerReports)) {
     return check_broker_name(image, asked.name());
@@ -157,6 +162,10 @@ Failure apply(const Image& image, const proto::ConfigResource& asked, bool repla
         !status.ok() && resource.first != ResourceType::kBrokerFile) {
       return {ErrorCode::kInvalidConfig, std::string(status.message())};
     }
+    if (const absl::Status status = metadata::check_group_feature_key_allowed(image, change.key());
+        !status.ok() && resource.first != ResourceType::kBrokerFile) {
+      return {ErrorCode::kInvalidConfig, std::string(status.message())};
+    }
     std::string& value = values[change.key()];
     Failure failure = check(resource, change.key(), value);
     if (!failure.failed() && change.key() == metadata::kAdvertisedListeners) {
@@ -201,7 +210,9 @@ void add_difference(const Resource& resource, const ConfigMap& before, const Con
 
 ConfigMap defaults_after(const Image& image, const std::map<Resource, ConfigMap>& changed) {
   const metadata::ConfigResources& all = image.all_configs();
-  metadata::ConfigResources of_nodes(all.lower_bound({ResourceType::kBroker, ""}), all.end());
+  metadata::ConfigResources of_nodes(all.lower_bound({ResourceType::kBroker, ""}),
+                                     all.lower_bound({ResourceType::kGroup, ""}));
+  of_nodes.insert(all.lower_bound({ResourceType::kBrokerFile, ""}), all.end());
   for (const auto& [resource, values] : changed) {
     if (resource.first != ResourceType::kTopic) of_nodes[resource] = values;
   }
@@ -290,6 +301,7 @@ Decided<proto::AlterConfigsAnswer> decide_alter_configs(const Image& image,
                                                         const Limits& limits) {
   Decided<proto::AlterConfigsAnswer> out;
   std::map<Resource, ConfigMap> after;
+  GroupConfigChecker groups(image);
   for (const proto::ConfigResource& asked : command.resources()) {
     proto::AlteredResource* answer = out.answer.add_resources();
     answer->set_type(asked.type());
@@ -301,7 +313,10 @@ Decided<proto::AlterConfigsAnswer> decide_alter_configs(const Image& image,
     }
     ConfigMap values = current(image, resource);
     if (!failure.failed()) failure = apply(image, asked, command.replace(), values);
-    if (!failure.failed()) failure = check_together(image, resource, values);
+    if (!failure.failed()) {
+      failure = resource.first == ResourceType::kGroup ? groups.admit(asked.name(), values)
+                                                       : check_together(image, resource, values);
+    }
     if (failure.failed()) {
       set_error(answer->mutable_error(), failure);
     } else {

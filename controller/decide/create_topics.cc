@@ -13,6 +13,7 @@
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
 #include "metadata/discarded_offsets.h"
+#include "metadata/group_settings.h"
 
 namespace barnabas::controller {
 
@@ -88,6 +89,10 @@ Failure check_configs(const Image& image, const proto::NewTopic& asked, ConfigMa
       return {ErrorCode::kInvalidConfig, std::string(status.message())};
     }
     if (const absl::Status status = metadata::check_discard_allowed(image, entry.key());
+        !status.ok()) {
+      return {ErrorCode::kInvalidConfig, std::string(status.message())};
+    }
+    if (const absl::Status status = metadata::check_group_feature_key_allowed(image, entry.key());
         !status.ok()) {
       return {ErrorCode::kInvalidConfig, std::string(status.message())};
     }

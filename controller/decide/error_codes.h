@@ -14,6 +14,7 @@ enum class ErrorCode : int32_t {
   kRequestTimedOut = 7,
   kInvalidTopic = 17,
   kTopicAuthorizationFailed = 29,
+  kGroupAuthorizationFailed = 30,
   kClusterAuthorizationFailed = 31,
   kUnsupportedSaslMechanism = 33,
   kUnsupportedVersion = 35,

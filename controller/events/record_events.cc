@@ -111,6 +111,8 @@ class RecordDescriber {
       add("config_changed",
           absl::StrCat(what, " for ", config.name().empty() ? "all brokers" : "broker ",
                        config.name()));
+    } else if (config.type() == proto::RESOURCE_GROUP) {
+      add("config_changed", absl::StrCat(what, " for a group"));
     } else if (config.type() == proto::RESOURCE_BROKER_FILE) {
       if (config.name() == metadata::kRecoveryResource) add("cluster_resumed");
     } else if (config.type() == proto::RESOURCE_CLIENT_QUOTA) {

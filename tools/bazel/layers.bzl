@@ -61,7 +61,7 @@ _FOLDERS = {
         "server",
         "",
     ],
-    "client": [""],
+    "client": ["", "share"],
     "cli": [
         "output",
         "framework",

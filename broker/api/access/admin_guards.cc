@@ -12,6 +12,8 @@
 #include "kafka/messages/delete_topics.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/incremental_alter_configs.h"
+#include "metadata/config_keys.h"
+#include "metadata/group_settings.h"
 
 namespace barnabas::api {
 namespace {
@@ -19,12 +21,35 @@ namespace {
 using acl::Operation;
 using acl::Resource;
 
-// Every config resource other than a topic belongs to the cluster.
+// Brokers write dead letters on behalf of the caller that names their topic.
+template <class Group>
+Denial check_group_settings(GuardedCall& call, const Group& group) {
+  if (const Denial denial = call.check(Resource::kGroup, group.resource_name)) return denial;
+  if constexpr (requires { group.configs; }) {
+    for (const auto& config : group.configs) {
+      if (config.name != metadata::kDeadLetterTopicKey) continue;
+      if constexpr (requires { config.config_operation; }) {
+        constexpr int8_t kDelete = 1;
+        if (config.config_operation == kDelete) continue;
+      }
+      const std::string topic =
+          metadata::tidied(*metadata::find_group_key(config.name), config.value.value_or(""));
+      if (topic.empty() || call.access().check(Operation::kWrite, Resource::kTopic, topic))
+        continue;
+      return {code(kafka::ErrorCode::kTopicAuthorizationFailed),
+              "Write is denied on the dead letter topic."};
+    }
+  }
+  return {};
+}
+
+// Every config resource other than a topic or a group belongs to the cluster.
 template <class Response, class Message, class Results>
 void guard_config_resources(GuardedCall& call, Message& message, Results Response::* results) {
   call.pass_allowed<Response>(
       message, message.resources,
       [&](const auto& resource) {
+        if (resource.resource_type == kGroupResource) return check_group_settings(call, resource);
         return resource.resource_type == kTopicResource
                    ? call.check(Resource::kTopic, resource.resource_name)
                    : call.check(Resource::kCluster);

@@ -71,9 +71,12 @@ void ConfigChanges::check_resource(Asked& asked) {
     }
     return;
   }
+  if (outcome.type == kGroupResource) return;
   if (outcome.type != kBrokerResource) {
-    return refuse(asked, absl::StrCat("Resource type ", outcome.type,
-                                      " cannot be changed here: topics (2) and brokers (4) can."));
+    return refuse(
+        asked,
+        absl::StrCat("Resource type ", outcome.type,
+                     " cannot be changed here: topics (2), brokers (4) and groups (32) can."));
   }
   if (outcome.name.empty()) return;
   int32_t id = 0;

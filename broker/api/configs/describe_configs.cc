@@ -1,5 +1,6 @@
-// DescribeConfigs (32): every key of a topic, of this broker, or what was changed for all brokers
-// (a broker resource without a name). Another broker's settings stand in a file that only it has.
+// DescribeConfigs (32): every key of a topic, of a group, of this broker, or what was changed for
+// all brokers (a broker resource without a name). Another broker's settings stand in a file that
+// only it has.
 //
 // The answer borrows its texts from its Description.
 
@@ -19,6 +20,7 @@
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/api/topic_name.h"
+#include "metadata/group_settings.h"
 
 namespace barnabas::api {
 namespace {
@@ -46,11 +48,15 @@ class Description {
         return describe_topic(asked, out);
       case kBrokerResource:
         return describe_broker(asked, out);
+      case kGroupResource:
+        return describe_group(asked, out);
       default:
-        return refuse(ErrorCode::kInvalidRequest,
-                      absl::StrCat("Resource type ", asked.resource_type,
-                                   " has no configuration here: topics (2) and brokers (4) have."),
-                      out);
+        return refuse(
+            ErrorCode::kInvalidRequest,
+            absl::StrCat(
+                "Resource type ", asked.resource_type,
+                " has no configuration here: topics (2), brokers (4) and groups (32) have."),
+            out);
     }
   }
   const DescribeConfigsResponse& response() const { return response_; }
@@ -75,6 +81,20 @@ class Description {
                     absl::StrCat("Topic '", name, "' does not exist."), out);
     }
     add_views(topic_configs(image_, asked.resource_name, services_.options), asked, out);
+  }
+
+  void describe_group(const Asked& asked, Result& out) {
+    if (asked.resource_name.empty()) {
+      return refuse(ErrorCode::kInvalidRequest, "Group name must not be empty.", out);
+    }
+    // Any name is described, so a request could otherwise ask for a response of any size.
+    if (++groups_ > metadata::kMaxConfiguredGroups) {
+      return refuse(
+          ErrorCode::kInvalidRequest,
+          absl::StrCat("A request can name at most ", metadata::kMaxConfiguredGroups, " groups."),
+          out);
+    }
+    add_views(group_configs(image_, asked.resource_name, services_.options), asked, out);
   }
 
   void describe_broker(const Asked& asked, Result& out) {
@@ -147,6 +167,7 @@ class Description {
   DescribeConfigsResponse response_;
   std::deque<std::string> texts_;
   std::deque<ConfigView> views_;
+  size_t groups_ = 0;
   int16_t first_error_ = 0;
 };
 

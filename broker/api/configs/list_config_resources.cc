@@ -19,7 +19,7 @@ namespace {
 
 using kafka::ListConfigResourcesResponse;
 
-// Broker loggers, client metrics and groups are known as kinds, and there are none.
+// Broker loggers and client metrics are known as kinds, and there are none.
 constexpr int8_t kKnown[] = {kTopicResource, kBrokerResource, kBrokerLoggerResource,
                              kClientMetricsResource, kGroupResource};
 
@@ -56,6 +56,11 @@ void handle_list_config_resources(Services& services, Request request, Responder
       for (const auto& [id, broker] : image.brokers()) {
         if (broker.fenced) continue;
         add(texts.emplace_back(std::to_string(id.value())), kBrokerResource);
+      }
+    }
+    if (types.contains(kGroupResource)) {
+      for (const auto& [resource, values] : image.all_configs()) {
+        if (resource.first == metadata::ResourceType::kGroup) add(resource.second, kGroupResource);
       }
     }
     responder.send(response, 0, 64 + 32 * response.config_resources.size());

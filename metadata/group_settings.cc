@@ -1,0 +1,260 @@
+#include "metadata/group_settings.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/status.h"
+#include "metadata/config_keys.h"
+#include "metadata/default_layers.h"
+#include "metadata/feature_levels.h"
+
+namespace barnabas::metadata {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr int64_t kMaxResetDurationMs = int64_t{100} * 365 * 86'400'000;
+
+// "share.session.timeout.ms" has the bounds "group.share.min.session.timeout.ms" and "...max...".
+std::string bound_key(std::string_view key, const char* side) {
+  const size_t dot = key.find('.');
+  return absl::StrCat("group.", std::string(key.substr(0, dot + 1)), side,
+                      std::string(key.substr(dot)));
+}
+
+// Stored values have passed their checks.
+class GroupValues {
+ public:
+  GroupValues(const ConfigMap& own, const ConfigMap& defaults) : own_(own), defaults_(defaults) {}
+
+  std::string broker_text(const std::string& name) const {
+    const auto found = defaults_.find(name);
+    if (found != defaults_.end()) return found->second;
+    const ConfigKey* key = find_broker_key(name);
+    CHECK(key != nullptr) << name;
+    return std::string(key->default_value);
+  }
+  int32_t broker_number(const std::string& name) const { return number_of(broker_text(name)); }
+
+  std::string text(const std::string& name) const {
+    if (const auto found = own_.find(name); found != own_.end()) return found->second;
+    const ConfigKey* key = find_group_key(name);
+    CHECK(key != nullptr) << name;
+    return key->broker_key.empty() ? std::string(key->default_value)
+                                   : broker_text(std::string(key->broker_key));
+  }
+  int32_t unclamped(const std::string& name) const { return number_of(text(name)); }
+  int32_t number(const std::string& name) const {
+    const auto range = own_.contains(name) ? bounds(name) : std::nullopt;
+    if (!range.has_value()) return unclamped(name);
+    return std::max(range->first, std::min(unclamped(name), range->second));
+  }
+  milliseconds time(const std::string& name) const { return milliseconds(number(name)); }
+  double fraction(const std::string& name) const {
+    double value = 0;
+    static_cast<void>(absl::SimpleAtod(text(name), &value));
+    return value;
+  }
+
+  std::optional<std::pair<int32_t, int32_t>> bounds(std::string_view name) const {
+    const std::string min = bound_key(name, "min");
+    if (find_broker_key(min) == nullptr) return std::nullopt;
+    return std::pair(broker_number(min), broker_number(bound_key(name, "max")));
+  }
+
+  // Defaults and bounds can change after a group's values were checked.
+  template <class Settings>
+  void read_timeouts(const std::string& protocol, Settings& settings) const {
+    settings.session_timeout = time(protocol + ".session.timeout.ms");
+    settings.heartbeat_interval = time(protocol + ".heartbeat.interval.ms");
+    if (settings.heartbeat_interval >= settings.session_timeout) {
+      settings.heartbeat_interval = settings.session_timeout / 2;
+    }
+  }
+
+ private:
+  static int32_t number_of(const std::string& text) {
+    int32_t value = 0;
+    static_cast<void>(absl::SimpleAtoi(text, &value));
+    return value;
+  }
+
+  const ConfigMap& own_;
+  const ConfigMap& defaults_;
+};
+
+// Takes "<number><unit>" from the front of `text`, if it is there.
+bool take_duration_part(std::string_view& text, char unit, double unit_ms, double& total_ms) {
+  const size_t end = text.find_first_not_of(unit == 'S' ? "0123456789." : "0123456789");
+  if (end == 0 || end == std::string_view::npos || text[end] != unit) return false;
+  double count = 0;
+  if (!absl::SimpleAtod(std::string(text.substr(0, end)), &count)) return false;
+  total_ms += count * unit_ms;
+  text.remove_prefix(end + 1);
+  return true;
+}
+
+std::optional<milliseconds> parse_iso_duration(std::string_view text) {
+  if (!text.starts_with('P')) return std::nullopt;
+  text.remove_prefix(1);
+  double total_ms = 0;
+  bool valid = take_duration_part(text, 'D', 86'400'000, total_ms);
+  if (text.starts_with('T')) {
+    text.remove_prefix(1);
+    valid = take_duration_part(text, 'H', 3'600'000, total_ms);
+    valid |= take_duration_part(text, 'M', 60'000, total_ms);
+    valid |= take_duration_part(text, 'S', 1000, total_ms);
+  }
+  if (!valid || !text.empty()) return std::nullopt;
+  return milliseconds(
+      static_cast<int64_t>(std::min(total_ms + 0.5, static_cast<double>(kMaxResetDurationMs))));
+}
+
+absl::Status check_dead_letter_name(const std::string& topic, const std::string& prefix) {
+  constexpr size_t kMaxTopicNameBytes = 249;
+  if (topic.empty()) return absl::OkStatus();
+  const auto invalid = [&](const std::string& why) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("Invalid value '", topic, "' for '", kDeadLetterTopicKey, "': ", why, "."));
+  };
+  const bool legal = std::ranges::all_of(topic, [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '.' || c == '_' || c == '-';
+  });
+  if (!legal || topic.size() > kMaxTopicNameBytes || topic == "." || topic == "..") {
+    return invalid("it is not a legal topic name");
+  }
+  if (topic.starts_with("__")) return invalid("names that start with __ are for internal topics");
+  if (topic.starts_with(prefix)) return absl::OkStatus();
+  return invalid(absl::StrCat("it must start with '", prefix, "' (", kDeadLetterPrefixKey, ")"));
+}
+
+}  // namespace
+
+std::optional<ShareOffsetReset> parse_share_offset_reset(std::string_view text) {
+  using Kind = ShareOffsetReset::Kind;
+  constexpr std::string_view kByDuration = "by_duration:";
+  if (text == "latest") return ShareOffsetReset{.kind = Kind::kLatest};
+  if (text == "earliest") return ShareOffsetReset{.kind = Kind::kEarliest};
+  if (!text.starts_with(kByDuration)) return std::nullopt;
+  const auto duration =
+      parse_iso_duration(absl::AsciiStrToUpper(std::string(text.substr(kByDuration.size()))));
+  if (!duration.has_value()) return std::nullopt;
+  return ShareOffsetReset{.kind = Kind::kByDuration, .duration = *duration};
+}
+
+ConsumerGroupSettings consumer_group_settings(const ConfigMap& own, const ConfigMap& defaults) {
+  const GroupValues values(own, defaults);
+  ConsumerGroupSettings settings;
+  values.read_timeouts("consumer", settings);
+  settings.assignment_interval = values.time("consumer.assignment.interval.ms");
+  settings.max_size = values.broker_number("group.consumer.max.size");
+  std::vector<std::string> assignors =
+      absl::StrSplit(values.broker_text("group.consumer.assignors"), ',', absl::SkipEmpty());
+  if (!assignors.empty()) settings.assignors = std::move(assignors);
+  const std::string policy = values.broker_text("group.consumer.migration.policy");
+  settings.may_upgrade = policy == "bidirectional" || policy == "upgrade";
+  settings.may_downgrade = policy == "bidirectional" || policy == "downgrade";
+  return settings;
+}
+
+ShareGroupSettings share_group_settings(const ConfigMap& own, const ConfigMap& defaults) {
+  const GroupValues values(own, defaults);
+  ShareGroupSettings settings;
+  values.read_timeouts("share", settings);
+  settings.record_lock_duration = values.time("share.record.lock.duration.ms");
+  settings.delivery_count_limit = values.number("share.delivery.count.limit");
+  settings.partition_max_record_locks = values.number("share.partition.max.record.locks");
+  settings.partition_max_waiting_records = values.number("share.partition.max.waiting.records");
+  settings.auto_offset_reset =
+      parse_share_offset_reset(values.text("share.auto.offset.reset")).value_or(ShareOffsetReset());
+  settings.read_committed = values.text("share.isolation.level") == "read_committed";
+  settings.renew_enabled = values.text("share.renew.acknowledge.enable") == "true";
+  settings.retry = {.initial = values.time("share.retry.backoff.ms"),
+                    .multiplier = values.fraction("share.retry.backoff.multiplier"),
+                    .max = values.time("share.retry.backoff.max.ms"),
+                    .jitter = values.fraction("share.retry.backoff.jitter")};
+  settings.dead_letter_topic = values.text(kDeadLetterTopicKey);
+  settings.copy_dead_letters = values.text(kDeadLetterCopyKey) == "true";
+  settings.max_size = values.broker_number("group.share.max.size");
+  settings.max_share_sessions = values.broker_number("group.share.max.share.sessions");
+  return settings;
+}
+
+ConsumerGroupSettings consumer_group_settings(const Image& image, std::string_view group,
+                                              BrokerId broker, const ConfigMap& file) {
+  return consumer_group_settings(configs_of(image.all_configs(), ResourceType::kGroup, group),
+                                 broker_defaults(image.all_configs(), broker, file));
+}
+
+ShareGroupSettings share_group_settings(const Image& image, std::string_view group, BrokerId broker,
+                                        const ConfigMap& file) {
+  return share_group_settings(configs_of(image.all_configs(), ResourceType::kGroup, group),
+                              broker_defaults(image.all_configs(), broker, file));
+}
+
+bool affects_group_settings(const Delta& delta) {
+  return delta.whole || std::ranges::any_of(delta.configs, [](const auto& resource) {
+           return resource.first == ResourceType::kGroup ||
+                  resource.first == ResourceType::kBroker ||
+                  resource.first == ResourceType::kBrokerFile;
+         });
+}
+
+absl::Status check_dead_letter_topic(const Image& image, std::string_view topic) {
+  const std::string name(topic);
+  if (image.topic_by_name(name) == nullptr || name.starts_with("__")) {
+    return absl::NotFoundError(absl::StrCat("dead letter topic ", name, " does not exist"));
+  }
+  const ConfigMap& own = configs_of(image.all_configs(), ResourceType::kTopic, name);
+  const auto enabled = own.find(kDeadLetterEnableKey);
+  if (enabled != own.end() && enabled->second == "true") return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("dead letter topic ", name, " does not have ", kDeadLetterEnableKey, "=true"));
+}
+
+absl::Status check_group_feature_key_allowed(const Image& image, std::string_view key) {
+  const bool is_new = key.starts_with("group.") || key.starts_with("errors.deadletterqueue.");
+  if (!is_new || is_finalized(image, Level::kConsumerGroups)) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(std::string(key), " needs metadata.version ",
+                                                    static_cast<int32_t>(Level::kConsumerGroups),
+                                                    "; run 'barnabas upgrade finalize' first."));
+}
+
+absl::Status check_group_settings(const ConfigMap& before, const ConfigMap& after,
+                                  const ConfigMap& defaults) {
+  const GroupValues values(after, defaults);
+  const auto is_new = [&](const std::string& key) {
+    return after.contains(key) && (!before.contains(key) || before.at(key) != after.at(key));
+  };
+  for (const auto& [key, value] : after) {
+    const auto range = is_new(key) ? values.bounds(key) : std::nullopt;
+    if (!range.has_value()) continue;
+    const int32_t number = values.unclamped(key);
+    if (number >= range->first && number <= range->second) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "Invalid value '", value, "' for '", key, "': it must lie between ", range->first, " (",
+        bound_key(key, "min"), ") and ", range->second, " (", bound_key(key, "max"), ")."));
+  }
+  for (const char* protocol : {"consumer", "share"}) {
+    const std::string session = absl::StrCat(protocol, ".session.timeout.ms");
+    const std::string heartbeat = absl::StrCat(protocol, ".heartbeat.interval.ms");
+    if (!is_new(session) && !is_new(heartbeat)) continue;
+    if (values.number(session) > values.number(heartbeat)) continue;
+    return absl::InvalidArgumentError(absl::StrCat(session, " (", values.number(session),
+                                                   ") must be greater than ", heartbeat, " (",
+                                                   values.number(heartbeat), ")."));
+  }
+  if (is_new(kDeadLetterTopicKey)) {
+    RETURN_IF_ERROR(check_dead_letter_name(after.at(kDeadLetterTopicKey),
+                                           values.broker_text(kDeadLetterPrefixKey)));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace barnabas::metadata
