@@ -1,0 +1,257 @@
+#include "client/share/share_admin.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "kafka/messages/alter_share_group_offsets.h"
+#include "kafka/messages/delete_share_group_offsets.h"
+#include "kafka/messages/describe_configs.h"
+#include "kafka/messages/describe_share_group_offsets.h"
+#include "kafka/messages/share_group_describe.h"
+
+namespace barnabas::client {
+namespace {
+
+using GroupNames = std::set<std::string>;
+
+std::string message_of(const std::optional<std::string_view>& message) {
+  return std::string(message.value_or(""));
+}
+
+ShareGroupView share_view_of(const kafka::ShareGroupDescribeResponse::DescribedGroup& group,
+                             const Node& coordinator) {
+  ShareGroupView view{.id = std::string(group.group_id),
+                      .code = group.error_code,
+                      .message = message_of(group.error_message),
+                      .state = std::string(group.group_state),
+                      .epoch = group.group_epoch,
+                      .assignment_epoch = group.assignment_epoch,
+                      .assignor = std::string(group.assignor_name),
+                      .coordinator = coordinator};
+  for (const auto& member : group.members) {
+    ShareMemberView& out = view.members.emplace_back();
+    out.id = member.member_id;
+    out.epoch = member.member_epoch;
+    out.client_id = member.client_id;
+    out.host = member.client_host;
+    if (member.rack_id.has_value()) out.rack = std::string(*member.rack_id);
+    out.topics.assign(member.subscribed_topic_names.begin(), member.subscribed_topic_names.end());
+    for (const auto& topic : member.assignment.topic_partitions) {
+      for (const int32_t partition : topic.partitions) {
+        out.assigned.push_back({std::string(topic.topic_name), partition});
+      }
+    }
+    std::ranges::sort(out.assigned);
+  }
+  std::ranges::sort(view.members, {}, &ShareMemberView::id);
+  return view;
+}
+
+ShareOffsets share_offsets_of(
+    const kafka::DescribeShareGroupOffsetsResponse::DescribeShareGroupOffsetsResponseGroup& group) {
+  ShareOffsets out;
+  for (const auto& topic : group.topics) {
+    for (const auto& partition : topic.partitions) {
+      out[{std::string(topic.topic_name), partition.partition_index}] = {
+          .code = partition.error_code,
+          .message = message_of(partition.error_message),
+          .start_offset = partition.start_offset,
+          .leader_epoch = partition.leader_epoch,
+          .lag = partition.lag};
+    }
+  }
+  return out;
+}
+
+// Sends `request` to the group's coordinator, and passes a response without an error to `take`.
+template <class Response, class Request, class Take>
+std::optional<Problem> change_group(BrokerPool& pool, const std::string& group,
+                                    const std::string& tried, const Request& request, Take take) {
+  std::optional<Problem> refused;
+  const auto refuse = [&](const std::string&, int code, const std::string& message) {
+    refused = problem_of(code, message, tried, group);
+  };
+  const auto problem = pool.ask_coordinators(
+      {group}, tried,
+      [&](Connection& link, const Node&, const GroupNames& groups) -> absl::StatusOr<GroupNames> {
+        const auto response = link.call<Response>(request, pool.deadline());
+        if (!response.ok()) return response.status();
+        const Response& body = response->body;
+        if (passes(body.error_code)) return groups;
+        if (body.error_code != 0) {
+          refuse(group, body.error_code, message_of(body.error_message));
+        } else {
+          take(body);
+        }
+        return GroupNames{};
+      },
+      refuse);
+  return problem.has_value() ? problem : refused;
+}
+
+}  // namespace
+
+Result<std::vector<GroupListing>> ShareAdmin::list() {
+  auto groups = cluster_.list_groups();
+  if (!groups.ok()) return groups;
+  std::erase_if(groups.value(), [](const GroupListing& group) {
+    return !absl::EqualsIgnoreCase(group.type, "share");
+  });
+  std::ranges::sort(groups.value(), {}, &GroupListing::id);
+  return groups;
+}
+
+Result<std::vector<ShareGroupView>> ShareAdmin::describe(const std::vector<std::string>& names) {
+  BrokerPool& pool = cluster_.pool();
+  std::map<std::string, ShareGroupView> found;
+  const auto problem = pool.ask_coordinators(
+      {names.begin(), names.end()}, "describe share groups",
+      [&](Connection& link, const Node& node,
+          const GroupNames& groups) -> absl::StatusOr<GroupNames> {
+        kafka::ShareGroupDescribeRequest request;
+        request.group_ids.assign(groups.begin(), groups.end());
+        const auto response =
+            link.call<kafka::ShareGroupDescribeResponse>(request, pool.deadline());
+        if (!response.ok()) return response.status();
+        GroupNames again;
+        for (const auto& group : response->body.groups) {
+          if (passes(group.error_code)) again.emplace(group.group_id);
+          found[std::string(group.group_id)] = share_view_of(group, node);
+        }
+        return again;
+      },
+      [&](const std::string& group, int code, const std::string& message) {
+        found[group] = {.id = group, .code = code, .message = message};
+      });
+  if (problem.has_value()) return *problem;
+  std::vector<ShareGroupView> out;
+  out.reserve(names.size());
+  for (const std::string& name : names) out.push_back(found[name]);
+  return out;
+}
+
+Result<std::map<std::string, ShareOffsets>> ShareAdmin::offsets(const GroupNames& names) {
+  constexpr char kTried[] = "read the offsets of share groups";
+  BrokerPool& pool = cluster_.pool();
+  const Deadline until = pool.failover_deadline();
+  std::map<std::string, ShareOffsets> found;
+  for (const std::string& name : names) found[name] = {};
+  std::optional<Problem> refused;
+  const auto refuse = [&](const std::string& group, int code, const std::string& message) {
+    if (!refused.has_value()) refused = problem_of(code, message, kTried, group);
+  };
+  const auto problem = pool.ask_coordinators(
+      names, kTried,
+      [&](Connection& link, const Node&, const GroupNames& groups) -> absl::StatusOr<GroupNames> {
+        kafka::DescribeShareGroupOffsetsRequest request;
+        for (const std::string& name : groups) {
+          auto& group = request.groups.emplace_back();
+          group.group_id = name;
+          group.topics.reset();
+        }
+        const auto response =
+            link.call<kafka::DescribeShareGroupOffsetsResponse>(request, pool.deadline());
+        if (!response.ok()) return response.status();
+        GroupNames again;
+        for (const auto& group : response->body.groups) {
+          const std::string name(group.group_id);
+          if (passes(group.error_code)) {
+            again.insert(name);
+          } else if (group.error_code != 0) {
+            refuse(name, group.error_code, message_of(group.error_message));
+          } else {
+            found[name] = share_offsets_of(group);
+            const bool is_moving = std::ranges::any_of(
+                found[name], [](const auto& partition) { return passes(partition.second.code); });
+            if (is_moving && std::chrono::steady_clock::now() < until) again.insert(name);
+          }
+        }
+        return again;
+      },
+      refuse);
+  if (problem.has_value()) return *problem;
+  if (refused.has_value()) return *refused;
+  return found;
+}
+
+Result<std::vector<ConfigValue>> ShareAdmin::settings(const std::string& group) {
+  constexpr int8_t kGroupResource = 32;
+  const std::string tried = absl::StrCat("read the settings of group ", group);
+  BrokerPool& pool = cluster_.pool();
+  const auto link = pool.any(tried);
+  if (!link.ok()) return link.problem();
+  kafka::DescribeConfigsRequest request;
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = kGroupResource;
+  resource.resource_name = group;
+  resource.configuration_keys.reset();
+  const auto response =
+      link.value()->call<kafka::DescribeConfigsResponse>(request, pool.deadline());
+  if (!response.ok()) return pool.broken(response.status(), tried);
+  std::vector<ConfigValue> out;
+  for (const auto& result : response->body.results) {
+    if (result.error_code != 0) {
+      return problem_of(result.error_code, message_of(result.error_message), tried, group);
+    }
+    for (const auto& config : result.configs) {
+      ConfigValue& value = out.emplace_back();
+      value.key = config.name;
+      if (config.value.has_value()) value.value = std::string(*config.value);
+      value.source = config.config_source;
+      value.type = config.config_type;
+    }
+  }
+  std::ranges::sort(out, {}, &ConfigValue::key);
+  return out;
+}
+
+Result<std::map<TopicPartition, ShareError>> ShareAdmin::reset(
+    const std::string& group, const std::map<TopicPartition, int64_t>& start_offsets) {
+  using Response = kafka::AlterShareGroupOffsetsResponse;
+  kafka::AlterShareGroupOffsetsRequest request;
+  request.group_id = group;
+  for (const auto& [at, offset] : start_offsets) {
+    if (request.topics.empty() || request.topics.back().topic_name != at.topic) {
+      request.topics.emplace_back().topic_name = at.topic;
+    }
+    auto& partition = request.topics.back().partitions.emplace_back();
+    partition.partition_index = at.partition;
+    partition.start_offset = offset;
+  }
+  std::map<TopicPartition, ShareError> errors;
+  const auto problem = change_group<Response>(
+      cluster_.pool(), group, absl::StrCat("reset the offsets of share group ", group), request,
+      [&](const Response& response) {
+        for (const auto& topic : response.responses) {
+          for (const auto& partition : topic.partitions) {
+            errors[{std::string(topic.topic_name), partition.partition_index}] = {
+                partition.error_code, message_of(partition.error_message)};
+          }
+        }
+      });
+  if (problem.has_value()) return *problem;
+  return errors;
+}
+
+Result<std::map<std::string, ShareError>> ShareAdmin::delete_offsets(
+    const std::string& group, const std::set<std::string>& topics) {
+  using Response = kafka::DeleteShareGroupOffsetsResponse;
+  kafka::DeleteShareGroupOffsetsRequest request;
+  request.group_id = group;
+  for (const std::string& topic : topics) request.topics.emplace_back().topic_name = topic;
+  std::map<std::string, ShareError> errors;
+  const auto problem = change_group<Response>(
+      cluster_.pool(), group, absl::StrCat("delete offsets of share group ", group), request,
+      [&](const Response& response) {
+        for (const auto& topic : response.responses) {
+          errors[std::string(topic.topic_name)] = {topic.error_code,
+                                                   message_of(topic.error_message)};
+        }
+      });
+  if (problem.has_value()) return *problem;
+  return errors;
+}
+
+}  // namespace barnabas::client
