@@ -36,7 +36,7 @@ struct GroupListing {
   std::string id;
   std::string state;          // "Stable", "Empty", ...
   std::string protocol_type;  // "consumer"; empty: offsets only
-  std::string type;           // "classic"
+  std::string type;           // "classic", "consumer" or "share"
   int32_t coordinator = -1;
 };
 
@@ -46,6 +46,12 @@ struct GroupMember {
   std::string client_id;
   std::string host;
   std::vector<TopicPartition> assigned;
+  // The rest is set only in a group of type "consumer".
+  std::optional<int32_t> epoch = {};
+  std::vector<TopicPartition> target = {};
+  std::vector<std::string> subscribed_topics = {};
+  std::string subscribed_regex = {};
+  std::optional<bool> upgraded = {};  // false: it still uses the classic protocol
 };
 
 struct GroupView {
@@ -57,7 +63,10 @@ struct GroupView {
   std::string assignor;
   Node coordinator;
   std::vector<GroupMember> members;
-  kafka::GroupDetails details;  // Kafka's brokers do not say
+  kafka::GroupDetails details;   // Kafka's brokers do not say
+  std::string type = "classic";  // or "consumer" (KIP-848), which has the two epochs
+  std::optional<int32_t> group_epoch = {};
+  std::optional<int32_t> assignment_epoch = {};
 };
 
 struct CommittedOffset {

@@ -64,6 +64,7 @@ void handle_describe_quorum(Services&, Request, Responder);
 void handle_delete_records(Services&, Request, Responder);
 void handle_alter_replica_log_dirs(Services&, Request, Responder);
 void handle_describe_log_dirs(Services&, Request, Responder);
+void handle_consumer_group_heartbeat(Services&, Request, Responder);
 void handle_consumer_group_describe(Services&, Request, Responder);
 void handle_describe_acls(Services&, Request, Responder);
 void handle_create_acls(Services&, Request, Responder);

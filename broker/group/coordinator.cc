@@ -6,6 +6,27 @@
 template class barnabas::coordinator::Runtime<barnabas::group::GroupMachine>;
 
 namespace barnabas::group {
+namespace {
+
+CoordinatorOptions with_catalog(CoordinatorOptions options, std::shared_ptr<Catalog> catalog) {
+  options.runner.shard.catalog = std::move(catalog);
+  return options;
+}
+
+}  // namespace
+
+Coordinator::Coordinator(const CoordinatorOptions& options, std::shared_ptr<ImageCatalog> catalog,
+                         broker::ControllerSession& session,
+                         const partition::Partitions& partitions,
+                         const std::vector<Executor*>& loops, Random& random)
+    : Runtime(with_catalog(options, catalog), session, partitions, loops, random),
+      catalog_(std::move(catalog)) {}
+
+void Coordinator::image_changed(const metadata::Image& image, const metadata::Delta& delta,
+                                bool registered) {
+  catalog_->image_changed(image, delta);
+  Runtime::image_changed(image, delta, registered);
+}
 
 void Coordinator::list(ListGroupsCommand command, Executor& from,
                        absl::AnyInvocable<void(ListGroupsAnswer)> done) {

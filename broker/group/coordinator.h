@@ -7,6 +7,7 @@
 
 #include "broker/coordinator/runtime.h"
 #include "broker/group/group_machine.h"
+#include "broker/group/image_catalog.h"
 #include "broker/group/offsets_topic.h"
 #include "common/executor.h"
 
@@ -19,7 +20,15 @@ using CoordinatorOptions = coordinator::RuntimeOptions<Options>;
 
 class Coordinator : public coordinator::Runtime<GroupMachine> {
  public:
-  using Runtime::Runtime;
+  // `file`: the defaults in this broker's file.
+  Coordinator(const CoordinatorOptions& options, broker::ControllerSession& session,
+              const partition::Partitions& partitions, const std::vector<Executor*>& loops,
+              Random& random, const metadata::ConfigMap& file = {})
+      : Coordinator(options, std::make_shared<ImageCatalog>(session, options.self, file), session,
+                    partitions, loops, random) {}
+
+  // As Runtime::image_changed(). Also tells the shards' catalog.
+  void image_changed(const metadata::Image& image, const metadata::Delta& delta, bool registered);
 
   OffsetsTopic& offsets_topic() { return internal_topic(); }
   // Lists the groups of all shards on this broker. If a shard cannot answer, the result has its
@@ -30,6 +39,13 @@ class Coordinator : public coordinator::Runtime<GroupMachine> {
   // producer's pending offsets. The errors are a partition's. Thread-safe; `done` runs on `from`.
   void write_marker(int32_t index, const partition::MarkerArgs& args, Executor& from,
                     absl::AnyInvocable<void(kafka::ErrorCode)> done);
+
+ private:
+  Coordinator(const CoordinatorOptions& options, std::shared_ptr<ImageCatalog> catalog,
+              broker::ControllerSession& session, const partition::Partitions& partitions,
+              const std::vector<Executor*>& loops, Random& random);
+
+  const std::shared_ptr<ImageCatalog> catalog_;
 };
 
 }  // namespace barnabas::group

@@ -23,11 +23,17 @@ bool named(const std::vector<std::string>& names, const char* name) {
 
 void GroupCommands::list(Token token, const ListGroupsCommand& command, Effects& effects) {
   ListGroupsAnswer answer;
-  if (named(command.types, "classic")) {
-    for (const auto& [name, group] : table_.groups()) {
-      if (!GroupTable::visible(*group) || !named(command.states, name_of(group->state))) continue;
-      answer.groups.push_back({name, group->protocol_type.value_or(""), group->state});
-    }
+  const auto wanted = [&](GroupType type, GroupState state) {
+    return named(command.types, name_of(type)) && named(command.states, name_of(state));
+  };
+  for (const auto& [name, group] : table_.groups()) {
+    if (!GroupTable::visible(*group) || !wanted(group->type(), group->state)) continue;
+    answer.groups.push_back({name, group->protocol_type.value_or(""), group->state, group->type()});
+  }
+  for (const GroupKind* kind : table_.kinds) {
+    kind->each_group([&](const ListedGroup& group, size_t /*members*/) {
+      if (wanted(group.type, group.state)) answer.groups.push_back(group);
+    });
   }
   effects.answers.push_back({token, std::move(answer)});
 }
@@ -35,7 +41,7 @@ void GroupCommands::list(Token token, const ListGroupsCommand& command, Effects&
 void GroupCommands::describe(Token token, const DescribeGroupCommand& command, Effects& effects) {
   const Group* group = table_.lookup(command.group);
   DescribeGroupAnswer answer;
-  if (group == nullptr || !GroupTable::visible(*group)) {
+  if (group == nullptr || !GroupTable::visible(*group) || group->consumer != nullptr) {
     answer.error = ErrorCode::kGroupIdNotFound;
     return table_.reply(group, token, std::move(answer), effects);
   }
@@ -46,15 +52,7 @@ void GroupCommands::describe(Token token, const DescribeGroupCommand& command, E
   answer.generation = group->generation;
   answer.leader = group->leader();
   if (group->last_rebalance != nullptr) answer.last_rebalance = *group->last_rebalance;
-  // What a group with members reads stays for as long as it has them.
-  if (group->state == GroupState::kEmpty || !group->protocol_type.has_value()) {
-    group->offsets.each_working([&](const std::string&, int32_t, const StoredOffset& offset) {
-      const int64_t expiry = group->expiry_of(offset, table_.options.offsets_retention);
-      if (answer.offsets_expire_ms < 0 || expiry < answer.offsets_expire_ms) {
-        answer.offsets_expire_ms = expiry;
-      }
-    });
-  }
+  answer.offsets_expire_ms = group->first_expiry(table_.options.offsets_retention);
   answer.members.reserve(group->size());
   for (const auto& [id, member] : group->members()) {
     answer.members.push_back({id, member->instance_id, member->client_id, member->client_host,
@@ -69,6 +67,12 @@ void GroupCommands::remove(Token token, const DeleteGroupsCommand& command, Now 
   DeleteGroupsAnswer answer;
   AppendId after = 0;
   for (const std::string& name : command.groups) {
+    if (GroupKind* kind = table_.kind_of(name); kind != nullptr) {
+      const GroupKind::Removal removal = kind->remove(name, now, effects);
+      answer.groups.push_back({name, removal.error});
+      after = std::max(after, removal.after);
+      continue;
+    }
     // What an earlier deletion has appended may be all that there is to wait for.
     const Group* known = table_.lookup(name);
     if (known != nullptr) after = std::max(after, known->last_append);

@@ -5,12 +5,17 @@
 #include <set>
 #include <utility>
 
+#include "common/escape.h"
+
 namespace barnabas::group {
 namespace {
 
 void add_statistics(const Statistics& from, Statistics& to) {
   for (size_t state = 0; state < from.groups_by_state.size(); ++state) {
     to.groups_by_state[state] += from.groups_by_state[state];
+  }
+  for (size_t type = 0; type < kGroupTypes; ++type) {
+    to.groups_by_type[type] += from.groups_by_type[type];
   }
   to.members += from.members;
   to.offsets += from.offsets;
@@ -21,6 +26,10 @@ void add_statistics(const Statistics& from, Statistics& to) {
   to.offset_commits += from.offset_commits;
   to.expired_offsets += from.expired_offsets;
   to.deleted_groups += from.deleted_groups;
+  to.target_assignments += from.target_assignments;
+  to.fenced_members += from.fenced_members;
+  to.upgrades += from.upgrades;
+  to.downgrades += from.downgrades;
 }
 
 }  // namespace
@@ -57,6 +66,7 @@ void GroupMachine::perform(const Effects& effects) {
               << "): " << rebalance.reason.text << "; generation " << rebalance.reason.generation
               << " with " << rebalance.members << " members ends";
   }
+  for (const std::string& line : effects.log_lines) LOG(INFO) << escape_text(line);
 }
 
 void GroupMachine::add_facts(CoordinatorFacts& facts) const {

@@ -55,6 +55,10 @@ Result refused_one(const DescribeGroupCommand&, ErrorCode error) {
   return with_error<DescribeGroupAnswer>(error);
 }
 Result refused_one(const MarkerCommand&, ErrorCode error) { return MarkerAnswer{error}; }
+template <class OtherCommand>
+Result refused_one(const OtherCommand&, ErrorCode error) {
+  return with_error<typename OtherCommand::Answer>(error);
+}
 
 }  // namespace
 
@@ -102,8 +106,10 @@ void hand_over(Shard& shard, Token token, Command command, Now now, Effects& eff
           shard.list_groups(token, one, effects);
         } else if constexpr (std::is_same_v<Kind, MarkerCommand>) {
           shard.write_marker(token, one, now, effects);
-        } else {
+        } else if constexpr (std::is_same_v<Kind, DescribeGroupCommand>) {
           shard.describe_group(token, one, effects);
+        } else {
+          shard.handle(token, std::move(one), now, effects);
         }
       },
       command);

@@ -11,10 +11,10 @@
 
 namespace barnabas::group {
 
-using Command =
-    std::variant<JoinCommand, SyncCommand, HeartbeatCommand, LeaveCommand, CommitOffsetsCommand,
-                 FetchOffsetsCommand, DeleteOffsetsCommand, DeleteGroupsCommand, ListGroupsCommand,
-                 DescribeGroupCommand, MarkerCommand>;
+using Command = std::variant<JoinCommand, SyncCommand, HeartbeatCommand, LeaveCommand,
+                             CommitOffsetsCommand, FetchOffsetsCommand, DeleteOffsetsCommand,
+                             DeleteGroupsCommand, ListGroupsCommand, DescribeGroupCommand,
+                             MarkerCommand, ConsumerHeartbeatCommand, DescribeConsumersCommand>;
 
 // Of DeleteGroups the first: it is asked for one group at a time. Of ListGroups and markers
 // nothing.

@@ -8,6 +8,7 @@
 #include "broker/group/coordination.h"
 #include "broker/group/state/refusals.h"
 #include "common/probe.h"
+#include "common/status.h"
 
 namespace barnabas::group {
 
@@ -42,6 +43,7 @@ void Coordination::drop(ErrorCode error, Effects& effects) {
       }
     }
   }
+  for (GroupKind* kind : table.kinds) kind->drop(error, effects);
   table.clear();
   transactional.clear();
   retention.reset();
@@ -67,6 +69,8 @@ absl::Status Shard::replay(std::string_view key, std::optional<std::string_view>
     } else {
       group.forget_membership();
     }
+  } else {
+    for (GroupKind* kind : table.kinds) RETURN_IF_ERROR(kind->replay(key, value));
   }
   return absl::OkStatus();
 }
@@ -96,6 +100,7 @@ void Shard::loaded(Now now, Effects& effects) {
     coordination_->membership.begin(*group, now, effects);
     table.erase_if_unused(*group);
   }
+  for (GroupKind* kind : table.kinds) kind->loaded(now, effects);
   coordination_->retention = table.timers.add({Due::Kind::kRetention, nullptr, nullptr, nullptr});
   table.timers.set(*coordination_->retention, now.steady + table.options.retention_check_interval);
 }
@@ -117,6 +122,10 @@ bool refused(const Coordination& coordination, Token token, const Command& comma
 
 void Shard::join(Token token, JoinCommand command, Now now, Effects& effects) {
   if (refused(*coordination_, token, command, effects)) return;
+  if (coordination_->table.kind_of(command.group) != nullptr) {
+    effects.answers.push_back({token, refusal(command, ErrorCode::kInconsistentGroupProtocol)});
+    return;
+  }
   coordination_->membership.join(token, std::move(command), now, effects);
 }
 
@@ -172,8 +181,23 @@ void Shard::write_marker(Token token, const MarkerCommand& command, Now now, Eff
   coordination_->transactional.write_marker(token, command, now, effects);
 }
 
+void Shard::handle(Token token, ConsumerHeartbeatCommand command, Now /*now*/, Effects& effects) {
+  if (refused(*coordination_, token, command, effects)) return;
+  effects.answers.push_back({token, refusal(command, ErrorCode::kUnsupportedVersion)});
+}
+
+void Shard::handle(Token token, const DescribeConsumersCommand& command, Now /*now*/,
+                   Effects& effects) {
+  if (refused(*coordination_, token, command, effects)) return;
+  effects.answers.push_back({token, refusal(command, ErrorCode::kGroupIdNotFound)});
+}
+
 void Shard::partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects) {
-  if (active()) coordination_->offsets.partitions_deleted(deleted, now, effects);
+  if (!active()) return;
+  coordination_->offsets.partitions_deleted(deleted, now, effects);
+  if (!deleted.partitions.empty()) return;
+  for (GroupKind* kind : coordination_->table.kinds)
+    kind->topic_deleted(deleted.topic, now, effects);
 }
 
 // ---- The log ----
@@ -205,7 +229,12 @@ void Shard::resign(Effects& effects) {
 // ---- Time ----
 
 std::optional<Instant> Shard::next_deadline() const {
-  return coordination_->table.timers.earliest();
+  std::optional<Instant> first = coordination_->table.timers.earliest();
+  const auto consider = [&](std::optional<Instant> deadline) {
+    if (deadline.has_value() && (!first.has_value() || *deadline < *first)) first = deadline;
+  };
+  for (const GroupKind* kind : coordination_->table.kinds) consider(kind->next_deadline());
+  return first;
 }
 
 void Shard::tick(Now now, Effects& effects) {
@@ -219,6 +248,7 @@ void Shard::tick(Now now, Effects& effects) {
     table.timers.set(*coordination_->retention,
                      now.steady + table.options.retention_check_interval);
   }
+  for (GroupKind* kind : table.kinds) kind->tick(now, effects);
 }
 
 void Shard::limit_appends(size_t bytes) { coordination_->table.options.max_append_bytes = bytes; }
@@ -232,8 +262,16 @@ Statistics Shard::statistics() const {
   for (const auto& [name, group] : coordination_->table.groups()) {
     if (!GroupTable::visible(*group)) continue;
     ++statistics.groups_by_state[static_cast<size_t>(group->state)];
-    statistics.members += group->size();
+    ++statistics.groups_by_type[static_cast<size_t>(group->type())];
+    statistics.members += group->member_count();
     statistics.offsets += group->offsets.committed_count();
+  }
+  for (const GroupKind* kind : coordination_->table.kinds) {
+    kind->each_group([&](const ListedGroup& group, size_t members) {
+      ++statistics.groups_by_state[static_cast<size_t>(group.state)];
+      ++statistics.groups_by_type[static_cast<size_t>(group.type)];
+      statistics.members += members;
+    });
   }
   return statistics;
 }
@@ -241,7 +279,12 @@ Statistics Shard::statistics() const {
 void Shard::each_group(
     absl::FunctionRef<void(std::string_view group, GroupState state, size_t members)> visit) const {
   for (const auto& [name, group] : coordination_->table.groups()) {
-    if (GroupTable::visible(*group)) visit(name, group->state, group->size());
+    if (GroupTable::visible(*group)) visit(name, group->state, group->member_count());
+  }
+  for (const GroupKind* kind : coordination_->table.kinds) {
+    kind->each_group([&](const ListedGroup& group, size_t members) {
+      visit(group.group, group.state, members);
+    });
   }
 }
 
@@ -273,7 +316,7 @@ std::string Shard::stored_state() const {
       }
     }
     const bool settled = group->state == GroupState::kStable || group->state == GroupState::kEmpty;
-    if (!settled || !group->record_committed) continue;
+    if (!settled || !group->record_committed || group->consumer != nullptr) continue;
     const StoredGroup stored = group->to_store(nullptr);
     absl::StrAppend(&out, "group ", name, " ", stored.protocol_type, " ", stored.generation, " ",
                     stored.protocol.value_or("-"), " ", stored.leader.value_or("-"), " ",
@@ -286,6 +329,7 @@ std::string Shard::stored_state() const {
     }
     out.push_back('\n');
   }
+  for (const GroupKind* kind : coordination_->table.kinds) kind->add_stored_state(out);
   return out;
 }
 

@@ -81,6 +81,8 @@ class Shard {
   void list_groups(Token token, const ListGroupsCommand& command, Effects& effects);
   void describe_group(Token token, const DescribeGroupCommand& command, Effects& effects);
   void write_marker(Token token, const MarkerCommand& command, Now now, Effects& effects);
+  void handle(Token token, ConsumerHeartbeatCommand command, Now now, Effects& effects);
+  void handle(Token token, const DescribeConsumersCommand& command, Now now, Effects& effects);
   // These partitions are no more: what is committed for them goes too. No partitions: all of the
   // topic. Nobody is answered.
   void partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects);

@@ -257,7 +257,7 @@ void Broker::make_parts() {
   producer_ids_ = std::make_unique<api::ProducerIds>(*session_);
   auto_creation_ = std::make_unique<api::AutoCreation>(*session_);
   groups_ = std::make_unique<group::Coordinator>(group_options(config_), *session_, *partitions_,
-                                                 seams_.io_loops, *random_);
+                                                 seams_.io_loops, *random_, config_.topic_defaults);
   remote_offsets_ = std::make_shared<RemoteOffsets>(
       config_.node, seams_.transport, seams_.metadata_loop, config_.inter_broker_listener);
   if (!seams_.read_loops.empty()) readers_ = std::make_unique<api::ReaderPool>(seams_.read_loops);

@@ -29,7 +29,7 @@ void handle_list_groups(Services& services, Request request, Responder responder
             out.group_id = group.group;
             out.protocol_type = group.protocol_type;
             out.group_state = group::name_of(group.state);
-            out.group_type = "classic";
+            out.group_type = group::name_of(group.type);
           }
         }
         responder.send(response, response.error_code);

@@ -116,6 +116,8 @@ bool Membership::has_room(const Group& group, const Member* member) const {
       return member != nullptr || group.size() < table_.options.max_group_size;
     case GroupState::kEmpty:
     case GroupState::kDead:
+    case GroupState::kAssigning:
+    case GroupState::kReconciling:
       break;
   }
   return true;
@@ -185,6 +187,8 @@ void Membership::join_member(Group& group, Member& member, Token token, JoinComm
       break;
     case GroupState::kEmpty:
     case GroupState::kDead:
+    case GroupState::kAssigning:
+    case GroupState::kReconciling:
       return refuse_join(&group, token, ErrorCode::kUnknownMemberId, member.id, effects);
   }
   update_member(group, member, token, std::move(command), RebalanceKind::kSubscriptionChanged, now,

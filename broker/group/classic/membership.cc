@@ -119,6 +119,8 @@ void Membership::after_removal(Group& group, RebalanceKind kind, std::string tex
       return maybe_complete_join(group, now, effects);
     case GroupState::kEmpty:
     case GroupState::kDead:
+    case GroupState::kAssigning:
+    case GroupState::kReconciling:
       return table_.erase_if_unused(group);
   }
 }

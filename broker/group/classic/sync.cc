@@ -42,6 +42,8 @@ void Membership::sync(Token token, SyncCommand command, Now now, Effects& effect
   switch (group->state) {
     case GroupState::kEmpty:
     case GroupState::kDead:
+    case GroupState::kAssigning:
+    case GroupState::kReconciling:
       return refuse(ErrorCode::kUnknownMemberId);
     case GroupState::kPreparingRebalance:
       return refuse(ErrorCode::kRebalanceInProgress);

@@ -33,6 +33,7 @@ FetchedOffset fetched(const Group* group, const std::string& topic, int32_t part
 ErrorCode OffsetCommands::check_commit(const CommitOffsetsCommand& command, Group* group) const {
   if (command.group.size() > kMaxStoredText) return ErrorCode::kInvalidGroupId;
   if (group == nullptr) {
+    if (table_.kind_of(command.group) != nullptr) return ErrorCode::kGroupIdNotFound;
     if (command.generation < 0) return ErrorCode::kNone;
     return command.knows_group_id_not_found ? ErrorCode::kGroupIdNotFound
                                             : ErrorCode::kIllegalGeneration;
@@ -44,6 +45,9 @@ ErrorCode OffsetCommands::check_commit(const CommitOffsetsCommand& command, Grou
     if (command.transaction.has_value()) return ErrorCode::kNone;
     // Not a member: only where no member's work can be overwritten.
     return ErrorCode::kUnknownMemberId;
+  }
+  if (group->consumer != nullptr) {
+    return group->consumer->check_commit(command, *table_.options.catalog);
   }
   const ErrorCode error = group->check(command.member_id, command.instance_id);
   if (error != ErrorCode::kNone) return error;
@@ -121,6 +125,12 @@ void OffsetCommands::commit(Token token, CommitOffsetsCommand command, Now now, 
 void OffsetCommands::fetch(Token token, const FetchOffsetsCommand& command, Effects& effects) {
   const Group* group = table_.lookup(command.group);
   FetchOffsetsAnswer answer;
+  if (group != nullptr && group->consumer != nullptr) {
+    answer.error = group->consumer->check_fetch(command);
+    if (answer.error != ErrorCode::kNone) {
+      return table_.reply(group, token, std::move(answer), effects);
+    }
+  }
   if (command.topics.has_value()) {
     for (const TopicPartitions& asked : *command.topics) {
       FetchedTopic& topic = answer.topics.emplace_back();

@@ -13,6 +13,8 @@
 #include <vector>
 
 #include "broker/coordinator/effects.h"
+#include "broker/group/state/consumer_commands.h"
+#include "broker/group/state/group_state.h"
 #include "broker/group/state/rebalance_reason.h"
 #include "common/clock.h"
 #include "kafka/errors.h"
@@ -22,10 +24,6 @@ namespace barnabas::group {
 using coordinator::AppendId;
 using coordinator::Now;
 using coordinator::Token;
-
-enum class GroupState { kEmpty, kPreparingRebalance, kCompletingRebalance, kStable, kDead };
-// As Kafka spells it in ListGroups and DescribeGroups.
-const char* name_of(GroupState state);
 
 // ---- Membership ----
 
@@ -148,7 +146,7 @@ struct CommitOffsetsCommand {
   // v2-4: how long to keep them; -1: as the broker is configured.
   int64_t retention_ms = -1;
   // An unknown generation of an unknown group is GROUP_ID_NOT_FOUND from v9, before
-  // ILLEGAL_GENERATION.
+  // ILLEGAL_GENERATION. Members of the consumer protocol must use v9 or later.
   bool knows_group_id_not_found = false;
   std::vector<TopicOffsetsToCommit> topics;
   // TxnOffsetCommit: the offsets are pending until the producer's marker arrives.
@@ -188,6 +186,9 @@ struct FetchOffsetsCommand {
   std::string group;
   std::optional<std::vector<TopicPartitions>> topics;  // nullopt: all that are committed
   bool require_stable = false;
+  // v9+: a member of the consumer protocol names itself.
+  std::string member_id = {};
+  int32_t member_epoch = -1;
 };
 
 struct FetchedOffset {
@@ -235,13 +236,14 @@ struct DeleteGroupsAnswer {
 
 struct ListGroupsCommand {
   std::vector<std::string> states;  // any case; empty: all
-  std::vector<std::string> types;   // "classic", any case; empty: all
+  std::vector<std::string> types;   // any case; empty: all
 };
 
 struct ListedGroup {
   std::string group;
   std::string protocol_type;
   GroupState state = GroupState::kEmpty;
+  GroupType type = GroupType::kClassic;
 };
 
 struct ListGroupsAnswer {
@@ -278,9 +280,9 @@ struct DescribeGroupAnswer {
   int64_t offsets_expire_ms = -1;
 };
 
-using Result =
-    std::variant<JoinAnswer, SyncAnswer, HeartbeatAnswer, LeaveAnswer, CommitOffsetsAnswer,
-                 FetchOffsetsAnswer, DeleteOffsetsAnswer, DeleteGroupsAnswer, ListGroupsAnswer,
-                 DescribeGroupAnswer, MarkerAnswer>;
+using Result = std::variant<JoinAnswer, SyncAnswer, HeartbeatAnswer, LeaveAnswer,
+                            CommitOffsetsAnswer, FetchOffsetsAnswer, DeleteOffsetsAnswer,
+                            DeleteGroupsAnswer, ListGroupsAnswer, DescribeGroupAnswer, MarkerAnswer,
+                            ConsumerHeartbeatAnswer, DescribeConsumersAnswer>;
 
 }  // namespace barnabas::group

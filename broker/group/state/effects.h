@@ -23,6 +23,7 @@ struct RebalanceBegun {
 
 struct Effects : coordinator::Effects<Result> {
   std::vector<RebalanceBegun> rebalances;
+  std::vector<std::string> log_lines;  // not escaped yet
 };
 
 }  // namespace barnabas::group

@@ -9,6 +9,18 @@ namespace barnabas::group {
 
 using kafka::ErrorCode;
 
+const char* name_of(GroupType type) {
+  switch (type) {
+    case GroupType::kClassic:
+      return "classic";
+    case GroupType::kConsumer:
+      return "consumer";
+    case GroupType::kShare:
+      return "share";
+  }
+  return "unknown";
+}
+
 const char* name_of(GroupState state) {
   switch (state) {
     case GroupState::kEmpty:
@@ -21,6 +33,10 @@ const char* name_of(GroupState state) {
       return "Stable";
     case GroupState::kDead:
       return "Dead";
+    case GroupState::kAssigning:
+      return "Assigning";
+    case GroupState::kReconciling:
+      return "Reconciling";
   }
   return "Unknown";
 }
@@ -125,6 +141,17 @@ int64_t Group::expiry_of(const StoredOffset& offset, std::chrono::milliseconds r
   return since + retention.count();
 }
 
+int64_t Group::first_expiry(std::chrono::milliseconds retention) const {
+  // What a group with members reads stays for as long as it has them.
+  if (state != GroupState::kEmpty && protocol_type.has_value()) return -1;
+  int64_t first = -1;
+  offsets.each_working([&](const std::string&, int32_t, const StoredOffset& offset) {
+    const int64_t expiry = expiry_of(offset, retention);
+    if (first < 0 || expiry < first) first = expiry;
+  });
+  return first;
+}
+
 bool Group::elect_joined_leader() {
   const Member* leader = find(leader_);
   if (leader != nullptr && leader->waits_for_join()) return true;
@@ -189,6 +216,7 @@ Duration Group::rebalance_timeout() const {
 }
 
 std::optional<Topics> Group::topics() const {
+  if (consumer != nullptr) return consumer->topics();
   if (!is_consumer_group()) return std::nullopt;
   Topics all;
   if (members_.empty()) return all;

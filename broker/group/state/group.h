@@ -22,6 +22,7 @@
 
 #include "broker/coordinator/deadlines.h"
 #include "broker/group/state/commands.h"
+#include "broker/group/state/consumer_members.h"
 #include "broker/group/state/group_offsets.h"
 #include "broker/group/state/group_records.h"
 #include "broker/group/state/subscription.h"
@@ -104,6 +105,14 @@ class Group {
   // Deleted, and the tombstone is not committed: for decisions the group is not there.
   bool deleted = false;
 
+  // Set while the group uses the consumer protocol. It then has no classic members, and `state` is
+  // one of that protocol's.
+  std::unique_ptr<ConsumerMembers> consumer;
+  GroupType type() const {
+    return consumer == nullptr ? GroupType::kClassic : GroupType::kConsumer;
+  }
+  size_t member_count() const { return consumer == nullptr ? size() : consumer->size(); }
+
   // ---- Members ----
   const Members& members() const { return members_; }
   size_t size() const { return members_.size(); }
@@ -161,6 +170,8 @@ class Group {
 
   // When one of its offsets has had its time if the group stays as it is, ms since 1970 (KIP-211).
   int64_t expiry_of(const StoredOffset& offset, std::chrono::milliseconds retention) const;
+  // The earliest of those; -1: no offset expires while the group stays as it is.
+  int64_t first_expiry(std::chrono::milliseconds retention) const;
 
   // ---- The log ----
   StoredGroup to_store(const std::map<std::string, std::string>* assignments) const;

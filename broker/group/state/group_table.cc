@@ -49,6 +49,13 @@ void GroupTable::clear() {
   pending_offsets.clear();
 }
 
+GroupKind* GroupTable::kind_of(std::string_view name) const {
+  for (GroupKind* kind : kinds) {
+    if (kind->has(name)) return kind;
+  }
+  return nullptr;
+}
+
 void GroupTable::reply(const Group* group, Token token, Result result, Effects& effects) {
   const AppendId after = group == nullptr ? 0 : group->decided_on;
   uncommitted.answer_after(after, {token, std::move(result)}, effects);
@@ -56,6 +63,23 @@ void GroupTable::reply(const Group* group, Token token, Result result, Effects& 
 
 void GroupTable::keep_alive(Member& member, Now now) {
   timers.set(member.session, now.steady + std::chrono::milliseconds(member.session_timeout_ms));
+}
+
+AppendId GroupTable::append_records(std::vector<LogRecord> records, Now now, Effects& effects,
+                                    coordinator::Uncommitted<Effects>::Apply apply) {
+  CHECK(!records.empty()) << "a batch needs a record";
+  std::vector<LogRecord> batch;
+  size_t bytes = 0;
+  for (LogRecord& record : records) {
+    const size_t size = size_in_batch(record);
+    if (!batch.empty() && bytes + size > options.max_append_bytes) {
+      uncommitted.append(std::exchange(batch, {}), now.wall, [](Now, Effects&) {}, effects);
+      bytes = 0;
+    }
+    bytes += size;
+    batch.push_back(std::move(record));
+  }
+  return uncommitted.append(std::move(batch), now.wall, std::move(apply), effects);
 }
 
 void GroupTable::append_tombstones(Group& group, std::vector<OffsetChange> deleted,
@@ -75,7 +99,15 @@ void GroupTable::append_tombstones(Group& group, std::vector<OffsetChange> delet
     if (!planted("group: forgets a tombstone")) records.push_back(std::move(record));
     changes.push_back(std::move(change));
   }
-  if (whole_group) records.push_back(group_record(group.id(), std::nullopt));
+  if (whole_group && group.consumer != nullptr) {
+    // In a batch of their own, because the last one above may be full.
+    if (!changes.empty()) {
+      append_offsets(group, std::exchange(changes, {}), std::move(records), false, now, effects);
+    }
+    records = std::exchange(group.consumer, nullptr)->tombstones();
+  } else if (whole_group) {
+    records.push_back(group_record(group.id(), std::nullopt));
+  }
   if (changes.empty() && records.empty()) return;
   append_offsets(group, std::move(changes), std::move(records), whole_group, now, effects);
 }

@@ -19,6 +19,7 @@
 #include "broker/group/state/commands.h"
 #include "broker/group/state/effects.h"
 #include "broker/group/state/group.h"
+#include "broker/group/state/group_kind.h"
 #include "broker/group/state/options.h"
 #include "broker/group/state/pending_offsets.h"
 #include "broker/group/state/statistics.h"
@@ -36,7 +37,8 @@ class GroupTable {
   Timers timers;
   coordinator::Uncommitted<Effects> uncommitted;
   PendingOffsets pending_offsets;
-  Statistics counted;  // only what is counted, not the sizes
+  Statistics counted;             // only what is counted, not the sizes
+  std::vector<GroupKind*> kinds;  // besides classic and consumer groups, which are in groups()
 
   const Groups& groups() const { return groups_; }
   // Null: no such group, not even one that is being deleted.
@@ -50,12 +52,23 @@ class GroupTable {
   // Is there anything of it for others to see?
   static bool visible(const Group& group);
   void clear();
+  // The other kind that has a group with this id, or null.
+  GroupKind* kind_of(std::string_view name) const;
+  // True if a classic or consumer group, or a pending offset, uses this id.
+  bool holds(const std::string& name) {
+    return find(name) != nullptr || pending_offsets.contains(name);
+  }
 
   // Answers once everything is committed that `group` was changed by. Null: nothing to wait for.
   void reply(const Group* group, Token token, Result result, Effects& effects);
   // A heartbeat, or what counts as one.
   void keep_alive(Member& member, Now now);
 
+  // Appends at least one batch, and more if the records exceed max_append_bytes. A crash may keep
+  // only the first batches. `apply` runs when the last one, whose id is returned, is committed.
+  AppendId append_records(
+      std::vector<LogRecord> records, Now now, Effects& effects,
+      coordinator::Uncommitted<Effects>::Apply apply = [](Now, Effects&) {});
   // Offsets of a group and, last, the group's own tombstone, in as many batches as needed.
   void append_tombstones(Group& group, std::vector<OffsetChange> deleted, bool whole_group, Now now,
                          Effects& effects);

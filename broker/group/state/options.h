@@ -6,7 +6,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <memory>
 
+#include "broker/group/assignment/catalog.h"
 #include "common/clock.h"
 
 namespace barnabas::group {
@@ -27,6 +29,8 @@ struct Options {
   // A member that joins does not know its id yet and cannot send heartbeats; its request is given
   // up after this long.
   Duration new_member_join_timeout{std::chrono::minutes(5)};
+  // Set by the Coordinator. A shard that serves only classic groups needs none.
+  std::shared_ptr<const Catalog> catalog{};
 };
 
 }  // namespace barnabas::group

@@ -24,6 +24,12 @@ const char* name_of(RebalanceKind kind) {
       return "assignment_too_large";
     case RebalanceKind::kOverCapacity:
       return "over_capacity";
+    case RebalanceKind::kTopicsChanged:
+      return "topics_changed";
+    case RebalanceKind::kRevocationTimedOut:
+      return "revocation_timed_out";
+    case RebalanceKind::kProtocolChanged:
+      return "protocol_changed";
   }
   return "unknown";
 }

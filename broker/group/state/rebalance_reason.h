@@ -21,8 +21,11 @@ enum class RebalanceKind : uint8_t {
   kSyncTimedOut,         // did not ask for its assignment within the rebalance timeout
   kAssignmentTooLarge,   // the leader's assignment could not be stored
   kOverCapacity,         // loaded with more members than group.max.size allows
+  kTopicsChanged,        // a subscribed topic was created, deleted or got more partitions
+  kRevocationTimedOut,   // a member kept revoked partitions beyond its rebalance timeout
+  kProtocolChanged,      // the group changed between the classic and the consumer protocol
 };
-inline constexpr size_t kRebalanceKinds = 10;
+inline constexpr size_t kRebalanceKinds = 13;
 
 // As a label of a metric: "member_joined", ...
 const char* name_of(RebalanceKind kind);

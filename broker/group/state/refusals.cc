@@ -87,6 +87,12 @@ struct Failure {
   Result operator()(const DescribeGroupAnswer&) const {
     return refusal(DescribeGroupCommand(), error);
   }
+  template <class OtherAnswer>
+  Result operator()(const OtherAnswer&) const {
+    OtherAnswer answer;
+    answer.error = error;
+    return answer;
+  }
 };
 
 }  // namespace

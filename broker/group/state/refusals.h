@@ -18,6 +18,14 @@ ListGroupsAnswer refusal(const ListGroupsCommand& command, kafka::ErrorCode erro
 DescribeGroupAnswer refusal(const DescribeGroupCommand& command, kafka::ErrorCode error);
 MarkerAnswer refusal(const MarkerCommand& command, kafka::ErrorCode error);
 
+// For commands that declare their Answer.
+template <class Command>
+typename Command::Answer refusal(const Command& /*command*/, kafka::ErrorCode error) {
+  typename Command::Answer answer;
+  answer.error = error;
+  return answer;
+}
+
 // What a command is answered whose outcome is not known: of `decided` only the shape remains.
 Result failure(const Result& decided, kafka::ErrorCode error);
 

@@ -1,0 +1,47 @@
+// A shard's read-only view of the cluster's metadata.
+//
+// Nothing is pushed to a shard. A group remembers the version() at which it last read its topics
+// and settings, and reads them again on the first heartbeat after a change.
+
+#pragma once
+
+#include <absl/functional/function_ref.h>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/uuid.h"
+#include "metadata/group_settings.h"
+
+namespace barnabas::group {
+
+struct TopicInfo {
+  Uuid id;
+  std::string name;
+  int32_t partitions = 0;
+  friend bool operator==(const TopicInfo&, const TopicInfo&) = default;
+};
+
+class Catalog {
+ public:
+  virtual ~Catalog() = default;
+
+  // Grows when a topic is created, deleted or gets more partitions, and when group settings, ACLs
+  // or feature levels change. Never 0. Read it before the data that it stands for.
+  virtual uint64_t version() const = 0;
+  virtual std::optional<TopicInfo> topic_by_name(std::string_view name) const = 0;
+  virtual std::optional<TopicInfo> topic(const Uuid& id) const = 0;
+  // In the order of the names. `visit` must not call the catalog.
+  virtual void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const = 0;
+  // The group's own settings over this broker's defaults. The group need not exist.
+  virtual metadata::ConsumerGroupSettings consumer_settings(std::string_view group) const = 0;
+  virtual metadata::ShareGroupSettings share_settings(std::string_view group) const = 0;
+};
+
+// Changes when one of the topics is replaced or grows. Stored with the group epoch; 0: no topics.
+int64_t metadata_hash(const std::vector<TopicInfo>& topics);
+
+}  // namespace barnabas::group

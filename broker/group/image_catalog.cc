@@ -1,0 +1,62 @@
+#include "broker/group/image_catalog.h"
+
+#include <utility>
+
+namespace barnabas::group {
+namespace {
+
+std::optional<TopicInfo> info_of(const metadata::TopicImage* topic) {
+  if (topic == nullptr) return std::nullopt;
+  return TopicInfo{topic->id, topic->name, static_cast<int32_t>(topic->partitions.size())};
+}
+
+}  // namespace
+
+void ImageCatalog::image_changed(const metadata::Image& image, const metadata::Delta& delta) {
+  const bool topics =
+      std::exchange(partition_count_, image.partition_count()) != image.partition_count() ||
+      !delta.new_topics.empty() || !delta.removed_topics.empty();
+  // The image never changes a set that is held here, so a change of the ACLs gives another pointer.
+  const bool acls = std::exchange(acls_, image.acls()) != image.acls();
+  const bool settings = metadata::affects_group_settings(delta);
+  if (topics || acls || settings || delta.features || delta.whole) {
+    version_.fetch_add(1, std::memory_order_release);
+  }
+}
+
+std::optional<TopicInfo> ImageCatalog::topic_by_name(std::string_view name) const {
+  std::optional<TopicInfo> info;
+  session_.with_image(
+      [&](const metadata::Image& image) { info = info_of(image.topic_by_name(name)); });
+  return info;
+}
+
+std::optional<TopicInfo> ImageCatalog::topic(const Uuid& id) const {
+  std::optional<TopicInfo> info;
+  session_.with_image([&](const metadata::Image& image) { info = info_of(image.topic(id)); });
+  return info;
+}
+
+void ImageCatalog::each_topic(absl::FunctionRef<void(const std::string& name)> visit) const {
+  session_.with_image([&](const metadata::Image& image) {
+    for (const auto& [name, id] : image.topics_by_name()) visit(name);
+  });
+}
+
+metadata::ConsumerGroupSettings ImageCatalog::consumer_settings(std::string_view group) const {
+  metadata::ConsumerGroupSettings settings;
+  session_.with_image([&](const metadata::Image& image) {
+    settings = metadata::consumer_group_settings(image, group, self_, file_);
+  });
+  return settings;
+}
+
+metadata::ShareGroupSettings ImageCatalog::share_settings(std::string_view group) const {
+  metadata::ShareGroupSettings settings;
+  session_.with_image([&](const metadata::Image& image) {
+    settings = metadata::share_group_settings(image, group, self_, file_);
+  });
+  return settings;
+}
+
+}  // namespace barnabas::group

@@ -1,0 +1,71 @@
+// A Catalog that a test fills.
+
+#pragma once
+
+#include <array>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "broker/group/assignment/catalog.h"
+
+namespace barnabas::group {
+
+class FakeCatalog final : public Catalog {
+ public:
+  // Creates the topic, or changes its number of partitions. Returns its id.
+  Uuid set_topic(const std::string& name, int32_t partitions) {
+    TopicInfo& topic = topics_[name];
+    if (topic.id.is_none()) {
+      ++ids_;
+      topic.id = Uuid(std::array<uint8_t, 16>{static_cast<uint8_t>(ids_ * 37),
+                                              static_cast<uint8_t>(ids_ >> 8U), 0, 1});
+    }
+    topic.name = name;
+    topic.partitions = partitions;
+    ++version_;
+    return topic.id;
+  }
+  void delete_topic(const std::string& name) {
+    topics_.erase(name);
+    ++version_;
+  }
+  // For all groups.
+  void set_settings(metadata::ConsumerGroupSettings settings) {
+    consumer_ = std::move(settings);
+    ++version_;
+  }
+  void set_settings(metadata::ShareGroupSettings settings) {
+    share_ = std::move(settings);
+    ++version_;
+  }
+
+  uint64_t version() const override { return version_; }
+  std::optional<TopicInfo> topic_by_name(std::string_view name) const override {
+    const auto found = topics_.find(name);
+    if (found == topics_.end()) return std::nullopt;
+    return found->second;
+  }
+  std::optional<TopicInfo> topic(const Uuid& id) const override {
+    for (const auto& [name, info] : topics_) {
+      if (info.id == id) return info;
+    }
+    return std::nullopt;
+  }
+  void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const override {
+    for (const auto& [name, info] : topics_) visit(name);
+  }
+  metadata::ConsumerGroupSettings consumer_settings(std::string_view) const override {
+    return consumer_;
+  }
+  metadata::ShareGroupSettings share_settings(std::string_view) const override { return share_; }
+
+ private:
+  std::map<std::string, TopicInfo, std::less<>> topics_;
+  metadata::ConsumerGroupSettings consumer_;
+  metadata::ShareGroupSettings share_;
+  uint64_t version_ = 1;
+  uint32_t ids_ = 0;
+};
+
+}  // namespace barnabas::group
