@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "kafka/extensions/share_status.h"
 #include "kafka/messages/alter_share_group_offsets.h"
 #include "kafka/messages/delete_share_group_offsets.h"
 #include "kafka/messages/describe_configs.h"
@@ -54,12 +55,16 @@ ShareOffsets share_offsets_of(
   ShareOffsets out;
   for (const auto& topic : group.topics) {
     for (const auto& partition : topic.partitions) {
+      const kafka::ShareStatus status = kafka::read_share_status(partition.unknown_tags);
       out[{std::string(topic.topic_name), partition.partition_index}] = {
           .code = partition.error_code,
           .message = message_of(partition.error_message),
           .start_offset = partition.start_offset,
           .leader_epoch = partition.leader_epoch,
-          .lag = partition.lag};
+          .lag = partition.lag,
+          .waiting = status.waiting,
+          .dead_letters_pending = status.pending_dead_letters,
+          .dead_letter_error = status.dead_letter_error};
     }
   }
   return out;

@@ -43,7 +43,6 @@ struct SharePartitionView {
   int32_t leader_epoch = -1;
   int64_t lag = -1;  // records that are not done
 
-  int64_t in_flight = -1;              // acquired by members
   int64_t waiting = -1;                // for a retry
   int64_t dead_letters_pending = -1;   // not yet written to the dead letter topic
   std::string dead_letter_error = {};  // why they cannot be written; empty: not blocked

@@ -1,0 +1,301 @@
+#include "client/share/redrive.h"
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "client/fetch_partition.h"
+#include "common/buffer.h"
+#include "kafka/errors.h"
+#include "kafka/extensions/dead_letters.h"
+#include "kafka/messages/produce.h"
+#include "kafka/records/builder.h"
+
+namespace barnabas::client {
+namespace {
+
+using Partitions = std::set<TopicPartition>;
+
+constexpr size_t kRedriveBatchBytes = 16 << 10;
+// A record this large may have fitted max.message.bytes only because it was compressed.
+constexpr size_t kCompressAboveBytes = 64 << 10;
+constexpr int16_t kProduceByName = 12;
+constexpr int32_t kProduceTimeoutMs = 30'000;
+
+size_t bytes_of(const StoredRecord& record) {
+  size_t bytes =
+      16 + (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
+  for (const auto& [key, value] : record.headers) bytes += key.size() + (value ? value->size() : 0);
+  return bytes;
+}
+
+class Redrive {
+ public:
+  Redrive(WireCluster& cluster, const RedriveOptions& options, RedriveReport& report)
+      : cluster_(cluster),
+        options_(options),
+        report_(report),
+        tried_(absl::StrCat("redrive the dead letters of share group ", options.group)) {}
+
+  std::optional<Problem> run();
+
+ private:
+  struct Outgoing {
+    std::vector<StoredRecord> records;
+    size_t bytes = 0;
+  };
+
+  std::optional<Problem> drain(const TopicPartition& partition, int64_t from, int64_t end);
+  std::optional<Problem> take(StoredRecord record);
+  Result<std::optional<StoredRecord>> read_original(const DeadLetter& letter);
+  // Empty if the offset is not in the log.
+  Result<DecodedBatches> read(const TopicPartition& partition, int64_t offset, int32_t max_bytes);
+  std::optional<Problem> send(const TopicPartition& target, Outgoing& outgoing);
+  // Calls `ask` with the partition's leader until its error code is final.
+  Result<int> ask_leader(const TopicPartition& partition,
+                         absl::FunctionRef<absl::StatusOr<int>(Connection&)> ask);
+
+  WireCluster& cluster_;
+  const RedriveOptions& options_;
+  RedriveReport& report_;
+  const std::string tried_;
+  int64_t taken_ = 0;
+  int32_t target_partitions_ = 1;  // of options_.target_topic
+  std::map<TopicPartition, std::set<int64_t>> seen_;
+  std::map<TopicPartition, Outgoing> outgoing_;
+  // The last read of an origin: dead letters tend to come in the order of their offsets.
+  TopicPartition cached_origin_;
+  std::vector<StoredRecord> cached_;
+};
+
+Result<int> Redrive::ask_leader(const TopicPartition& partition,
+                                absl::FunctionRef<absl::StatusOr<int>(Connection&)> ask) {
+  int code = 0;
+  const auto problem = cluster_.pool().ask_leaders(
+      {partition}, tried_,
+      [&](Connection& leader, const Partitions& chosen) -> absl::StatusOr<Partitions> {
+        const auto result = ask(leader);
+        if (!result.ok()) return result.status();
+        code = *result;
+        return passes(code) ? chosen : Partitions{};
+      },
+      [&](const TopicPartition&, int error) { code = error; });
+  if (problem.has_value()) return *problem;
+  return code;
+}
+
+Result<DecodedBatches> Redrive::read(const TopicPartition& partition, int64_t offset,
+                                     int32_t max_bytes) {
+  std::string bytes;
+  const auto code = ask_leader(partition, [&](Connection& leader) -> absl::StatusOr<int> {
+    auto fetched =
+        fetch_partition(leader, partition, offset, max_bytes, cluster_.pool().deadline());
+    if (!fetched.ok()) return fetched.status();
+    bytes = std::move(fetched->batches);
+    return fetched->code;
+  });
+  if (!code.ok()) return code.problem();
+  if (code.value() == static_cast<int>(kafka::ErrorCode::kOffsetOutOfRange))
+    return DecodedBatches();
+  if (code.value() != 0) return problem_of(code.value(), "", tried_, partition.topic);
+  auto decoded = decode_batches(bytes);
+  if (decoded.ok()) return *std::move(decoded);
+  return Problem{ExitCode::kFailed, tried_, std::string(decoded.status().message()),
+                 "the log is damaged", absl::StrCat("barnabas verify ", partition.topic)};
+}
+
+Result<std::optional<StoredRecord>> Redrive::read_original(const DeadLetter& letter) {
+  if (cached_origin_ != letter.origin || cached_.empty() ||
+      letter.offset < cached_.front().offset || letter.offset > cached_.back().offset) {
+    auto batches = read(letter.origin, letter.offset, kSmallFetchBytes);
+    if (!batches.ok()) return batches.problem();
+    cached_origin_ = letter.origin;
+    cached_ = std::move(batches.value().records);
+  }
+  const auto found = std::ranges::lower_bound(cached_, letter.offset, {}, &StoredRecord::offset);
+  if (found == cached_.end() || found->offset != letter.offset) {
+    return std::optional<StoredRecord>();
+  }
+  return std::optional(*found);
+}
+
+std::optional<Problem> Redrive::send(const TopicPartition& target, Outgoing& outgoing) {
+  const Outgoing taken = std::exchange(outgoing, {});
+  if (taken.records.empty()) return std::nullopt;
+  if (options_.execute) {
+    kafka::BatchBuilder builder(
+        {.codec = taken.bytes > kCompressAboveBytes ? kafka::Codec::kGzip : kafka::Codec::kNone});
+    for (const StoredRecord& record : taken.records) {
+      std::vector<kafka::RecordHeaderView> headers;
+      for (const auto& [key, value] : record.headers) headers.push_back({key, value});
+      builder.append(options_.timestamp_ms, record.key, record.value, headers);
+    }
+    kafka::ProduceRequest request;
+    request.transactional_id.reset();
+    request.acks = -1;
+    request.timeout_ms = kProduceTimeoutMs;
+    auto& topic = request.topic_data.emplace_back();
+    topic.name = target.topic;
+    auto& partition = topic.partition_data.emplace_back();
+    partition.index = target.partition;
+    partition.records = Buffer::own(builder.finish());
+    const auto code = ask_leader(target, [&](Connection& leader) -> absl::StatusOr<int> {
+      const auto response =
+          leader.call<kafka::ProduceResponse>(request, cluster_.pool().deadline(), kProduceByName);
+      if (!response.ok()) return response.status();
+      const auto& topics = response->body.responses;
+      if (topics.empty() || topics[0].partition_responses.empty()) {
+        return absl::DataLossError("the Produce response names no partition");
+      }
+      return topics[0].partition_responses[0].error_code;
+    });
+    if (!code.ok()) return code.problem();
+    if (code.value() != 0) return problem_of(code.value(), "", tried_, target.topic);
+  }
+  report_.redriven[target.topic] += std::ssize(taken.records);
+  return std::nullopt;
+}
+
+std::optional<Problem> Redrive::take(StoredRecord record) {
+  std::optional<DeadLetter> letter = parse_dead_letter(std::move(record));
+  if (!letter.has_value() || letter->group != options_.group) {
+    ++report_.unrelated;
+    return std::nullopt;
+  }
+  const bool needs_origin = !letter->copy.has_value() || options_.target_topic.empty();
+  if (needs_origin && !options_.allowed_origins.contains(letter->origin.topic)) {
+    ++report_.unknown_origin;
+    return std::nullopt;
+  }
+  if (!seen_[letter->origin].insert(letter->offset).second) {
+    ++report_.duplicates;
+    return std::nullopt;
+  }
+  if (!letter->copy.has_value()) {
+    auto original = read_original(*letter);
+    if (!original.ok()) return original.problem();
+    letter->copy = std::move(original.value());
+  }
+  if (!letter->copy.has_value()) {
+    ++report_.missing;
+    return std::nullopt;
+  }
+  const TopicPartition target =
+      options_.target_topic.empty()
+          ? letter->origin
+          : TopicPartition{options_.target_topic, letter->origin.partition % target_partitions_};
+  Outgoing& outgoing = outgoing_[target];
+  const size_t bytes = bytes_of(*letter->copy);
+  if (outgoing.bytes + bytes > kRedriveBatchBytes) {
+    if (auto problem = send(target, outgoing)) return problem;
+  }
+  outgoing.bytes += bytes;
+  outgoing.records.push_back(*std::move(letter->copy));
+  ++taken_;
+  return std::nullopt;
+}
+
+std::optional<Problem> Redrive::drain(const TopicPartition& partition, int64_t from, int64_t end) {
+  while (from < end && taken_ < options_.max_records) {
+    auto batches = read(partition, from, kLargeFetchBytes);
+    if (!batches.ok()) return batches.problem();
+    if (batches.value().next_offset <= from) {
+      return Problem{ExitCode::kFailed, tried_,
+                     absl::StrCat("offset ", from, " of ", partition.topic, ":",
+                                  partition.partition, " cannot be read"),
+                     "retention has just deleted it", "run the command again"};
+    }
+    int64_t next = std::min(end, batches.value().next_offset);
+    for (StoredRecord& record : batches.value().records) {
+      if (record.offset < from || record.offset >= end) continue;
+      if (taken_ == options_.max_records) {
+        next = record.offset;
+        break;
+      }
+      if (auto problem = take(std::move(record))) return problem;
+    }
+    for (auto& [target, outgoing] : outgoing_) {
+      if (auto problem = send(target, outgoing)) return problem;
+    }
+    from = next;
+    if (!options_.execute) continue;
+    const std::string group = redrive_group(options_.group);
+    auto codes = cluster_.commit(group, {{partition, from}});
+    if (!codes.ok()) return codes.problem();
+    if (const int code = codes.value()[partition]; code != 0) {
+      return problem_of(code, "", absl::StrCat("commit the progress as group ", group), group);
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<Problem> Redrive::run() {
+  std::set<std::string> topics = {options_.dead_letter_topic};
+  if (!options_.target_topic.empty()) topics.insert(options_.target_topic);
+  auto partitions = cluster_.partitions(topics);
+  if (!partitions.ok()) return partitions.problem();
+  target_partitions_ =
+      std::max(1, static_cast<int32_t>(partitions.value()[options_.target_topic].size()));
+  std::map<TopicPartition, int64_t> at_start, at_end;
+  for (const int32_t index : partitions.value()[options_.dead_letter_topic]) {
+    at_start[{options_.dead_letter_topic, index}] = kAtStart;
+    at_end[{options_.dead_letter_topic, index}] = kAtEnd;
+  }
+  // Read before the ends, so that a valid position is never beyond its end.
+  auto committed = cluster_.committed(redrive_group(options_.group));
+  if (!committed.ok()) return committed.problem();
+  auto starts = cluster_.offsets(at_start);
+  if (!starts.ok()) return starts.problem();
+  auto ends = cluster_.offsets(at_end);
+  if (!ends.ok()) return ends.problem();
+  for (const auto& [partition, end] : ends.value()) {
+    const OffsetAnswer& start = starts.value()[partition];
+    if (const int code = start.code != 0 ? start.code : end.code; code != 0) {
+      return problem_of(code, "", tried_, partition.topic);
+    }
+    const int64_t position = options_.from_start ? -1 : committed.value()[partition].offset;
+    if (auto problem = drain(partition, std::max(start.offset, position), end.offset)) {
+      return problem;
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<DeadLetter> parse_dead_letter(StoredRecord record) {
+  namespace names = kafka::dead_letter;
+  // If the original was a dead letter itself, the last header of each name is the newest.
+  std::map<std::string, std::string, std::less<>> context;
+  std::erase_if(record.headers, [&](const auto& header) {
+    if (!header.first.starts_with(names::kHeaderPrefix)) return false;
+    context[header.first] = header.second.value_or("");
+    return true;
+  });
+  const auto text = [&](std::string_view name) {
+    const auto found = context.find(name);
+    return found == context.end() ? std::string() : found->second;
+  };
+  DeadLetter letter{.group = text(names::kGroupHeader), .origin = {text(names::kTopicHeader), 0}};
+  if (letter.group.empty() || letter.origin.topic.empty() ||
+      !absl::SimpleAtoi(text(names::kPartitionHeader), &letter.origin.partition) ||
+      !absl::SimpleAtoi(text(names::kOffsetHeader), &letter.offset) ||
+      letter.origin.partition < 0 || letter.offset < 0) {
+    return std::nullopt;
+  }
+  if (record.key.has_value() || record.value.has_value() || !record.headers.empty()) {
+    letter.copy = std::move(record);
+  }
+  return letter;
+}
+
+RedriveReport redrive(WireCluster& cluster, const RedriveOptions& options) {
+  RedriveReport report;
+  report.problem = Redrive(cluster, options, report).run();
+  return report;
+}
+
+}  // namespace barnabas::client
