@@ -74,9 +74,13 @@ void define_config_check(Command& command);
 void define_config_explain(Command& command);
 void define_produce(Command& command);
 void define_consume(Command& command);
+void define_bench_produce(Command& command);
+void define_bench_consume(Command& command);
+void define_bench_e2e(Command& command);
 void define_dev(Command& command);
 void define_doctor(Command& command);
 void define_explain(Command& command);
+void define_kafka_tools(Command& command);
 void define_completion(Command& command);
 void define_version(Command& command);
 void define_complete(Command& command);
@@ -179,9 +183,15 @@ inline constexpr CommandEntry kCommands[] = {
     {"config explain", "Explain a config", define_config_explain},
     {"produce", "Produce one record per line of stdin", define_produce},
     {"consume", "Consume records and print them", define_consume},
+    {"bench", "Measure throughput and latency"},
+    {"bench produce", "Produce generated records and time their acknowledgements",
+     define_bench_produce},
+    {"bench consume", "Consume a topic as fast as possible", define_bench_consume},
+    {"bench e2e", "Measure the latency from a producer to a consumer", define_bench_e2e},
     {"dev", "Run a local cluster in this process until Ctrl-C", define_dev},
     {"doctor", "Diagnose why clients cannot connect to a cluster", define_doctor},
     {"explain", "Explain a Kafka error code, a config or an exit code", define_explain},
+    {"kafka-tools", "List the Kafka tools that this program replaces", define_kafka_tools},
     {"completion", "Print a shell completion script", define_completion},
     {"version", "Show the version", define_version},
     {"__complete", nullptr, define_complete},

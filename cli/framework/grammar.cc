@@ -106,7 +106,7 @@ Grammar::Grammar(CommandTable table, CommandLine& line) : table_(table), line_(l
       .excludes("--command-config");
   common.option("-X", raw_.properties,
                 "Client property as key=value: client.id, a TLS or SASL setting, or any librdkafka "
-                "property for produce and consume");
+                "property for produce, consume and bench");
   for (const Option& option : common.options()) add_option(app_, option);
   for (const CommandEntry& entry : table) {
     if (entry.summary != nullptr) add(entry);

@@ -33,7 +33,7 @@ std::optional<Problem> check_properties(const CommandLine& line) {
     if (key == "client.id") continue;
     return Problem{ExitCode::kUsage, absl::StrCat("set ", key, "=", value),
                    "this verb does not move records",
-                   "only produce and consume take librdkafka's properties; all others take "
+                   "only produce, consume and bench take librdkafka's properties; all others take "
                    "client.id, TLS and SASL",
                    "the same without -X"};
   }

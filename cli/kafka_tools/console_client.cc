@@ -2,6 +2,7 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 
@@ -120,6 +121,16 @@ std::string setting_of(const Settings& settings, std::string_view key) {
     if (name == key) value = text;
   }
   return value;
+}
+
+bool rules_out_idempotence(const Settings& settings) {
+  const std::string acks = setting_of(settings, "acks");
+  int64_t in_flight = 0;
+  return (!acks.empty() && acks != "all" && acks != "-1") ||
+         setting_of(settings, "retries") == "0" ||
+         (absl::SimpleAtoi(setting_of(settings, "max.in.flight.requests.per.connection"),
+                           &in_flight) &&
+          in_flight > 5);
 }
 
 bool is_true(std::string_view value) {

@@ -38,6 +38,9 @@ absl::StatusOr<StreamOptions> stream_of(const Arguments& arguments, Settings set
 // The last value of a key counts; empty: there is none.
 std::string setting_of(const Settings& settings, std::string_view key);
 
+// Kafka's producers are idempotent, unless something that was asked for rules it out.
+bool rules_out_idempotence(const Settings& settings);
+
 // "true" in any case, with any space around it, as Kafka's tools read their properties.
 bool is_true(std::string_view value);
 

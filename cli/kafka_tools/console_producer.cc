@@ -1,6 +1,5 @@
 // kafka-console-producer: lines of stdin become records.
 
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 #include <librdkafka/rdkafka.h>
@@ -188,17 +187,6 @@ rd_kafka_resp_err_t hand_over(rd_kafka_t* handle, const std::string& topic, cons
     }
     rd_kafka_poll(handle, 100);
   }
-}
-
-// Kafka's producers are idempotent, unless something that was asked for rules it out.
-bool rules_out_idempotence(const Settings& settings) {
-  const std::string acks = setting_of(settings, "acks");
-  int64_t in_flight = 0;
-  return (!acks.empty() && acks != "all" && acks != "-1") ||
-         setting_of(settings, "retries") == "0" ||
-         (absl::SimpleAtoi(setting_of(settings, "max.in.flight.requests.per.connection"),
-                           &in_flight) &&
-          in_flight > 5);
 }
 
 // What was typed as a flag counts before what stands in a file or in --command-property.

@@ -2,6 +2,8 @@
 
 #include <absl/strings/match.h>
 
+#include "cli/kafka_tools/perf/perf_tools.h"
+
 namespace barnabas::cli::kafka_tools {
 
 const std::vector<Tool>& all_tools() {
@@ -22,6 +24,8 @@ const std::vector<Tool>& all_tools() {
       {"kafka-features", features},
       {"kafka-transactions", transactions},
       {"kafka-cluster", cluster},
+      {"kafka-producer-perf-test", producer_perf_test},
+      {"kafka-consumer-perf-test", consumer_perf_test},
   };
   return tools;
 }

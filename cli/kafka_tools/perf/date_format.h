@@ -1,0 +1,18 @@
+// Formats times by the patterns of Java's SimpleDateFormat, in the local time zone.
+
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <string>
+#include <string_view>
+
+#include "common/clock.h"
+
+namespace barnabas::cli::kafka_tools {
+
+// Supports quoted text and the letters y M d D E u a H k K h m s S z Z X. Whether it fails depends
+// only on `pattern`.
+absl::StatusOr<std::string> format_date(std::string_view pattern, WallTime time);
+
+}  // namespace barnabas::cli::kafka_tools

@@ -1,0 +1,12 @@
+// Kafka's two perf-test tools.
+
+#pragma once
+
+#include "cli/kafka_tools/tools.h"
+
+namespace barnabas::cli::kafka_tools {
+
+int producer_perf_test(const std::vector<std::string>& words, Streams streams);
+int consumer_perf_test(const std::vector<std::string>& words, Streams streams);
+
+}  // namespace barnabas::cli::kafka_tools

@@ -1,0 +1,27 @@
+// barnabas kafka-tools. The packages make a link for each name that it prints.
+
+#include <algorithm>
+
+#include "cli/commands/table.h"
+#include "cli/kafka_tools/tools.h"
+#include "cli/output/json_text.h"
+
+namespace barnabas::cli {
+
+void define_kafka_tools(Command& command) {
+  command.run_local = [](const Output& output) {
+    std::vector<std::string> names;
+    for (const auto* tools : {&kafka_tools::all_tools(), &kafka_tools::tools_not_served()}) {
+      for (const kafka_tools::Tool& tool : *tools) names.emplace_back(tool.name);
+    }
+    std::ranges::sort(names);
+    if (output.data()) {
+      output.print_data(JsonObject().add_json("tools", json_strings(names)).text(), "tools");
+    } else {
+      for (const std::string& name : names) output.out << name << '\n';
+    }
+    return 0;
+  };
+}
+
+}  // namespace barnabas::cli
