@@ -153,7 +153,7 @@ std::optional<Problem> diagnose_controller_tls(const ConnectionSettings& setting
     return problem;
   }
   if (!wire.tls()->peer_certificate()->node.has_value() ||
-      wire.tls()->peer_certificate()->node->role == tls::Role::kController) {
+      tls::may_act_as(wire.tls()->peer_certificate()->node->role, tls::Role::kController)) {
     // gRPC closes the connection without an alert.
     const auto failure = settings.tls.keystore.empty() ? tls::Failure::kCertificateRequired
                                                        : tls::Failure::kCertificateRefused;

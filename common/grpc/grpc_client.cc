@@ -125,7 +125,7 @@ bool GrpcClientStream::is_controller() {
   const auto certificate = grpc_peer_certificate(context_.auth_context().get());
   if (!certificate.has_value()) return false;
   const std::optional<tls::NodeName> node = context.node_of(*certificate);
-  if (!node.has_value() || node->role != tls::Role::kController) return false;
+  if (!node.has_value() || !tls::may_act_as(node->role, tls::Role::kController)) return false;
   set_principal(context.principal_of(*certificate, /*is_node=*/true).value());
   return true;
 }

@@ -278,7 +278,7 @@ class GrpcListening final : public Listening {
       const tls::Role needed =
           channel == Channel::kController ? tls::Role::kBroker : tls::Role::kController;
       if (options_.accept_tls != nullptr && (caller.tls || !options_.also_accept_plaintext) &&
-          *role != needed) {
+          !(role->has_value() && tls::may_act_as(**role, needed))) {
         return deny(std::move(call), caller,
                     absl::StrCat("it needs a ", tls::role_name(needed), "'s certificate"));
       }

@@ -118,7 +118,10 @@ void read_alternative_names(const X509* certificate, CertificateInfo& info) {
 
 }  // namespace
 
-const char* role_name(Role role) { return role == Role::kBroker ? "broker" : "controller"; }
+const char* role_name(Role role) {
+  if (role == Role::kCombined) return "combined";
+  return role == Role::kBroker ? "broker" : "controller";
+}
 
 std::string node_text(const NodeName& node) {
   return absl::StrCat(role_name(node.role), "-", node.id);
@@ -126,6 +129,7 @@ std::string node_text(const NodeName& node) {
 
 std::optional<NodeName> parse_node(std::string_view text) {
   NodeName node{text.starts_with("broker") ? Role::kBroker : Role::kController};
+  if (text.starts_with("combined")) node.role = Role::kCombined;
   const std::string id(text.substr(text.find('-') + 1));
   if (!absl::SimpleAtoi(id, &node.id) || node.id < 0 || node_text(node) != text) {
     return std::nullopt;

@@ -12,7 +12,12 @@
 
 namespace barnabas::tls {
 
-enum class Role : uint8_t { kBroker, kController };
+// kCombined: a process that is both the broker and the controller of its id.
+enum class Role : uint8_t { kBroker, kController, kCombined };
+
+inline bool may_act_as(Role certified, Role role) {
+  return certified == role || certified == Role::kCombined;
+}
 
 // Brokers and controllers may share ids, so a node's name includes its role.
 struct NodeName {

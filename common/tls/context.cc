@@ -185,12 +185,16 @@ absl::Status Context::check_own_certificate(Loaded& next) const {
   const std::string self = node_text(*usage_.self);
   const std::string own = absl::StrCat("the certificate ", escape_text(next.certificate->subject));
   const std::optional<NodeName> named = node_of(*next.certificate);
-  next.is_node = named == usage_.self;
+  next.is_node = named.has_value() && named->id == usage_.self->id &&
+                 may_act_as(named->role, usage_.self->role);
   next.ca_expiry =
       verify_own_chain(next.ssl.get(), X509_PURPOSE_ANY, X509_V_FLAG_NO_CHECK_TIME).value_or(0);
   if (named.has_value() && !next.is_node) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(own, " belongs to ", node_text(*named), ", but this node is ", self));
+    return absl::InvalidArgumentError(absl::StrCat(
+        own, " belongs to ", node_text(*named), ", but this node is ", self,
+        named->id == usage_.self->id ? ". A process with both roles needs a certificate from "
+                                       "`barnabas tls init --combined ID`"
+                                     : ""));
   }
   if (!next.is_node && usage_.needs_node_certificate) {
     return absl::InvalidArgumentError(absl::StrCat(

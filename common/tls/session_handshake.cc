@@ -154,7 +154,7 @@ bool Session::accept_server(const CertificateInfo& certificate) {
   const std::optional<Role> role = context_->usage().dials_nodes;
   if (!role.has_value()) return true;
   const std::optional<NodeName> node = context_->node_of(certificate);
-  if (!node.has_value() || node->role != *role) {
+  if (!node.has_value() || !may_act_as(node->role, *role)) {
     return fail(Failure::kWrongIdentity, absl::StrCat("its certificate ", certificate.subject,
                                                       " names no ", role_name(*role)));
   }
@@ -165,7 +165,8 @@ bool Session::accept_server(const CertificateInfo& certificate) {
 bool Session::accept_client(const CertificateInfo& certificate) {
   const Usage& usage = context_->usage();
   const std::optional<NodeName> node = context_->node_of(certificate);
-  const bool is_node = accepts_nodes_ && node.has_value() && node->role == usage.accepts_nodes;
+  const bool is_node =
+      accepts_nodes_ && node.has_value() && may_act_as(node->role, *usage.accepts_nodes);
   if (!is_node && (!usage.names_clients || context_->settings().client_auth == ClientAuth::kNone)) {
     return true;
   }

@@ -63,6 +63,20 @@ TEST_F(TlsSessions, OnlyTheCertificateOfABrokerMakesAPeerABroker) {
             Failure::kWrongIdentity);
 }
 
+TEST_F(TlsSessions, ACombinedCertificateServesBothRolesOfOneId) {
+  ca_.plan.nodes = {{{Role::kCombined, 3}}};
+  ASSERT_TRUE(create_certificates(ca_.plan).ok());
+  for (const Role role : {Role::kBroker, Role::kController}) {
+    Usage usage{.self = NodeName{role, 3}, .accepts_nodes = role, .dials_nodes = role};
+    const auto combined = Context::create(ca_.settings("combined-3"), usage).value();
+    const auto peer = ca_.node(node_text({role, 2}));
+    EXPECT_EQ(Connected(combined, peer).server.principal().node, 3);
+    EXPECT_EQ(Connected(peer, combined).client.principal().node, 3);
+    usage.self = NodeName{role, 4};
+    EXPECT_FALSE(Context::create(ca_.settings("combined-3"), usage).ok());
+  }
+}
+
 // CVE-2018-16886 and CVE-2023-44981: a name or a missing field must not stand in for the check.
 TEST_F(TlsSessions, ACommonNameOrAnotherCaDoesNotMakeANode) {
   ASSERT_TRUE(create_certificates({.directory = ca_.plan.directory, .clients = {"broker-2"}}).ok());

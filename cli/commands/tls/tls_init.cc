@@ -23,6 +23,7 @@ struct TlsInitOptions {
   tls::CertificatePlan plan = {.directory = "tls"};
   std::vector<std::string> brokers;
   std::vector<std::string> controllers;
+  std::vector<std::string> combined;
 };
 
 using NodeHosts = std::map<tls::NodeName, std::vector<std::string>>;
@@ -153,6 +154,8 @@ void define_tls_init(Command& command) {
   command.option("--broker", options.brokers, "Brokers, as ID or ID@HOST, separated by commas");
   command.option("--controller", options.controllers,
                  "Controllers, as ID or ID@HOST, separated by commas");
+  command.option("--combined", options.combined,
+                 "Nodes with process.roles=broker,controller, as ID or ID@HOST");
   command.option("--client", plan.clients, "A client, whose principal is User:CN=NAME");
   command.option("--host", plan.hosts, "A host name or address for every node, besides localhost");
   command.option("--days", plan.days, "How long certificates are valid (default: 825)")
@@ -170,6 +173,7 @@ void define_tls_init(Command& command) {
     if (auto problem = parse_nodes(options.brokers, tls::Role::kBroker, nodes)) return problem;
     if (auto problem = parse_nodes(options.controllers, tls::Role::kController, nodes))
       return problem;
+    if (auto problem = parse_nodes(options.combined, tls::Role::kCombined, nodes)) return problem;
     if (nodes.empty() && plan.clients.empty()) choose_default_names(plan, nodes);
     for (const auto& [node, hosts] : nodes) plan.nodes.push_back({node, hosts});
     return std::nullopt;
