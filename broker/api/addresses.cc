@@ -55,6 +55,14 @@ const broker::AdvertisedRule* rule_for(std::string_view peer, const Options& opt
   return nullptr;
 }
 
+// Whether the client is the machine that runs this container, and uses a published port. A listener
+// that is bound to one address is reached at that address, and may have nothing on localhost.
+bool uses_published_port(const ConnectionFacts& connection, const Options& options) {
+  const std::string& gateway = options.host.container_gateway;
+  return !gateway.empty() && without_mapping(connection.peer.host) == gateway &&
+         std::ranges::count(options.single_address_listeners, connection.listener) == 0;
+}
+
 }  // namespace
 
 bool is_loopback(std::string_view host) {
@@ -99,10 +107,7 @@ std::optional<Endpoint> address_for(const metadata::BrokerImage& broker,
   if (const auto* rule = rule_for(peer, options)) {
     return told_by(*rule, broker.id, broker.host_name.empty() ? first->host : broker.host_name);
   }
-  const std::string& gateway = options.host.container_gateway;
-  // The machine that runs our container came in through a published port. Its own network it can
-  // use by the same name, ours perhaps not at all.
-  if (!gateway.empty() && peer == gateway) return Endpoint{"localhost", first->port};
+  if (uses_published_port(connection, options)) return Endpoint{"localhost", first->port};
   if (first->host.empty() || is_self || is_outside) return Endpoint{reached, first->port};
   if (const auto* near = in_network_of(reached, broker, connection.listener, options)) {
     return Endpoint{near->host, near->port};
@@ -124,7 +129,7 @@ void tell_guess(const metadata::Image& image, const ConnectionFacts& connection,
   if (rule != nullptr) {
     guess.told = to_string(told_by(*rule, options.self, options.host.name));
     guess.reason = "advertised.map";
-  } else if (!peer.empty() && peer == options.host.container_gateway) {
+  } else if (uses_published_port(connection, options)) {
     guess.told = "localhost";
     guess.reason = "they come through this container's gateway";
   }

@@ -5,6 +5,7 @@
 //   advertised.listeners is in the file                what it says
 //   advertised.map names the client's network          what it says
 //   the client came through our container's gateway    localhost: it is the machine that runs us
+//   to a listener on all addresses
 //   this broker itself                                 the local address of the connection
 //   another broker, without a host, or with a          the same: all are on this machine
 //   loopback one that the client could not reach

@@ -58,6 +58,24 @@ INSTANTIATE_TEST_SUITE_P(
         Case{"what was set is told through a gateway too", 1, "kafka.example.com", "172.18.0.2",
              false, "kafka.example.com", "172.18.0.1"}));
 
+TEST(ContainerGateway, GetsTheAddressOfAListenerThatIsBoundToOne) {
+  metadata::BrokerImage broker;
+  broker.id = BrokerId{1};
+  broker.listeners = {{"ONE", "172.18.0.2", 9092, "PLAINTEXT"},
+                      {"ALL", "172.18.0.2", 9094, "PLAINTEXT"}};
+  Options options;
+  options.self = broker.id;
+  options.host.container_gateway = "172.18.0.1";
+  options.single_address_listeners = {"ONE"};
+  ConnectionFacts connection;
+  connection.local = {"172.18.0.2", 9092};
+  connection.peer = {"172.18.0.1", 40000};
+  connection.listener = "ONE";
+  EXPECT_EQ(address_for(broker, connection, options), (Endpoint{"172.18.0.2", 9092}));
+  connection.listener = "ALL";
+  EXPECT_EQ(address_for(broker, connection, options), (Endpoint{"localhost", 9094}));
+}
+
 class WhatWasSetWhileItRuns : public testing::Test {
  protected:
   WhatWasSetWhileItRuns() {

@@ -63,6 +63,7 @@ struct Options {
   bool advertise_reached = true;   // advertised.listeners=auto
   std::vector<broker::AdvertisedRule> advertised_map;
   broker::HostFacts host;
+  std::vector<std::string> single_address_listeners;  // not bound to a wildcard address
   std::shared_ptr<GuessLog> guesses = std::make_shared<GuessLog>();
   std::shared_ptr<UnreachedClients> unreached = std::make_shared<UnreachedClients>();
   size_t fetch_max_bytes = 57671680;  // fetch.max.bytes: the broker's own cap

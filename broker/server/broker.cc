@@ -83,6 +83,11 @@ Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
   options_.delete_topics = config_.delete_topics;
   options_.advertise_reached = config_.advertised.empty();
   options_.host = config_.host;
+  for (const ListenerConfig& listener : config_.listeners) {
+    const std::string& host = listener.bind.host;
+    if (host.empty() || host == "0.0.0.0" || host == "::") continue;
+    options_.single_address_listeners.push_back(listener.name);
+  }
   options_.advertised_map = config_.advertised_map;
   options_.fetch_max_bytes = config_.fetch_max_bytes;
   options_.rack_aware_fetch = config_.rack_aware_fetch;
