@@ -61,6 +61,9 @@ class Properties {
   const std::map<std::string, Entry, std::less<>>& entries() const { return entries_; }
   // In place of what is there, as a command line's --set does.
   void set(std::string key, std::string value);
+  // The same with the place that messages name.
+  void put(const std::string& key, Entry entry) { entries_[key] = std::move(entry); }
+  void erase(const std::string& key) { entries_.erase(key); }
   // Takes KAFKA_* variables, which count more than the file: `.` is written `_`, `_` is `__`, `-`
   // is
   // `___`. Returns a remark for each that replaces a line. Those that Kafka's scripts use for

@@ -129,6 +129,20 @@ class Trust {
   std::vector<Uuid> directories_;
 };
 
+// Controllers that lost their data found a new cluster, and with a configured cluster id it has the
+// id of the old one. A broker of the old cluster would treat all its replicas as strays.
+Failure check_history(const Image& image, const proto::Register& command) {
+  if (command.cluster_id().empty() || command.last_epoch() <= 0 ||
+      image.broker(BrokerId{command.broker()}) != nullptr) {
+    return {};
+  }
+  const bool unused = image.brokers().empty() && image.topics_by_name().empty();
+  if (!unused && command.last_epoch() <= image.index().value()) return {};
+  return {ErrorCode::kInconsistentClusterId,
+          "The broker has served in a cluster with this id, but the controllers have no record of "
+          "it. Restore the controllers' data, or give the broker an empty data directory."};
+}
+
 // Runs after the registration: before it, the incarnation with the other directory could be
 // elected.
 proto::Decision take_back_replicas(const Image& image, const Trust& trust, BrokerId id,
@@ -194,6 +208,7 @@ Registration decide_registration(const Image& image, const proto::Register& comm
                                  const std::string& cluster_id, const Limits& limits) {
   Registration out;
   out.failure = check_registration(image, command, cluster_id);
+  if (!out.failure.failed()) out.failure = check_history(image, command);
   if (out.failure.failed()) return out;
   const BrokerId id{command.broker()};
   const BrokerImage* before = image.broker(id);

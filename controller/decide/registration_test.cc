@@ -46,6 +46,21 @@ TEST_F(RegistrationTest, S9_ANewIncarnationLosesEveryLeadershipInTheSameDecision
   EXPECT_EQ(cluster_.partition("alone").lineage, Lineage{0});
 }
 
+TEST_F(RegistrationTest, ANewClusterWithTheOldIdRefusesBrokersOfTheOldOne) {
+  proto::Register command = cluster_.command(1, {.clean = true});
+  command.set_cluster_id("cluster");
+  ASSERT_GT(command.last_epoch(), 0);
+  EXPECT_FALSE(decide(command).failure.failed());
+  Cluster again;
+  again.commit(decide_bootstrap(again.image(), {}));
+  const auto refused = [&] {
+    return decide_registration(again.image(), command, "cluster", again.limits).failure.failed();
+  };
+  EXPECT_TRUE(refused());
+  command.set_last_epoch(kNoBrokerEpoch.value());
+  EXPECT_FALSE(refused());
+}
+
 TEST_F(RegistrationTest, S10_ACrashKeepsItsPlaceWhereAcknowledgedMeansOnDisk) {
   cluster_.register_broker(1, {});
   EXPECT_EQ(cluster_.partition("board").in_sync, brokers({1, 2, 3}));

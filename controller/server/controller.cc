@@ -7,6 +7,7 @@
 #include "controller/decide/controller_file.h"
 #include "controller/decide/features.h"
 #include "controller/decide/partition_sweep.h"
+#include "metadata/scram_records.h"
 
 namespace barnabas::controller {
 
@@ -118,8 +119,14 @@ void Controller::report_level() const {
 void Controller::active(Term) {
   publish_acls();
   brokers_.active(node_->status().cluster_id);
-  const proto::Decision first = decide_bootstrap(ledger_.working(), options_.broker_defaults,
-                                                 initial_level(node_->status().members));
+  const int32_t level = initial_level(node_->status().members);
+  proto::Decision first = decide_bootstrap(ledger_.working(), options_.broker_defaults, level);
+  if (!first.records().empty() && level >= static_cast<int32_t>(metadata::Level::kSecurity)) {
+    for (const auto& [name, user] : options_.initial_users) {
+      metadata::for_each_scram_record(
+          name, user, [&](const proto::Record& record) { *first.add_records() = record; });
+    }
+  }
   if (!first.records().empty()) ledger_.commit(first, [](Fate) {});
   publish_file();
   // Whatever an earlier active controller left unfinished (S1).

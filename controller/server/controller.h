@@ -47,6 +47,7 @@ struct Options {
   // The topic defaults in this controller's file, and where each is set.
   std::map<std::string, std::string> broker_defaults;
   std::map<std::string, std::string> broker_default_lines;
+  ScramUsers initial_users = {};  // created with a new cluster
   // Gets the finalized `metadata.version` at the start and after each change.
   std::function<void(int32_t)> level_finalized = {};
   acl::Authorizer* authorizer = nullptr;  // nullptr: every operation is allowed

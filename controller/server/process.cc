@@ -9,6 +9,7 @@
 #include "common/process/process.h"
 #include "common/status.h"
 #include "controller/rpc/admin_service.h"
+#include "controller/server/bootstrap.h"
 #include "controller/server/caller_login.h"
 #include "controller/server/grpc_tools.h"
 #include "controller/server/hand_over.h"
@@ -39,13 +40,15 @@ Options controller_options(const ControllerConfig& config, storage::DataDirector
   return options;
 }
 
-raft::Options raft_options(const ControllerConfig& config, storage::DataDirectory& directory) {
+raft::Options raft_options(const ControllerConfig& config, storage::DataDirectory& directory,
+                           const Bootstrap& bootstrap) {
   raft::Options options;
   options.self = config.node;
   for (const auto& [id, endpoint] : config.voters) options.peers.push_back({id, Uuid(), endpoint});
   options.directory = config.directory;
   options.directory_id = directory.identity().directory_id;
   options.cluster_id = directory.identity().cluster_id;
+  options.required_cluster_id = bootstrap.cluster_id;
   options.joined = [&directory](const std::string& id) { return directory.join_cluster(id); };
   options.heartbeat = config.quorum_heartbeat;
   options.election_timeout_min = config.election_timeout_min;
@@ -135,10 +138,12 @@ absl::Status ControllerProcess::start() {
     ASSIGN_OR_RETURN(directory_, storage::DataDirectory::open(disk_, config_.directory,
                                                               config_.node.value(), *random_));
   }
-  RETURN_IF_ERROR(load_store());
+  ASSIGN_OR_RETURN(const Bootstrap bootstrap, read_bootstrap(disk_, config_.directory));
+  RETURN_IF_ERROR(load_store(bootstrap.users));
   controller_->on_fatal([this](const absl::Status& status) { events_.fatal(status); });
-  ASSIGN_OR_RETURN(node_, raft::Node::start(raft_options(config_, *directory_), disk_, transport_,
-                                            thread_.loop(), *random_, controller_->machine()));
+  ASSIGN_OR_RETURN(
+      node_, raft::Node::start(raft_options(config_, *directory_, bootstrap), disk_, transport_,
+                               thread_.loop(), *random_, controller_->machine()));
   node_->on_fatal([this](const absl::Status& status) { events_.fatal(status); });
   controller_->attach(*node_);
   serve_admin();
@@ -161,7 +166,7 @@ absl::Status ControllerProcess::start() {
 }
 
 // A damaged store is thrown away: nothing was promised on it, and the Raft log knows all of it.
-absl::Status ControllerProcess::load_store() {
+absl::Status ControllerProcess::load_store(const ScramUsers& initial_users) {
   const std::string path = config_.directory + "/store";
   controller_.reset();
   store_.reset();
@@ -172,6 +177,7 @@ absl::Status ControllerProcess::load_store() {
     if (status.ok()) {
       store_ = *std::move(store);
       Options options = controller_options(config_, *directory_);
+      options.initial_users = initial_users;
       options.authorizer = authorizer_.get();
       options.authenticator = logins_.authenticator();
       options.audit = audit_.get();

@@ -63,7 +63,7 @@ class ControllerProcess {
   absl::Status open_port();
   void begin();
   absl::Status start();
-  absl::Status load_store();
+  absl::Status load_store(const ScramUsers& initial_users);
   void serve_admin();
 
   const ControllerConfig config_;

@@ -17,10 +17,12 @@ bool names(const FoundingConfiguration& founding, const VoterId& voter) {
 }  // namespace
 
 Formation::Formation(VoterId self, std::vector<ControllerId> configured, FormationState state,
-                     FoundingConfiguration founding, std::unique_ptr<Random> random)
+                     FoundingConfiguration founding, std::unique_ptr<Random> random,
+                     std::string required_id)
     : self_(self),
       configured_(std::move(configured)),
       random_(std::move(random)),
+      required_id_(std::move(required_id)),
       state_(state),
       founding_(std::move(founding)) {
   std::sort(configured_.begin(), configured_.end());
@@ -62,7 +64,9 @@ void Formation::received(const VoterId& from, const FormationBody& body, Formati
     }
     if (persisting_.has_value()) return;
     if (state_ == FormationState::kBlank) {
-      persist(FormationState::kPrepared, prepare->founding, out);
+      if (accepts(from.id, prepare->founding)) {
+        persist(FormationState::kPrepared, prepare->founding, out);
+      }
     } else if (founding_ == prepare->founding) {
       out.send.emplace_back(from.id, FormationPrepared{founding_});
     } else {
@@ -84,8 +88,18 @@ void Formation::received(const VoterId& from, const FormationBody& body, Formati
   }
 }
 
+bool Formation::accepts(ControllerId peer, const FoundingConfiguration& founding) {
+  if (required_id_.empty() || founding.cluster_id == required_id_) return true;
+  mismatch_ =
+      absl::StrCat("this directory was formatted for cluster ", required_id_, ", but controller ",
+                   peer.value(), " has cluster id ", founding.cluster_id,
+                   ". Empty the directory that has the wrong id, and format it again");
+  return false;
+}
+
 void Formation::persist(FormationState state, FoundingConfiguration founding,
                         FormationEffects& out) {
+  mismatch_.clear();
   persisting_ = std::pair(state, std::move(founding));
   out.persist = persisting_;
 }
@@ -133,6 +147,7 @@ bool Formation::join_existing(FormationEffects& out) {
           "a new voter (barnabas quorum replace ",
           self_.id.value(), ")");
     } else if (state_ == FormationState::kBlank) {
+      if (!accepts(peer, known.founding)) return true;
       barnabas::reached("raft: a blank node became an observer");
       persist(FormationState::kFormed, known.founding, out);
     } else {
@@ -175,7 +190,7 @@ std::optional<FoundingConfiguration> Formation::agree() {
     return std::nullopt;
   }
   if (adopted.has_value()) return adopted;
-  present.cluster_id = Uuid::make(*random_).text();
+  present.cluster_id = required_id_.empty() ? Uuid::make(*random_).text() : required_id_;
   return present;
 }
 

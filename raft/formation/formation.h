@@ -37,8 +37,10 @@ struct FormationEffects {
 class Formation {
  public:
   // `configured`: the node ids in the configuration file, this node's included.
+  // `required_id`: the only cluster id that this node accepts while it is blank; empty: any.
   Formation(VoterId self, std::vector<ControllerId> configured, FormationState state,
-            FoundingConfiguration founding, std::unique_ptr<Random> random);
+            FoundingConfiguration founding, std::unique_ptr<Random> random,
+            std::string required_id);
 
   void start(FormationEffects& out);
   // A link to this node is there: it should know about us.
@@ -51,7 +53,9 @@ class Formation {
   FormationState state() const { return state_; }
   const FoundingConfiguration& founding() const { return founding_; }
   // Why there is no cluster yet; empty when formed.
-  const std::string& trouble() const { return trouble_; }
+  const std::string& trouble() const { return mismatch_.empty() ? trouble_ : mismatch_; }
+  // Set while a peer offers a cluster id other than the required one.
+  const std::string& mismatch() const { return mismatch_; }
 
  private:
   struct Known {
@@ -63,6 +67,7 @@ class Formation {
   bool proposes() const { return self_.id == configured_.front(); }
   Introduction introduction() const { return {state_, founding_}; }
   void consider(FormationEffects& out);
+  bool accepts(ControllerId peer, const FoundingConfiguration& founding);
   bool join_existing(FormationEffects& out);
   std::optional<FoundingConfiguration> agree();
   void persist(FormationState state, FoundingConfiguration founding, FormationEffects& out);
@@ -70,12 +75,14 @@ class Formation {
   const VoterId self_;
   std::vector<ControllerId> configured_;  // sorted
   const std::unique_ptr<Random> random_;
+  const std::string required_id_;
   FormationState state_;
   FoundingConfiguration founding_;
   std::map<ControllerId, Known> known_;
   std::set<ControllerId> prepared_;  // proposer: who has made the proposal durable
   std::optional<std::pair<FormationState, FoundingConfiguration>> persisting_;
   std::string trouble_;
+  std::string mismatch_;
 };
 
 }  // namespace barnabas::raft

@@ -18,9 +18,9 @@ void FormationDriver::reset(Random& random) {
   std::vector<ControllerId> ids;
   for (const Voter& peer : options_.peers) ids.push_back(peer.id);
   const VoteRecord& record = persistence_.record();
-  formation_ =
-      std::make_unique<Formation>(VoterId{options_.self, options_.directory_id}, ids,
-                                  record.formation, record.founding, random.fork("formation"));
+  formation_ = std::make_unique<Formation>(VoterId{options_.self, options_.directory_id}, ids,
+                                           record.formation, record.founding,
+                                           random.fork("formation"), options_.required_cluster_id);
 }
 
 void FormationDriver::start() {
@@ -57,6 +57,7 @@ std::string FormationDriver::received(const VoterId& from, const FormationBody& 
   }
   FormationEffects effects;
   formation_->received(from, body, effects);
+  LOG_IF_EVERY_N(ERROR, !formation_->mismatch().empty(), 200) << formation_->mismatch();
   run(std::move(effects));
   return answer;
 }

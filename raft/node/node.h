@@ -50,6 +50,8 @@ struct Options {
   // The cluster that the directory belongs to by its own word; empty: none yet. Without a vote file
   // it has lost one, and with it what it promised.
   std::string cluster_id;
+  // The id of the cluster that a blank node founds or joins; empty: any.
+  std::string required_cluster_id = {};
   // Makes the directory say so. Called on the loop before this node votes or acknowledges anything,
   // at each start; may wait for the disk.
   std::function<absl::Status(const std::string& cluster_id)> joined = {};

@@ -10,6 +10,7 @@
 
 #include "common/probe.h"
 #include "common/status.h"
+#include "storage/directory/apache_kafka.h"
 #include "storage/directory/checkpoint_text.h"
 #include "storage/directory/leftovers.h"
 #include "storage/disk/error_policy.h"
@@ -35,6 +36,7 @@ class RealDataDirectory final : public DataDirectory {
   RealDataDirectory(Disk& disk, std::string path) : disk_(disk), path_(std::move(path)) {}
 
   absl::Status open(int32_t node_id, Random& random) {
+    RETURN_IF_ERROR(refuse_apache_kafka_directory(disk_, path_));
     if (!disk_.exists(path_)) {
       RETURN_IF_ERROR(disk_.make_directories(path_));
       RETURN_IF_ERROR(disk_.sync_and_wait({.files = {}, .directories = {parent_directory(path_)}}));
