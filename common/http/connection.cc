@@ -1,9 +1,11 @@
 #include "common/http/connection.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 #include <errno.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <boost/asio/buffer.hpp>
 #include <utility>
 
@@ -50,6 +52,7 @@ void Connection::next() {
   begun_ = false;
   parser_.emplace();
   parser_->header_limit(static_cast<uint32_t>(options_.max_header_bytes));
+  parser_->body_limit(UINT64_MAX);  // check_header() applies the limit
   // Who has never asked for anything is not waited for as long.
   limit(serial_ == 0 ? options_.read_limit : options_.idle_limit, [this] { close(); });
   if (!input_.empty()) parse();
@@ -85,6 +88,7 @@ void Connection::parse() {
   if (!std::exchange(begun_, true)) {
     limit(options_.read_limit, [this] { refuse(408, "the request did not arrive in time"); });
   }
+  if (parser_->is_header_done()) return take();
   boost::system::error_code error;
   const size_t used = parser_->put(boost::asio::buffer(input_), error);
   input_.erase(0, used);
@@ -94,21 +98,45 @@ void Connection::parse() {
                   absl::StrCat("the header is longer than ", options_.max_header_bytes, " bytes"));
   }
   if (error) return refuse(400, absl::StrCat("this is no HTTP request: ", error.message()));
-  if (parser_->is_header_done()) take();
+  if (parser_->is_header_done() && check_header()) take();
+}
+
+bool Connection::check_header() {
+  const beast_http::verb method = parser_->get().method();
+  const bool takes_posts = options_.max_body_bytes > 0;
+  const bool is_post = takes_posts && method == beast_http::verb::post;
+  const uint64_t length = parser_->content_length().value_or(0);
+  if (!is_post && (parser_->chunked() || length > 0)) {
+    refuse(413, "a request with a body is not taken here");
+  } else if (parser_->chunked()) {
+    refuse(411, "a body needs a Content-Length");
+  } else if (length > options_.max_body_bytes) {
+    refuse(413, absl::StrCat("the body is longer than ", options_.max_body_bytes, " bytes"));
+  } else if (!is_post && method != beast_http::verb::get && method != beast_http::verb::head) {
+    refuse(405, takes_posts ? "only GET, HEAD and POST are answered here"
+                            : "only GET and HEAD are answered here");
+  } else {
+    return true;
+  }
+  return false;
 }
 
 void Connection::take() {
   const auto& message = parser_->get();
-  if (parser_->chunked() || parser_->content_length().value_or(0) > 0) {
-    return refuse(413, "a request with a body is not taken here");
-  }
+  const uint64_t length = parser_->content_length().value_or(0);
+  if (input_.size() < length) return;
   head_ = message.method() == beast_http::verb::head;
-  if (message.method() != beast_http::verb::get && !head_) {
-    return refuse(405, "only GET and HEAD are answered here");
-  }
   keep_alive_ = message.keep_alive();
   const auto target = message.target();
   Request request = parse_target({target.data(), target.size()});
+  request.is_post = message.method() == beast_http::verb::post;
+  for (const auto& field : message) {
+    std::string& value = request.headers[absl::AsciiStrToLower(text(field.name_string()))];
+    absl::StrAppend(&value, value.empty() ? "" : ", ", text(field.value()));
+  }
+  request.body = input_.substr(0, length);
+  input_.erase(0, length);
+  input_.shrink_to_fit();
   const auto authorization = message[beast_http::field::authorization];
   request.caller.authorization.assign(authorization.data(), authorization.size());
   request.caller.tls = tls_ != nullptr;
@@ -140,10 +168,21 @@ void Connection::send(const Response& response) {
   output_ = absl::StrCat("HTTP/1.1 ", response.status, " ", text(reason_of(response.status)),
                          "\r\nContent-Type: ", response.content_type,
                          "\r\nContent-Length: ", response.body.size(),
-                         "\r\nConnection: ", keep_alive_ ? "keep-alive" : "close",
-                         response.status == 401 ? "\r\nWWW-Authenticate: Basic realm=barnabas" : "",
-                         response.status == 405 ? "\r\nAllow: GET, HEAD" : "", "\r\n\r\n");
-  if (!head_) output_ += response.body;
+                         "\r\nConnection: ", keep_alive_ ? "keep-alive" : "close");
+  for (const auto& [name, value] : response.headers) {
+    absl::StrAppend(&output_, "\r\n", name, ": ", value);
+  }
+  const auto lacks = [&](const char* name) {
+    return std::ranges::none_of(response.headers, [&](auto& one) { return one.first == name; });
+  };
+  if (response.status == 401 && lacks("WWW-Authenticate")) {
+    output_ += "\r\nWWW-Authenticate: Basic realm=barnabas";
+  }
+  if (response.status == 405 && lacks("Allow")) {
+    output_ += options_.max_body_bytes > 0 ? "\r\nAllow: GET, HEAD, POST" : "\r\nAllow: GET, HEAD";
+  }
+  output_ += "\r\n\r\n";
+  if (!head_ && response.status != 304) output_ += response.body;
   written_ = 0;
   state_ = State::kWriting;
   limit(options_.write_limit, [this] { close(); });
@@ -162,6 +201,7 @@ void Connection::write() {
     written_ += static_cast<size_t>(sent);
   }
   output_.clear();
+  output_.shrink_to_fit();
   if (!keep_alive_) return close();
   // From the loop, so that a client that pipelines cannot make this call itself without end.
   state_ = State::kAnswering;

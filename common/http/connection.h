@@ -34,7 +34,8 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
   bool finish_handshake();  // true: requests can be read
   void read();
   void parse();
-  void take();  // a whole request
+  bool check_header();  // false: the request was refused
+  void take();          // a whole request
   void refuse(int status, std::string why);
   void send(const Response& response);
   void write();

@@ -5,6 +5,8 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "common/caller.h"
 
@@ -14,12 +16,21 @@ struct Request {
   std::string path;  // decoded
   std::map<std::string, std::string> query;
   Caller caller = {};
+  bool is_post = false;  // otherwise GET or HEAD
+  // By name in lower case. The values of a repeated header are joined with ", ".
+  std::map<std::string, std::string> headers = {};
+  std::string body = {};
+
+  // Empty if it is absent.
+  std::string header(const std::string& name) const;
 };
 
 struct Response {
   int status = 200;
   std::string content_type = "text/plain; charset=utf-8";
   std::string body;
+  // Sent as they are, so they must not contain a line break.
+  std::vector<std::pair<std::string, std::string>> headers = {};
 };
 
 // The parts of a request target ("/metrics/full?topic=board"). What is wrongly encoded stays as it

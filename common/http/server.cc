@@ -66,9 +66,8 @@ class ThreadServer final : public Server, EventLoop::Watcher {
   void admit(Fd socket) {
     if (connections_.size() >= options_.max_connections) {
       if (const auto held_back = complaints_.admit(thread_->loop().woke_at())) {
-        LOG(WARNING) << "the port for metrics and health at " << endpoint_ << " has "
-                     << options_.max_connections << " connections, more are refused (" << *held_back
-                     << " more not shown)";
+        LOG(WARNING) << options_.name << " at " << endpoint_ << " has " << options_.max_connections
+                     << " connections, more are refused (" << *held_back << " more not shown)";
       }
       if (options_.tls != nullptr) return;
       [[maybe_unused]] const ssize_t sent =

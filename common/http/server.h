@@ -1,11 +1,11 @@
-// A small HTTP/1.1 server for GET (and HEAD) of short texts: metrics, health. One thread, an event
-// loop of its own, so that it answers also while the rest of the process does not.
+// A small HTTP/1.1 server for metrics, health and the console. One thread, an event loop of its
+// own, so that it answers also while the rest of the process does not.
 //
 //   reading --whole header--> answering --respond()--> writing --keep-alive--> reading ...
 //      \__________ limit reached, nonsense sent: an error is written __________/   -> closed
 //
-// Everything is bounded: connections, the bytes of a header, the time for each step. A request with
-// a body is refused. Beast parses; sockets and time are the event loop's.
+// Everything is bounded: connections, the bytes of a header and of a body, the time for each step.
+// Beast parses; sockets and time are the event loop's.
 
 #pragma once
 
@@ -33,6 +33,8 @@ struct Options {
   Duration answer_limit = std::chrono::seconds(10);  // then 503
   Duration write_limit = std::chrono::seconds(10);
   std::shared_ptr<tls::Context> tls = nullptr;  // for HTTPS; read_limit covers the handshake
+  size_t max_body_bytes = 0;                    // of a POST; 0: only GET and HEAD are served
+  std::string name = "the port for metrics and health";  // for the log
 };
 
 class Connection;

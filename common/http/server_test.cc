@@ -29,6 +29,12 @@ class HttpServer : public testing::Test {
             return late_.push_back(std::move(respond));
           }
           if (request.path == "/dropped") return;
+          if (request.is_post) {
+            return respond({200,
+                            "text/plain",
+                            "<" + request.body + ">",
+                            {{"X-Echo", request.header("x-name")}}});
+          }
           if (request.path == "/long")
             return respond({200, "text/plain", std::string(8 << 20, 'x')});
           const auto name = request.query.find("name");
@@ -87,6 +93,26 @@ TEST_F(HttpServer, OtherMethodsAndBodiesAreRefusedAndTheConnectionCloses) {
               StartsWith("HTTP/1.1 413 "));
   EXPECT_THAT(client().ask("GET / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n"),
               StartsWith("HTTP/1.1 413 "));
+}
+
+TEST_F(HttpServer, APostArrivesWithItsHeadersAndItsWholeBody) {
+  start({.max_body_bytes = 5});
+  Client one = client();
+  one.send(
+      "POST / HTTP/1.1\r\nContent-Length: 1\r\n\r\na"
+      "POST / HTTP/1.1\r\nX-NAME: b\r\nx-name: c\r\nContent-Length: 5\r\n\r\nhe");
+  EXPECT_THAT(one.receive("<a>"), EndsWith("<a>"));
+  one.send("llo");
+  EXPECT_THAT(one.receive("<hello>"), EndsWith("X-Echo: b, c\r\n\r\n<hello>"));
+}
+
+TEST_F(HttpServer, APostNeedsALengthWithinTheLimit) {
+  start({.max_body_bytes = 5});
+  EXPECT_THAT(client().ask("POST / HTTP/1.1\r\nContent-Length: 6\r\n\r\n"),
+              StartsWith("HTTP/1.1 413 "));
+  EXPECT_THAT(client().ask("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n"),
+              StartsWith("HTTP/1.1 411 "));
+  EXPECT_THAT(client().ask("PUT / HTTP/1.1\r\n\r\n"), HasSubstr("Allow: GET, HEAD, POST\r\n"));
 }
 
 TEST_F(HttpServer, WhatIsNoHttpIsAnsweredWithBadRequest) {
