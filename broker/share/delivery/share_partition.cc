@@ -1,0 +1,369 @@
+#include "broker/share/delivery/share_partition.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "common/probe.h"
+
+namespace barnabas::share {
+
+using kafka::ErrorCode;
+using Stage = Progress::Stage;
+
+void DeliveryCounters::add(const DeliveryCounters& other) {
+  delivered += other.delivered;
+  redelivered += other.redelivered;
+  accepted += other.accepted;
+  released += other.released;
+  rejected += other.rejected;
+  renewed += other.renewed;
+  lock_timeouts += other.lock_timeouts;
+  exhausted += other.exhausted;
+  dead_letters += other.dead_letters;
+  deleted += other.deleted;
+}
+
+Duration retry_delay(const metadata::RetryBackoff& backoff, int delivery_count, Random& random) {
+  constexpr uint64_t kSteps = 1 << 20;
+  if (backoff.initial.count() <= 0) return Duration::zero();
+  const double grown = static_cast<double>(backoff.initial.count()) *
+                       std::pow(backoff.multiplier, delivery_count - 1);
+  const double capped_ms = std::min(grown, static_cast<double>(backoff.max.count()));
+  const double draw = static_cast<double>(random.below(kSteps)) / kSteps;
+  return Duration(static_cast<int64_t>(1000 * capped_ms * (1 - backoff.jitter * draw)));
+}
+
+void SharePartition::Index::added(const auto& range) {
+  const State& state = range.value;
+  const auto phase = static_cast<size_t>(state.phase);
+  firsts[phase].insert(range.first);
+  if (state.phase != Phase::kNew) counts[phase] += range.end - range.first;
+  if (state.phase == Phase::kAcquired) ++locks[state.member];
+  if (state.phase == Phase::kAcquired || state.phase == Phase::kWaiting) {
+    deadlines.emplace(state.deadline, range.first);
+  }
+}
+
+void SharePartition::Index::removed(const auto& range) {
+  const State& state = range.value;
+  const auto phase = static_cast<size_t>(state.phase);
+  firsts[phase].erase(range.first);
+  if (state.phase != Phase::kNew) counts[phase] -= range.end - range.first;
+  if (state.phase == Phase::kAcquired && --locks[state.member] == 0) locks.erase(state.member);
+  if (state.phase == Phase::kAcquired || state.phase == Phase::kWaiting) {
+    deadlines.erase(std::pair(state.deadline, range.first));
+  }
+}
+
+SharePartition::SharePartition(const StoredState& stored, metadata::ShareGroupSettings settings,
+                               Now now, Random& random)
+    : settings_(std::move(settings)), random_(random), ranges_(stored.start()) {
+  const int64_t now_ms = now.wall.time_since_epoch().count();
+  for (const auto& [first, end, progress] : stored.batches()) {
+    State state{.phase = Phase::kAvailable, .delivery_count = progress.delivery_count};
+    if (progress.stage == Stage::kComplete) {
+      state.phase = Phase::kDone;
+    } else if (progress.stage == Stage::kArchiving) {
+      state.phase = Phase::kArchiving;
+      state.cause = progress.cause;
+    } else if (progress.retry_at_ms > now_ms) {
+      // The cap bounds the effect of a previous leader's wrong clock.
+      state.phase = Phase::kWaiting;
+      state.deadline =
+          now.steady +
+          std::min(std::chrono::milliseconds(progress.retry_at_ms - now_ms), settings_.retry.max);
+    }
+    ranges_.assign(first, end, state);
+  }
+}
+
+void SharePartition::configure(metadata::ShareGroupSettings settings) {
+  settings_ = std::move(settings);
+  ++version_;
+}
+
+// ---- Ranges ----
+
+SharePartition::Phase SharePartition::phase(int64_t offset) const {
+  return offset < start() ? Phase::kDone : ranges_.at(offset).value.phase;
+}
+
+bool SharePartition::locks_exhausted() const {
+  return count(Phase::kAcquired) >= settings_.partition_max_record_locks;
+}
+
+bool SharePartition::backlog_full() const {
+  return count(Phase::kWaiting) + count(Phase::kAvailable) + count(Phase::kFailed) +
+             count(Phase::kArchiving) >=
+         settings_.partition_max_waiting_records;
+}
+
+auto SharePartition::next_in(Phase phase, int64_t from) const -> std::optional<Range> {
+  from = std::max(from, start());
+  const auto& firsts = ranges_.index().firsts[static_cast<size_t>(phase)];
+  if (firsts.empty()) return std::nullopt;
+  const auto found = firsts.lower_bound(ranges_.at(from).first);
+  if (found == firsts.end()) return std::nullopt;
+  Range range = ranges_.at(*found);
+  range.first = std::max(range.first, from);
+  return range;
+}
+
+auto SharePartition::next_acquirable(int64_t from) const -> std::optional<Range> {
+  if (locks_exhausted() || from == kEndless) return std::nullopt;
+  const std::optional<Range> retry = next_in(Phase::kAvailable, from);
+  const std::optional<Range> fresh = backlog_full() ? std::nullopt : next_in(Phase::kNew, from);
+  return retry.has_value() && (!fresh.has_value() || retry->first < fresh->first) ? retry : fresh;
+}
+
+void SharePartition::set(const Range& range, const State& state) {
+  const bool were_exhausted = locks_exhausted();
+  const bool was_full = backlog_full();
+  ranges_.assign(range.first, range.end, state);
+  if (state.phase == Phase::kDone && range.first == start()) {
+    ranges_.drop_before(ranges_.at(range.first).end);
+  }
+  if (state.phase == Phase::kAvailable || (were_exhausted && !locks_exhausted()) ||
+      (was_full && !backlog_full())) {
+    ++version_;
+  }
+}
+
+// ---- Acquisition ----
+
+auto SharePartition::next_read(const Acquisition& acquisition) const -> std::optional<Read> {
+  // Reading past so many offsets costs less than another read.
+  constexpr int64_t kMaxReadGap = 256;
+  int64_t left = std::min(acquisition.wanted - acquisition.count,
+                          settings_.partition_max_record_locks - count(Phase::kAcquired));
+  std::optional<Range> range = next_acquirable(acquisition.next);
+  if (left <= 0 || !range.has_value()) return std::nullopt;
+  const int64_t from = range->first;
+  int64_t end = from;
+  while (left > 0 && range.has_value() && range->first - end <= kMaxReadGap) {
+    const int64_t size = std::min(left, range->end - range->first);
+    end = range->first + size;
+    left -= size;
+    range = next_acquirable(range->end);
+  }
+  return Read{from, end - from};
+}
+
+// As in Kafka, records that have used half of their attempts go out in ever smaller sets, and alone
+// on their last attempt. A record that kills its consumer then does not exhaust its neighbours.
+int64_t SharePartition::end_of_share(Acquisition& acquisition, const Range& range,
+                                     std::span<const LogBatch> batches) const {
+  const int limit = settings_.delivery_count_limit;
+  const int deliveries = range.value.delivery_count;
+  const int beyond_half = deliveries - std::max(2, (limit + 1) / 2);
+  const bool suspect = beyond_half >= 0;
+  const bool last_attempt = suspect && deliveries >= limit - 1;
+  if (acquisition.count > 0 && (suspect != acquisition.suspects || last_attempt)) {
+    acquisition.wanted = acquisition.count;
+    return range.first;
+  }
+  if (suspect && !std::exchange(acquisition.suspects, true)) {
+    const int64_t halved = acquisition.wanted >> std::min(beyond_half + 1, 31);
+    acquisition.wanted = last_attempt ? 1 : std::max<int64_t>(1, halved);
+  }
+  const int64_t free_locks = settings_.partition_max_record_locks - count(Phase::kAcquired);
+  const int64_t wanted = std::min(acquisition.wanted - acquisition.count, free_locks);
+  int64_t end = std::min({range.first + wanted, range.end, batches.back().end});
+  if (!acquisition.exact && !suspect) {
+    const int64_t batch_end = std::ranges::lower_bound(batches, end, {}, &LogBatch::end)->end;
+    end = std::min({batch_end, range.end, range.first + free_locks + kMaxLockOvershoot});
+  }
+  return end;
+}
+
+void SharePartition::acquire(Acquisition& acquisition, int64_t from,
+                             std::span<const LogBatch> batches, Now now) {
+  CHECK(!batches.empty() && acquisition.member != 0);
+  int64_t covered = from;
+  for (const LogBatch& batch : batches) {
+    if (!batch.deliverable) continue;
+    if (covered < batch.first) skip(covered, batch.first);
+    covered = batch.end;
+  }
+  const int64_t read_end = batches.back().end;
+  skip(covered, read_end);
+
+  while (acquisition.count < acquisition.wanted) {
+    std::optional<Range> range = next_acquirable(std::max(from, acquisition.next));
+    if (!range.has_value() || range->first >= read_end) break;
+    range->end = end_of_share(acquisition, *range, batches);
+    if (range->end == range->first) break;
+    const auto deliveries =
+        static_cast<int16_t>(std::min(range->value.delivery_count + 1, int{INT16_MAX}));
+    set(*range, {.phase = Phase::kAcquired,
+                 .delivery_count = deliveries,
+                 .member = acquisition.member,
+                 .deadline = now.steady + settings_.record_lock_duration});
+    acquisition.ranges.push_back({range->first, range->end, deliveries});
+    acquisition.next = range->end;
+    const int64_t size = range->end - range->first;
+    acquisition.count += size;
+    counters_.delivered += size;
+    if (deliveries > 1) counters_.redelivered += size;
+  }
+  acquisition.next = std::max(acquisition.next, read_end);
+}
+
+int64_t SharePartition::skip(int64_t first, int64_t end) {
+  int64_t skipped = 0;
+  ranges_.for_each(first, end, [&](const Range& part) {
+    const Phase phase = part.value.phase;
+    if (phase != Phase::kNew && phase != Phase::kAvailable && phase != Phase::kWaiting) return;
+    complete(part);
+    skipped += part.end - part.first;
+  });
+  return skipped;
+}
+
+void SharePartition::log_start_moved(int64_t log_start) {
+  counters_.deleted += skip(start(), log_start);
+}
+
+// ---- Outcomes ----
+
+ErrorCode SharePartition::acknowledge(MemberId member, std::span<const Ack> acks, Now now) {
+  bool valid = true;
+  int64_t previous_end = 0;
+  for (const Ack& ack : acks) {
+    CHECK(previous_end <= ack.first && ack.first < ack.end) << ack.first << ", " << ack.end;
+    previous_end = ack.end;
+    valid &= ack.type != AckType::kRenew || settings_.renew_enabled;
+    ranges_.for_each(ack.first, ack.end, [&](const Range& part) {
+      valid &= part.value.phase == Phase::kAcquired &&
+               (part.value.member == member || planted("share: any member may acknowledge"));
+    });
+  }
+  if (!valid) return ErrorCode::kInvalidRecordState;
+  for (const Ack& ack : acks) {
+    ranges_.for_each(ack.first, ack.end, [&](const Range& part) { apply(ack.type, part, now); });
+  }
+  return ErrorCode::kNone;
+}
+
+void SharePartition::apply(AckType type, const Range& range, Now now) {
+  const int64_t size = range.end - range.first;
+  switch (type) {
+    case AckType::kGap:
+      return complete(range);
+    case AckType::kAccept:
+      counters_.accepted += size;
+      return complete(range);
+    case AckType::kRelease:
+      counters_.released += size;
+      return attempt_failed(range, /*back_off=*/true, now);
+    case AckType::kReject:
+      counters_.rejected += size;
+      return give_up(range, Cause::kRejected);
+    case AckType::kRenew:
+      counters_.renewed += size;
+      State renewed = range.value;
+      renewed.deadline = now.steady + settings_.record_lock_duration;
+      return set(range, renewed);
+  }
+}
+
+void SharePartition::release(MemberId member, bool back_off, Now now) {
+  for (int64_t from = start(); holds_locks(member);) {
+    const std::optional<Range> range = next_in(Phase::kAcquired, from);
+    CHECK(range.has_value()) << "member " << member << " holds locks that do not exist";
+    from = range->end;
+    if (range->value.member == member) attempt_failed(*range, back_off, now);
+  }
+}
+
+std::optional<Instant> SharePartition::next_deadline() const {
+  const auto& deadlines = ranges_.index().deadlines;
+  if (deadlines.empty()) return std::nullopt;
+  return deadlines.begin()->first;
+}
+
+void SharePartition::tick(Now now) {
+  while (next_deadline().value_or(Instant::max()) <= now.steady) {
+    const Range range = ranges_.at(ranges_.index().deadlines.begin()->second);
+    if (range.value.phase == Phase::kWaiting) {
+      set(range, {.phase = Phase::kAvailable, .delivery_count = range.value.delivery_count});
+    } else {
+      counters_.lock_timeouts += range.end - range.first;
+      attempt_failed(range, /*back_off=*/true, now);
+    }
+  }
+}
+
+void SharePartition::attempt_failed(const Range& range, bool back_off, Now now) {
+  const int16_t deliveries = range.value.delivery_count;
+  if (deliveries >= settings_.delivery_count_limit) {
+    counters_.exhausted += range.end - range.first;
+    return give_up(range, Cause::kExhausted);
+  }
+  const Duration delay = back_off ? retry_delay(settings_.retry, deliveries, random_) : Duration();
+  State state{.phase = Phase::kAvailable, .delivery_count = deliveries};
+  Progress progress{.delivery_count = deliveries};
+  if (delay > Duration::zero()) {
+    state.phase = Phase::kWaiting;
+    state.deadline = now.steady + delay;
+    progress.retry_at_ms =
+        (now.wall + std::chrono::ceil<std::chrono::milliseconds>(delay)).time_since_epoch().count();
+  }
+  set(range, state);
+  changes_.push_back({range.first, range.end, progress});
+}
+
+void SharePartition::give_up(const Range& range, Cause cause) {
+  if (settings_.dead_letter_topic.empty()) return complete(range);
+  const int16_t deliveries = range.value.delivery_count;
+  set(range, {.phase = Phase::kFailed, .delivery_count = deliveries, .cause = cause});
+  changes_.push_back({range.first,
+                      range.end,
+                      {.stage = Stage::kArchiving, .delivery_count = deliveries, .cause = cause}});
+}
+
+void SharePartition::complete(const Range& range) {
+  set(range, {.phase = Phase::kDone});
+  changes_.push_back({range.first, range.end, {.stage = Stage::kComplete}});
+}
+
+// ---- Dead letters ----
+
+void SharePartition::stored(std::span<const StateBatch> changes) {
+  for (const StateBatch& change : changes) {
+    if (change.progress.stage != Stage::kArchiving) continue;
+    ranges_.for_each(change.first, change.end, [&](const Range& part) {
+      CHECK(part.value.phase == Phase::kFailed) << "offset " << part.first;
+      State state = part.value;
+      state.phase = Phase::kArchiving;
+      set(part, state);
+    });
+  }
+}
+
+std::vector<DeadLetters> SharePartition::dead_letters(int64_t from, int64_t max) const {
+  std::vector<DeadLetters> out;
+  std::optional<Range> range = next_in(Phase::kArchiving, from);
+  if (!range.has_value()) range = next_in(Phase::kArchiving, start());
+  for (; range.has_value() && max > 0; range = next_in(Phase::kArchiving, range->end)) {
+    const int64_t size = std::min(max, range->end - range->first);
+    out.push_back(
+        {range->first, range->first + size, range->value.delivery_count, range->value.cause});
+    max -= size;
+  }
+  return out;
+}
+
+void SharePartition::retire(std::span<const DeadLetters> letters) {
+  for (const DeadLetters& some : letters) {
+    ranges_.for_each(some.first, some.end, [&](const Range& part) {
+      CHECK(part.value.phase == Phase::kArchiving) << "offset " << part.first;
+      counters_.dead_letters += part.end - part.first;
+      complete(part);
+    });
+  }
+}
+
+}  // namespace barnabas::share

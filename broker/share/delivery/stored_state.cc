@@ -1,0 +1,28 @@
+#include "broker/share/delivery/stored_state.h"
+
+#include "common/probe.h"
+
+namespace barnabas::share {
+
+std::vector<StateBatch> StoredState::batches() const {
+  std::vector<StateBatch> out;
+  for (const auto& [first, range] : ranges_.all()) {
+    if (range.value != Progress{}) out.push_back({first, range.end, range.value});
+  }
+  return out;
+}
+
+void StoredState::merge(int64_t start, std::span<const StateBatch> batches) {
+  ranges_.drop_before(start);
+  for (const StateBatch& batch : batches) {
+    ranges_.for_each(batch.first, batch.end, [&](const auto& part) {
+      if (part.value < batch.progress || planted("share: a late write replaces newer state")) {
+        ranges_.assign(part.first, part.end, batch.progress);
+      }
+    });
+  }
+  const auto head = ranges_.at(ranges_.start());
+  if (head.value.stage == Progress::Stage::kComplete) ranges_.drop_before(head.end);
+}
+
+}  // namespace barnabas::share
