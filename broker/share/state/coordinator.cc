@@ -1,0 +1,3 @@
+#include "broker/share/state/coordinator.h"
+
+template class barnabas::coordinator::Runtime<barnabas::share::Machine>;

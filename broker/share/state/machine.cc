@@ -1,0 +1,258 @@
+#include "broker/share/state/machine.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/share/state/records.h"
+#include "common/probe.h"
+#include "common/status.h"
+
+namespace barnabas::share {
+namespace {
+
+using kafka::ErrorCode;
+
+int32_t next_epoch(int32_t epoch) { return epoch == INT32_MAX ? 0 : epoch + 1; }
+
+bool is_valid(const Command& command) {
+  const auto& [partition, group] = command.key;
+  if (group.empty() || group.size() > kMaxGroupIdBytes || partition.index.value() < 0) return false;
+  const bool from_leader =
+      command.kind == Command::Kind::kRead || command.kind == Command::Kind::kWrite;
+  const int64_t lowest_start = command.kind == Command::Kind::kWrite ? 0 : -1;
+  return command.start >= lowest_start && command.start <= kMaxOffset &&
+         command.state_epoch >= -1 && (!from_leader || command.leader_epoch >= 0);
+}
+
+}  // namespace
+
+void StateFacts::add(const StateFacts& other) {
+  positions.insert(positions.end(), other.positions.begin(), other.positions.end());
+  states += other.states;
+  writes += other.writes;
+}
+
+void Machine::Entry::merge(int64_t start, const std::vector<StateBatch>& batches) {
+  if (start < 0) return;
+  started = true;
+  state.merge(start, batches);
+  since_snapshot.merge(state.start(), batches);
+}
+
+// ---- The log ----
+
+absl::Status Machine::replay(std::string_view key, std::optional<std::string_view> value) {
+  ASSIGN_OR_RETURN(std::optional<StateRecord> record, decode_record(key, value));
+  if (!record.has_value()) return absl::OkStatus();
+  const bool snapshot = record->type == RecordType::kSnapshot;
+  auto found = entries_.find(record->key);
+  if (!record->value.has_value()) {
+    if (snapshot && found != entries_.end()) forget(found);
+    return absl::OkStatus();
+  }
+  RecordValue& stored = *record->value;
+  if (snapshot) {
+    found =
+        entries_
+            .insert_or_assign(std::move(record->key), Entry{.state_epoch = stored.state_epoch,
+                                                            .snapshot_epoch = stored.snapshot_epoch,
+                                                            .created_ms = stored.created_ms})
+            .first;
+  } else if (found == entries_.end() || found->second.snapshot_epoch != stored.snapshot_epoch) {
+    return absl::OkStatus();  // compaction has removed its snapshot, so a newer one follows
+  }
+  Entry& entry = found->second;
+  entry.leader_epoch = stored.leader_epoch;
+  entry.dead_letter_error = std::move(stored.dead_letter_error);
+  entry.merge(stored.start, stored.batches);
+  if (snapshot) entry.since_snapshot = StoredState(entry.state.start());
+  return absl::OkStatus();
+}
+
+void Machine::append(std::vector<coordinator::LogRecord> records, Now now, Effects& effects) {
+  uncommitted_.append(std::move(records), now.wall, [](Now, Effects&) {}, effects);
+}
+
+// Writes a snapshot once the updates since the last one have cost as much as it does. A small state
+// is therefore always written whole.
+void Machine::store(const Key& key, Entry& entry, Now now, Effects& effects) {
+  entry.update_cost += entry.since_snapshot.size() + 1;
+  const bool snapshot = entry.update_cost >= entry.state.size();
+  if (snapshot) {
+    entry.snapshot_epoch = next_epoch(entry.snapshot_epoch);
+    entry.since_snapshot = StoredState(entry.state.start());
+    entry.update_cost = 0;
+  }
+  std::vector<coordinator::LogRecord> records;
+  records.push_back(encode_record(
+      {snapshot ? RecordType::kSnapshot : RecordType::kUpdate, key,
+       RecordValue{.snapshot_epoch = entry.snapshot_epoch,
+                   .state_epoch = entry.state_epoch,
+                   .leader_epoch = entry.leader_epoch,
+                   .start = entry.start(),
+                   .created_ms = entry.created_ms,
+                   .written_ms = now.wall.time_since_epoch().count(),
+                   .batches = (snapshot ? entry.state : entry.since_snapshot).batches(),
+                   .dead_letter_error = entry.dead_letter_error}}));
+  append(std::move(records), now, effects);
+}
+
+auto Machine::erase(Entries::iterator entry, Now now, Effects& effects) -> Entries::iterator {
+  append({encode_record({RecordType::kSnapshot, entry->first, std::nullopt}),
+          encode_record({RecordType::kUpdate, entry->first, std::nullopt})},
+         now, effects);
+  return forget(entry);
+}
+
+auto Machine::forget(Entries::iterator entry) -> Entries::iterator {
+  first_state_epoch_ = std::max(first_state_epoch_, next_epoch(entry->second.state_epoch));
+  return entries_.erase(entry);
+}
+
+void Machine::committed(coordinator::AppendId id, Now now, Effects& effects) {
+  uncommitted_.commit_through(id, now, effects);
+}
+
+void Machine::append_failed(coordinator::AppendId id, ErrorCode /*error*/, Effects& effects) {
+  if (!uncommitted_.knows(id)) return;
+  drop(ErrorCode::kCoordinatorLoadInProgress, effects);
+  effects.reload = true;
+}
+
+void Machine::resign(Effects& effects) { drop(ErrorCode::kNotCoordinator, effects); }
+
+void Machine::drop(ErrorCode error, Effects& effects) {
+  closed_ = error;
+  entries_.clear();
+  for (const auto& open : uncommitted_.drop()) {
+    effects.answers.push_back({open.token, {.error = error}});
+  }
+}
+
+void Machine::topic_deleted(const std::string& /*topic*/, Now now, Effects& effects) {
+  for (auto entry = entries_.begin(); entry != entries_.end();) {
+    entry = options_.partition_exists(entry->first.partition) ? std::next(entry)
+                                                              : erase(entry, now, effects);
+  }
+}
+
+void Machine::drop_deleted_topics(const coordinator::TopicExists& /*by_name*/, Now now,
+                                  Effects& effects) {
+  topic_deleted("", now, effects);
+}
+
+// ---- Commands ----
+
+void Machine::handle(coordinator::Token token, Command command, Now now, Effects& effects) {
+  if (closed_ != ErrorCode::kNone) return effects.answers.push_back({token, {.error = closed_}});
+  Result result = run(command, now, effects);
+  const bool early = planted("share: the coordinator responds before the commit");
+  uncommitted_.answer_after(early ? 0 : uncommitted_.next() - 1, {token, std::move(result)},
+                            effects);
+}
+
+Result Machine::run(Command& command, Now now, Effects& effects) {
+  if (!is_valid(command)) return {.error = ErrorCode::kInvalidRequest};
+  const auto found = entries_.find(command.key);
+  Entry* const entry = found == entries_.end() ? nullptr : &found->second;
+  switch (command.kind) {
+    case Command::Kind::kInitialize:
+      return {.error = initialize(command, now, effects)};
+    case Command::Kind::kRead:
+      if (entry == nullptr) return {.error = ErrorCode::kGroupIdNotFound};
+      if (command.leader_epoch < entry->leader_epoch) {
+        return {.error = ErrorCode::kFencedLeaderEpoch};
+      }
+      entry->leader_epoch = command.leader_epoch;
+      store(command.key, *entry, now, effects);
+      return {.state_epoch = entry->state_epoch,
+              .leader_epoch = entry->leader_epoch,
+              .start = entry->start(),
+              .batches = entry->state.batches()};
+    case Command::Kind::kWrite:
+      if (entry == nullptr) return {.error = ErrorCode::kFencedStateEpoch};
+      return {.error = write(*entry, command, now, effects)};
+    case Command::Kind::kDelete:
+      if (entry != nullptr) erase(found, now, effects);
+      return {};
+    case Command::Kind::kSummarize:
+      return entry == nullptr ? Result{} : summarize(*entry, now.wall);
+  }
+  return {.error = ErrorCode::kInvalidRequest};
+}
+
+ErrorCode Machine::initialize(const Command& command, Now now, Effects& effects) {
+  if (!options_.partition_exists(command.key.partition)) return ErrorCode::kUnknownTopicOrPartition;
+  int32_t epoch = first_state_epoch_;
+  if (const auto found = entries_.find(command.key); found != entries_.end()) {
+    if (command.start < 0) return ErrorCode::kNone;
+    const int32_t stored = found->second.state_epoch;
+    if (command.state_epoch >= 0 && command.state_epoch <= stored) {
+      return ErrorCode::kFencedStateEpoch;
+    }
+    epoch = next_epoch(stored);
+  } else if (entries_.size() >= options_.max_states) {
+    return ErrorCode::kPolicyViolation;
+  }
+  Entry& entry = entries_[command.key];
+  entry = {.state_epoch = std::max(epoch, command.state_epoch),
+           .snapshot_epoch = entry.snapshot_epoch,
+           .created_ms = now.wall.time_since_epoch().count()};
+  entry.merge(command.start, {});
+  store(command.key, entry, now, effects);
+  return ErrorCode::kNone;
+}
+
+ErrorCode Machine::write(Entry& entry, Command& command, Now now, Effects& effects) {
+  const bool deposed = command.leader_epoch < entry.leader_epoch;
+  if (deposed && !planted("share: a deposed leader may write")) {
+    reached("share: the write of a deposed leader was refused");
+    return ErrorCode::kFencedLeaderEpoch;
+  }
+  if (command.state_epoch != entry.state_epoch || command.leader_epoch > entry.leader_epoch) {
+    return ErrorCode::kFencedStateEpoch;
+  }
+  if (std::max(entry.state.size(), command.batches.size()) > kMaxRanges / 2) {
+    StoredState trial = entry.state;
+    trial.merge(command.start, command.batches);
+    if (trial.size() > kMaxRanges) return ErrorCode::kPolicyViolation;
+  }
+  entry.merge(command.start, command.batches);
+  entry.dead_letter_error = std::move(command.dead_letter_error);
+  ++writes_;
+  store(command.key, entry, now, effects);
+  return ErrorCode::kNone;
+}
+
+Result Machine::summarize(const Entry& entry, WallTime now) {
+  Result result{
+      .state_epoch = entry.state_epoch, .leader_epoch = entry.leader_epoch, .start = entry.start()};
+  for (const auto& [first, end, progress] : entry.state.batches()) {
+    if (progress.stage == Progress::Stage::kComplete) {
+      result.complete += end - first;
+    } else if (progress.stage == Progress::Stage::kArchiving) {
+      result.status.pending_dead_letters += end - first;
+    } else if (progress.retry_at_ms > now.time_since_epoch().count()) {
+      result.status.waiting += end - first;
+    }
+  }
+  if (result.status.pending_dead_letters > 0) {
+    result.status.dead_letter_error = entry.dead_letter_error;
+  }
+  return result;
+}
+
+void Machine::add_facts(StateFacts& facts) const {
+  facts.writes += writes_;
+  if (closed_ != ErrorCode::kNone) return;
+  facts.states += entries_.size();
+  for (const auto& [key, entry] : entries_) {
+    if (!entry.started) continue;
+    const Result summary = summarize(entry, WallTime());
+    facts.positions.push_back({key, summary.start, summary.complete,
+                               summary.status.pending_dead_letters,
+                               !summary.status.dead_letter_error.empty()});
+  }
+}
+
+}  // namespace barnabas::share
