@@ -92,6 +92,13 @@ bool may_act_as_broker(const Services& services, const ConnectionFacts& connecti
   return false;
 }
 
+bool may_act_as_some_broker(const Services& services, const ConnectionFacts& connection,
+                            const char* api) {
+  if (!is_secured_client(connection)) return true;
+  report_not_a_broker(services, connection, api, "it needs a broker's certificate");
+  return false;
+}
+
 bool refuse_coordinator_request(const Services& services, const Request& request,
                                 Responder& responder) {
   if (request.api_key == kafka::WriteTxnMarkersRequest::kApiKey) {

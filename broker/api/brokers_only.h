@@ -15,6 +15,10 @@ namespace barnabas::api {
 bool may_act_as_broker(const Services& services, const ConnectionFacts& connection, int32_t id,
                        const char* api);
 
+// The same for the *ShareGroupState APIs, whose requests do not say which broker sends them.
+bool may_act_as_some_broker(const Services& services, const ConnectionFacts& connection,
+                            const char* api);
+
 // Whether the requests of this connection must pass refuse_coordinator_request().
 inline bool is_secured_client(const ConnectionFacts& connection) {
   return connection.protocol != SecurityProtocol::kPlaintext &&

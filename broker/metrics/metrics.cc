@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/metrics/metrics_quotas.h"
+#include "broker/metrics/metrics_shares.h"
 #include "broker/metrics/metrics_transactions.h"
 #include "common/process/process_metrics.h"
 
@@ -17,9 +18,13 @@ void BrokerMetrics::collect(const SessionFacts& facts, const http::MetricsQuery&
       look_at_partitions(sources_.session, sources_.partitions, sources_.self);
   partitions_.collect(partitions, sources_.self, query, into);
   const group::CoordinatorFacts groups = sources_.groups.facts();
-  groups_.collect(groups, partitions, sources_.partitions,
-                  sources_.remote_offsets.look(groups.offsets, sources_.session),
-                  system_clock().wall(), query, into);
+  const ShareCollector shares(sources_.shares, sources_.session);
+  std::vector<group::OffsetFacts> positions = groups.offsets;
+  positions.insert(positions.end(), shares.starts().begin(), shares.starts().end());
+  const RemoteOffsets::Ranges remote = sources_.remote_offsets.look(positions, sources_.session);
+  groups_.collect(groups, partitions, sources_.partitions, remote, system_clock().wall(), query,
+                  into);
+  shares.collect(partitions, remote, into);
   if (sources_.transactions != nullptr) {
     collect_transactions(sources_.transactions->facts(), system_clock().wall(), into);
   }

@@ -33,6 +33,7 @@ struct MetricsSources {
   RemoteOffsets& remote_offsets;
   const quota::Quotas* quotas = nullptr;
   transaction::Coordinator* transactions = nullptr;
+  share::Service* shares = nullptr;
 };
 
 // What only the metadata loop may see, as it was at the last look.

@@ -234,6 +234,7 @@ void Connection::closed(Close why) {
   closing_ = true;
   quotas_->stop();
   slots_.clear();
+  if (facts_->on_close != nullptr) facts_->on_close();
   if (gone_) gone_(this);
 }
 

@@ -6,6 +6,7 @@
 #include "kafka/messages/durable_report.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/produce.h"
+#include "kafka/messages/share_fetch.h"
 #include "kafka/messages/write_txn_markers.h"
 
 namespace barnabas::network {
@@ -13,7 +14,10 @@ namespace {
 
 // The Fetch handler exempts a follower's connection, once it has identified the follower.
 bool is_between_brokers(const api::Request& request) {
-  return request.api_key == kafka::DurableReportRequest::kApiKey ||
+  const auto key = static_cast<kafka::ApiKey>(request.api_key);
+  return (key >= kafka::ApiKey::kInitializeShareGroupState &&
+          key <= kafka::ApiKey::kReadShareGroupStateSummary) ||
+         request.api_key == kafka::DurableReportRequest::kApiKey ||
          request.api_key == kafka::WriteTxnMarkersRequest::kApiKey ||
          (request.api_key == kafka::AddPartitionsToTxnRequest::kApiKey && request.version >= 4);
 }
@@ -54,7 +58,7 @@ void QuotaGate::after_request(Instant received) {
 int32_t QuotaGate::charge_response(int16_t api_key, size_t bytes) {
   if (facts_.throttle == nullptr) return 0;
   const Instant now = facts_.loop->now();
-  if (api_key == kafka::FetchRequest::kApiKey) {
+  if (api_key == kafka::FetchRequest::kApiKey || api_key == kafka::ShareFetchRequest::kApiKey) {
     facts_.throttle->charge(metadata::kFetchQuota, static_cast<double>(bytes), now);
   }
   return facts_.throttle->throttle_ms(now);

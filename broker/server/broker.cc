@@ -12,6 +12,7 @@
 #include "broker/quota/quotas.h"
 #include "broker/scrub/broker_peers.h"
 #include "broker/server/recovery.h"
+#include "broker/share/service/service.h"
 #include "common/acl/authorizer.h"
 #include "common/sasl/authenticator.h"
 #include "common/status.h"
@@ -253,6 +254,7 @@ void Broker::make_parts() {
     if (phase_ == Phase::kEnded) return;
     groups_->image_changed(session_->image(), delta, /*registered=*/true);
     transactions().image_changed(session_->image(), delta, /*registered=*/true);
+    shares_->image_changed(session_->image(), delta, /*registered=*/true);
   };
   partitions_ =
       partition::Partitions::make(std::move(partitions), seams_.disk, *directory_, seams_.transport,
@@ -278,6 +280,9 @@ void Broker::make_parts() {
   transactions_ = std::make_unique<transaction::Service>(
       config_.transactions, *services_, seams_.transport, config_.inter_broker_listener,
       seams_.io_loops, *random_);
+  shares_ =
+      std::make_unique<share::Service>(config_.shares, *services_, seams_.transport,
+                                       config_.inter_broker_listener, seams_.io_loops, *random_);
   server_ = std::make_unique<network::Server>(seams_.transport, seams_.io_loops, *services_,
                                               network::ConnectionLimits{});
 }
@@ -340,6 +345,7 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
   groups_->image_changed(image, delta, image_counts_);
   quotas_->image_changed(image, delta);
   transactions().image_changed(image, delta, image_counts_);
+  shares_->image_changed(image, delta, image_counts_);
   if (delta.whole || delta.features ||
       (!delta.configs.empty() && delta.configs.rbegin()->first != metadata::ResourceType::kTopic)) {
     defaults_due_ = true;
@@ -533,6 +539,7 @@ void Broker::tick() {
   }
   if (image_counts_) recorded_level_.update(session_->image(), *directory_, files_);
   partitions_->tick();
+  shares_->tick();
   tick_timer_ = seams_.metadata_loop.after(kTick, [this] { tick(); });
 }
 
@@ -561,6 +568,7 @@ void Broker::close_connections() {
   phase_ = Phase::kEnded;
   groups_->stop();
   transactions_->stop();
+  shares_->stop();
   if (scrubber_ != nullptr) scrubber_->stop();
   server_->stop(seams_.metadata_loop, [this, alive = std::weak_ptr<char>(alive_)] {
     if (alive.lock() != nullptr) close_logs();

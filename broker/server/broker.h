@@ -44,6 +44,10 @@
 #include "storage/disk/disk.h"
 #include "storage/journal/flush_scheduler.h"
 
+namespace barnabas::share {
+class Service;
+}
+
 namespace barnabas::broker {
 
 struct BrokerSeams {
@@ -92,6 +96,7 @@ class Broker final : public SessionEvents {
   Session& session() { return *session_; }
   group::Coordinator& groups() { return *groups_; }
   transaction::Coordinator& transactions() { return transactions_->coordinator(); }
+  share::Service& shares() { return *shares_; }
   RemoteOffsets& remote_offsets() { return *remote_offsets_; }
   // nullptr without a background loop.
   scrub::Scrubber* scrubber() { return scrubber_.get(); }
@@ -179,6 +184,7 @@ class Broker final : public SessionEvents {
   std::shared_ptr<quota::Quotas> quotas_;
   std::unique_ptr<api::Services> services_;
   std::unique_ptr<transaction::Service> transactions_;
+  std::unique_ptr<share::Service> shares_;
   std::unique_ptr<network::Server> server_;
   std::vector<Endpoint> endpoints_;
   TimerId tick_timer_ = 0;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/server/tcp_limits.h"
+#include "broker/share/service/service.h"
 
 namespace barnabas::broker {
 
@@ -22,7 +23,8 @@ void BrokerObservation::show(Broker& broker) {
     metrics_ = std::make_shared<BrokerMetrics>(
         MetricsSources{self_, broker.metrics(), broker.disk_state(), broker.session(),
                        broker.partitions(), broker.flushes(), broker.groups(),
-                       broker.remote_offsets(), &broker.quotas(), &broker.transactions()},
+                       broker.remote_offsets(), &broker.quotas(), &broker.transactions(),
+                       &broker.shares()},
         std::move(io_threads));
   }
   look();
@@ -40,6 +42,7 @@ void BrokerObservation::look() {
   if (!facts.stopping) {  // each call begins a look at the coordinator's shards
     broker_->groups().facts();
     broker_->transactions().facts();
+    broker_->shares().coordinator().facts();
   }
   MutexLock lock(mutex_);
   facts_ = std::move(facts);

@@ -104,6 +104,15 @@ constexpr ApiPermissions kRows[] = {
     {ApiKey::kDescribeTopicPartitions, kInHandler, {topic(kDescribe)}},
     {WHOLE(AddRaftVoter), {cluster(kAlter)}},
     {WHOLE(RemoveRaftVoter), {cluster(kAlter)}},
+    // Topics are checked for each request of a share session, as for Fetch.
+    {ApiKey::kShareFetch, kInHandler, {group(kRead), topic(kRead)}},
+    {ApiKey::kShareAcknowledge, kInHandler, {group(kRead), topic(kRead)}},
+    // On a secured listener these also need a broker's certificate.
+    {ApiKey::kInitializeShareGroupState, kInHandler, {cluster(kClusterAction)}},
+    {ApiKey::kReadShareGroupState, kInHandler, {cluster(kClusterAction)}},
+    {ApiKey::kWriteShareGroupState, kInHandler, {cluster(kClusterAction)}},
+    {ApiKey::kDeleteShareGroupState, kInHandler, {cluster(kClusterAction)}},
+    {ApiKey::kReadShareGroupStateSummary, kInHandler, {cluster(kClusterAction)}},
     {WHOLE(DurableReport), {cluster(kClusterAction)}},
 };
 

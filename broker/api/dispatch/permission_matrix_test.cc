@@ -72,6 +72,9 @@ std::vector<Usage> usages_of(kafka::ApiKey key) {
       return {{}, {.from_version = 6, .by_topic_id = true}};
     case ApiKey::kFindCoordinator:
       return {{{kGroup}}, {{kTransactionalId}, {{"keyType", 1}}, 1}};
+    case ApiKey::kShareFetch:  // the topic needs a session: see broker/api/share
+    case ApiKey::kShareAcknowledge:
+      return {{{kGroup}}};
     case ApiKey::kInitProducerId:
       return {{{kTransactionalId}}, {{kCluster}}};
     case ApiKey::kAddPartitionsToTxn:

@@ -64,8 +64,15 @@ constexpr Api kApis[] = {
     {69, "ConsumerGroupDescribe", 0, 1, 0, true, handle_consumer_group_describe},
     {74, "ListConfigResources", 0, 1, 0, true, handle_list_config_resources},
     {75, "DescribeTopicPartitions", 0, 0, 0, true, handle_describe_topic_partitions},
+    {78, "ShareFetch", 1, 2, 1, true, handle_share_fetch},
+    {79, "ShareAcknowledge", 1, 2, 1, true, handle_share_acknowledge},
     {80, "AddRaftVoter", 0, 1, 0, true, handle_add_raft_voter},
     {81, "RemoveRaftVoter", 0, 0, 0, true, handle_remove_raft_voter},
+    {83, "InitializeShareGroupState", 0, 0, 0, true, handle_initialize_share_group_state},
+    {84, "ReadShareGroupState", 0, 0, 0, true, handle_read_share_group_state},
+    {85, "WriteShareGroupState", 0, 1, 0, true, handle_write_share_group_state},
+    {86, "DeleteShareGroupState", 0, 0, 0, true, handle_delete_share_group_state},
+    {87, "ReadShareGroupStateSummary", 0, 1, 0, true, handle_read_share_group_state_summary},
     {15000, "DurableReport", 0, 0, 0, false, handle_durable_report},
 };
 

@@ -1,0 +1,129 @@
+#include "broker/metrics/metrics_shares.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "broker/share/service/service.h"
+
+namespace barnabas::broker {
+
+ShareCollector::ShareCollector(share::Service* shares, const ControllerSession& session)
+    : shares_(shares) {
+  if (shares == nullptr) return;
+  const share::StateFacts facts = shares->coordinator().facts();
+  states_ = facts.states;
+  writes_ = facts.writes;
+  session.with_image([&](const metadata::Image& image) {
+    for (const share::StateFacts::Position& position : facts.positions) {
+      const auto& [partition, group] = position.key;
+      const metadata::TopicImage* topic = image.topic(partition.topic);
+      if (topic == nullptr) continue;
+      starts_.push_back({group, topic->name, partition.index.value(), position.start});
+      details_.push_back({position.complete, position.pending_dead_letters, position.blocked});
+    }
+  });
+}
+
+void ShareCollector::collect(const std::vector<PartitionFacts>& partitions,
+                             const RemoteOffsets::Ranges& remote, Exposition& into) const {
+  if (shares_ == nullptr) return;
+  const share::DeliveryFacts facts = shares_->facts();
+  const share::DeliveryCounters& counters = facts.counters;
+  const auto gauge = [&](const char* name, const char* help, auto value) {
+    into.gauge(name, help, static_cast<double>(value));
+  };
+  const auto counter = [&](const char* name, const char* help, auto value) {
+    into.counter(name, help, static_cast<double>(value));
+  };
+  gauge("barnabas_share_sessions", "Share sessions on this broker", facts.sessions);
+  gauge("barnabas_share_partitions", "Share partitions that this broker serves", facts.partitions);
+  gauge("barnabas_share_partitions_loading", "Share partitions that wait for their stored state",
+        facts.loading);
+  gauge("barnabas_share_acquired_records", "Records that share consumers have locked",
+        facts.acquired);
+  gauge("barnabas_share_waiting_records", "Records whose retry backoff has not ended",
+        facts.waiting);
+  counter("barnabas_share_delivered_records_total",
+          "Records delivered to share consumers, including retries", counters.delivered);
+  counter("barnabas_share_redelivered_records_total", "Deliveries after a record's first",
+          counters.redelivered);
+  for (const auto& [type, count] : {std::pair{"accept", counters.accepted},
+                                    {"release", counters.released},
+                                    {"reject", counters.rejected},
+                                    {"renew", counters.renewed}}) {
+    into.counter("barnabas_share_acknowledged_records_total",
+                 "Records that share consumers have acknowledged, by type",
+                 static_cast<double>(count), {{"type", type}});
+  }
+  counter("barnabas_share_lock_timeouts_total", "Records whose acquisition lock expired",
+          counters.lock_timeouts);
+  counter("barnabas_share_exhausted_records_total", "Records that failed their last delivery",
+          counters.exhausted);
+  counter("barnabas_share_dead_letters_total",
+          "Records retired after their dead letter was written", counters.dead_letters);
+  counter("barnabas_share_deleted_records_total",
+          "Records that retention or DeleteRecords removed before a share group had completed them",
+          counters.deleted);
+  counter("barnabas_share_state_write_failures_total",
+          "Writes of delivery state that this broker had to retry", facts.failed_writes);
+  counter("barnabas_share_over_limit_total",
+          "Requests refused because of the limit on share sessions or share partitions",
+          facts.over_limit);
+  gauge("barnabas_share_states", "Share partitions whose state this broker coordinates", states_);
+  counter("barnabas_share_state_writes_total", "Writes of delivery state to this coordinator",
+          writes_);
+  collect_groups(partitions, remote, into);
+}
+
+// The share partitions of a group have different coordinators, so each broker has a part of the
+// sum.
+void ShareCollector::collect_groups(const std::vector<PartitionFacts>& partitions,
+                                    const RemoteOffsets::Ranges& remote, Exposition& into) const {
+  struct Sums {
+    int64_t lag = 0;
+    bool lag_is_known = true;
+    int64_t pending_dead_letters = 0;
+    int64_t blocked = 0;
+  };
+  if (starts_.empty()) return;
+  RemoteOffsets::Ranges ranges = remote;
+  for (const PartitionFacts& partition : partitions) {
+    if (!partition.here) continue;
+    ranges[{partition.topic, partition.id.index.value()}] = {partition.view.log_start,
+                                                             partition.view.high_watermark};
+  }
+  std::map<std::string, Sums> groups;
+  for (size_t i = 0; i < starts_.size(); ++i) {
+    const group::OffsetFacts& start = starts_[i];
+    Sums& sums = groups[start.group];
+    sums.pending_dead_letters += details_[i].pending_dead_letters;
+    sums.blocked += details_[i].blocked ? 1 : 0;
+    const auto range = ranges.find({start.topic, start.partition});
+    sums.lag_is_known &= range != ranges.end();
+    if (range == ranges.end()) continue;
+    const int64_t first =
+        std::max(start.offset + details_[i].complete, range->second.log_start.value());
+    sums.lag += std::max<int64_t>(0, range->second.high_watermark.value() - first);
+  }
+  size_t shown = 0;
+  for (const auto& [group, sums] : groups) {
+    // Blocked groups have a limit of their own, so that an alert still names them.
+    if (shown >= (sums.blocked > 0 ? 2 : 1) * kMaxGroups) continue;
+    ++shown;
+    if (sums.lag_is_known) {
+      into.gauge("barnabas_share_lag_records",
+                 "Records that a share group has not completed; sum over brokers",
+                 static_cast<double>(sums.lag), {{"group", group}});
+    }
+    into.gauge("barnabas_share_pending_dead_letters",
+               "Failed records that are not yet in the dead letter topic; sum over brokers",
+               static_cast<double>(sums.pending_dead_letters), {{"group", group}});
+    into.gauge("barnabas_share_blocked_partitions",
+               "Share partitions that cannot write to their dead letter topic; sum over brokers",
+               static_cast<double>(sums.blocked), {{"group", group}});
+  }
+}
+
+}  // namespace barnabas::broker

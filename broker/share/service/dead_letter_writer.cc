@@ -1,0 +1,84 @@
+#include "broker/share/service/dead_letter_writer.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/share/service/dead_letter_batch.h"
+#include "common/probe.h"
+#include "metadata/config_keys.h"
+
+namespace barnabas::share {
+namespace {
+
+constexpr size_t kMaxDeadLetterBatchBytes = size_t{1} << 20;
+constexpr size_t kSourceReadBytes = size_t{64} << 10;
+
+struct Attempt {
+  DeadLetterJob job;
+  DeadLetterOrigin origin;
+  absl::StatusOr<DeadLetterBatch> batch{};
+
+  // Waits for the disk.
+  void build() {
+    batch = build_dead_letter_batch(origin, job.letters, [&](int64_t at) -> absl::StatusOr<Buffer> {
+      const partition::PartitionView log = job.source->view();
+      const Offset offset{at};
+      if (!log.leading) return absl::UnavailableError("this broker is no longer its leader");
+      if (offset < log.log_start || offset >= log.log_end) return Buffer();
+      return job.source->read_log(offset, kSourceReadBytes, log.log_end);
+    });
+  }
+};
+
+}  // namespace
+
+void write_dead_letters(const std::shared_ptr<Links>& links, DeadLetterJob job,
+                        absl::AnyInvocable<void(DeadLetterOutcome)> done) {
+  // A group that consumes its own dead letter topic would otherwise feed itself without end.
+  if (job.topic.empty() || job.topic == job.source->topic()) {
+    return done({std::move(job.letters), ""});
+  }
+  const api::Services& services = links->services();
+  absl::Status usable;
+  size_t max_bytes = 0;
+  services.session.with_image([&](const metadata::Image& image) {
+    usable = metadata::check_dead_letter_topic(image, job.topic);
+    max_bytes = static_cast<size_t>(
+        metadata::topic_settings(image, job.topic, services.options.self).max_message_bytes);
+  });
+  if (!usable.ok()) return done({std::move(job.letters), std::string(usable.message())});
+
+  DeadLetterOrigin origin{job.group,
+                          job.source->topic(),
+                          job.source->id().index.value(),
+                          job.copy,
+                          std::min(max_bytes, kMaxDeadLetterBatchBytes),
+                          links->loop().clock().wall().time_since_epoch().count()};
+  const auto attempt = std::make_shared<Attempt>(Attempt{std::move(job), std::move(origin)});
+  // Links keeps itself alive while it runs a callback.
+  auto produce = [&links = *links, attempt, done = std::move(done)]() mutable {
+    const std::string& topic = attempt->job.topic;
+    if (!attempt->batch.ok()) {
+      DeadLetters first = attempt->job.letters.front();
+      first.end = first.first + 1;
+      return done(
+          {{first},
+           absl::StrCat("cannot read offset ", first.first, " to copy it to dead letter topic ",
+                        topic, ": ", attempt->batch.status().message())});
+    }
+    links.produce(topic, attempt->origin.partition, std::move(attempt->batch->bytes),
+                  [attempt, done = std::move(done)](std::string error) mutable {
+                    if (planted("share: a failed dead letter counts as written")) error.clear();
+                    if (!error.empty()) {
+                      error = absl::StrCat("cannot write to dead letter topic ", attempt->job.topic,
+                                           ": ", error);
+                    }
+                    done({std::move(attempt->batch->letters), std::move(error)});
+                  });
+  };
+  links->off_loop([attempt] { attempt->build(); }, std::move(produce));
+}
+
+}  // namespace barnabas::share

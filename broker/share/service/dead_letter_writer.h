@@ -1,0 +1,33 @@
+// Makes one attempt to write dead letters: checks the topic, reads the records and produces them.
+
+#pragma once
+
+#include <absl/functional/any_invocable.h>
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "broker/share/delivery/share_partition.h"
+#include "broker/share/service/links.h"
+
+namespace barnabas::share {
+
+struct DeadLetterJob {
+  std::shared_ptr<partition::Partition> source;
+  std::string group;
+  std::string topic;  // the dead letter topic; empty: the group no longer has one
+  bool copy = false;
+  std::vector<DeadLetters> letters;  // not empty
+};
+
+struct DeadLetterOutcome {
+  std::vector<DeadLetters> letters;  // those that the attempt covered; never empty
+  std::string error;                 // for the operator; empty: they may be retired
+};
+
+// On the loop of `links`. `done` runs there, possibly from inside.
+void write_dead_letters(const std::shared_ptr<Links>& links, DeadLetterJob job,
+                        absl::AnyInvocable<void(DeadLetterOutcome)> done);
+
+}  // namespace barnabas::share

@@ -1,0 +1,175 @@
+// Runs one share partition on its leader, for one leader epoch: loads the state, writes its
+// changes, fires its timers and writes its dead letters.
+//
+//   [loading] --read, kTakeover--> [active] --stop(), evict_if_idle()--> [stopped]
+//       ^                             |
+//       +------ a write is fenced ----+
+//
+// A deposed leader must not deliver a record that was accepted at its successor. So a leader serves
+// a fetch only if the coordinator has confirmed a write that was sent at most kLease before the
+// fetch arrived, and a new leader waits longer than kLease after its read.
+//
+// Public functions are thread-safe. Requests call them from their connection's loop. The rest
+// happens on the loop of `links`.
+
+#pragma once
+
+#include <absl/functional/any_invocable.h>
+
+#include <atomic>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "broker/share/delivery/share_partition.h"
+#include "broker/share/delivery/state_writer.h"
+#include "broker/share/service/dead_letter_writer.h"
+#include "broker/share/service/links.h"
+#include "common/mutex.h"
+
+namespace barnabas::share {
+
+struct DeliveryFacts {
+  DeliveryCounters counters;
+  int64_t partitions = 0;
+  int64_t loading = 0;
+  int64_t acquired = 0;
+  int64_t waiting = 0;
+  int64_t failed_writes = 0;
+  int64_t sessions = 0;
+  int64_t over_limit = 0;
+};
+
+class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
+ public:
+  static constexpr Duration kLease = std::chrono::milliseconds(250);
+  static constexpr Duration kTakeover = std::chrono::milliseconds(300);
+  static constexpr Duration kMaxIdle = std::chrono::minutes(1);
+  static constexpr size_t kMaxReadBytes = size_t{8} << 20;
+  static constexpr size_t kMaxBatchesPerRead = 4096;
+  static constexpr int64_t kMaxDeadLettersPerWrite = 1000;
+
+  PartitionRunner(Key key, LeaderEpoch epoch, std::shared_ptr<partition::Partition> replica,
+                  std::shared_ptr<Links> links, std::unique_ptr<Random> random);
+
+  void start();
+  void settings_changed();
+  // Fails the open acknowledgements and wakes the waiters.
+  void stop();
+  // Stops, and returns true, if the runner is unused and has nothing left to do.
+  bool evict_if_idle();
+
+  bool stopped() const { return stopped_.load(std::memory_order_acquire); }
+  LeaderEpoch epoch() const { return epoch_; }
+  partition::Partition& replica() const { return *replica_; }
+  void add_facts(DeliveryFacts& facts) const;
+
+  // ---- Fetches ----
+
+  struct Plan {
+    kafka::ErrorCode load_error = kafka::ErrorCode::kNone;  // may pass while the fetch waits
+    std::optional<partition::FetchArgs> read{};             // nullopt: nothing to deliver now
+    uint64_t version = 0;                                   // for watch()
+  };
+  // `attached`: when the member's session began to use this runner. A later write must have been
+  // confirmed, so that the member does not get records by a state that an operator has reset.
+  Plan plan(const Acquisition& acquisition, Instant attached);
+  // Acquires from what a plan's read has returned, and adds the batches that have acquired records
+  // to `records`. False: not now. `received`: when the fetch arrived.
+  bool acquire(Acquisition& acquisition, Instant received, Offset from,
+               const partition::FetchAnswer& read, BufferChain& records);
+  void log_start_moved(Offset log_start);
+  // Wakes `waiter` once, when a plan may differ. True: it may already, and the waiter was not kept.
+  bool watch(uint64_t version, const std::weak_ptr<partition::Waiter>& waiter);
+
+  // ---- Acknowledgements ----
+
+  using AckDone = absl::AnyInvocable<void(kafka::ErrorCode)>;
+  // nullopt: `done` will be posted to `loop`, once the change is durable or the state is dropped.
+  std::optional<kafka::ErrorCode> acknowledge(MemberId member, std::span<const Ack> acks,
+                                              Executor& loop, AckDone done);
+  void release(MemberId member, bool back_off);
+  bool holds_locks(MemberId member) const;
+
+ private:
+  static constexpr Duration kFirstRetry = std::chrono::milliseconds(20);
+  static constexpr Duration kMaxRetry = std::chrono::seconds(1);
+  // Clients that time out leave theirs behind while the coordinator is unavailable.
+  static constexpr size_t kMaxOpenAcks = 10'000;
+
+  struct OpenAck {
+    StateWriter::WriteId write = 0;
+    Executor* loop = nullptr;
+    AckDone done;
+  };
+  // Exists while the runner is active.
+  struct Active {
+    SharePartition partition;
+    StateWriter writer;
+    int32_t state_epoch = 0;
+    uint64_t seen_version = 0;   // of `partition`
+    bool fetch_is_held = false;  // until a write is confirmed
+    std::deque<OpenAck> acks{};
+    // Dead letters.
+    bool writing = false;
+    int64_t cursor = 0;  // moves past a failure, so that one record cannot block the others
+    Instant retry_at = Instant::min();
+    Duration backoff = kFirstRetry;
+    std::string error{};
+    int64_t error_offset = -1;
+  };
+
+  // ---- partition_runner.cc ----
+  Now now() const;
+  // Wraps a member function for a later call, which is skipped if the state is dropped meanwhile.
+  template <class Function>
+  auto while_current(Function function) REQUIRES(mutex_);
+  void refresh_settings();
+  void load();
+  void read_returned(Result result, Instant sent);
+  void find_start(int32_t state_epoch);
+  void retry_load(kafka::ErrorCode error) REQUIRES(mutex_);
+  void activate(const StoredState& stored, int32_t state_epoch, Instant confirmed_at);
+  void drop_state() REQUIRES(mutex_);
+  void step();
+  Instant next_event() const REQUIRES(mutex_);
+  // Follows each change of the active state.
+  void settle() REQUIRES(mutex_);
+  void wake_all() REQUIRES(mutex_);
+  void write_returned(StateWriter::WriteId id, kafka::ErrorCode error);
+  void dead_letters_returned(DeadLetterOutcome outcome);
+
+  // ---- partition_runner_requests.cc ----
+  bool confirmed(Instant since) REQUIRES(mutex_);
+
+  const Key key_;
+  const LeaderEpoch epoch_;
+  const std::shared_ptr<partition::Partition> replica_;
+  const std::shared_ptr<Links> links_;
+  Executor& loop_;
+  const std::unique_ptr<Random> random_;
+  std::atomic<bool> stopped_{false};
+
+  mutable Mutex mutex_;
+  metadata::ShareGroupSettings settings_ GUARDED_BY(mutex_);
+  std::unique_ptr<Active> active_ GUARDED_BY(mutex_);
+  uint64_t generation_ GUARDED_BY(mutex_) = 0;  // grows when the state is dropped
+  kafka::ErrorCode load_error_ GUARDED_BY(mutex_) = kafka::ErrorCode::kNone;
+  Duration load_backoff_ GUARDED_BY(mutex_) = kFirstRetry;
+  uint64_t version_ GUARDED_BY(mutex_) = 0;
+  std::vector<std::weak_ptr<partition::Waiter>> waiters_ GUARDED_BY(mutex_);
+  Instant used_at_ GUARDED_BY(mutex_);
+  bool step_posted_ GUARDED_BY(mutex_) = false;
+  TimerId timer_ GUARDED_BY(mutex_) = 0;
+  Instant timer_at_ GUARDED_BY(mutex_) = Instant::max();
+  // Of the last read, to size the next one.
+  size_t bytes_per_offset_ GUARDED_BY(mutex_) = 256;
+  size_t bytes_per_batch_ GUARDED_BY(mutex_) = 16'384;
+  DeliveryCounters dropped_counters_ GUARDED_BY(mutex_);
+  int64_t failed_writes_ GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace barnabas::share

@@ -1,0 +1,161 @@
+// The part of PartitionRunner that fetches and acknowledgements call.
+
+#include <absl/container/flat_hash_map.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/share/service/partition_runner.h"
+#include "common/probe.h"
+#include "kafka/records/batch.h"
+
+namespace barnabas::share {
+namespace {
+
+struct BatchIndex {
+  std::vector<LogBatch> batches;
+  std::vector<size_t> positions = {0};  // of each batch, and of the end of the last
+};
+
+BatchIndex index_batches(const partition::FetchAnswer& read) {
+  absl::flat_hash_map<int64_t, std::vector<const storage::AbortedTransaction*>> aborted;
+  for (const auto& transaction : read.aborted) {
+    aborted[transaction.producer.value()].push_back(&transaction);
+  }
+  const auto is_aborted = [&](const kafka::BatchView& batch) {
+    const auto found = aborted.find(batch.producer_id().value());
+    return found != aborted.end() && std::ranges::any_of(found->second, [&](const auto* one) {
+             return one->first <= batch.base_offset() && batch.base_offset() <= one->last;
+           });
+  };
+  BatchIndex index;
+  kafka::BatchStream stream(read.records.view());
+  while (index.batches.size() < PartitionRunner::kMaxBatchesPerRead) {
+    const std::optional<kafka::BatchView> batch = stream.next();
+    if (!batch.has_value()) break;
+    const bool hidden = batch->control() || batch->record_count() <= 0 ||
+                        (batch->transactional() && is_aborted(*batch));
+    index.batches.push_back({batch->base_offset().value(), batch->next_offset().value(), !hidden});
+    index.positions.push_back(index.positions.back() + batch->size());
+  }
+  return index;
+}
+
+// Adds one slice for each run of batches that overlap `ranges`.
+void slice_batches(const Buffer& bytes, const BatchIndex& index,
+                   std::span<const AcquiredRange> ranges, BufferChain& into) {
+  const size_t count = index.batches.size();
+  size_t run = count;  // the first batch of the open run
+  for (size_t i = 0; i <= count; ++i) {
+    while (i < count && !ranges.empty() && ranges.front().end <= index.batches[i].first) {
+      ranges = ranges.subspan(1);
+    }
+    const bool wanted = i < count && !ranges.empty() && ranges.front().first < index.batches[i].end;
+    if (wanted) {
+      run = std::min(run, i);
+    } else if (run < count) {
+      into.push_back(bytes.slice(index.positions[run], index.positions[i] - index.positions[run]));
+      run = count;
+    }
+  }
+}
+
+}  // namespace
+
+bool PartitionRunner::confirmed(Instant since) {
+  if (active_->writer.confirm(since)) return true;
+  active_->fetch_is_held = true;
+  settle();
+  return false;
+}
+
+PartitionRunner::Plan PartitionRunner::plan(const Acquisition& acquisition, Instant attached) {
+  MutexLock lock(mutex_);
+  used_at_ = loop_.now();
+  Plan out{.load_error = load_error_, .version = version_};
+  if (active_ == nullptr || !confirmed(attached)) return out;
+  const std::optional<SharePartition::Read> read = active_->partition.next_read(acquisition);
+  if (!read.has_value()) return out;
+  partition::FetchArgs& args = out.read.emplace();
+  args.offset = Offset{read->from};
+  args.leader_epoch = epoch_;
+  args.read_committed = settings_.read_committed;
+  // A little more than the estimate, because a second read means a copy of both.
+  const size_t bytes = static_cast<size_t>(read->offsets) * bytes_per_offset_;
+  args.max_bytes = std::min(bytes + bytes / 16 + bytes_per_batch_, kMaxReadBytes);
+  return out;
+}
+
+bool PartitionRunner::acquire(Acquisition& acquisition, Instant received, Offset from,
+                              const partition::FetchAnswer& read, BufferChain& records) {
+  const BatchIndex index = index_batches(read);
+  CHECK(!index.batches.empty()) << "the log has returned a partial batch";
+  const size_t known = acquisition.ranges.size();
+  {
+    MutexLock lock(mutex_);
+    if (active_ == nullptr) return false;
+    if (!planted("share: a leader delivers without a lease") && !confirmed(received - kLease)) {
+      return false;
+    }
+    const int64_t offsets = index.batches.back().end - index.batches.front().first;
+    bytes_per_offset_ = index.positions.back() / static_cast<size_t>(offsets) + 1;
+    bytes_per_batch_ = index.positions.back() / index.batches.size();
+    active_->partition.acquire(acquisition, from.value(), index.batches, now());
+    settle();
+  }
+  slice_batches(read.records, index, std::span(acquisition.ranges).subspan(known), records);
+  return true;
+}
+
+void PartitionRunner::log_start_moved(Offset log_start) {
+  MutexLock lock(mutex_);
+  if (active_ == nullptr) return;
+  active_->partition.log_start_moved(log_start.value());
+  settle();
+}
+
+bool PartitionRunner::watch(uint64_t version, const std::weak_ptr<partition::Waiter>& waiter) {
+  MutexLock lock(mutex_);
+  if (version != version_ || stopped()) return true;
+  if (waiters_.size() == waiters_.capacity()) {
+    std::erase_if(waiters_, [](const auto& one) { return one.expired(); });
+  }
+  waiters_.push_back(waiter);
+  return false;
+}
+
+std::optional<kafka::ErrorCode> PartitionRunner::acknowledge(MemberId member,
+                                                             std::span<const Ack> acks,
+                                                             Executor& loop, AckDone done) {
+  using kafka::ErrorCode;
+  MutexLock lock(mutex_);
+  used_at_ = loop_.now();
+  if (active_ == nullptr) {
+    return stopped() ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kInvalidRecordState;
+  }
+  if (active_->acks.size() >= kMaxOpenAcks) return ErrorCode::kCoordinatorNotAvailable;
+  const ErrorCode error = active_->partition.acknowledge(member, acks, now());
+  if (error != ErrorCode::kNone) return error;
+  // Locks are not stored. Offsets below the start offset change nothing, but the start offset
+  // itself may not be durable yet.
+  const bool waits =
+      std::ranges::any_of(acks, [](const Ack& ack) { return ack.type != AckType::kRenew; }) &&
+      !planted("share: an acknowledgement is confirmed before it is stored");
+  if (waits) active_->acks.push_back({active_->writer.request(), &loop, std::move(done)});
+  settle();
+  return waits ? std::nullopt : std::optional(ErrorCode::kNone);
+}
+
+void PartitionRunner::release(MemberId member, bool back_off) {
+  MutexLock lock(mutex_);
+  if (active_ == nullptr) return;
+  active_->partition.release(member, back_off, now());
+  settle();
+}
+
+bool PartitionRunner::holds_locks(MemberId member) const {
+  MutexLock lock(mutex_);
+  return active_ != nullptr && active_->partition.holds_locks(member);
+}
+
+}  // namespace barnabas::share
