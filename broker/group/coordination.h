@@ -8,6 +8,7 @@
 #include "broker/group/classic/membership.h"
 #include "broker/group/group_commands.h"
 #include "broker/group/offsets/offset_commands.h"
+#include "broker/group/share/share_groups.h"
 #include "broker/group/state/group_table.h"
 #include "common/random.h"
 
@@ -22,7 +23,8 @@ class Coordination {
         membership(table, random),
         transactional(table),
         offsets(table, transactional),
-        groups(table, membership) {}
+        groups(table, membership),
+        shares(table) {}
 
   // What commands are answered in this phase; nullopt: they are carried out.
   std::optional<kafka::ErrorCode> closed() const;
@@ -34,6 +36,7 @@ class Coordination {
   TransactionalOffsets transactional;
   OffsetCommands offsets;
   GroupCommands groups;
+  ShareGroups shares;
   std::optional<Timers::Handle> retention;
   Phase phase = Phase::kLoading;
 };

@@ -30,6 +30,7 @@ void add_statistics(const Statistics& from, Statistics& to) {
   to.fenced_members += from.fenced_members;
   to.upgrades += from.upgrades;
   to.downgrades += from.downgrades;
+  to.share_initialization_failures += from.share_initialization_failures;
 }
 
 }  // namespace

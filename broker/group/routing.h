@@ -11,10 +11,12 @@
 
 namespace barnabas::group {
 
-using Command = std::variant<JoinCommand, SyncCommand, HeartbeatCommand, LeaveCommand,
-                             CommitOffsetsCommand, FetchOffsetsCommand, DeleteOffsetsCommand,
-                             DeleteGroupsCommand, ListGroupsCommand, DescribeGroupCommand,
-                             MarkerCommand, ConsumerHeartbeatCommand, DescribeConsumersCommand>;
+using Command =
+    std::variant<JoinCommand, SyncCommand, HeartbeatCommand, LeaveCommand, CommitOffsetsCommand,
+                 FetchOffsetsCommand, DeleteOffsetsCommand, DeleteGroupsCommand, ListGroupsCommand,
+                 DescribeGroupCommand, MarkerCommand, ConsumerHeartbeatCommand,
+                 DescribeConsumersCommand, ShareHeartbeatCommand, DescribeShareGroupCommand,
+                 BeginShareOperationCommand, EndShareOperationCommand>;
 
 // Of DeleteGroups the first: it is asked for one group at a time. Of ListGroups and markers
 // nothing.

@@ -192,6 +192,29 @@ void Shard::handle(Token token, const DescribeConsumersCommand& command, Now /*n
   effects.answers.push_back({token, refusal(command, ErrorCode::kGroupIdNotFound)});
 }
 
+void Shard::handle(Token token, ShareHeartbeatCommand command, Now now, Effects& effects) {
+  if (refused(*coordination_, token, command, effects)) return;
+  coordination_->shares.handle(token, std::move(command), now, effects);
+}
+
+void Shard::handle(Token token, const DescribeShareGroupCommand& command, Now now,
+                   Effects& effects) {
+  if (refused(*coordination_, token, command, effects)) return;
+  coordination_->shares.handle(token, command, now, effects);
+}
+
+void Shard::handle(Token token, const BeginShareOperationCommand& command, Now now,
+                   Effects& effects) {
+  if (refused(*coordination_, token, command, effects)) return;
+  coordination_->shares.handle(token, command, now, effects);
+}
+
+void Shard::handle(Token token, const EndShareOperationCommand& command, Now now,
+                   Effects& effects) {
+  if (refused(*coordination_, token, command, effects)) return;
+  coordination_->shares.handle(token, command, now, effects);
+}
+
 void Shard::partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects) {
   if (!active()) return;
   coordination_->offsets.partitions_deleted(deleted, now, effects);

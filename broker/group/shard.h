@@ -83,6 +83,10 @@ class Shard {
   void write_marker(Token token, const MarkerCommand& command, Now now, Effects& effects);
   void handle(Token token, ConsumerHeartbeatCommand command, Now now, Effects& effects);
   void handle(Token token, const DescribeConsumersCommand& command, Now now, Effects& effects);
+  void handle(Token token, ShareHeartbeatCommand command, Now now, Effects& effects);
+  void handle(Token token, const DescribeShareGroupCommand& command, Now now, Effects& effects);
+  void handle(Token token, const BeginShareOperationCommand& command, Now now, Effects& effects);
+  void handle(Token token, const EndShareOperationCommand& command, Now now, Effects& effects);
   // These partitions are no more: what is committed for them goes too. No partitions: all of the
   // topic. Nobody is answered.
   void partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects);

@@ -34,6 +34,9 @@ void show_sums(const group::Statistics& sums, Exposition& into) {
                static_cast<double>(sums.offset_commits));
   into.counter("barnabas_group_offsets_expired_total", "Offsets expired",
                static_cast<double>(sums.expired_offsets));
+  into.counter("barnabas_share_group_initialization_failures_total",
+               "Failed attempts to create the delivery state of a share group's partitions",
+               static_cast<double>(sums.share_initialization_failures));
 }
 
 // Of a group, or of a topic in it. A sum over a part would look like a group that keeps up.

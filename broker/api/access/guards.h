@@ -14,6 +14,13 @@ Guard guard_find_coordinator;
 Guard guard_list_groups;
 Guard guard_offset_fetch;
 
+// share_group_guards.cc
+Guard guard_alter_share_group_offsets;
+Guard guard_delete_share_group_offsets;
+Guard guard_describe_share_group_offsets;
+Guard guard_share_group_describe;
+Guard guard_share_group_heartbeat;
+
 // admin_guards.cc
 Guard guard_alter_configs;
 Guard guard_create_partitions;

@@ -102,6 +102,8 @@ constexpr ApiPermissions kRows[] = {
     {ApiKey::kConsumerGroupDescribe, guard_consumer_group_describe, {group(kDescribe)}},
     {WHOLE(ListConfigResources), {cluster(kDescribeConfigs)}},
     {ApiKey::kDescribeTopicPartitions, kInHandler, {topic(kDescribe)}},
+    {ApiKey::kShareGroupHeartbeat, guard_share_group_heartbeat, {group(kRead), topic(kDescribe)}},
+    {ApiKey::kShareGroupDescribe, guard_share_group_describe, {group(kDescribe), topic(kDescribe)}},
     {WHOLE(AddRaftVoter), {cluster(kAlter)}},
     {WHOLE(RemoveRaftVoter), {cluster(kAlter)}},
     // Topics are checked for each request of a share session, as for Fetch.
@@ -113,6 +115,15 @@ constexpr ApiPermissions kRows[] = {
     {ApiKey::kWriteShareGroupState, kInHandler, {cluster(kClusterAction)}},
     {ApiKey::kDeleteShareGroupState, kInHandler, {cluster(kClusterAction)}},
     {ApiKey::kReadShareGroupStateSummary, kInHandler, {cluster(kClusterAction)}},
+    {ApiKey::kDescribeShareGroupOffsets,
+     guard_describe_share_group_offsets,
+     {group(kDescribe), topic(kDescribe)}},
+    {ApiKey::kAlterShareGroupOffsets,
+     guard_alter_share_group_offsets,
+     {group(kRead), topic(kRead)}},
+    {ApiKey::kDeleteShareGroupOffsets,
+     guard_delete_share_group_offsets,
+     {group(kDelete), topic(kRead)}},
     {WHOLE(DurableReport), {cluster(kClusterAction)}},
 };
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/api/share_groups/handlers.h"
+
 namespace barnabas::api {
 namespace {
 
@@ -64,6 +66,8 @@ constexpr Api kApis[] = {
     {69, "ConsumerGroupDescribe", 0, 1, 0, true, handle_consumer_group_describe},
     {74, "ListConfigResources", 0, 1, 0, true, handle_list_config_resources},
     {75, "DescribeTopicPartitions", 0, 0, 0, true, handle_describe_topic_partitions},
+    {76, "ShareGroupHeartbeat", 1, 1, 1, true, handle_share_group_heartbeat},
+    {77, "ShareGroupDescribe", 1, 1, 1, true, handle_share_group_describe},
     {78, "ShareFetch", 1, 2, 1, true, handle_share_fetch},
     {79, "ShareAcknowledge", 1, 2, 1, true, handle_share_acknowledge},
     {80, "AddRaftVoter", 0, 1, 0, true, handle_add_raft_voter},
@@ -73,6 +77,9 @@ constexpr Api kApis[] = {
     {85, "WriteShareGroupState", 0, 1, 0, true, handle_write_share_group_state},
     {86, "DeleteShareGroupState", 0, 0, 0, true, handle_delete_share_group_state},
     {87, "ReadShareGroupStateSummary", 0, 1, 0, true, handle_read_share_group_state_summary},
+    {90, "DescribeShareGroupOffsets", 0, 1, 0, true, handle_describe_share_group_offsets},
+    {91, "AlterShareGroupOffsets", 0, 0, 0, true, handle_alter_share_group_offsets},
+    {92, "DeleteShareGroupOffsets", 0, 0, 0, true, handle_delete_share_group_offsets},
     {15000, "DurableReport", 0, 0, 0, false, handle_durable_report},
 };
 

@@ -10,6 +10,7 @@
 
 #include "broker/api/access_of.h"
 #include "broker/api/replicas.h"
+#include "broker/api/share_groups/state_operations.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
 
@@ -50,26 +51,29 @@ void handle_delete_groups(Services& services, Request request, Responder respond
     commands.emplace_back(group::DeleteGroupsCommand{{std::string(group)}});
   }
   Executor& loop = *request.connection->loop;
+  auto respond = [&services, connection = request.connection, responder = std::move(responder)](
+                     const std::vector<group::Result>& results) mutable {
+    kafka::DeleteGroupsResponse response;
+    int16_t first_error = 0;
+    for (const group::Result& result : results) {
+      for (const auto& deleted : std::get<group::DeleteGroupsAnswer>(result).groups) {
+        auto& out = response.results.emplace_back();
+        out.group_id = deleted.group;
+        out.error_code = code(deleted.error);
+        if (out.error_code != 0) {
+          out.error_message = sentence(deleted.error);
+        } else {
+          audit_change(services, *connection, "DeleteGroups", {{"group", deleted.group}});
+        }
+        if (first_error == 0) first_error = out.error_code;
+      }
+    }
+    responder.send(response, first_error);
+  };
   services.groups.ask_all(
       std::move(commands), loop,
-      [&services, connection = request.connection,
-       responder = std::move(responder)](const std::vector<group::Result>& results) mutable {
-        kafka::DeleteGroupsResponse response;
-        int16_t first_error = 0;
-        for (const group::Result& result : results) {
-          for (const auto& deleted : std::get<group::DeleteGroupsAnswer>(result).groups) {
-            auto& out = response.results.emplace_back();
-            out.group_id = deleted.group;
-            out.error_code = code(deleted.error);
-            if (out.error_code != 0) {
-              out.error_message = sentence(deleted.error);
-            } else {
-              audit_change(services, *connection, "DeleteGroups", {{"group", deleted.group}});
-            }
-            if (first_error == 0) first_error = out.error_code;
-          }
-        }
-        responder.send(response, first_error);
+      [&services, &loop, respond = std::move(respond)](std::vector<group::Result> results) mutable {
+        finish_share_deletions(services, loop, std::move(results), std::move(respond));
       });
 }
 

@@ -16,6 +16,7 @@
 #include "broker/group/state/consumer_commands.h"
 #include "broker/group/state/group_state.h"
 #include "broker/group/state/rebalance_reason.h"
+#include "broker/group/state/share_commands.h"
 #include "common/clock.h"
 #include "kafka/errors.h"
 
@@ -283,6 +284,7 @@ struct DescribeGroupAnswer {
 using Result = std::variant<JoinAnswer, SyncAnswer, HeartbeatAnswer, LeaveAnswer,
                             CommitOffsetsAnswer, FetchOffsetsAnswer, DeleteOffsetsAnswer,
                             DeleteGroupsAnswer, ListGroupsAnswer, DescribeGroupAnswer, MarkerAnswer,
-                            ConsumerHeartbeatAnswer, DescribeConsumersAnswer>;
+                            ConsumerHeartbeatAnswer, DescribeConsumersAnswer, ShareHeartbeatAnswer,
+                            DescribeShareGroupAnswer, ShareOperationAnswer>;
 
 }  // namespace barnabas::group

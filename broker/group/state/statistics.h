@@ -27,6 +27,7 @@ struct Statistics {
   uint64_t fenced_members = 0;  // responses with FENCED_MEMBER_EPOCH
   uint64_t upgrades = 0;
   uint64_t downgrades = 0;
+  uint64_t share_initialization_failures = 0;
 };
 
 }  // namespace barnabas::group
