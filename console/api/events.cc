@@ -1,0 +1,104 @@
+// The cluster's recent events, and those after a cursor.
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+
+#include <deque>
+#include <map>
+
+#include "cli/output/json_text.h"
+#include "cli/output/message_json.h"
+#include "console/api/routes.h"
+
+namespace barnabas::console {
+namespace {
+
+constexpr int64_t kPastRaftEntries = 100;  // shown to a caller without a cursor
+constexpr int kMaxEventPages = 20;         // of 1,000 events, in one call
+constexpr size_t kMaxEventRows = 200;
+// One failure can change thousands of leaders, which would hide its cause.
+constexpr int kMaxSimilarEvents = 3;
+
+// Keeps the newest events, and counts those that repeat a type within one Raft entry.
+class EventRows {
+ public:
+  void add(const proto::Event& event) {
+    if (std::exchange(index_, event.index()) != event.index()) {
+      counts_.clear();
+      while (rows_.size() > kMaxEventRows) rows_.pop_front();
+    }
+    Count& count = counts_[event.type()];
+    if (++count.events > (event.type() == "partition_created" ? 1 : kMaxSimilarEvents)) {
+      ++rows_[count.last_row].similar;
+      return;
+    }
+    count.last_row = rows_.size();
+    rows_.push_back({event});
+  }
+
+  std::string json() const {
+    std::vector<std::string> rows;
+    for (const Row& row : rows_) {
+      rows.push_back(cli::JsonObject()
+                         .add_json("event", cli::message_json(row.event))
+                         .add("similar", row.similar)
+                         .text());
+    }
+    return cli::json_list(rows);
+  }
+
+ private:
+  struct Row {
+    proto::Event event;
+    int similar = 0;
+  };
+  struct Count {
+    int events = 0;
+    size_t last_row = 0;
+  };
+  std::deque<Row> rows_;
+  int64_t index_ = -1;
+  std::map<std::string, Count> counts_;  // by type, in the entry `index_`
+};
+
+// ListEvents pages only forward. Its token is "RAFT_INDEX.POSITION" (controller/events).
+client::Result<std::string> recent_token(client::AdminClient& controllers) {
+  proto::AdminRequest request;
+  request.mutable_list_events()->set_from_now(true);
+  const auto answer = controllers.call(std::move(request), "list events");
+  if (!answer.ok()) return answer.problem();
+  const std::string& token = answer.value().list_events().next_page_token();
+  int64_t index = 0;
+  if (!absl::SimpleAtoi(token.substr(0, token.find('.')), &index)) return token;
+  return absl::StrCat(std::max<int64_t>(1, index - kPastRaftEntries), ".0");
+}
+
+}  // namespace
+
+client::Result<std::string> list_events(Call& call) {
+  const std::string cursor = call.params.text("cursor");
+  if (call.params.problem()) return *call.params.problem();
+  auto token = cursor.empty() ? recent_token(call.controllers) : client::Result<std::string>(cursor);
+  if (!token.ok()) return token.problem();
+  EventRows rows;
+  bool gap = false;
+  bool more = true;
+  for (int pages = 0; more && pages < kMaxEventPages; ++pages) {
+    proto::AdminRequest request;
+    request.mutable_list_events()->set_page_token(token.value());
+    const auto answer = call.controllers.call(std::move(request), "list events");
+    if (!answer.ok()) return answer.problem();
+    const proto::ListEventsAnswer& page = answer.value().list_events();
+    for (const proto::Event& event : page.events()) rows.add(event);
+    gap |= page.gap() && !cursor.empty();
+    more = page.more();
+    token.value() = page.next_page_token();
+  }
+  return cli::JsonObject()
+      .add_json("rows", rows.json())
+      .add("cursor", token.value())
+      .add("gap", gap)
+      .text();
+}
+
+}  // namespace barnabas::console

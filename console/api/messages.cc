@@ -1,0 +1,194 @@
+// A page of a topic's records. Keys, values and headers are sent in base64.
+
+#include <absl/strings/escaping.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "cli/framework/places.h"
+#include "cli/output/json_text.h"
+#include "console/api/routes.h"
+#include "console/records/cursor.h"
+#include "console/records/scan.h"
+
+namespace barnabas::console {
+namespace {
+
+constexpr int64_t kMaxPageRecords = 200;
+constexpr size_t kListedValueBytes = 4 << 10;
+constexpr size_t kWholeValueBytes = 2 << 20;  // with `whole`, which returns one record
+constexpr client::Milliseconds kMaxScanTime{1000};
+
+struct MessageQuery {
+  std::string topic;
+  int32_t partition = -1;  // -1: all
+  cli::Position position;  // without a cursor
+  std::optional<Cursor> cursor;
+  client::Isolation isolation = client::Isolation::kReadCommitted;
+  ScanOptions options;
+};
+
+MessageQuery read_message_query(Params& params) {
+  using Kind = cli::Position::Kind;
+  constexpr Kind kStarts[] = {Kind::kEnd, Kind::kStart, Kind::kOffset, Kind::kTime};
+  MessageQuery query;
+  query.topic = params.required_text("topic");
+  query.partition = static_cast<int32_t>(params.number("partition", -1, 0, INT32_MAX));
+  query.position.kind = kStarts[params.choice("from", {"newest", "oldest", "offset", "time"})];
+  if (query.position.kind == Kind::kOffset || query.position.kind == Kind::kTime) {
+    params.required_text("at");
+    query.position.value = params.number("at", 0, 0, INT64_MAX);
+  }
+  if (params.has("cursor")) {
+    query.cursor = parse_cursor(params.text("cursor", SIZE_MAX));
+    if (!query.cursor.has_value()) params.reject("cursor is not from an earlier response");
+  }
+  if (params.flag("uncommitted")) query.isolation = client::Isolation::kReadUncommitted;
+  ScanOptions& options = query.options;
+  options.backward = query.position.kind == Kind::kEnd;
+  const bool whole = params.flag("whole");
+  options.limit = whole ? 1 : static_cast<size_t>(params.number("limit", 50, 1, kMaxPageRecords));
+  options.value_bytes = whole ? kWholeValueBytes : kListedValueBytes;
+  const auto field = params.choice("field", {"any", "key", "value", "headers"});
+  const auto filter = RecordFilter::create(params.text("filter"), params.flag("regex"),
+                                           static_cast<RecordFilter::Field>(field));
+  if (!filter.ok()) params.reject(std::string(filter.status().message()));
+  options.filter = filter.value_or(RecordFilter());
+  return query;
+}
+
+client::Result<std::map<client::TopicPartition, cli::Place>> find_places(
+    client::ClusterPort& brokers, const MessageQuery& query) {
+  auto known = brokers.partitions({query.topic});
+  if (!known.ok()) return known.problem();
+  std::set<client::TopicPartition> wanted;
+  for (const int32_t index : known.value()[query.topic]) {
+    if (query.partition < 0 || query.partition == index) {
+      wanted.insert(wanted.end(), {query.topic, index});
+    }
+  }
+  if (wanted.empty()) {
+    return client::Problem{client::ExitCode::kNotFound, "read records",
+                           absl::StrCat("the topic has no partition ", query.partition), "", ""};
+  }
+  return cli::places_of(brokers, wanted, query.cursor ? cli::Position() : query.position, {});
+}
+
+// Where to start in a partition, as a position of a cursor.
+int64_t start_position(const MessageQuery& query, int32_t partition, const cli::Place& place) {
+  if (query.cursor.has_value()) {
+    const auto found = query.cursor->positions.find(partition);
+    return found == query.cursor->positions.end() ? 0 : found->second;
+  }
+  if (place.code == 0) return place.offset;
+  if (query.position.kind == cli::Position::Kind::kOffset) return query.position.value;
+  return query.position.kind == cli::Position::Kind::kStart ? 0 : client::kAtEnd;
+}
+
+client::Result<client::FetchedBatches> fetch_from_leader(client::BrokerPool& pool,
+                                                         const client::TopicPartition& partition,
+                                                         int64_t offset, int32_t max_bytes,
+                                                         client::Isolation isolation) {
+  using Partitions = std::set<client::TopicPartition>;
+  const std::string tried = "read records of topic " + partition.topic;
+  client::FetchedBatches result;
+  const auto problem = pool.ask_leaders(
+      {partition}, tried,
+      [&](client::Connection& leader, const Partitions& asked) -> absl::StatusOr<Partitions> {
+        auto fetched =
+            client::fetch_partition(leader, partition, offset, max_bytes, pool.deadline(), isolation);
+        if (!fetched.ok()) return fetched.status();
+        result = *std::move(fetched);
+        return client::passes(result.code) ? asked : Partitions();
+      },
+      [&](const client::TopicPartition&, int code) { result.code = code; });
+  if (problem.has_value()) return *problem;
+  if (result.code != 0) return client::problem_of(result.code, "", tried, partition.topic);
+  return result;
+}
+
+std::string shown_json(const std::optional<ShownBytes>& bytes) {
+  if (!bytes.has_value()) return "null";
+  return absl::StrCat("{\"base64\":\"", absl::Base64Escape(bytes->prefix), "\",\"size\":",
+                      bytes->size, "}");
+}
+
+std::string record_json(const ScannedRecord& record) {
+  std::vector<std::string> headers;
+  for (const auto& [key, value] : record.headers) {
+    headers.push_back(
+        cli::JsonObject().add_json("key", shown_json(key)).add_json("value", shown_json(value)).text());
+  }
+  cli::JsonObject object;
+  object.add("partition", record.partition).add("offset", record.offset);
+  object.add("timestamp_ms", record.timestamp);
+  object.add_json("key", shown_json(record.key)).add_json("value", shown_json(record.value));
+  object.add_json("headers", cli::json_list(headers)).add("header_count", record.header_count);
+  object.add("codec", kafka::codec_name(record.codec)).add("producer_id", record.producer_id);
+  return object.add("transactional", record.transactional).text();
+}
+
+}  // namespace
+
+client::Result<std::string> read_messages(Call& call) {
+  MessageQuery query = read_message_query(call.params);
+  if (call.params.problem()) return *call.params.problem();
+  const auto places = find_places(call.brokers, query);
+  if (!places.ok()) return places.problem();
+
+  Cursor next;
+  Cursor tail;  // for the records that arrive after this call
+  std::vector<ScanRange> ranges;
+  std::map<int, int> unavailable;  // partitions by error code
+  for (const auto& [partition, place] : places.value()) {
+    const int32_t index = partition.partition;
+    int64_t position = start_position(query, index, place);
+    if (place.code != 0) {
+      ++unavailable[place.code];
+      next.positions[index] = position;
+      tail.positions[index] = client::kAtEnd;
+      continue;
+    }
+    // A new leader's end may be lower for a moment. Moving back to it would repeat records.
+    if (position == client::kAtEnd || (query.options.backward && position > place.end)) {
+      position = place.end;
+    }
+    ranges.push_back({index, place.start, place.end, std::max(position, place.start)});
+  }
+  const int32_t first = query.cursor ? query.cursor->first_partition : 0;
+  std::ranges::rotate(ranges, std::ranges::lower_bound(ranges, first, {}, &ScanRange::partition));
+
+  const auto until = std::chrono::steady_clock::now() + kMaxScanTime;
+  query.options.out_of_time = [until] { return std::chrono::steady_clock::now() >= until; };
+  auto page = scan(ranges, query.options, [&](int32_t partition, int64_t offset, int32_t bytes) {
+    return fetch_from_leader(call.brokers.pool(), {query.topic, partition}, offset, bytes,
+                             query.isolation);
+  });
+  if (!page.ok()) return page.problem();
+  ScanResult& result = page.value();
+
+  int64_t remaining = 0;
+  for (const ScanRange& range : ranges) {
+    if (range.position > range.start) next.positions[range.partition] = range.position;
+    if (range.end > range.start) {
+      tail.positions[range.partition] = range.unstable_from.value_or(range.end);
+    }
+    remaining += query.options.backward ? range.position - range.start
+                                        : std::max<int64_t>(0, range.end - range.position);
+  }
+  if (result.visited < ranges.size()) next.first_partition = ranges[result.visited].partition;
+  for (const auto& [code, count] : unavailable) {
+    result.notes.push_back(absl::StrCat(cli::counted(count, "partition", "partitions"),
+                                        " could not be read: ", client::code_text(code)));
+  }
+  std::vector<std::string> rows;
+  for (const ScannedRecord& record : result.records) rows.push_back(record_json(record));
+  cli::JsonObject object;
+  object.add_json("rows", cli::json_list(rows)).add("more", result.more);
+  object.add("cursor", to_text(next)).add("tail_cursor", to_text(tail));
+  object.add("scanned", result.scanned_records).add("remaining", remaining);
+  object.add("all_partitions", result.visited == ranges.size());
+  return object.add_json("notes", cli::json_strings(result.notes)).text();
+}
+
+}  // namespace barnabas::console

@@ -1,0 +1,26 @@
+// The list of replica moves, with their totals.
+
+#include "cli/output/message_json.h"
+#include "console/api/paging.h"
+#include "console/api/routes.h"
+
+namespace barnabas::console {
+
+client::Result<std::string> list_moves(Call& call) {
+  Paging paging(call.params);
+  if (call.params.problem()) return *call.params.problem();
+  proto::AdminRequest request;
+  request.mutable_list_reassignments()->set_limit(static_cast<int32_t>(paging.rows_needed()));
+  auto answer = call.controllers.call(std::move(request), "list replica moves");
+  if (!answer.ok()) return answer.problem();
+  proto::ListReassignmentsAnswer& list = *answer.value().mutable_list_reassignments();
+  const size_t first = paging.set_total(static_cast<size_t>(list.running() + list.queued()));
+  std::vector<std::string> rows;
+  for (auto i = static_cast<int>(first); i < list.moves_size(); ++i) {
+    rows.push_back(cli::message_json(list.moves(i)));
+  }
+  list.clear_moves();
+  return paging.json(rows).add_json("totals", cli::message_json(list)).text();
+}
+
+}  // namespace barnabas::console

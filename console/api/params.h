@@ -1,0 +1,49 @@
+// The parameters of an API call: a JSON object of strings, integers, booleans and lists of them.
+// An integer may also be sent as a string, which keeps all 64 bits in JavaScript. Null is absent.
+//
+// A getter that finds a wrong value returns its default, and problem() reports the first one.
+
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/problem.h"
+
+namespace barnabas::console {
+
+inline constexpr size_t kMaxParamValues = 2000;
+// Of a name, a filter or a setting. Record contents and cursors are limited by the request's size.
+inline constexpr size_t kMaxParamBytes = 32'000;
+
+client::Problem bad_request(std::string what);
+
+class Params {
+ public:
+  using Values = std::map<std::string, std::vector<std::string>>;
+
+  static client::Result<Params> parse(const std::string& json);
+
+  const Values& values() const { return values_; }
+  bool has(const std::string& name) const { return values_.contains(name); }
+
+  std::string text(const std::string& name, size_t max_bytes = kMaxParamBytes);  // default: ""
+  std::string required_text(const std::string& name);
+  bool flag(const std::string& name);
+  int64_t number(const std::string& name, int64_t otherwise, int64_t min, int64_t max);
+  // The position of the value in `choices`. The default is the first.
+  size_t choice(const std::string& name, const std::vector<std::string>& choices);
+  std::vector<std::string> list(const std::string& name) const;
+
+  void reject(const std::string& what);
+  const std::optional<client::Problem>& problem() const { return problem_; }
+
+ private:
+  Values values_;
+  std::optional<client::Problem> problem_;
+};
+
+}  // namespace barnabas::console

@@ -1,0 +1,110 @@
+// Produces one record with acks=all. It is sent once: a retry could write it twice.
+
+#include <absl/strings/escaping.h>
+#include <absl/strings/str_cat.h>
+#include <librdkafka/rdkafka.h>
+
+#include "cli/output/json_text.h"
+#include "console/api/routes.h"
+#include "kafka/messages/produce.h"
+#include "kafka/records/builder.h"
+
+namespace barnabas::console {
+namespace {
+
+constexpr int16_t kProduceByName = 12;  // the newest version that names topics by name
+constexpr int16_t kAcksAll = -1;
+
+std::string decode_base64(Params& params, const std::string& name, const std::string& text) {
+  std::string bytes;
+  if (!absl::Base64Unescape(text, &bytes)) params.reject(name + " must be base64");
+  return bytes;
+}
+
+std::optional<std::string> optional_bytes(Params& params, const std::string& name) {
+  if (!params.has(name)) return std::nullopt;
+  return decode_base64(params, name, params.text(name, SIZE_MAX));
+}
+
+std::string build_batch(Params& params, const std::optional<std::string>& key, int64_t now_ms) {
+  const std::optional<std::string> value = optional_bytes(params, "value");
+  const std::vector<std::string> names = params.list("header_names");
+  std::vector<std::string> values = params.list("header_values");
+  if (names.size() != values.size()) params.reject("each header needs a name and a value");
+  std::vector<kafka::RecordHeaderView> headers;
+  for (size_t i = 0; i < std::min(names.size(), values.size()); ++i) {
+    values[i] = decode_base64(params, "header_values", values[i]);
+    headers.push_back({names[i], values[i]});
+  }
+  kafka::BatchBuilder builder;
+  builder.append(now_ms, key, value, headers);
+  return builder.finish();
+}
+
+// As the Java client chooses it for a key.
+int32_t default_partition(const std::optional<std::string>& key,
+                          const std::vector<int32_t>& leaders, int64_t now_ms) {
+  const auto count = static_cast<int32_t>(leaders.size());
+  if (key.has_value()) {
+    return rd_kafka_msg_partitioner_murmur2(nullptr, key->data(), key->size(), count, nullptr,
+                                            nullptr);
+  }
+  for (int32_t step = 0; step < count; ++step) {
+    const auto partition = static_cast<size_t>((now_ms + step) % count);
+    if (leaders[partition] >= 0) return static_cast<int32_t>(partition);
+  }
+  return 0;
+}
+
+}  // namespace
+
+client::Result<std::string> produce_message(Call& call) {
+  const std::string topic = call.params.required_text("topic");
+  auto partition = static_cast<int32_t>(call.params.number("partition", -1, 0, INT32_MAX));
+  const std::optional<std::string> key = optional_bytes(call.params, "key");
+  std::string batch = build_batch(call.params, key, call.now_ms);
+  if (call.params.problem()) return *call.params.problem();
+  const std::string tried = "produce to topic " + topic;
+  if (auto problem = call.begin_change(tried)) return *problem;
+
+  if (const auto known = call.brokers.partitions({topic}); !known.ok()) return known.problem();
+  client::BrokerPool& pool = call.brokers.pool();
+  const std::vector<int32_t>& leaders = pool.topics().at(topic).leaders;
+  if (partition < 0 && !leaders.empty()) partition = default_partition(key, leaders, call.now_ms);
+  const std::optional<int32_t> leader = pool.leader_of({topic, partition});
+  if (!leader.has_value() || *leader < 0) {
+    return client::Problem{
+        leader ? client::ExitCode::kUnreachable : client::ExitCode::kNotFound, tried,
+        absl::StrCat("partition ", partition, leader ? " has no leader" : " does not exist"), "",
+        ""};
+  }
+  const auto link = pool.node(*leader, tried);
+  if (!link.ok()) return link.problem();
+
+  kafka::ProduceRequest request;
+  request.acks = kAcksAll;
+  request.timeout_ms = static_cast<int32_t>(call.timeout.count());
+  auto& topic_data = request.topic_data.emplace_back();
+  topic_data.name = topic;
+  auto& partition_data = topic_data.partition_data.emplace_back();
+  partition_data.index = partition;
+  partition_data.records = Buffer::own(std::move(batch));
+  const auto response =
+      link.value()->call<kafka::ProduceResponse>(request, pool.deadline(), kProduceByName);
+  if (!response.ok()) {
+    client::Problem problem = pool.broken(response.status(), tried);
+    problem.next = "the record may have been written; look for it before you send it again";
+    return problem;
+  }
+  for (const auto& each : response->body.responses) {
+    for (const auto& result : each.partition_responses) {
+      if (result.error_code != 0) {
+        return client::problem_of(result.error_code, result.error_message.value_or(""), tried, topic);
+      }
+      return cli::JsonObject().add("partition", partition).add("offset", result.base_offset).text();
+    }
+  }
+  return pool.broken(absl::DataLossError("the response names no partition"), tried);
+}
+
+}  // namespace barnabas::console

@@ -1,0 +1,78 @@
+// Every call of the API, as POST /api/NAME. A handler blocks until the cluster responds, and returns
+// a JSON object.
+
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "client/admin_client.h"
+#include "client/wire_cluster.h"
+#include "console/api/params.h"
+
+namespace barnabas::console {
+
+// The clients have the credentials of the user who makes the call.
+struct Call {
+  Params& params;
+  client::AdminClient& controllers;
+  client::WireCluster& brokers;
+  client::Milliseconds timeout;
+  int64_t now_ms = 0;  // since 1970
+  bool read_only = false;
+  std::string change = {};  // set by begin_change(), for the log
+
+  // Every handler calls this before it changes the cluster. A problem in read-only mode.
+  std::optional<client::Problem> begin_change(const std::string& what) {
+    if (read_only) {
+      return client::Problem{client::ExitCode::kUnauthorised, what, "this console is read-only",
+                             "it was started with --read-only", "use the barnabas command"};
+    }
+    change = what;
+    return std::nullopt;
+  }
+};
+
+using Handler = client::Result<std::string>(Call& call);
+
+Handler run_command;
+Handler list_events;
+Handler list_topics;
+Handler describe_topic;
+Handler list_partitions;
+Handler read_messages;
+Handler produce_message;
+Handler list_groups;
+Handler describe_group;
+Handler list_share_groups;
+Handler describe_share_group;
+Handler list_transactions;
+Handler list_moves;
+Handler list_users;
+Handler list_acls;
+
+struct Route {
+  std::string_view name;
+  Handler* handler;
+};
+
+inline constexpr Route kRoutes[] = {
+    {"command", run_command},
+    {"events", list_events},
+    {"topics", list_topics},
+    {"topic", describe_topic},
+    {"partitions", list_partitions},
+    {"messages", read_messages},
+    {"produce", produce_message},
+    {"groups", list_groups},
+    {"group", describe_group},
+    {"share-groups", list_share_groups},
+    {"share-group", describe_share_group},
+    {"transactions", list_transactions},
+    {"moves", list_moves},
+    {"users", list_users},
+    {"acls", list_acls},
+};
+
+}  // namespace barnabas::console

@@ -1,0 +1,155 @@
+// The list of topics, one topic, and its partitions.
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "cli/commands/group/group_facts.h"
+#include "cli/commands/topic/partition_logs.h"
+#include "cli/output/message_json.h"
+#include "console/api/paging.h"
+#include "console/api/routes.h"
+
+namespace barnabas::console {
+namespace {
+
+// Further topics of a page are listed without their sizes.
+constexpr size_t kMaxSizedPartitions = 20'000;
+
+bool is_unhealthy(const proto::TopicView& topic) {
+  return topic.leaderless() > 0 || topic.under_replicated() > 0;
+}
+
+cli::JsonObject topic_json(const proto::TopicView& topic) {
+  cli::JsonObject object;
+  object.add("name", topic.name()).add("internal", topic.internal());
+  object.add("partitions", topic.partition_count());
+  object.add("replication_factor", topic.replication_factor());
+  object.add("under_replicated", topic.under_replicated()).add("leaderless", topic.leaderless());
+  return object;
+}
+
+// Of one replica of each partition. Unknown if any partition's is.
+void add_topic_size(const proto::TopicView& topic, const cli::PartitionLogs& logs,
+                    cli::JsonObject& object) {
+  int64_t records = 0;
+  int64_t bytes = 0;
+  const auto add = [](int64_t& sum, int64_t part) {
+    sum = sum < 0 || part < 0 ? cli::kUnknown : sum + part;
+  };
+  for (int32_t index = 0; index < topic.partition_count(); ++index) {
+    const auto found = logs.logs.find({topic.name(), index});
+    const cli::PartitionLog log = found == logs.logs.end() ? cli::PartitionLog() : found->second;
+    int64_t largest = cli::kUnknown;
+    for (const cli::ReplicaLog& replica : log.replicas) largest = std::max(largest, replica.bytes);
+    add(records, log.start < 0 || log.end < 0 ? cli::kUnknown : log.end - log.start);
+    add(bytes, largest);
+  }
+  cli::add_number(object, "records", records);
+  cli::add_number(object, "bytes", bytes);
+}
+
+client::Result<proto::TopicView> named_topic(Call& call, bool with_partitions) {
+  const std::string name = call.params.required_text("topic");
+  if (call.params.problem()) return *call.params.problem();
+  const std::string tried = "describe topic " + name;
+  proto::AdminRequest request;
+  request.mutable_describe_topics()->add_names(name);
+  request.mutable_describe_topics()->set_partitions(with_partitions);
+  auto answer = call.controllers.call(std::move(request), tried);
+  if (!answer.ok()) return answer.problem();
+  for (proto::TopicView& topic : *answer.value().mutable_describe_topics()->mutable_topics()) {
+    if (topic.error().code() == 0) return std::move(topic);
+    return client::problem_of(topic.error().code(), topic.error().message(), tried, name);
+  }
+  return bad_request("topic must be a topic name");
+}
+
+std::string partition_row(const proto::PartitionView& partition, const cli::PartitionLog& log) {
+  std::vector<std::string> replicas;
+  for (const cli::ReplicaLog& replica : log.replicas) {
+    replicas.push_back(cli::JsonObject().add("node", replica.node).add("lag", replica.lag).text());
+  }
+  cli::JsonObject object;
+  object.add_json("state", cli::message_json(partition));
+  cli::add_number(object, "start", log.start);
+  cli::add_number(object, "end", log.end);
+  cli::add_number(object, "bytes", log.bytes_on(partition.leader()));
+  return object.add_json("replicas", cli::json_list(replicas)).text();
+}
+
+}  // namespace
+
+client::Result<std::string> list_topics(Call& call) {
+  Paging paging(call.params);
+  const bool internal = call.params.flag("internal");
+  const bool only_unhealthy = call.params.flag("unhealthy");
+  const bool with_sizes = call.params.flag("sizes");
+  const bool by_partitions = call.params.choice("sort", {"name", "partitions"}) == 1;
+  if (call.params.problem()) return *call.params.problem();
+  proto::AdminRequest request;
+  request.mutable_describe_topics();
+  const auto answer = call.controllers.call(std::move(request), "list topics");
+  if (!answer.ok()) return answer.problem();
+  std::vector<const proto::TopicView*> topics;
+  for (const proto::TopicView& topic : answer.value().describe_topics().topics()) {
+    if ((topic.internal() && !internal) || (only_unhealthy && !is_unhealthy(topic))) continue;
+    if (paging.matches(topic.name())) topics.push_back(&topic);
+  }
+  std::ranges::sort(topics, [&](const proto::TopicView* a, const proto::TopicView* b) {
+    if (by_partitions && a->partition_count() != b->partition_count()) {
+      return a->partition_count() > b->partition_count();
+    }
+    return a->name() < b->name();
+  });
+  const auto page = paging.select(topics);
+  std::set<client::TopicPartition> sized;
+  for (const proto::TopicView* topic : page) {
+    const auto count = static_cast<size_t>(topic->partition_count());
+    if (!with_sizes || sized.size() + count > kMaxSizedPartitions) continue;
+    for (int32_t index = 0; index < topic->partition_count(); ++index) {
+      sized.insert({topic->name(), index});
+    }
+  }
+  const cli::PartitionLogs logs = cli::look_at_logs(call.brokers, sized);
+  std::vector<std::string> rows;
+  for (const proto::TopicView* topic : page) {
+    cli::JsonObject object = topic_json(*topic);
+    if (with_sizes) add_topic_size(*topic, logs, object);
+    rows.push_back(object.text());
+  }
+  return paging.json(rows).add("missing", logs.missing).text();
+}
+
+client::Result<std::string> describe_topic(Call& call) {
+  const auto topic = named_topic(call, /*with_partitions=*/false);
+  if (!topic.ok()) return topic.problem();
+  return topic_json(topic.value()).text();
+}
+
+client::Result<std::string> list_partitions(Call& call) {
+  Paging paging(call.params);
+  const bool only_unhealthy = call.params.flag("unhealthy");
+  const auto topic = named_topic(call, /*with_partitions=*/true);
+  if (!topic.ok()) return topic.problem();
+  const std::string& name = topic.value().name();
+  std::vector<const proto::PartitionView*> partitions;
+  for (const proto::PartitionView& partition : topic.value().partitions()) {
+    const bool healthy =
+        partition.leader() >= 0 && partition.in_sync_size() == partition.replicas_size();
+    if (!only_unhealthy || !healthy) partitions.push_back(&partition);
+  }
+  const auto page = paging.select(partitions);
+  std::set<client::TopicPartition> led;
+  for (const proto::PartitionView* partition : page) {
+    if (partition->leader() >= 0) led.insert({name, partition->index()});
+  }
+  cli::PartitionLogs logs = cli::look_at_logs(call.brokers, led);
+  std::vector<std::string> rows;
+  for (const proto::PartitionView* partition : page) {
+    rows.push_back(partition_row(*partition, logs.logs[{name, partition->index()}]));
+  }
+  return paging.json(rows).add("missing", logs.missing).text();
+}
+
+}  // namespace barnabas::console

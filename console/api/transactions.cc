@@ -1,0 +1,45 @@
+// The list of transactional ids, open transactions first.
+
+#include <algorithm>
+
+#include "cli/commands/group/group_facts.h"
+#include "cli/commands/txn/txn_text.h"
+#include "console/api/paging.h"
+#include "console/api/routes.h"
+
+namespace barnabas::console {
+
+client::Result<std::string> list_transactions(Call& call) {
+  Paging paging(call.params);
+  const bool only_open = call.params.flag("open");
+  if (call.params.problem()) return *call.params.problem();
+  client::TransactionPort& port = call.brokers.transactions();
+  auto listed = port.list({});
+  if (!listed.ok()) return listed.problem();
+  const auto is_open = [](const client::TransactionListing& listing) {
+    return client::TransactionView{.state = listing.state}.is_open();
+  };
+  std::erase_if(listed.value(), [&](const client::TransactionListing& listing) {
+    return !paging.matches(listing.id) || (only_open && !is_open(listing));
+  });
+  std::ranges::stable_partition(listed.value(), is_open);
+  const auto page = paging.select(listed.value());
+  std::set<std::string> ids;
+  for (const client::TransactionListing& listing : page) ids.insert(listing.id);
+  auto described = port.describe(ids);
+  if (!described.ok()) return described.problem();
+  std::vector<std::string> rows;
+  for (const client::TransactionListing& listing : page) {
+    const client::TransactionView& view = described.value()[listing.id];
+    cli::JsonObject object;
+    object.add("id", listing.id).add("state", view.code == 0 ? view.state : listing.state);
+    object.add("producer_id", listing.producer_id).add("coordinator", listing.coordinator);
+    object.add("partitions", view.partitions.size());
+    cli::add_number(object, "open_ms", cli::open_ms(view, call.now_ms));
+    cli::add_number(object, "timeout_ms", view.timeout_ms);
+    rows.push_back(object.text());
+  }
+  return paging.json(rows).text();
+}
+
+}  // namespace barnabas::console

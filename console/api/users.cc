@@ -1,0 +1,50 @@
+// The lists of users and of ACLs.
+
+#include <algorithm>
+
+#include "cli/commands/acl/acl_flags.h"
+#include "cli/commands/acl/cluster_acls.h"
+#include "cli/output/message_json.h"
+#include "console/api/paging.h"
+#include "console/api/routes.h"
+
+namespace barnabas::console {
+
+client::Result<std::string> list_users(Call& call) {
+  Paging paging(call.params);
+  if (call.params.problem()) return *call.params.problem();
+  proto::AdminRequest request;
+  request.mutable_describe_users();
+  const auto answer = call.controllers.call(std::move(request), "list users");
+  if (!answer.ok()) return answer.problem();
+  std::vector<const proto::UserView*> users;
+  for (const proto::UserView& user : answer.value().describe_users().users()) {
+    if (paging.matches(user.name())) users.push_back(&user);
+  }
+  std::ranges::sort(users, [](const auto* a, const auto* b) { return a->name() < b->name(); });
+  std::vector<std::string> rows;
+  for (const proto::UserView* user : paging.select(users)) rows.push_back(cli::message_json(*user));
+  return paging.json(rows).text();
+}
+
+client::Result<std::string> list_acls(Call& call) {
+  Paging paging(call.params);
+  if (call.params.problem()) return *call.params.problem();
+  auto stored = cli::read_acls(call.controllers, {});
+  if (!stored.ok()) return stored.problem();
+  std::vector<acl::Acl>& acls = stored.value().acls;
+  std::erase_if(acls, [&](const acl::Acl& one) {
+    return !paging.matches(one.principal) && !paging.matches(one.name);
+  });
+  std::vector<std::string> rows;
+  for (const acl::Acl& one : paging.select(acls)) rows.push_back(cli::acl_json(one));
+  const AuthorizerConfig& config = stored.value().controller;
+  cli::JsonObject object = paging.json(rows);
+  object.add("enforced", config.enabled);
+  object.add("allow_everyone_if_no_acl_found", config.allow_everyone_if_no_acl_found);
+  object.add_json("super_users",
+                  cli::json_strings({config.super_users.begin(), config.super_users.end()}));
+  return object.text();
+}
+
+}  // namespace barnabas::console

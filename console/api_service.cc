@@ -1,0 +1,204 @@
+#include "console/api_service.h"
+
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+
+#include <algorithm>
+
+#include "cli/output/json_text.h"
+#include "cli/output/problem_text.h"
+#include "client/find_brokers.h"
+#include "common/escape.h"
+#include "common/sasl/messages.h"
+#include "common/sasl/scram.h"
+#include "common/version.h"
+#include "console/access/credentials.h"
+#include "console/access/site.h"
+
+namespace barnabas::console {
+namespace {
+
+using client::ExitCode;
+using client::Problem;
+
+// A page polls, so it shows a partition without a leader and does not wait for one.
+constexpr client::Milliseconds kFailoverWait{500};
+
+http::Response json_response(int status, std::string body) {
+  return {status, "application/json", std::move(body), {{"Cache-Control", "no-store"}}};
+}
+
+int status_of(const Problem& problem) {
+  switch (problem.exit) {
+    case ExitCode::kUsage:
+      return 400;
+    case ExitCode::kUnauthorised:
+      return 403;
+    case ExitCode::kNotFound:
+      return 404;
+    case ExitCode::kUnreachable:
+      return 503;
+    case ExitCode::kTimedOut:
+      return 504;
+    default:
+      return 409;
+  }
+}
+
+http::Response refusal(int status, std::string tried, std::string why, std::string next = "") {
+  return error_response(status, {ExitCode::kFailed, std::move(tried), std::move(why), "", std::move(next)});
+}
+
+http::Response too_busy() {
+  return refusal(503, "run the request", "the console is busy, and changed nothing", "try again");
+}
+
+// Browsers share cookies among the ports of a host, and each port may be another console.
+std::string cookie_name(const http::Request& request) {
+  const auto host = parse_endpoint(request.header("host"));
+  return absl::StrCat("barnabas_session_", host.ok() ? host->port : 0);
+}
+
+}  // namespace
+
+http::Response error_response(int status, const Problem& problem) {
+  http::Response response = json_response(status, cli::to_json(problem));
+  // With Basic, the browser would show its own login dialog.
+  if (status == 401) response.headers.emplace_back("WWW-Authenticate", "Cookie");
+  return response;
+}
+
+ApiService::ApiService(const Options& options, client::ConnectionSettings cluster)
+    : options_(options),
+      cluster_(std::move(cluster)),
+      anonymous_(needs_login(cluster_) ? nullptr : std::make_shared<Session>(cluster_)) {}
+
+void ApiService::handle(const std::string& name, const http::Request& request, Respond respond) {
+  const std::shared_ptr<Session> session =
+      anonymous_ != nullptr
+          ? anonymous_
+          : sessions_.find(cookie_of(request, cookie_name(request)), system_clock().now());
+  if (name == "session") return respond(describe_session(session.get()));
+  if (name == "login" && anonymous_ == nullptr) {
+    if (logins_ >= kMaxConcurrentLogins) return respond(too_busy());
+    ++logins_;
+    // Also counts down if the work is dropped.
+    std::shared_ptr<std::atomic<int>> slot(&logins_, [](std::atomic<int>* count) { --*count; });
+    return run_on_worker([this, request, slot = std::move(slot)] { return log_in(request); },
+                         std::move(respond));
+  }
+  if (session == nullptr) return respond(refusal(401, "run the request", "you are not logged in"));
+  if (name == "logout") {
+    sessions_.remove(*session);
+    http::Response response = json_response(200, "{}");
+    set_cookie(request, "", response);
+    return respond(std::move(response));
+  }
+  const Route* const route = std::ranges::find(kRoutes, std::string_view(name), &Route::name);
+  if (route == std::end(kRoutes)) {
+    return respond(refusal(404, "run the request", "the API has no such call"));
+  }
+  run_on_worker([this, route, request, session] { return call(*route->handler, request, *session); },
+                std::move(respond));
+}
+
+void ApiService::run_on_worker(Work work, Respond respond) {
+  if (workers_.waiting() >= kMaxWaitingCalls) return respond(too_busy());
+  const Instant latest = system_clock().now() + options_.timeout;
+  workers_.post([latest, work = std::move(work), respond = std::move(respond)]() mutable {
+    http::Response response = system_clock().now() > latest ? too_busy() : work();
+    work = nullptr;
+    respond(std::move(response));
+  });
+}
+
+http::Response ApiService::describe_session(const Session* session) const {
+  cli::JsonObject object;
+  object.add("version", kVersion).add("read_only", options_.read_only);
+  object.add("needs_login", anonymous_ == nullptr);
+  object.add("user", session == nullptr ? "" : session->user());
+  return json_response(200, object.text());
+}
+
+client::WireCluster ApiService::connect_brokers(const Session& session,
+                                                client::AdminClient& controllers) const {
+  return client::WireCluster(session.settings(),
+                             {.timeout = options_.timeout, .failover = kFailoverWait},
+                             [&controllers] { return client::find_brokers(controllers); });
+}
+
+void ApiService::set_cookie(const http::Request& request, const std::string& token,
+                            http::Response& response) const {
+  const bool secure = request.caller.tls || request.header("origin").starts_with("https:");
+  response.headers.emplace_back(
+      "Set-Cookie", absl::StrCat(cookie_name(request), "=", token, "; HttpOnly; SameSite=Strict",
+                                 secure ? "; Secure" : "", token.empty() ? "; Max-Age=0" : ""));
+}
+
+http::Response ApiService::log_in(const http::Request& request) {
+  auto params = Params::parse(request.body);
+  if (!params.ok()) return error_response(400, params.problem());
+  client::ConnectionSettings settings = cluster_;
+  settings.sasl.username = params.value().text("user", sasl::kMaxUserNameBytes);
+  settings.sasl.password = params.value().text("password", sasl::kMaxPasswordBytes);
+  if (!sasl::check_user_name(settings.sasl.username).ok() || settings.sasl.password.empty()) {
+    params.value().reject("a login needs a user name and a password");
+  }
+  if (params.value().problem()) return error_response(400, *params.value().problem());
+
+  const auto session = std::make_shared<Session>(std::move(settings));
+  const std::string& address = request.caller.peer.host;
+  const Instant now = system_clock().now();
+  if (!throttle_.allows(session->user(), address, now)) {
+    return refusal(429, "log in", "too many logins have failed", "try again in a minute");
+  }
+  const Session::Lease lease = session->take_controllers(options_.timeout, now);
+  client::WireCluster brokers = connect_brokers(*session, *lease.client);
+  const std::optional<Problem> problem = check_login(*lease.client, brokers);
+  LOG(INFO) << "login of " << escape_text(session->user()) << " from " << address
+            << (problem ? " failed: " + escape_text(problem->came_back) : "");
+  if (problem.has_value()) {
+    if (!is_rejected_login(*problem)) return error_response(status_of(*problem), *problem);
+    throttle_.add_failure(session->user(), address, now);
+    return refusal(401, "log in", "the user name or the password is wrong");
+  }
+  const std::string token = sessions_.add(session, now);
+  if (token.empty()) {
+    return refusal(503, "log in", absl::StrCat("the console has ", kMaxSessions, " sessions"),
+                   "try again when other users have logged out");
+  }
+  http::Response response = describe_session(session.get());
+  set_cookie(request, token, response);
+  return response;
+}
+
+http::Response ApiService::call(Handler& handler, const http::Request& request, Session& session) {
+  auto params = Params::parse(request.body);
+  if (!params.ok()) return error_response(400, params.problem());
+  Session::Lease lease = session.take_controllers(options_.timeout, system_clock().now());
+  // New connections for each call: the metadata is current, and so is the check of the password.
+  client::WireCluster brokers = connect_brokers(session, *lease.client);
+  const int64_t now_ms = system_clock().wall().time_since_epoch().count();
+  Call call{params.value(), *lease.client, brokers, options_.timeout, now_ms, options_.read_only};
+  client::Result<std::string> result = handler(call);
+  LOG_IF(INFO, !call.change.empty())
+      << (session.user().empty() ? "a user" : escape_text(session.user())) << " from "
+      << request.caller.peer.host << (result.ok() ? " did: " : " failed to: ")
+      << escape_text(call.change);
+  if (!result.ok()) {
+    if (anonymous_ != nullptr || !is_rejected_login(result.problem())) {
+      return error_response(status_of(result.problem()), result.problem());
+    }
+    sessions_.remove(session);
+    return error_response(401, result.problem());
+  }
+  session.keep_controllers(std::move(lease));
+  if (result.value().size() > kMaxResponseBytes) {
+    return refusal(409, "show the result",
+                   absl::StrCat("the request ran, but its result is larger than ", kMaxResponseBytes, " bytes"),
+                   "use the barnabas command");
+  }
+  return json_response(200, std::move(result.value()));
+}
+
+}  // namespace barnabas::console
