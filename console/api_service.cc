@@ -46,7 +46,8 @@ int status_of(const Problem& problem) {
 }
 
 http::Response refusal(int status, std::string tried, std::string why, std::string next = "") {
-  return error_response(status, {ExitCode::kFailed, std::move(tried), std::move(why), "", std::move(next)});
+  return error_response(status,
+                        {ExitCode::kFailed, std::move(tried), std::move(why), "", std::move(next)});
 }
 
 http::Response too_busy() {
@@ -98,8 +99,9 @@ void ApiService::handle(const std::string& name, const http::Request& request, R
   if (route == std::end(kRoutes)) {
     return respond(refusal(404, "run the request", "the API has no such call"));
   }
-  run_on_worker([this, route, request, session] { return call(*route->handler, request, *session); },
-                std::move(respond));
+  run_on_worker(
+      [this, route, request, session] { return call(*route->handler, request, *session); },
+      std::move(respond));
 }
 
 void ApiService::run_on_worker(Work work, Respond respond) {
@@ -195,7 +197,8 @@ http::Response ApiService::call(Handler& handler, const http::Request& request, 
   session.keep_controllers(std::move(lease));
   if (result.value().size() > kMaxResponseBytes) {
     return refusal(409, "show the result",
-                   absl::StrCat("the request ran, but its result is larger than ", kMaxResponseBytes, " bytes"),
+                   absl::StrCat("the request ran, but its result is larger than ",
+                                kMaxResponseBytes, " bytes"),
                    "use the barnabas command");
   }
   return json_response(200, std::move(result.value()));

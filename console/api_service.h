@@ -40,7 +40,8 @@ class ApiService {
   http::Response describe_session(const Session* session) const;
   http::Response log_in(const http::Request& request);
   http::Response call(Handler& handler, const http::Request& request, Session& session);
-  client::WireCluster connect_brokers(const Session& session, client::AdminClient& controllers) const;
+  client::WireCluster connect_brokers(const Session& session,
+                                      client::AdminClient& controllers) const;
   void set_cookie(const http::Request& request, const std::string& token,
                   http::Response& response) const;
 

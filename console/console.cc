@@ -13,7 +13,7 @@ namespace barnabas::console {
 namespace {
 
 constexpr std::string_view kApiPrefix = "/api/";
-constexpr size_t kMaxConnections = 128;  // a browser opens up to six
+constexpr size_t kMaxConnections = 128;       // a browser opens up to six
 constexpr size_t kMaxHeaderBytes = 32 << 10;  // with the cookies of other programs on the host
 // A call may wait for a worker, and then makes several requests to the cluster.
 constexpr int kTimeoutsPerCall = 6;
@@ -126,7 +126,8 @@ class HttpConsole final : public Console {
 client::Result<std::unique_ptr<Console>> Console::start(Options options) {
   auto cluster = without_credentials(options.addresses, std::exchange(options.properties, {}));
   if (!cluster.ok()) return cluster.problem();
-  if (auto problem = check_exposure(options, console::needs_login(cluster.value()))) return *problem;
+  if (auto problem = check_exposure(options, console::needs_login(cluster.value())))
+    return *problem;
   cluster.value().client_id = "barnabas-console";
   auto started = std::make_unique<HttpConsole>(std::move(options), std::move(cluster.value()));
   if (auto problem = started->listen()) return *problem;

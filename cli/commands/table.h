@@ -78,6 +78,7 @@ void define_bench_produce(Command& command);
 void define_bench_consume(Command& command);
 void define_bench_e2e(Command& command);
 void define_dev(Command& command);
+void define_console(Command& command);
 void define_doctor(Command& command);
 void define_explain(Command& command);
 void define_kafka_tools(Command& command);
@@ -189,6 +190,7 @@ inline constexpr CommandEntry kCommands[] = {
     {"bench consume", "Consume a topic as fast as possible", define_bench_consume},
     {"bench e2e", "Measure the latency from a producer to a consumer", define_bench_e2e},
     {"dev", "Run a local cluster in this process until Ctrl-C", define_dev},
+    {"console", "Serve the web console until Ctrl-C", define_console},
     {"doctor", "Diagnose why clients cannot connect to a cluster", define_doctor},
     {"explain", "Explain a Kafka error code, a config or an exit code", define_explain},
     {"kafka-tools", "List the Kafka tools that this program replaces", define_kafka_tools},

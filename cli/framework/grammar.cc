@@ -189,14 +189,16 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
   if (auto problem = parse_pairs("-X", raw_.properties, common.properties)) return problem;
   // A damaged profile must not stop the commands that need no cluster.
   const bool connects = line_.command->run != nullptr || line_.path == "doctor";
+  // The console reads the files, but takes no credentials from them.
+  const bool reads_files = connects || line_.path == "console" || !raw_.profile.empty();
   const Environment none = [](const std::string&) { return std::nullopt; };
   const auto refusal = [](const absl::Status& status) {
     return Problem{ExitCode::kUsage, "read the client settings", std::string(status.message()),
                    "--command-config, BARNABAS_CONFIG, a profile or -X has a wrong path or value",
                    "correct it; barnabas profile list shows the profiles"};
   };
-  auto chosen = choose_client_properties(raw_.command_config, raw_.profile,
-                                         connects || !raw_.profile.empty() ? environment : none);
+  auto chosen =
+      choose_client_properties(raw_.command_config, raw_.profile, reads_files ? environment : none);
   if (!chosen.ok()) return refusal(chosen.status());
   ClientProperties& all = common.given_properties = std::move(chosen->properties);
   for (const auto& [key, variable, value] :

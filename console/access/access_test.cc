@@ -42,7 +42,8 @@ TEST(Site, OnlyNumbersAndLocalhostAreLoopback) {
 
 TEST(Site, TheOriginMustEqualTheHostWithItsPort) {
   const auto accepts = [](bool tls, const char* origin) {
-    return accepts_origin({.tls = tls}, request_with({{"host", "localhost:1"}, {"origin", origin}}));
+    return accepts_origin({.tls = tls},
+                          request_with({{"host", "localhost:1"}, {"origin", origin}}));
   };
   EXPECT_TRUE(accepts(false, "http://localhost:1"));
   EXPECT_TRUE(accepts(true, "https://localhost:1"));

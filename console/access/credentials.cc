@@ -32,7 +32,8 @@ client::Result<client::ConnectionSettings> without_credentials(
   for (const auto& [key, value] : properties) {
     if (key == "sasl.mechanism" || key == "sasl.mechanisms") mechanism = value;
   }
-  std::erase_if(properties, [](const auto& property) { return sasl::is_client_key(property.first); });
+  std::erase_if(properties,
+                [](const auto& property) { return sasl::is_client_key(property.first); });
   // The parser insists on credentials. These are removed below.
   properties.emplace_back("sasl.username", "-");
   properties.emplace_back("sasl.password", "-");

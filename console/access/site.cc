@@ -38,9 +38,8 @@ bool accepts_host(const Site& site, const http::Request& request) {
   if (host.empty()) return false;
   // An address cannot be rebound. numeric_address() also accepts "localhost".
   return numeric_address({host, 0}).has_value() ||
-         std::ranges::any_of(site.hosts, [&](const std::string& allowed) {
-           return host_name(allowed) == host;
-         });
+         std::ranges::any_of(
+             site.hosts, [&](const std::string& allowed) { return host_name(allowed) == host; });
 }
 
 bool accepts_origin(const Site& site, const http::Request& request) {

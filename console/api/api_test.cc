@@ -99,8 +99,9 @@ TEST_F(Commands, AValueIsNeverTakenForAFlag) {
 
 TEST_F(Commands, OnlyListedCommandsAndOptionsRun) {
   EXPECT_THAT(run(R"({"command": "log dump"})"), HasSubstr("does not run"));
-  EXPECT_THAT(run(R"({"command": "user add", "name": "a", "--password": "b", "--password-file": "c"})"),
-              HasSubstr("takes no --password-file"));
+  EXPECT_THAT(
+      run(R"({"command": "user add", "name": "a", "--password": "b", "--password-file": "c"})"),
+      HasSubstr("takes no --password-file"));
   EXPECT_THAT(run(R"({"command": "user add", "name": "a"})"), HasSubstr("--password is missing"));
   EXPECT_THAT(run(R"({"command": "balance --plan", "--plan": false})"), HasSubstr("takes no"));
   EXPECT_THAT(run(R"({"command": "topic delete", "topics": []})"), HasSubstr("is missing"));
@@ -112,12 +113,14 @@ TEST_F(Commands, OnlyListedCommandsAndOptionsRun) {
 }
 
 TEST_F(Commands, ReadOnlyModeRefusesChangesBeforeAnyRequest) {
-  for (const char* body : {R"({"command": "topic delete", "topics": "a"})", R"({"command": "balance"})",
-                           R"({"command": "group seek", "group": "g", "--to": "end", "--execute": true})"}) {
+  for (const char* body :
+       {R"({"command": "topic delete", "topics": "a"})", R"({"command": "balance"})",
+        R"({"command": "group seek", "group": "g", "--to": "end", "--execute": true})"}) {
     EXPECT_EQ(run(body, /*read_only=*/true), "this console is read-only");
   }
   EXPECT_TRUE(requests_.empty());
-  EXPECT_THAT(run(R"({"command": "balance --plan"})", /*read_only=*/true), HasSubstr("\"moves\":[]"));
+  EXPECT_THAT(run(R"({"command": "balance --plan"})", /*read_only=*/true),
+              HasSubstr("\"moves\":[]"));
 }
 
 }  // namespace

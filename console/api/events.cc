@@ -78,7 +78,8 @@ client::Result<std::string> recent_token(client::AdminClient& controllers) {
 client::Result<std::string> list_events(Call& call) {
   const std::string cursor = call.params.text("cursor");
   if (call.params.problem()) return *call.params.problem();
-  auto token = cursor.empty() ? recent_token(call.controllers) : client::Result<std::string>(cursor);
+  auto token =
+      cursor.empty() ? recent_token(call.controllers) : client::Result<std::string>(cursor);
   if (!token.ok()) return token.problem();
   EventRows rows;
   bool gap = false;

@@ -155,7 +155,8 @@ client::Result<std::string> describe_group(Call& call) {
     return client::problem_of(view.code, view.message, "describe group " + name, name);
   }
   if (by_lag) std::ranges::stable_sort(group.partitions, std::greater(), &cli::PartitionLag::lag);
-  const auto offsets = list_members ? std::span<cli::PartitionLag>() : paging.select(group.partitions);
+  const auto offsets =
+      list_members ? std::span<cli::PartitionLag>() : paging.select(group.partitions);
   const bool exact = add_some_ages(call, gathered.value(), offsets);
   std::vector<std::string> rows;
   for (const cli::PartitionLag& lag : offsets) rows.push_back(offset_row(lag));

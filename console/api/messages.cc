@@ -95,8 +95,8 @@ client::Result<client::FetchedBatches> fetch_from_leader(client::BrokerPool& poo
   const auto problem = pool.ask_leaders(
       {partition}, tried,
       [&](client::Connection& leader, const Partitions& asked) -> absl::StatusOr<Partitions> {
-        auto fetched =
-            client::fetch_partition(leader, partition, offset, max_bytes, pool.deadline(), isolation);
+        auto fetched = client::fetch_partition(leader, partition, offset, max_bytes,
+                                               pool.deadline(), isolation);
         if (!fetched.ok()) return fetched.status();
         result = *std::move(fetched);
         return client::passes(result.code) ? asked : Partitions();
@@ -109,15 +109,17 @@ client::Result<client::FetchedBatches> fetch_from_leader(client::BrokerPool& poo
 
 std::string shown_json(const std::optional<ShownBytes>& bytes) {
   if (!bytes.has_value()) return "null";
-  return absl::StrCat("{\"base64\":\"", absl::Base64Escape(bytes->prefix), "\",\"size\":",
-                      bytes->size, "}");
+  return absl::StrCat("{\"base64\":\"", absl::Base64Escape(bytes->prefix),
+                      "\",\"size\":", bytes->size, "}");
 }
 
 std::string record_json(const ScannedRecord& record) {
   std::vector<std::string> headers;
   for (const auto& [key, value] : record.headers) {
-    headers.push_back(
-        cli::JsonObject().add_json("key", shown_json(key)).add_json("value", shown_json(value)).text());
+    headers.push_back(cli::JsonObject()
+                          .add_json("key", shown_json(key))
+                          .add_json("value", shown_json(value))
+                          .text());
   }
   cli::JsonObject object;
   object.add("partition", record.partition).add("offset", record.offset);

@@ -57,8 +57,8 @@ client::Result<Params> Params::parse(const std::string& json) {
   Params params;
   FlatObjectReader reader(params.values_);
   if (nlohmann::json::sax_parse(json, &reader)) return params;
-  return bad_request(absl::StrCat("the body is not a flat JSON object of at most ", kMaxParamValues,
-                                  " values"));
+  return bad_request(
+      absl::StrCat("the body is not a flat JSON object of at most ", kMaxParamValues, " values"));
 }
 
 void Params::reject(const std::string& what) {

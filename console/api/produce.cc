@@ -1,12 +1,13 @@
 // Produces one record with acks=all. It is sent once: a retry could write it twice.
 
+#include "kafka/messages/produce.h"
+
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 #include <librdkafka/rdkafka.h>
 
 #include "cli/output/json_text.h"
 #include "console/api/routes.h"
-#include "kafka/messages/produce.h"
 #include "kafka/records/builder.h"
 
 namespace barnabas::console {
@@ -99,7 +100,8 @@ client::Result<std::string> produce_message(Call& call) {
   for (const auto& each : response->body.responses) {
     for (const auto& result : each.partition_responses) {
       if (result.error_code != 0) {
-        return client::problem_of(result.error_code, result.error_message.value_or(""), tried, topic);
+        return client::problem_of(result.error_code, result.error_message.value_or(""), tried,
+                                  topic);
       }
       return cli::JsonObject().add("partition", partition).add("offset", result.base_offset).text();
     }

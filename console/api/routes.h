@@ -1,5 +1,5 @@
-// Every call of the API, as POST /api/NAME. A handler blocks until the cluster responds, and returns
-// a JSON object.
+// Every call of the API, as POST /api/NAME. A handler blocks until the cluster responds, and
+// returns a JSON object.
 
 #pragma once
 

@@ -31,7 +31,8 @@ void add_share_totals(const client::ShareGroupView& view, const client::ShareOff
   add_sum("dead_letters_pending", &SharePartitionView::dead_letters_pending);
   const auto blocked = std::ranges::find_if(
       offsets, [](const auto& entry) { return !entry.second.dead_letter_error.empty(); });
-  object.add("dead_letter_error", blocked == offsets.end() ? "" : blocked->second.dead_letter_error);
+  object.add("dead_letter_error",
+             blocked == offsets.end() ? "" : blocked->second.dead_letter_error);
 }
 
 std::vector<std::string> share_offset_rows(const client::ShareOffsets& offsets, Paging& paging) {
@@ -85,7 +86,9 @@ client::Result<std::string> list_share_groups(Call& call) {
   std::vector<std::string> rows;
   for (size_t i = 0; i < page.size(); ++i) {
     cli::JsonObject object;
-    object.add("group", names[i]).add("state", page[i].state).add("coordinator", page[i].coordinator);
+    object.add("group", names[i])
+        .add("state", page[i].state)
+        .add("coordinator", page[i].coordinator);
     add_share_totals(views.value()[i],
                      offsets.ok() ? offsets.value()[names[i]] : client::ShareOffsets(), object);
     rows.push_back(object.text());
@@ -116,7 +119,8 @@ client::Result<std::string> describe_share_group(Call& call) {
   if (list == kSettings) {
     auto settings = admin.settings(name);
     if (!settings.ok()) return settings.problem();
-    std::erase_if(settings.value(), [](const auto& one) { return one.key.starts_with("consumer."); });
+    std::erase_if(settings.value(),
+                  [](const auto& one) { return one.key.starts_with("consumer."); });
     for (const auto& setting : paging.select(settings.value())) {
       rows.push_back(share_setting_row(setting));
     }

@@ -167,8 +167,9 @@ class Scanner {
       status = reader.status();
     }
     if (!status.ok()) {
-      note(absl::StrCat("Offsets ", batch.base_offset().value(), " to ", batch.last_offset().value(),
-                        " of partition ", range.partition, " were skipped: ", status.message()));
+      note(absl::StrCat("Offsets ", batch.base_offset().value(), " to ",
+                        batch.last_offset().value(), " of partition ", range.partition,
+                        " were skipped: ", status.message()));
     }
     return std::nullopt;
   }

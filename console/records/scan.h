@@ -1,8 +1,8 @@
 // Reads one page of records from several partitions, forward or backward, merged by timestamp.
 //
-// A page takes a contiguous run from each partition, starting at its position. So paging on from the
-// new positions returns every matching record once, in offset order within its partition, whatever
-// the timestamps are. Memory holds one fetch and at most two pages of shortened records.
+// A page takes a contiguous run from each partition, starting at its position. So paging on from
+// the new positions returns every matching record once, in offset order within its partition,
+// whatever the timestamps are. Memory holds one fetch and at most two pages of shortened records.
 
 #pragma once
 
@@ -71,8 +71,8 @@ struct ScanResult {
   std::vector<std::string> notes;
 };
 
-using Fetch = std::function<client::Result<client::FetchedBatches>(int32_t partition,
-                                                                  int64_t offset, int32_t max_bytes)>;
+using Fetch = std::function<client::Result<client::FetchedBatches>(
+    int32_t partition, int64_t offset, int32_t max_bytes)>;
 
 // Visits `ranges` in their order, and moves their positions past the page. A failed fetch costs
 // only its partition, and a note; a denied one is a problem.

@@ -96,7 +96,8 @@ TEST(Scan, PagingReturnsEveryMatchOnceInOffsetOrder) {
         if (hit || !filtered) expected[partition].push_back(offset);
         ++offset;
       }
-      topic.append(partition, records, gap, random->chance(20) ? kafka::Codec::kLz4 : kafka::Codec::kNone);
+      topic.append(partition, records, gap,
+                   random->chance(20) ? kafka::Codec::kLz4 : kafka::Codec::kNone);
     }
     std::map<int32_t, std::vector<int64_t>> seen;
     std::vector<ScanRange> ranges = topic.ranges(options.backward);
@@ -104,7 +105,8 @@ TEST(Scan, PagingReturnsEveryMatchOnceInOffsetOrder) {
       ASSERT_LT(pages, 50'000) << "seed " << seed;
       const auto page = topic.scan(ranges, options);
       ASSERT_LE(page.value().records.size(), options.limit);
-      for (const auto& record : page.value().records) seen[record.partition].push_back(record.offset);
+      for (const auto& record : page.value().records)
+        seen[record.partition].push_back(record.offset);
       if (!page.value().more) break;
     }
     if (options.backward) {
@@ -129,7 +131,8 @@ TEST(Scan, LargeRecordsAreShortenedAndEndThePageEarly) {
   FakeTopic topic;
   for (int i = 0; i < 30; ++i) topic.append(0, {{i, std::string(1 << 20, 'x')}});
   auto ranges = topic.ranges(true);
-  const auto page = topic.scan(ranges, {.backward = true, .value_bytes = 8, .max_fetched_bytes = 1});
+  const auto page =
+      topic.scan(ranges, {.backward = true, .value_bytes = 8, .max_fetched_bytes = 1});
   EXPECT_LT(page.value().fetched_bytes, 8 << 20);
   EXPECT_TRUE(page.value().more);
   EXPECT_EQ(ranges[0].position, 30 - std::ssize(page.value().records));

@@ -71,6 +71,7 @@ _FOLDERS = {
         "",
     ],
     "client": ["", "share"],
+    "console": ["web", "access", "records", "api", ""],
     "cli": [
         "output",
         "framework",
@@ -92,6 +93,7 @@ _FOLDERS = {
         "commands/tls",
         "commands/log",
         "commands/acl",
+        "commands/console",
         "commands/dev",
         "commands/doctor",
         "commands/bench",
@@ -104,16 +106,19 @@ _FOLDERS = {
 
 # The other components that may use a component, or one folder of it.
 _USERS = {
-    "common": ["kafka", "storage", "raft", "metadata", "controller", "broker", "client", "cli"],
-    "proto": ["raft", "metadata", "controller", "broker", "client", "cli"],
-    "kafka": ["controller/rpc", "broker", "client", "cli"],
+    "common": ["kafka", "storage", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
+    "proto": ["raft", "metadata", "controller", "broker", "client", "cli", "console"],
+    "kafka": ["controller/rpc", "broker", "client", "cli", "console"],
     "controller/recovery": ["cli"],
     "controller/plan": ["cli"],
     "kafka/records": ["storage", "raft"],
     "storage": ["raft", "metadata", "controller", "broker", "cli"],
     "raft": ["controller"],
     "metadata": ["controller", "broker", "cli"],
-    "client": ["cli"],
+    "client": ["cli", "console"],
+    # The console runs CLI commands, and two commands start the console.
+    "cli": ["console"],
+    "console": ["cli/commands/console", "cli/commands/dev"],
     # `barnabas dev` runs both daemons, and `barnabas config check` reads their files.
     "broker/config": ["cli"],
     "broker/server": ["cli"],

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "cli/commands/dev/dev_command.h"
+#include "cli/commands/dev/dev_console.h"
 #include "cli/commands/dev/dev_nodes.h"
 #include "cli/commands/dev/dev_plan.h"
 #include "cli/commands/dev/dev_security.h"
@@ -59,6 +60,14 @@ class DevRun {
       code_ = output_.fail(*problem);
       return stop();
     }
+    if (!options_.command.has_value() || options_.console_port.has_value()) {
+      auto started = start_dev_console(plan_, options_.console_port);
+      if (!started.ok()) {
+        code_ = output_.fail(started.problem());
+        return stop();
+      }
+      console_ = std::move(started.value());
+    }
     const auto took =
         std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - begun_).count();
     announce(took);
@@ -92,6 +101,7 @@ class DevRun {
       about.add("brokers", plan_.bootstrap()).add("controllers", plan_.controllers_list());
       about.add("data", plan_.directory);
       if (operations.has_value()) about.add("metrics", operations_url(plan_, *operations));
+      if (console_ != nullptr) about.add("console", console_->url());
       if (plan_.secure) {
         for (const auto& [name, path] : dev_client_variables(plan_))
           about.add(absl::AsciiStrToLower(name), path);
@@ -103,7 +113,7 @@ class DevRun {
       if (!output_.quiet) {
         out << "barnabas dev: ready in " << seconds << " s, "
             << counted(plan_.nodes, "node", "nodes") << ", BARNABAS_BROKERS=" << plan_.bootstrap()
-            << std::endl;
+            << (console_ == nullptr ? "" : ", console " + console_->url()) << std::endl;
       }
       return;
     }
@@ -114,6 +124,9 @@ class DevRun {
         << " kafka    " << named(plan_.kafka_port) << "      admin  "
         << named(plan_.controller_port) << '\n';
     if (operations.has_value()) out << " metrics  " << operations_url(plan_, *operations) << '\n';
+    out << " console  " << console_->url()
+        << (plan_.secure ? "   log in as admin, with the password in BARNABAS_CONFIG's file\n"
+                         : "\n");
     if (plan_.secure) {
       out << " secure   TLS, SASL and ACLs; these files log in as the super user admin:\n";
       for (const auto& [name, path] : dev_client_variables(plan_)) {
@@ -161,6 +174,7 @@ class DevRun {
 
   void stop() {
     if (std::exchange(stopping_, true)) return;
+    console_.reset();
     nodes_->stop([this] { loop_.stop(); });
   }
 
@@ -192,6 +206,7 @@ class DevRun {
   Instant begun_{};
   std::unique_ptr<DevNodes> nodes_;
   std::unique_ptr<DevCommand> command_;
+  std::unique_ptr<console::Console> console_;
   int signals_ = 0;
   bool stopping_ = false;
   int code_ = 0;
@@ -232,6 +247,10 @@ void define_dev(Command& command) {
       .option("--controller-port", options.controller_port,
               "Port of the first controller (default: 9640)")
       .range(1, 65'500);
+  command
+      .option("--console-port", options.console_port,
+              "Port of the web console (default: 9680 or any free one; none with --exec)")
+      .range(0, 65'535);
   command.option("--any-port", options.any_port, "Use the next free ports if a port is taken");
   command.validate([&](const Input& input) -> std::optional<Problem> {
     options.settings = input.common.properties;

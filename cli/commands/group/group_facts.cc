@@ -64,6 +64,19 @@ std::optional<Problem> add_ends(ClusterPort& brokers, std::vector<GroupFacts>& g
   return std::nullopt;
 }
 
+Result<std::vector<std::string>> names_or_all(ClusterPort& brokers,
+                                              const std::vector<std::string>& names) {
+  if (!names.empty()) return names;
+  auto listed = brokers.list_groups();
+  if (!listed.ok()) return listed.problem();
+  std::vector<std::string> out;
+  for (const GroupListing& group : listed.value()) out.push_back(group.id);
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+}  // namespace
+
 std::optional<Problem> add_ages(ClusterPort& brokers, std::vector<GroupFacts>& groups,
                                 int64_t now_ms) {
   std::map<TopicPartition, std::set<int64_t>> asked;
@@ -92,19 +105,6 @@ std::optional<Problem> add_ages(ClusterPort& brokers, std::vector<GroupFacts>& g
   return std::nullopt;
 }
 
-Result<std::vector<std::string>> names_or_all(ClusterPort& brokers,
-                                              const std::vector<std::string>& names) {
-  if (!names.empty()) return names;
-  auto listed = brokers.list_groups();
-  if (!listed.ok()) return listed.problem();
-  std::vector<std::string> out;
-  for (const GroupListing& group : listed.value()) out.push_back(group.id);
-  std::sort(out.begin(), out.end());
-  return out;
-}
-
-}  // namespace
-
 int64_t GroupFacts::lag() const {
   int64_t sum = kUnknown;
   for (const PartitionLag& one : partitions) {
@@ -119,8 +119,8 @@ int64_t GroupFacts::lag_ms() const {
   return largest;
 }
 
-Result<std::vector<GroupFacts>> gather(ClusterPort& brokers, const std::vector<std::string>& names,
-                                       int64_t now_ms) {
+Result<std::vector<GroupFacts>> gather_offsets(ClusterPort& brokers,
+                                               const std::vector<std::string>& names) {
   std::vector<GroupFacts> groups;
   auto wanted = names_or_all(brokers, names);
   if (!wanted.ok()) return wanted.problem();
@@ -145,7 +145,14 @@ Result<std::vector<GroupFacts>> gather(ClusterPort& brokers, const std::vector<s
     group.partitions = partitions_of(group.view, committed.value()[group.view.id]);
   }
   if (auto problem = add_ends(brokers, groups)) return *problem;
-  if (auto problem = add_ages(brokers, groups, now_ms)) return *problem;
+  return groups;
+}
+
+Result<std::vector<GroupFacts>> gather(ClusterPort& brokers, const std::vector<std::string>& names,
+                                       int64_t now_ms) {
+  auto groups = gather_offsets(brokers, names);
+  if (!groups.ok()) return groups;
+  if (auto problem = add_ages(brokers, groups.value(), now_ms)) return *problem;
   return groups;
 }
 

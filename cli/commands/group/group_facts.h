@@ -41,6 +41,11 @@ struct GroupFacts {
 // view.code GROUP_ID_NOT_FOUND.
 Result<std::vector<GroupFacts>> gather(ClusterPort& brokers, const std::vector<std::string>& names,
                                        int64_t now_ms);
+// The two steps of gather(). The second reads records: one fetch for each partition with a lag.
+Result<std::vector<GroupFacts>> gather_offsets(ClusterPort& brokers,
+                                               const std::vector<std::string>& names);
+std::optional<client::Problem> add_ages(ClusterPort& brokers, std::vector<GroupFacts>& groups,
+                                        int64_t now_ms);
 // "-" for what is not known.
 std::string number_text(int64_t number);
 std::string age_text(int64_t ms);
