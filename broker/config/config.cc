@@ -69,9 +69,10 @@ void read_identity(ConfigReader& reader, BrokerConfig& out) {
   out.node = BrokerId{static_cast<int32_t>(broker)};
   for (const std::string& role : reader.list("process.roles")) {
     if (role != "broker") {
-      reader.fail("process.roles",
-                  "this program is a broker only; run barnabas-controller beside it, with a file "
-                  "(process.roles=controller) and a log.dirs of its own");
+      reader.fail(
+          "process.roles",
+          "this program is a broker only; run barnabas-controller beside it, with a file "
+          "(process.roles=controller) and a log.dirs of its own, or use barnabas start FILE");
     }
   }
   std::string key = "log.dirs";

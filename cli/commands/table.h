@@ -77,6 +77,7 @@ void define_consume(Command& command);
 void define_bench_produce(Command& command);
 void define_bench_consume(Command& command);
 void define_bench_e2e(Command& command);
+void define_start(Command& command);
 void define_dev(Command& command);
 void define_console(Command& command);
 void define_doctor(Command& command);
@@ -189,6 +190,7 @@ inline constexpr CommandEntry kCommands[] = {
      define_bench_produce},
     {"bench consume", "Consume a topic as fast as possible", define_bench_consume},
     {"bench e2e", "Measure the latency from a producer to a consumer", define_bench_e2e},
+    {"start", "Run a node from Kafka's server.properties or environment variables", define_start},
     {"dev", "Run a local cluster in this process until Ctrl-C", define_dev},
     {"console", "Serve the web console until Ctrl-C", define_console},
     {"doctor", "Diagnose why clients cannot connect to a cluster", define_doctor},

@@ -67,10 +67,6 @@ std::vector<std::string> trimmed_values(const Arguments& arguments, const std::s
 // Why the flags contradict each other; empty if they do not.
 std::string acl_flags_problem(const Arguments& arguments) {
   const auto has = [&](const char* flag) { return arguments.has(flag); };
-  if (has("bootstrap-controller")) {
-    return "--bootstrap-controller is not supported. Use --bootstrap-server, or: barnabas acl "
-           "--controller HOST:PORT";
-  }
   if (!has("bootstrap-server")) return "Missing required argument \"[bootstrap-server]\"";
   if (int{has("add")} + int{has("remove")} + int{has("list")} != 1) {
     return "Command must include exactly one action: --list, --add, --remove.";
@@ -294,7 +290,7 @@ int acls(const std::vector<std::string>& words, Streams streams) {
       {"consumer", Takes::kNothing, "The operations that a consumer needs"},
       {"idempotent", Takes::kNothing, "With --producer: also IdempotentWrite on the cluster"},
       {"force", Takes::kNothing, "Remove without asking"},
-      {"bootstrap-controller", Takes::kValue, "Not supported"},
+      {"bootstrap-controller", Takes::kValue, "Controllers as HOST:PORT,..., instead of brokers"},
   });
   const auto arguments = Arguments::parse(flags, words);
   if (const auto code = settle(arguments, flags, kAclsPurpose, streams)) return *code;

@@ -21,7 +21,8 @@ using Replica = DescribeQuorumResponse::ReplicaState;
 using QuorumPartition = DescribeQuorumResponse::PartitionData;
 
 constexpr char kMetadataQuorumPurpose[] =
-    "Show the controller quorum: describe --status | --replication.";
+    "Manage the controller quorum: describe --status | --replication, add-controller or "
+    "remove-controller.";
 
 absl::StatusOr<client::Received<DescribeQuorumResponse>> ask(WireCluster& cluster) {
   kafka::DescribeQuorumRequest request;
@@ -171,12 +172,8 @@ int metadata_quorum(const std::vector<std::string>& words, Streams streams) {
   if (const auto code = settle(arguments, flags, kMetadataQuorumPurpose, streams, 1)) return *code;
   const std::string command = arguments->rest().empty() ? "" : arguments->rest()[0];
   if (command != "describe") {
-    return misuse(
-        streams,
-        absl::StrCat(command.empty() ? "A command is missing" : command + " is not served",
-                     ". Controllers are added and removed by their ids: barnabas quorum "
-                     "add ID, barnabas quorum remove ID"),
-        kMetadataQuorumPurpose, flags);
+    return misuse(streams, "Give describe, add-controller or remove-controller",
+                  kMetadataQuorumPurpose, flags);
   }
   if (!arguments->has("bootstrap-server")) {
     return misuse(streams, "Missing required argument \"[bootstrap-server]\"",

@@ -82,7 +82,8 @@ void read_identity(ConfigReader& reader, ControllerConfig& config) {
     if (role == "controller") continue;
     reader.fail("process.roles",
                 "this program is a controller and nothing else; run a broker beside it "
-                "(barnabas-broker, process.roles=broker) with a log.dirs of its own");
+                "(barnabas-broker, process.roles=broker) with a log.dirs of its own, or use "
+                "barnabas start FILE");
     break;
   }
 }

@@ -75,6 +75,7 @@ _FOLDERS = {
     "cli": [
         "output",
         "framework",
+        "server",
         "kafka_tools",
         "kafka_tools/share",
         "commands/config",
@@ -97,6 +98,7 @@ _FOLDERS = {
         "commands/dev",
         "commands/doctor",
         "commands/bench",
+        "kafka_tools/node",
         "kafka_tools/perf",
         "kafka_tools/registry",
         "commands",

@@ -1,5 +1,6 @@
 #include "cli/commands/config/config_check.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
@@ -11,6 +12,7 @@
 #include "broker/config/config.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
+#include "cli/server/plan.h"
 #include "common/config/properties.h"
 #include "common/config/text_file.h"
 #include "controller/server/config.h"
@@ -21,10 +23,8 @@ namespace {
 std::string role_of(const Properties& properties, const ConfigCheckOptions& options) {
   if (!options.role.empty()) return options.role;
   const Properties::Entry* const roles = properties.find("process.roles");
-  if (roles != nullptr && absl::StripAsciiWhitespace(roles->value) == "controller") {
-    return "controller";
-  }
-  return "broker";
+  if (roles == nullptr || !absl::StrContains(roles->value, "controller")) return "broker";
+  return absl::StrContains(roles->value, "broker") ? "server" : "controller";
 }
 
 // What nobody has to mend, but somebody may have overlooked.
@@ -69,7 +69,9 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
   }
   const Properties properties = Properties::parse_all(text, options.file, findings);
   const std::string role = role_of(properties, options);
-  if (role == "controller") {
+  if (role == "server") {
+    findings = server::plan_server(server::read_node_settings({.file = options.file})).findings;
+  } else if (role == "controller") {
     static_cast<void>(controller::check_config(properties, findings));
   } else {
     const int cores = static_cast<int>(std::max(1U, std::thread::hardware_concurrency()));
@@ -117,8 +119,9 @@ void define_config_check(Command& command) {
   command.option("file", options.file, "Properties file, such as server.properties").required();
   command
       .option("--role", options.role,
-              "Role to check the file for (default: process.roles, or broker)")
-      .one_of({"broker", "controller"});
+              "Check the file for this daemon, or as a server for barnabas start (default: by "
+              "process.roles, or broker)")
+      .one_of({"broker", "controller", "server"});
   command.run_local = [&](const Output& output) { return config_check(output, options); };
 }
 

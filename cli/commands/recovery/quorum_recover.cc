@@ -11,6 +11,7 @@
 #include "cli/commands/table.h"
 #include "cli/framework/confirm.h"
 #include "cli/output/record_layout.h"
+#include "cli/server/plan.h"
 #include "client/admin_grpc.h"
 #include "common/process/process.h"
 #include "common/status.h"
@@ -46,7 +47,14 @@ absl::StatusOr<controller::ControllerConfig> read_controller_config(const std::s
   if (!file.empty()) properties = Properties::read_file(file);
   RETURN_IF_ERROR(properties.status());
   properties->take_environment(environment());
-  return controller::parse_config(*properties);
+  absl::StatusOr<controller::ControllerConfig> config = controller::parse_config(*properties);
+  if (config.ok()) return config;
+  // It may be a file for barnabas start.
+  server::ServerPlan plan =
+      server::plan_server(server::read_node_settings({.file = file, .environment = environment()}));
+  if (properties->entries().empty() || !plan.controller.has_value()) return config;
+  RETURN_IF_ERROR(first_errors(plan.findings));
+  return *std::move(plan.controller);
 }
 
 Result<RecoverySource> read_source(storage::Disk& disk, const std::string& directory,

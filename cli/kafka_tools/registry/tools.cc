@@ -2,15 +2,17 @@
 
 #include <absl/strings/match.h>
 
+#include "cli/kafka_tools/node/node_tools.h"
 #include "cli/kafka_tools/perf/perf_tools.h"
+#include "cli/kafka_tools/registry/run_class.h"
 
 namespace barnabas::cli::kafka_tools {
 
 const std::vector<Tool>& all_tools() {
   static const std::vector<Tool> tools = {
       {"kafka-topics", topics},
-      {"kafka-configs", configs},
-      {"kafka-acls", acls},
+      {"kafka-configs", with_bootstrap_controller<configs>},
+      {"kafka-acls", with_bootstrap_controller<acls>},
       {"kafka-consumer-groups", consumer_groups},
       {"kafka-console-producer", console_producer},
       {"kafka-console-consumer", console_consumer},
@@ -20,10 +22,15 @@ const std::vector<Tool>& all_tools() {
       {"kafka-leader-election", leader_election},
       {"kafka-reassign-partitions", reassign_partitions},
       {"kafka-broker-api-versions", broker_api_versions},
-      {"kafka-metadata-quorum", metadata_quorum},
-      {"kafka-features", features},
+      {"kafka-metadata-quorum", with_bootstrap_controller<quorum_tool>},
+      {"kafka-features", with_bootstrap_controller<features>},
       {"kafka-transactions", transactions},
-      {"kafka-cluster", cluster},
+      {"kafka-cluster", with_bootstrap_controller<cluster>},
+      {"kafka-storage", storage_tool},
+      {"kafka-server-start", server_start},
+      {"kafka-server-stop", server_stop},
+      {"kafka-dump-log", dump_log},
+      {"kafka-run-class", run_class},
       {"kafka-producer-perf-test", producer_perf_test},
       {"kafka-consumer-perf-test", consumer_perf_test},
   };

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <sstream>
 
 namespace barnabas::cli::kafka_tools {
@@ -15,11 +16,21 @@ TEST(ToolNames, AToolIsFoundByTheLastPartOfItsPathWithOrWithoutSh) {
 }
 
 TEST(ToolNames, EachSaysWhatIsMissingAndWhatItsFlagsAre) {
+  const std::map<std::string, std::string> local_tools = {{"kafka-storage", "--cluster-id"},
+                                                          {"kafka-server-start", "--override"},
+                                                          {"kafka-server-stop", "--node-id"},
+                                                          {"kafka-dump-log", "--files"},
+                                                          {"kafka-run-class", "GetOffsetShell"}};
   for (const Tool& tool : all_tools()) {
     std::istringstream in;
     std::ostringstream out, err;
-    EXPECT_EQ(tool.run({}, {in, out, err}), 1) << tool.name;
-    EXPECT_NE(err.str().find("--bootstrap-server"), std::string::npos) << tool.name;
+    const auto local = local_tools.find(tool.name);
+    const bool is_local = local != local_tools.end();
+    // kafka-server-stop needs no argument.
+    EXPECT_EQ(tool.run(std::vector<std::string>(is_local ? 1 : 0, "--help"), {in, out, err}), 1)
+        << tool.name;
+    EXPECT_NE(err.str().find(is_local ? local->second : "--bootstrap-server"), std::string::npos)
+        << tool.name;
     EXPECT_EQ(out.str(), "") << tool.name;
     std::ostringstream version;
     EXPECT_EQ(tool.run({"--version"}, {in, version, err}), 0) << tool.name;

@@ -1,0 +1,63 @@
+// --bootstrap-controller.
+
+#include <algorithm>
+
+#include "cli/kafka_tools/node/node_tools.h"
+#include "cli/kafka_tools/setting.h"
+#include "client/addresses.h"
+#include "client/admin_grpc.h"
+#include "client/find_brokers.h"
+#include "client/security_settings.h"
+#include "common/status.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+constexpr client::Milliseconds kControllerTimeout{30'000};
+
+// Removes "FLAG VALUE" or "FLAG=VALUE" from `words`, and returns the value.
+std::optional<std::string> take_flag(std::vector<std::string>& words, const std::string& flag) {
+  for (auto word = words.begin(); word != words.end(); ++word) {
+    const bool joined = word->starts_with(flag + "=");
+    if (!joined && (*word != flag || word + 1 == words.end())) continue;
+    std::string value = joined ? word->substr(flag.size() + 1) : *(word + 1);
+    words.erase(word, word + (joined ? 1 : 2));
+    return value;
+  }
+  return std::nullopt;
+}
+
+absl::StatusOr<std::string> brokers_of(const std::string& controllers,
+                                       std::vector<std::string> words) {
+  client::ConnectionSettings settings{.controllers = client::split_addresses(controllers)};
+  if (settings.controllers.empty() || take_flag(words, "--bootstrap-server").has_value()) {
+    return absl::InvalidArgumentError(
+        "Give either --bootstrap-server or --bootstrap-controller, as HOST:PORT");
+  }
+  if (const auto file = take_flag(words, "--command-config")) {
+    ASSIGN_OR_RETURN(Settings properties, read_settings(*file));
+    RETURN_IF_ERROR(annotate(client::take_security_settings(properties, settings), *file));
+  }
+  client::AdminClient admin = client::connect_controllers(settings, kControllerTimeout);
+  const client::Result<std::string> brokers = client::find_brokers(admin);
+  if (brokers.ok()) return brokers.value();
+  return absl::UnavailableError("Could not " + brokers.problem().tried + ": " +
+                                brokers.problem().came_back);
+}
+
+}  // namespace
+
+int run_through_controllers(decltype(Tool::run) tool, std::vector<std::string> words,
+                            Streams streams) {
+  const std::optional<std::string> controllers = take_flag(words, "--bootstrap-controller");
+  if (!controllers.has_value()) return tool(words, streams);
+  const absl::StatusOr<std::string> brokers = brokers_of(*controllers, words);
+  if (!brokers.ok()) {
+    streams.err << brokers.status().message() << '\n';
+    return 1;
+  }
+  words.insert(words.begin(), "--bootstrap-server=" + *brokers);
+  return tool(words, streams);
+}
+
+}  // namespace barnabas::cli::kafka_tools

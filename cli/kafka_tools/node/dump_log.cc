@@ -1,0 +1,184 @@
+// kafka-dump-log: the batches and records of a segment, and the entries of its indexes.
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+
+#include <algorithm>
+
+#include "cli/commands/log/batch_records.h"
+#include "cli/kafka_tools/node/node_tools.h"
+#include "cli/kafka_tools/setting.h"
+#include "common/bytes.h"
+#include "common/escape.h"
+#include "common/status.h"
+#include "kafka/records/marker.h"
+#include "storage/disk/posix_disk.h"
+#include "storage/log/batch_scanner.h"
+#include "storage/log/file_names.h"
+#include "storage/log/txn_index.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+constexpr char kDumpLogPurpose[] = "Print .log, .index, .timeindex and .txnindex files.";
+
+const char* timestamp_name(const kafka::BatchView& batch) {
+  return batch.timestamp_type() == kafka::TimestampType::kCreateTime ? "CreateTime"
+                                                                     : "LogAppendTime";
+}
+
+void print_batch(const kafka::BatchView& batch, uint64_t position, std::ostream& out) {
+  const auto flag = [](bool value) { return value ? "true" : "false"; };
+  out << "baseOffset: " << batch.base_offset() << " lastOffset: " << batch.last_offset()
+      << " count: " << batch.record_count() << " baseSequence: " << batch.base_sequence()
+      << " lastSequence: " << batch.last_sequence() << " producerId: " << batch.producer_id()
+      << " producerEpoch: " << batch.producer_epoch()
+      << " partitionLeaderEpoch: " << batch.leader_epoch()
+      << " isTransactional: " << flag(batch.transactional())
+      << " isControl: " << flag(batch.control()) << " deleteHorizonMs: OptionalLong"
+      << (batch.has_delete_horizon() ? absl::StrCat("[", batch.base_timestamp(), "]") : ".empty")
+      << " position: " << position << ' ' << timestamp_name(batch) << ": " << batch.max_timestamp()
+      << " size: " << batch.size() << " magic: " << int{kafka::kBatchMagic}
+      << " compresscodec: " << kafka::codec_name(batch.codec()) << " crc: " << batch.stored_crc()
+      << " isvalid: " << flag(batch.crc_matches()) << '\n';
+}
+
+void print_dumped_record(const kafka::BatchView& batch, const kafka::RecordView& record,
+                         const Arguments& arguments, std::ostream& out) {
+  out << '|';
+  if (!arguments.has("skip-record-metadata")) {
+    const auto size = [](std::optional<std::string_view> bytes) {
+      return bytes.has_value() ? static_cast<int64_t>(bytes->size()) : -1;
+    };
+    std::vector<std::string> headers;
+    for (const kafka::RecordHeaderView& header : record.headers()) {
+      headers.push_back(escape_text(header.key));
+    }
+    out << " offset: " << record.offset << ' ' << timestamp_name(batch) << ": " << record.timestamp
+        << " keySize: " << size(record.key) << " valueSize: " << size(record.value)
+        << " sequence: " << batch.sequence_at(record.offset_delta) << " headerKeys: ["
+        << absl::StrJoin(headers, ",") << ']';
+    if (const auto marker = kafka::read_marker(batch)) {
+      out << " endTxnMarker: " << (marker->commit ? "COMMIT" : "ABORT")
+          << " coordinatorEpoch: " << marker->coordinator_epoch;
+    }
+  }
+  if (arguments.has("print-data-log") && !batch.control()) {
+    if (record.key.has_value()) out << " key: " << escape_text(*record.key);
+    if (record.value.has_value()) out << " payload: " << escape_text(*record.value);
+  }
+  out << '\n';
+}
+
+absl::Status dump_segment(const storage::File& file, const Arguments& arguments,
+                          std::ostream& out) {
+  ASSIGN_OR_RETURN(const int64_t max_bytes, arguments.number_or("max-bytes", INT64_MAX));
+  const uint64_t end =
+      std::min(file.size(), static_cast<uint64_t>(std::max<int64_t>(max_bytes, 0)));
+  const auto read = [&](uint64_t at, absl::Span<char> into) { return file.read(at, into); };
+  storage::BatchScanner batches(read, 0, end);
+  const bool records = arguments.has("deep-iteration") || arguments.has("print-data-log");
+  absl::Status damage;
+  while (true) {
+    const absl::StatusOr<std::optional<kafka::BatchView>> next = batches.next();
+    if (!next.ok()) {
+      if (end < file.size() && absl::IsOutOfRange(next.status())) return damage;
+      return absl::DataLossError(
+          absl::StrCat("Found ", file.size() - batches.position(), " invalid bytes at the end"));
+    }
+    const std::optional<kafka::BatchView>& batch = *next;
+    if (!batch.has_value()) return damage;
+    print_batch(*batch, batches.position(), out);
+    std::string wrong = batch->crc_matches() ? "" : "checksum mismatch";
+    if (records) {
+      wrong = for_each_record(*batch, [&](const kafka::RecordView& record) {
+        print_dumped_record(*batch, record, arguments, out);
+      });
+    }
+    if (!wrong.empty() && damage.ok()) {
+      damage = absl::DataLossError(absl::StrCat("position ", batches.position(), ": ", wrong));
+    }
+  }
+}
+
+absl::Status dump_index(const std::string& bytes, Offset base, bool by_time, std::ostream& out) {
+  const size_t entry_size = by_time ? 12 : 8;
+  for (size_t at = 0; at + entry_size <= bytes.size(); at += entry_size) {
+    const char* const entry = bytes.data() + at;
+    if (by_time) {
+      out << "timestamp: " << load_big_endian<int64_t>(entry)
+          << " offset: " << base.value() + load_big_endian<int32_t>(entry + 8) << '\n';
+    } else {
+      out << "offset: " << base.value() + load_big_endian<int32_t>(entry)
+          << " position: " << load_big_endian<int32_t>(entry + 4) << '\n';
+    }
+  }
+  if (bytes.size() % entry_size == 0) return absl::OkStatus();
+  return absl::DataLossError("the last entry is incomplete");
+}
+
+absl::Status dump_aborted(const std::string& bytes, std::ostream& out) {
+  ASSIGN_OR_RETURN(const auto entries, storage::parse_txn_index(bytes));
+  for (const storage::AbortedTransaction& entry : entries) {
+    out << "version: 0 producerId: " << entry.producer << " firstOffset: " << entry.first
+        << " lastOffset: " << entry.last << " lastStableOffset: " << entry.last_stable << '\n';
+  }
+  return absl::OkStatus();
+}
+
+absl::Status dump_file(const std::string& path, const Arguments& arguments, std::ostream& out) {
+  storage::PosixDisk disk(nullptr);
+  const std::string name = path.substr(path.rfind('/') + 1);
+  out << "Dumping " << path << '\n';
+  if (const auto base = storage::parse_offset_name(name, storage::kLogSuffix)) {
+    ASSIGN_OR_RETURN(const storage::FilePtr file, disk.open(path, storage::OpenMode::kRead));
+    out << "Log starting offset: " << *base << '\n';
+    return dump_segment(*file, arguments, out);
+  }
+  for (const std::string_view suffix :
+       {storage::kOffsetIndexSuffix, storage::kTimeIndexSuffix, storage::kTxnIndexSuffix}) {
+    const std::optional<Offset> base = storage::parse_offset_name(name, suffix);
+    if (!base.has_value()) continue;
+    const absl::StatusOr<std::string> bytes = storage::read_file(disk, path);
+    if (absl::IsNotFound(bytes.status())) {
+      return absl::NotFoundError(
+          "there is no such file. A broker writes a segment's indexes when it rolls or stops");
+    }
+    RETURN_IF_ERROR(bytes.status());
+    if (suffix == storage::kTxnIndexSuffix) return dump_aborted(*bytes, out);
+    return dump_index(*bytes, *base, suffix == storage::kTimeIndexSuffix, out);
+  }
+  return absl::InvalidArgumentError(
+      "the name must be 20 digits and .log, .index, .timeindex or .txnindex");
+}
+
+}  // namespace
+
+int dump_log(const std::vector<std::string>& words, Streams streams) {
+  const std::vector<Flag> flags = {
+      {"files", Takes::kValue, "Files to print, separated by commas"},
+      {"deep-iteration", Takes::kNothing, "Print a line for each record"},
+      {"print-data-log", Takes::kNothing, "Also print keys and values"},
+      {"skip-record-metadata", Takes::kNothing, "Omit the offsets, times and sizes of records"},
+      {"max-bytes", Takes::kValue, "Read at most this many bytes of each segment"},
+      {"help", Takes::kNothing, "Show this help"},
+      {"version", Takes::kNothing, "Show the version"}};
+  const auto arguments = Arguments::parse(flags, words);
+  if (const auto code = settle(arguments, flags, kDumpLogPurpose, streams)) return *code;
+  const std::vector<std::string> files =
+      absl::StrSplit(arguments->value_or("files", ""), ',', absl::SkipEmpty());
+  if (files.empty()) {
+    return misuse(streams, "Missing required argument \"[files]\"", kDumpLogPurpose, flags);
+  }
+  int code = 0;
+  for (const std::string& path : files) {
+    const absl::Status status = dump_file(path, *arguments, streams.out);
+    if (status.ok()) continue;
+    streams.err << path << ": " << status.message() << '\n';
+    code = 1;
+  }
+  return code;
+}
+
+}  // namespace barnabas::cli::kafka_tools

@@ -1,0 +1,115 @@
+// kafka-metadata-quorum add-controller and remove-controller.
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "cli/kafka_tools/node/node_tools.h"
+#include "cli/kafka_tools/setting.h"
+#include "cli/server/directories.h"
+#include "cli/server/plan.h"
+#include "cli/server/quorum.h"
+#include "common/process/process.h"
+#include "common/status.h"
+#include "common/uuid.h"
+#include "kafka/messages/add_raft_voter.h"
+#include "kafka/messages/remove_raft_voter.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+constexpr char kQuorumChangePurpose[] =
+    "Change the voters: add-controller, with the new controller's file as --command-config, or "
+    "remove-controller.";
+constexpr int32_t kAddVoterTimeoutMs = 30'000;
+
+template <class Response, class Request>
+absl::Status change_voters(const Arguments& arguments, const Request& request) {
+  if (arguments.has("dry-run")) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto brokers, find_cluster(arguments));
+  ASSIGN_OR_RETURN(const auto response, brokers->pool().template ask<Response>(request));
+  if (response.body.error_code == 0) return absl::OkStatus();
+  return absl::InternalError(exception(response.body.error_code, response.body.error_message));
+}
+
+absl::Status add_controller(const Arguments& arguments, Streams streams) {
+  const std::string file = arguments.value_or("command-config", "");
+  if (file.empty()) {
+    return absl::InvalidArgumentError("--command-config must name the new controller's file");
+  }
+  const server::ServerPlan plan =
+      server::plan_server(server::read_node_settings({.file = file, .environment = environment()}));
+  if (!plan.has_layout) return first_errors(plan.findings);
+  const server::NodeLayout& layout = plan.layout;
+  if (!layout.is_controller) {
+    return absl::InvalidArgumentError(file + " has no controller in process.roles");
+  }
+  ASSIGN_OR_RETURN(auto directories, server::inspect_directories(layout));
+  const absl::StatusOr<Uuid> directory = Uuid::parse(directories[0].identity["directory.id"]);
+  if (!directory.ok()) {
+    return absl::FailedPreconditionError(directories[0].path +
+                                         " is not formatted. Start the new controller first");
+  }
+  const server::Listener address{layout.controller_listener.name,
+                                 server::controller_address(layout, plan.bootstrap.voters)};
+  kafka::AddRaftVoterRequest request;
+  request.cluster_id.reset();
+  request.timeout_ms = kAddVoterTimeoutMs;
+  request.voter_id = layout.id;
+  request.voter_directory_id = *directory;
+  auto& listener = request.listeners.emplace_back();
+  listener.name = address.name;
+  listener.host = address.endpoint.host;
+  listener.port = address.endpoint.port;
+  RETURN_IF_ERROR(change_voters<kafka::AddRaftVoterResponse>(arguments, request));
+  streams.out << (arguments.has("dry-run") ? "DRY RUN of adding" : "Added") << " controller "
+              << layout.id << " with directory id " << *directory
+              << " and endpoints: " << server::format_listeners({address}) << '\n';
+  return absl::OkStatus();
+}
+
+absl::Status remove_controller(const Arguments& arguments, Streams streams) {
+  ASSIGN_OR_RETURN(const int64_t id, arguments.number_or("controller-id", -1));
+  const auto directory = Uuid::parse(arguments.value_or("controller-directory-id", ""));
+  if (id < 0 || id > INT32_MAX || !directory.ok()) {
+    return absl::InvalidArgumentError(
+        "Give --controller-id and --controller-directory-id, as describe --status shows them");
+  }
+  kafka::RemoveRaftVoterRequest request;
+  request.cluster_id.reset();
+  request.voter_id = static_cast<int32_t>(id);
+  request.voter_directory_id = *directory;
+  RETURN_IF_ERROR(change_voters<kafka::RemoveRaftVoterResponse>(arguments, request));
+  streams.out << (arguments.has("dry-run") ? "DRY RUN of removing" : "Removed")
+              << " KRaft controller " << id << " with directory id " << *directory << '\n';
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+int quorum_tool(const std::vector<std::string>& words, Streams streams) {
+  const bool adds = std::ranges::count(words, "add-controller") != 0;
+  if (!adds && std::ranges::count(words, "remove-controller") == 0) {
+    return metadata_quorum(words, streams);
+  }
+  const std::vector<Flag> flags = with_common({
+      {"controller-id", Takes::kValue, "ID of the controller to remove (-i)"},
+      {"i", Takes::kValue, "", "controller-id"},
+      {"controller-directory-id", Takes::kValue, "Its directory ID (-d)"},
+      {"d", Takes::kValue, "", "controller-directory-id"},
+      {"dry-run", Takes::kNothing, "Only show the change"},
+  });
+  const auto arguments = Arguments::parse(flags, words);
+  if (const auto code = settle(arguments, flags, kQuorumChangePurpose, streams, 1)) return *code;
+  if (!arguments->has("bootstrap-server")) {
+    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kQuorumChangePurpose,
+                  flags);
+  }
+  const absl::Status status =
+      adds ? add_controller(*arguments, streams) : remove_controller(*arguments, streams);
+  if (status.ok()) return 0;
+  streams.err << status.message() << '\n';
+  return 1;
+}
+
+}  // namespace barnabas::cli::kafka_tools

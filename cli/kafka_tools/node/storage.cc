@@ -1,0 +1,189 @@
+// kafka-storage: random-uuid, format and info.
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "cli/kafka_tools/node/node_tools.h"
+#include "cli/kafka_tools/node/scram_argument.h"
+#include "cli/kafka_tools/setting.h"
+#include "cli/server/directories.h"
+#include "cli/server/plan.h"
+#include "cli/server/quorum.h"
+#include "common/process/process.h"
+#include "common/random.h"
+#include "common/status.h"
+#include "common/uuid.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+constexpr char kStoragePurpose[] = "Prepare a node's directories: random-uuid, format or info.";
+
+std::vector<Flag> storage_flags() {
+  return {
+      {"config", Takes::kValue, "The node's server.properties (-c)"},
+      {"c", Takes::kValue, "", "config"},
+      {"cluster-id", Takes::kValue, "ID of the cluster; the same on every node (-t)"},
+      {"t", Takes::kValue, "", "cluster-id"},
+      {"standalone", Takes::kNothing, "This controller founds a quorum alone (-s)"},
+      {"s", Takes::kNothing, "", "standalone"},
+      {"initial-controllers", Takes::kValue,
+       "The founding voters, as ID@HOST:PORT[:DIRECTORY],... (-I)"},
+      {"I", Takes::kValue, "", "initial-controllers"},
+      {"no-initial-controllers", Takes::kNothing, "This node joins a running quorum (-N)"},
+      {"N", Takes::kNothing, "", "no-initial-controllers"},
+      {"add-scram", Takes::kValues, "A user, as SCRAM-SHA-512=[name=NAME,password=SECRET] (-S)"},
+      {"S", Takes::kValues, "", "add-scram"},
+      {"ignore-formatted", Takes::kNothing, "Skip directories that are formatted (-g)"},
+      {"g", Takes::kNothing, "", "ignore-formatted"},
+      {"release-version", Takes::kValue, "Ignored; a new cluster has the newest features"},
+      {"r", Takes::kValue, "", "release-version"},
+      {"feature", Takes::kValues, "Ignored; a new cluster has the newest features"},
+      {"f", Takes::kValues, "", "feature"},
+      {"help", Takes::kNothing, "Show this help"},
+      {"version", Takes::kNothing, "Show the version"},
+  };
+}
+
+absl::Status choose_founders(const Arguments& arguments, const server::NodeLayout& layout,
+                             controller::Bootstrap& bootstrap) {
+  const bool standalone = arguments.has("standalone");
+  const bool listed = arguments.has("initial-controllers");
+  bootstrap.joins = arguments.has("no-initial-controllers");
+  if (int{standalone} + int{listed} + int{bootstrap.joins} > 1) {
+    return absl::InvalidArgumentError(
+        "Give only one of --standalone, --initial-controllers and --no-initial-controllers");
+  }
+  if (standalone && !layout.is_controller) {
+    return absl::InvalidArgumentError("--standalone needs controller in process.roles");
+  }
+  const ControllerId self{layout.id};
+  if (standalone) bootstrap.voters[self] = server::controller_address(layout, {});
+  if (listed) {
+    ASSIGN_OR_RETURN(bootstrap.voters, server::parse_initial_controllers(
+                                           arguments.value_or("initial-controllers", "")));
+  }
+  const auto same_id = [](const auto& one, const auto& other) { return one.first == other.first; };
+  if ((standalone || listed) && !layout.static_voters.empty() &&
+      !std::ranges::equal(bootstrap.voters, layout.static_voters, same_id)) {
+    return absl::InvalidArgumentError(
+        "controller.quorum.voters names other controllers. Remove that line or this flag");
+  }
+  if (listed && !bootstrap.voters.contains(self)) {
+    bootstrap.voters.clear();
+    bootstrap.joins = true;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status format_node(const Arguments& arguments, const server::NodeLayout& layout,
+                         Streams streams) {
+  controller::Bootstrap bootstrap{.cluster_id = arguments.value_or("cluster-id", "")};
+  RETURN_IF_ERROR(annotate(server::check_cluster_id(bootstrap.cluster_id), "Invalid --cluster-id"));
+  RETURN_IF_ERROR(choose_founders(arguments, layout, bootstrap));
+  for (const std::string& credential : arguments.values("add-scram")) {
+    RETURN_IF_ERROR(add_scram_argument(credential, bootstrap.users));
+  }
+  ASSIGN_OR_RETURN(const auto directories, server::inspect_directories(layout));
+  const auto formatted = std::ranges::find_if(directories, &server::NodeDirectory::is_formatted);
+  if (formatted != directories.end() && !arguments.has("ignore-formatted")) {
+    return absl::AlreadyExistsError(
+        absl::StrCat("Log directory ", formatted->path,
+                     " is already formatted. Add --ignore-formatted to keep it."));
+  }
+  const absl::Status same_cluster = server::check_same_cluster(directories, bootstrap.cluster_id);
+  if (std::ranges::all_of(directories, &server::NodeDirectory::is_formatted)) {
+    // A cluster that started without this tool chose its own id, and its start script must go on.
+    if (!same_cluster.ok()) streams.err << "Warning: " << same_cluster.message() << '\n';
+    streams.out << "All of the log directories are already formatted.\n";
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(same_cluster);
+  for (const server::NodeDirectory& directory : directories) {
+    if (directory.is_formatted()) continue;
+    RETURN_IF_ERROR(server::format_directory(directory, layout.id, bootstrap));
+    streams.out << "Formatting " << (directory.is_controllers ? "metadata" : "data")
+                << " directory " << directory.path << " with cluster id " << bootstrap.cluster_id
+                << ".\n";
+  }
+  return absl::OkStatus();
+}
+
+absl::Status print_storage_info(const server::NodeLayout& layout, Streams streams) {
+  ASSIGN_OR_RETURN(const auto directories, server::inspect_directories(layout));
+  std::vector<std::string> found;
+  std::vector<std::string> problems;
+  for (const server::NodeDirectory& directory : directories) {
+    std::error_code error;
+    const bool exists = std::filesystem::is_directory(directory.path, error);
+    if (exists) found.push_back(directory.path);
+    if (directory.is_formatted()) continue;
+    problems.push_back(directory.path + (exists ? " is not formatted." : " does not exist"));
+  }
+  const absl::Status same = server::check_same_cluster(directories, directories[0].cluster_id());
+  if (!same.ok()) problems.emplace_back(same.message());
+  const auto print = [&](const std::vector<std::string>& lines, const char* one, const char* many) {
+    if (lines.empty()) return;
+    streams.out << "Found " << (lines.size() == 1 ? one : many) << ":\n  "
+                << absl::StrJoin(lines, "\n  ") << "\n\n";
+  };
+  print(found, "log directory", "log directories");
+  // The first is the controller's, whose directory id remove-controller needs.
+  const auto first = std::ranges::find_if(directories, &server::NodeDirectory::is_formatted);
+  if (first != directories.end()) {
+    streams.out << "Found metadata: {"
+                << absl::StrJoin(first->identity, ", ", absl::PairFormatter("=")) << "}\n\n";
+  }
+  print(problems, "problem", "problems");
+  return problems.empty() ? absl::OkStatus() : absl::FailedPreconditionError("");
+}
+
+absl::Status run_storage(const std::string& command, const Arguments& arguments, Streams streams) {
+  server::NodeSettings settings = server::read_node_settings(
+      {.file = arguments.value_or("config", ""), .environment = environment()});
+  const bool has_roles = settings.has("process.roles");
+  const server::ServerPlan plan = server::plan_server(std::move(settings));
+  if (!plan.has_layout) return first_errors(plan.findings);
+  if (command == "info") return print_storage_info(plan.layout, streams);
+  // The daemons' files need no process.roles, so this may be a broker's or a controller's.
+  if (!has_roles) {
+    streams.err << "process.roles is not set, so nothing was formatted. The node needs no format\n";
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(format_node(arguments, plan.layout, streams));
+  if (const absl::Status errors = first_errors(plan.findings); !errors.ok()) {
+    streams.err << "Warning: the server will not start with these settings:\n"
+                << errors.message() << '\n';
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+int storage_tool(const std::vector<std::string>& words, Streams streams) {
+  const std::vector<Flag> flags = storage_flags();
+  const auto arguments = Arguments::parse(flags, words);
+  if (const auto code = settle(arguments, flags, kStoragePurpose, streams, 1)) return *code;
+  const std::string command = arguments->rest().empty() ? "" : arguments->rest()[0];
+  if (command == "random-uuid") {
+    streams.out << Uuid::make(*system_random()).text() << '\n';
+    return 0;
+  }
+  if (command != "format" && command != "info") {
+    return misuse(streams, "Give random-uuid, format or info", kStoragePurpose, flags);
+  }
+  if (arguments->value_or("config", "").empty()) {
+    return misuse(streams, "argument --config/-c is required", kStoragePurpose, flags);
+  }
+  if (command == "format" && !arguments->has("cluster-id")) {
+    return misuse(streams, "argument --cluster-id/-t is required", kStoragePurpose, flags);
+  }
+  const absl::Status status = run_storage(command, *arguments, streams);
+  if (!status.message().empty()) streams.err << status.message() << '\n';
+  return status.ok() ? 0 : 1;
+}
+
+}  // namespace barnabas::cli::kafka_tools

@@ -1,0 +1,96 @@
+#include "cli/server/directories.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <utility>
+
+#include "common/random.h"
+#include "common/status.h"
+#include "storage/directory/apache_kafka.h"
+#include "storage/directory/checkpoint_text.h"
+#include "storage/directory/data_directory.h"
+#include "storage/disk/posix_disk.h"
+
+namespace barnabas::cli::server {
+namespace {
+
+absl::Status check_role(storage::Disk& disk, const NodeDirectory& directory) {
+  if (directory.is_controllers && disk.exists(directory.path + "/broker-epoch")) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the directory ", directory.path,
+        " holds a broker's data. Add broker to process.roles, or ", "name another directory"));
+  }
+  if (!directory.is_controllers && (disk.exists(directory.path + "/vote") ||
+                                    disk.exists(directory.path + "/bootstrap.properties"))) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the directory ", directory.path,
+        " holds a controller's data. To run a broker too, write metadata.log.dir=", directory.path,
+        " and name an empty directory in log.dirs"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status inspect_directory(storage::Disk& disk, int32_t node, NodeDirectory& directory) {
+  RETURN_IF_ERROR(storage::refuse_apache_kafka_directory(disk, directory.path));
+  RETURN_IF_ERROR(check_role(disk, directory));
+  const std::string file = directory.path + "/meta.properties";
+  if (!disk.exists(file)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const std::string text, storage::read_file(disk, file));
+  auto identity = storage::parse_properties(text);
+  if (!identity.ok()) return annotate(identity.status(), "read " + file);
+  directory.identity = *std::move(identity);
+  if (const std::string& owner = directory.identity["node.id"]; owner != std::to_string(node)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the directory ", directory.path, " belongs to node ", owner,
+                     ", but node.id is ", node, ". Correct node.id, or name another directory"));
+  }
+  // A controller writes the cluster id into meta.properties only once it has joined the cluster.
+  if (!directory.is_controllers || !directory.cluster_id().empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto bootstrap, controller::read_bootstrap(disk, directory.path));
+  if (!bootstrap.cluster_id.empty()) directory.identity["cluster.id"] = bootstrap.cluster_id;
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string NodeDirectory::cluster_id() const {
+  const auto found = identity.find("cluster.id");
+  return found == identity.end() ? "" : found->second;
+}
+
+absl::StatusOr<std::vector<NodeDirectory>> inspect_directories(const NodeLayout& layout) {
+  std::vector<NodeDirectory> directories;
+  if (layout.is_controller) directories.push_back({layout.controller_directory, true});
+  if (layout.is_broker) directories.push_back({layout.broker_directory, false});
+  storage::PosixDisk disk(nullptr);
+  for (NodeDirectory& directory : directories) {
+    RETURN_IF_ERROR(inspect_directory(disk, layout.id, directory));
+  }
+  return directories;
+}
+
+absl::Status check_same_cluster(const std::vector<NodeDirectory>& directories,
+                                const std::string& cluster_id) {
+  for (const NodeDirectory& directory : directories) {
+    const std::string found = directory.cluster_id();
+    if (cluster_id.empty() || found.empty() || found == cluster_id) continue;
+    return absl::FailedPreconditionError(absl::StrCat("the directory ", directory.path,
+                                                      " belongs to cluster ", found,
+                                                      ", not to cluster ", cluster_id));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status format_directory(const NodeDirectory& directory, int32_t node,
+                              const controller::Bootstrap& bootstrap) {
+  storage::PosixDisk disk(nullptr);
+  // meta.properties marks the directory as formatted, so it comes last.
+  if (directory.is_controllers) {
+    RETURN_IF_ERROR(controller::write_bootstrap(disk, directory.path, bootstrap));
+  }
+  ASSIGN_OR_RETURN(const auto opened,
+                   storage::DataDirectory::open(disk, directory.path, node, *system_random()));
+  return directory.is_controllers ? absl::OkStatus() : opened->join_cluster(bootstrap.cluster_id);
+}
+
+}  // namespace barnabas::cli::server

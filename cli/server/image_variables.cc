@@ -1,0 +1,237 @@
+#include "cli/server/image_variables.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
+#include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <string_view>
+#include <vector>
+
+#include "cli/server/jaas_file.h"
+#include "common/config/listener_keys.h"
+#include "common/config/text_file.h"
+#include "common/sasl/jaas.h"
+#include "common/sasl/messages.h"
+
+namespace barnabas::cli::server {
+namespace {
+
+constexpr std::string_view kBitnamiPrefix = "KAFKA_CFG_";
+
+// The images' scripts read these. An entry that ends in _ is a prefix.
+constexpr std::string_view kScriptVariables[] = {"KAFKA_CERTIFICATE_PASSWORD",
+                                                 "KAFKA_CLIENT_LISTENER_NAME",
+                                                 "KAFKA_CLIENT_PASSWORDS",
+                                                 "KAFKA_CLIENT_SASL_MECHANISM",
+                                                 "KAFKA_CLIENT_USERS",
+                                                 "KAFKA_CLUSTER_ID",
+                                                 "KAFKA_CONTROLLER_PASSWORD",
+                                                 "KAFKA_CONTROLLER_USER",
+                                                 "KAFKA_ENABLE_KRAFT",
+                                                 "KAFKA_INTER_BROKER_PASSWORD",
+                                                 "KAFKA_INTER_BROKER_USER",
+                                                 "KAFKA_KRAFT_",
+                                                 "KAFKA_SSL_KEYSTORE_CREDENTIALS",
+                                                 "KAFKA_SSL_KEYSTORE_FILENAME",
+                                                 "KAFKA_SSL_KEY_CREDENTIALS",
+                                                 "KAFKA_SSL_TRUSTSTORE_CREDENTIALS",
+                                                 "KAFKA_SSL_TRUSTSTORE_FILENAME",
+                                                 "KAFKA_TLS_"};
+
+bool is_script_variable(const std::string& name) {
+  return std::ranges::any_of(kScriptVariables, [&](std::string_view known) {
+    return known.ends_with('_') ? name.starts_with(known) : name == known;
+  });
+}
+
+std::string bitnami_key(const std::string& name) {
+  const std::string dotted =
+      absl::StrReplaceAll(absl::AsciiStrToLower(name.substr(kBitnamiPrefix.size())), {{"_", "."}});
+  return absl::StrReplaceAll(dotted, {{"name.sasl.ssl.", "name.sasl_ssl."},
+                                      {"name.sasl.plaintext.", "name.sasl_plaintext."}});
+}
+
+// Whether the protocol of a listener contains `word`: SSL or SASL. A map may name protocols that no
+// listener uses.
+bool any_listener_uses(const NodeSettings& settings, const char* word) {
+  const auto items = [&](const std::string& key) -> std::vector<std::string> {
+    return absl::StrSplit(absl::AsciiStrToUpper(settings.text(key)), absl::ByAnyChar(", "),
+                          absl::SkipEmpty());
+  };
+  for (const char* key : {"listeners", "advertised.listeners", "controller.listener.names"}) {
+    for (const std::string& listener : items(key)) {
+      const std::string name = listener.substr(0, listener.find(':'));
+      std::string protocol = name;
+      for (const std::string& entry : items("listener.security.protocol.map")) {
+        if (entry.starts_with(name + ":")) protocol = entry.substr(name.size() + 1);
+      }
+      if (absl::StrContains(protocol, word)) return true;
+    }
+  }
+  return false;
+}
+
+void add_variable_error(NodeSettings& settings, const std::string& name, const std::string& why) {
+  settings.findings.push_back({0, "", absl::StrCat("environment: ", name, ": ", why)});
+}
+
+// Reports a file that cannot be read.
+std::string read_named_file(NodeSettings& settings, const std::string& variable,
+                            const std::string& path) {
+  std::vector<ConfigFinding> findings;
+  std::string text = decode_text(read_whole_file(path, findings));
+  if (!findings.empty()) add_variable_error(settings, variable, findings[0].text);
+  return text;
+}
+
+}  // namespace
+
+ImageVariables::ImageVariables(const Sources& sources) : sources_(sources) {
+  for (const std::string& variable : sources.environment) {
+    const size_t sign = variable.find('=');
+    if (sign != std::string::npos) variables_[variable.substr(0, sign)] = variable.substr(sign + 1);
+  }
+}
+
+std::string ImageVariables::get(const std::string& name) const {
+  const auto found = variables_.find(name);
+  return found == variables_.end() ? "" : std::string(absl::StripAsciiWhitespace(found->second));
+}
+
+void ImageVariables::add_settings(NodeSettings& settings) const {
+  std::vector<std::string> plain;
+  for (const auto& [name, value] : variables_) {
+    if (name.starts_with(kBitnamiPrefix) || is_script_variable(name)) continue;
+    plain.push_back(absl::StrCat(name, "=", value));
+  }
+  for (std::string& remark : settings.properties.take_environment(plain)) {
+    settings.findings.push_back({0, "", std::move(remark), false});
+  }
+  for (const auto& [name, value] : variables_) {
+    if (!name.starts_with(kBitnamiPrefix) || get(name).empty()) continue;
+    const std::string key = bitnami_key(name);
+    const std::string shown = absl::StrCat(name, "=", is_secret(key) ? "[hidden]" : value);
+    settings.properties.put(key, {value, 0, shown, "environment"});
+  }
+}
+
+void ImageVariables::add_default(NodeSettings& settings, const std::string& key,
+                                 const std::string& name) const {
+  if (!get(name).empty()) settings.set_default(key, get(name), name);
+}
+
+void ImageVariables::add_defaults(NodeSettings& settings) const {
+  // Beside a complete file, these are more likely left over from a shell session.
+  const Properties::Entry* const roles = settings.properties.find("process.roles");
+  if (sources_.file.empty() || (roles != nullptr && roles->origin == "environment")) {
+    for (const char* name : {"CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID"}) {
+      add_default(settings, kClusterIdKey, name);
+    }
+  }
+  const std::string plaintext = absl::AsciiStrToLower(get("ALLOW_PLAINTEXT_LISTENER"));
+  if (plaintext == "yes" || plaintext == "true" || plaintext == "1") {
+    settings.set_default("allow.insecure.listener", "true", "ALLOW_PLAINTEXT_LISTENER");
+  }
+  if (any_listener_uses(settings, "SSL")) {
+    add_secret_files(settings);
+    add_bitnami_tls(settings);
+  }
+  add_bitnami_users(settings);
+  if (any_listener_uses(settings, "SASL")) add_jaas_file(settings);
+}
+
+// Apache and Confluent name files in /etc/kafka/secrets.
+void ImageVariables::add_secret_files(NodeSettings& settings) const {
+  const auto path = [&](const char* name) {
+    return (std::filesystem::path(sources_.root + "/etc/kafka/secrets") / get(name)).string();
+  };
+  for (const auto& [key, name] :
+       {std::pair("ssl.keystore.location", "KAFKA_SSL_KEYSTORE_FILENAME"),
+        std::pair("ssl.truststore.location", "KAFKA_SSL_TRUSTSTORE_FILENAME")}) {
+    if (!get(name).empty()) settings.set_default(key, path(name), name);
+  }
+  for (const auto& [key, name] :
+       {std::pair("ssl.keystore.password", "KAFKA_SSL_KEYSTORE_CREDENTIALS"),
+        std::pair("ssl.key.password", "KAFKA_SSL_KEY_CREDENTIALS"),
+        std::pair("ssl.truststore.password", "KAFKA_SSL_TRUSTSTORE_CREDENTIALS")}) {
+    if (get(name).empty()) continue;
+    const std::string text = read_named_file(settings, name, path(name));
+    settings.set_default(key, text.substr(0, text.find_first_of("\r\n")), name);
+  }
+}
+
+// Bitnami's files have fixed names, and its image requires client certificates by default.
+void ImageVariables::add_bitnami_tls(NodeSettings& settings) const {
+  const bool pem = absl::EqualsIgnoreCase(get("KAFKA_TLS_TYPE"), "PEM");
+  const std::string suffix = pem ? "pem" : "jks";
+  add_default(settings, "ssl.truststore.location", "KAFKA_TLS_TRUSTSTORE_FILE");
+  add_default(settings, "ssl.client.auth", "KAFKA_TLS_CLIENT_AUTH");
+  for (const char* key : {"ssl.key.password", "ssl.keystore.password", "ssl.truststore.password"}) {
+    add_default(settings, key, "KAFKA_CERTIFICATE_PASSWORD");
+  }
+  for (const auto& [name, value] : variables_) {
+    absl::string_view listener = name;
+    if (absl::ConsumePrefix(&listener, "KAFKA_TLS_") &&
+        absl::ConsumeSuffix(&listener, "_CLIENT_AUTH")) {
+      add_default(settings, listener_prefix(std::string(listener)) + "ssl.client.auth", name);
+    }
+  }
+  for (const char* prefix : {"/opt", ""}) {
+    const std::string stem =
+        absl::StrCat(sources_.root, prefix, "/bitnami/kafka/config/certs/kafka.");
+    const std::string keystore = absl::StrCat(stem, "keystore.", suffix);
+    std::error_code error;
+    if (settings.has("ssl.keystore.location") || !std::filesystem::exists(keystore, error))
+      continue;
+    settings.set_default("ssl.keystore.location", keystore);
+    if (pem) settings.set_default("ssl.keystore.key.location", stem + "keystore.key");
+    settings.set_default("ssl.truststore.location", absl::StrCat(stem, "truststore.", suffix));
+    settings.set_default("ssl.client.auth", "required");
+  }
+}
+
+void ImageVariables::add_bitnami_users(NodeSettings& settings) const {
+  const auto items = [&](const char* name) -> std::vector<std::string> {
+    return absl::StrSplit(get(name), absl::ByAnyChar(",; "), absl::SkipEmpty());
+  };
+  const std::vector<std::string> names = items("KAFKA_CLIENT_USERS");
+  const std::vector<std::string> passwords = items("KAFKA_CLIENT_PASSWORDS");
+  if (names.size() != passwords.size()) {
+    return add_variable_error(settings, "KAFKA_CLIENT_PASSWORDS",
+                              "give one password for each name in KAFKA_CLIENT_USERS");
+  }
+  sasl::JaasEntry plain;
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (const absl::Status name = sasl::check_user_name(names[i]); !name.ok()) {
+      return add_variable_error(settings, "KAFKA_CLIENT_USERS", std::string(name.message()));
+    }
+    settings.users.emplace_back(names[i], passwords[i]);
+    plain.options["user_" + names[i]] = passwords[i];
+  }
+  if (names.empty() || !any_listener_uses(settings, "SASL")) return;
+  settings.set_default("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
+  settings.set_default("sasl.jaas.config", sasl::format_jaas(plain), "KAFKA_CLIENT_USERS");
+}
+
+void ImageVariables::add_jaas_file(NodeSettings& settings) const {
+  std::string path;
+  const std::string options = get("KAFKA_OPTS");
+  for (absl::string_view word : absl::StrSplit(options, absl::ByAnyChar(" \t\r\n"))) {
+    if (absl::ConsumePrefix(&word, "-Djava.security.auth.login.config=")) path = std::string(word);
+  }
+  if (path.empty()) return;
+  const absl::StatusOr<Pairs> lines =
+      parse_jaas_file(read_named_file(settings, "KAFKA_OPTS", path));
+  if (!lines.ok()) {
+    return add_variable_error(settings, "KAFKA_OPTS",
+                              absl::StrCat(path, ": ", lines.status().message()));
+  }
+  for (const auto& [key, value] : *lines) settings.set_default(key, value, path);
+}
+
+}  // namespace barnabas::cli::server

@@ -1,0 +1,232 @@
+#include "cli/server/plan.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "broker/config/config_keys.h"
+#include "cli/server/quorum.h"
+#include "common/config/listener_keys.h"
+#include "common/process/cpu_limit.h"
+#include "common/sasl/mechanism.h"
+#include "common/sasl/scram.h"
+#include "common/sasl/server_config.h"
+#include "common/tls/config.h"
+#include "metadata/config_keys.h"
+#include "storage/disk/posix_disk.h"
+
+namespace barnabas::cli::server {
+namespace {
+
+constexpr char kBootstrapServersKey[] = "controller.quorum.bootstrap.servers";
+
+bool has_errors(const std::vector<ConfigFinding>& findings) {
+  return std::ranges::any_of(findings, &ConfigFinding::is_error);
+}
+
+bool is_security_key(const std::string& key) {
+  return tls::is_config_key(key) || sasl::is_server_key(key);
+}
+
+// Messages still quote the line that the user wrote.
+void rewrite(Properties& properties, const std::string& key, const std::string& value) {
+  const Properties::Entry* const written = properties.find(key);
+  Properties::Entry entry =
+      written != nullptr ? *written : Properties::Entry{"", 0, key + "=" + value, "default"};
+  entry.value = value;
+  properties.put(key, std::move(entry));
+}
+
+// Applies Kafka's rules: an unknown key is only a warning, and listener names ignore case.
+Properties normalized(ConfigReader& reader, const NodeLayout& layout) {
+  Properties out = reader.properties();
+  for (const char* key : {kClusterIdKey, kInitialControllersKey, kControllerMetricsKey}) {
+    out.erase(key);
+  }
+  for (const auto& [key, entry] : reader.properties().entries()) {
+    if (out.find(key) == nullptr || is_security_key(key) ||
+        broker::kind_of(key) != broker::KeyKind::kUnknown) {
+      continue;
+    }
+    const auto near = nearest_match(key, broker::all_key_names());
+    reader.warn(key, near.has_value()
+                         ? absl::StrCat("ignored: there is no such key; is ", *near, " meant?")
+                         : "ignored: there is no such key");
+    out.erase(key);
+  }
+  for (const char* key : {"listener.security.protocol.map", "controller.listener.names",
+                          "inter.broker.listener.name"}) {
+    if (reader.has(key)) rewrite(out, key, absl::AsciiStrToUpper(reader.text(key, "")));
+  }
+  if (reader.text("broker.id", "") == "-1") out.erase("broker.id");
+  rewrite(out, "node.id", std::to_string(layout.id));
+  return out;
+}
+
+Properties broker_properties(const Properties& all, const ServerPlan& plan) {
+  const NodeLayout& layout = plan.layout;
+  Properties out = all;
+  out.erase("metadata.log.dir");
+  rewrite(out, "process.roles", "broker");
+  rewrite(out, "listeners", format_listeners(layout.broker_listeners));
+  rewrite(out, "advertised.listeners",
+          layout.broker_advertised.empty() ? "auto" : format_listeners(layout.broker_advertised));
+  std::vector<std::string> servers;
+  for (const Endpoint& server : layout.bootstrap_servers) servers.push_back(to_string(server));
+  if (layout.is_controller) {
+    const std::string prefix = listener_prefix(layout.controller_listener.name);
+    for (const auto& [key, entry] : all.entries()) {
+      if (metadata::find_controller_key(key) != nullptr ||
+          (sasl::is_server_key(key) && key.starts_with(prefix))) {
+        out.erase(key);
+      }
+    }
+    for (const auto& [id, endpoint] : plan.bootstrap.voters) servers.push_back(to_string(endpoint));
+  }
+  if (layout.static_voters.empty() || !layout.bootstrap_servers.empty()) {
+    rewrite(out, kBootstrapServersKey, absl::StrJoin(servers, ","));
+  }
+  return out;
+}
+
+// Decides which keys the controller gets.
+class ControllerKeys {
+ public:
+  ControllerKeys(ConfigReader& reader, const NodeLayout& layout)
+      : shares_file_(layout.is_broker),
+        own_prefix_(listener_prefix(layout.controller_listener.name)),
+        metrics_tls_(reader.text("metrics.security.protocol", "PLAINTEXT") != "PLAINTEXT" &&
+                     (!shares_file_ || reader.has(kControllerMetricsKey))) {
+    const std::string& name = layout.controller_listener.name;
+    std::string protocol = name;
+    for (std::string& entry : reader.list("listener.security.protocol.map")) {
+      absl::AsciiStrToUpper(&entry);
+      if (entry.starts_with(name + ":")) protocol = entry.substr(name.size() + 1);
+    }
+    uses_tls_ = metrics_tls_ || protocol.ends_with("SSL") ||
+                reader.boolean("controller.listener.mixed.protocols", false);
+  }
+
+  bool reads(const std::string& key) const {
+    if (metadata::find_controller_key(key) != nullptr || is_access_key(key)) return true;
+    if (key == "metrics.security.protocol" || key.starts_with("listener.name.metrics.")) {
+      return metrics_tls_;
+    }
+    if (is_security_key(key)) {
+      return uses_tls_ && (without_listener_prefix(key) == key || key.starts_with(own_prefix_));
+    }
+    if (key == "metrics.address") return !shares_file_;
+    for (const char* shared : {"allow.insecure.listener", "controller.listener.names",
+                               "controller.quorum.voters", "listener.security.protocol.map",
+                               "listeners", "log.dir", "log.dirs", "node.id", "process.roles"}) {
+      if (key == shared) return true;
+    }
+    // A broker publishes the topic defaults of a shared file, and reports its other lines.
+    return !shares_file_ && broker::kind_of(key) != broker::KeyKind::kEffective;
+  }
+
+ private:
+  const bool shares_file_;
+  const std::string own_prefix_;
+  const bool metrics_tls_;
+  bool uses_tls_ = false;
+};
+
+Properties controller_properties(const Properties& all, ConfigReader& reader,
+                                 const ServerPlan& plan) {
+  const NodeLayout& layout = plan.layout;
+  const ControllerKeys keys(reader, layout);
+  Properties out = all;
+  std::vector<std::string> unused;
+  for (const auto& [key, entry] : all.entries()) {
+    if (keys.reads(key)) continue;
+    out.erase(key);
+    if (key != kBootstrapServersKey && key != "advertised.listeners" && key != "broker.id") {
+      unused.push_back(key);
+    }
+  }
+  if (!layout.is_broker && !unused.empty()) {
+    reader.remark(
+        "", absl::StrCat("ignored, not used by this controller: ", absl::StrJoin(unused, ", ")));
+  }
+  rewrite(out, "process.roles", "controller");
+  rewrite(out, "listeners", format_listeners({layout.controller_listener}));
+  rewrite(out, "metadata.log.dir", layout.controller_directory);
+  controller::VoterAddresses voters = plan.bootstrap.voters;
+  if (voters.empty()) voters[ControllerId{layout.id}] = controller_address(layout, {});
+  rewrite(out, "controller.quorum.voters", controller::format_voters(voters));
+  if (const Properties::Entry* address = reader.properties().find(kControllerMetricsKey)) {
+    out.put("metrics.address", *address);
+  }
+  // Each audit log rotates its own file.
+  if (const std::string file = reader.text("audit.log.file", "");
+      layout.is_broker && !file.empty()) {
+    rewrite(out, "audit.log.file", file + ".controller");
+  }
+  return out;
+}
+
+void plan_bootstrap(ConfigReader& reader, const Pairs& users, ServerPlan& plan) {
+  storage::PosixDisk disk(nullptr);
+  const auto stored = controller::read_bootstrap(disk, plan.layout.controller_directory);
+  if (!stored.ok()) return reader.fail_whole(std::string(stored.status().message()));
+  plan.bootstrap = *stored;
+  plan.bootstrap.voters = choose_voters(plan.layout, *stored);
+  if (plan.bootstrap.voters.empty() && plan.layout.bootstrap_servers.empty()) {
+    reader.fail_whole(absl::StrCat("this controller joins a running quorum, so it needs ",
+                                   kBootstrapServersKey, "=HOST:PORT,..."));
+  }
+  if (stored->cluster_id.empty()) plan.bootstrap.cluster_id = plan.layout.cluster_id;
+  if (*stored != controller::Bootstrap()) return;
+  for (const auto& [name, password] : users) {
+    for (const ScramHash hash : sasl::kScramHashes) {
+      plan.bootstrap.users[name][hash] =
+          sasl::make_credential(hash, password, sasl::kMinIterations);
+    }
+  }
+}
+
+void plan_roles(ConfigReader& reader, ServerPlan& plan) {
+  const Properties all = normalized(reader, plan.layout);
+  Properties of_broker;
+  if (plan.layout.is_broker) {
+    of_broker = broker_properties(all, plan);
+    plan.broker = broker::check_config(of_broker, usable_cores(), plan.findings);
+    plan.broker->file["process.roles"] = plan.layout.roles();
+  }
+  if (!plan.layout.is_controller) return;
+  std::vector<ConfigFinding> findings;
+  plan.controller = controller::check_config(controller_properties(all, reader, plan), findings);
+  for (ConfigFinding& finding : findings) {
+    // A key without effect on the controller may have one on the broker.
+    if (finding.is_warning && of_broker.find(finding.key) != nullptr) continue;
+    plan.findings.push_back(std::move(finding));
+  }
+}
+
+}  // namespace
+
+ServerPlan plan_server(NodeSettings settings) {
+  ServerPlan plan;
+  plan.findings = std::move(settings.findings);
+  if (has_errors(plan.findings)) return plan;
+  ConfigReader reader(settings.properties);
+  plan.layout = read_layout(reader);
+  plan.has_layout = !has_errors(reader.findings());
+  if (plan.has_layout && plan.layout.is_controller) plan_bootstrap(reader, settings.users, plan);
+  if (!has_errors(reader.findings())) plan_roles(reader, plan);
+  plan.findings.insert(plan.findings.begin(), reader.findings().begin(), reader.findings().end());
+  std::set<std::string> seen;
+  std::vector<ConfigFinding> distinct;
+  for (ConfigFinding& finding : plan.findings) {
+    if (seen.insert(finding.text).second) distinct.push_back(std::move(finding));
+  }
+  plan.findings = std::move(distinct);
+  return plan;
+}
+
+}  // namespace barnabas::cli::server

@@ -1,0 +1,228 @@
+#include "cli/server/run_server.h"
+
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <memory>
+#include <mutex>
+#include <utility>
+
+#include "broker/server/process.h"
+#include "cli/server/directories.h"
+#include "cli/server/quorum.h"
+#include "common/net/event_loop.h"
+#include "common/process/logging.h"
+#include "common/process/process.h"
+#include "common/process/service_manager.h"
+#include "common/status.h"
+#include "common/version.h"
+#include "controller/server/process.h"
+#include "storage/disk/posix_disk.h"
+
+namespace barnabas::cli::server {
+namespace {
+
+constexpr Duration kAskForVotersEvery = std::chrono::milliseconds(500);
+
+absl::Status write_directories(const ServerPlan& plan) {
+  ASSIGN_OR_RETURN(const std::vector<NodeDirectory> directories, inspect_directories(plan.layout));
+  storage::PosixDisk disk(nullptr);
+  for (const NodeDirectory& directory : directories) {
+    if (!directory.is_controllers) {
+      if (directory.is_formatted() || plan.layout.cluster_id.empty()) continue;
+      RETURN_IF_ERROR(
+          format_directory(directory, plan.layout.id, {.cluster_id = plan.layout.cluster_id}));
+    } else if (!directory.is_formatted()) {
+      RETURN_IF_ERROR(format_directory(directory, plan.layout.id, plan.bootstrap));
+    } else {
+      ASSIGN_OR_RETURN(const auto stored, controller::read_bootstrap(disk, directory.path));
+      if (stored == plan.bootstrap) continue;
+      RETURN_IF_ERROR(controller::write_bootstrap(disk, directory.path, plan.bootstrap));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// A closing terminal may send SIGHUP twice, which must not count as a second request to stop.
+void stop_on_hangup(int /*signal*/) {
+  signal(SIGHUP, SIG_IGN);
+  kill(getpid(), SIGTERM);
+}
+
+void prepare_signals() {
+  block_stop_signals();
+  // nohup ignores SIGHUP, and it stays ignored.
+  if (signal(SIGHUP, stop_on_hangup) == SIG_IGN) signal(SIGHUP, SIG_IGN);
+  // A container's PID 1 inherits orphans, such as those of health checks. The kernel now reaps
+  // them.
+  signal(SIGCHLD, SIG_IGN);
+}
+
+class ServerRun {
+ public:
+  ServerRun(ServerPlan plan, const ServerHooks& hooks) : plan_(std::move(plan)), hooks_(hooks) {}
+
+  void run() {
+    open_log();
+    const StopSignals signals(loop_, [this] { stop(); });
+    loop_.post([this] { start(); });
+    loop_.run();
+    watchdog_.reset();
+    broker_.reset();
+    controller_.reset();
+    LOG(INFO) << "stopped";
+  }
+
+ private:
+  void open_log() const {
+    FLAGS_alsologtostderr = hooks_.log_to_stderr;
+    const absl::Status status =
+        start_logging({.program = "barnabas", .directory = log_directory(plan_.layout)});
+    if (!status.ok()) fail("open the log", status);
+    LOG(INFO) << "node " << plan_.layout.id << " starts as " << plan_.layout.roles() << ", pid "
+              << getpid() << ", log in " << log_directory(plan_.layout);
+    for (const ConfigFinding& finding : plan_.findings) LOG(WARNING) << finding.text;
+  }
+
+  void start() {
+    if (stopping_) return;
+    if (plan_.controller.has_value() && plan_.bootstrap.voters.empty() && !find_voters()) {
+      loop_.after(kAskForVotersEvery, [this] { start(); });
+      return;
+    }
+    if (const absl::Status status = write_directories(plan_); !status.ok()) {
+      fail("prepare the data directory", status);
+    }
+    if (plan_.controller.has_value()) {
+      start_controller();
+    } else {
+      start_broker();
+    }
+  }
+
+  bool find_voters() {
+    const auto voters = ask_for_voters(plan_.layout, *plan_.controller);
+    if (!voters.ok()) {
+      LOG_EVERY_N(WARNING, 20)
+          << "waiting for a quorum to join: " << voters.status().message()
+          << ". To found a new cluster instead, set controller.quorum.voters, or run "
+          << "kafka-storage.sh format with --standalone or --initial-controllers";
+      return false;
+    }
+    plan_.bootstrap.joins = true;
+    plan_.bootstrap.voters = plan_.controller->voters = *voters;
+    return true;
+  }
+
+  void start_controller() {
+    controller::ControllerProcess::Events events;
+    events.listening = [this](const Endpoint&) {
+      loop_.post([this] { plan_.broker.has_value() ? start_broker() : announce_ready(); });
+    };
+    events.fatal = [this](const absl::Status& status) { fail("run the controller", status); };
+    events.ended = [this](const absl::Status& status) {
+      if (!status.ok()) fail("start the controller", status);
+      loop_.post([this] { loop_.stop(); });
+    };
+    controller_ =
+        std::make_unique<controller::ControllerProcess>(*plan_.controller, std::move(events));
+  }
+
+  void start_broker() {
+    if (stopping_) return;
+    broker::BrokerProcess::Events events;
+    events.serving = [this](const std::vector<Endpoint>&) {
+      loop_.post([this] { announce_ready(); });
+    };
+    events.ended = [this](const absl::Status& status) {
+      if (!status.ok()) fail("run the broker", status);
+      loop_.post([this] { stop_controller(); });
+    };
+    broker_ = std::make_unique<broker::BrokerProcess>(*plan_.broker, std::move(events));
+  }
+
+  void announce_ready() {
+    if (stopping_ || watchdog_ != nullptr) return;
+    // In the order of destruction, so that a round never passes to a loop that is gone.
+    std::vector<Executor*> loops = {&loop_};
+    if (broker_ != nullptr) {
+      for (Executor* loop : broker_->loops()) loops.push_back(loop);
+    }
+    if (controller_ != nullptr) loops.push_back(&controller_->loop());
+    watchdog_ = std::make_unique<Watchdog>(std::move(loops));
+    // Testcontainers and health checks wait for these two phrases of Kafka's log.
+    LOG_IF(INFO, broker_ != nullptr) << "Transitioning from RECOVERY to RUNNING";
+    LOG(INFO) << "Kafka Server started: Barnabas " << kVersion << ", node " << plan_.layout.id
+              << (broker_ != nullptr ? ", " + format_listeners(plan_.layout.broker_listeners) : "");
+    if (controller_ != nullptr) {
+      LOG(INFO) << "to use the barnabas command: export BARNABAS_CONTROLLERS="
+                << plan_.controller->voters.at(plan_.controller->node);
+    }
+    tell_service_manager("READY=1");
+    hooks_.ready();
+  }
+
+  void stop() {
+    stopping_ = true;
+    tell_service_manager("STOPPING=1");
+    if (broker_ != nullptr) return broker_->stop();
+    stop_controller();
+  }
+
+  void stop_controller() {
+    if (controller_ != nullptr) return controller_->stop();
+    loop_.stop();
+  }
+
+  // After a failure a disk thread may hang in the kernel, so nothing is joined.
+  [[noreturn]] void fail(const char* tried, const absl::Status& status) const {
+    static std::mutex first_failure;
+    first_failure.lock();
+    if (google::IsGoogleLoggingInitialized())
+      LOG(ERROR) << "cannot " << tried << ": " << status.message();
+    _exit(hooks_.failed({client::ExitCode::kFailed, tried, std::string(status.message()),
+                         "a port or the directory is in use, or a file is wrong or damaged",
+                         absl::StrCat("read the log in ", log_directory(plan_.layout))}));
+  }
+
+  ServerPlan plan_;
+  const ServerHooks& hooks_;
+  EventLoop loop_;
+  std::unique_ptr<controller::ControllerProcess> controller_;
+  std::unique_ptr<broker::BrokerProcess> broker_;
+  std::unique_ptr<Watchdog> watchdog_;
+  bool stopping_ = false;
+};
+
+}  // namespace
+
+std::optional<client::Problem> check_plan(const ServerPlan& plan) {
+  if (const absl::Status status = first_errors(plan.findings); !status.ok()) {
+    return client::Problem{
+        client::ExitCode::kUsage, "read the settings", std::string(status.message()),
+        "a setting is wrong or missing",
+        "correct it in the file or the environment, or add --override KEY=VALUE"};
+  }
+  const auto directories = inspect_directories(plan.layout);
+  const absl::Status status = directories.ok()
+                                  ? check_same_cluster(*directories, plan.layout.cluster_id)
+                                  : directories.status();
+  if (status.ok()) return std::nullopt;
+  return client::Problem{client::ExitCode::kPrecondition, "use the data directory",
+                         std::string(status.message()),
+                         "the directory belongs to another node or cluster; nothing was changed",
+                         "correct the settings, or name an empty directory in log.dirs"};
+}
+
+std::string log_directory(const NodeLayout& layout) {
+  return (layout.is_broker ? layout.broker_directory : layout.controller_directory) + "/logs";
+}
+
+void run_server(ServerPlan plan, const ServerHooks& hooks) {
+  prepare_signals();
+  ServerRun(std::move(plan), hooks).run();
+}
+
+}  // namespace barnabas::cli::server

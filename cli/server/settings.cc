@@ -1,0 +1,86 @@
+#include "cli/server/settings.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_cat.h>
+
+#include <filesystem>
+
+#include "cli/server/image_variables.h"
+
+namespace barnabas::cli::server {
+namespace {
+
+bool path_exists(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::exists(path, error);
+}
+
+// Where users of the Apache and Bitnami images mount a file.
+std::string mounted_file(const std::string& root) {
+  for (const char* directory : {"/mnt/shared/config", "/bitnami/kafka/config"}) {
+    std::string path = absl::StrCat(root, directory, "/server.properties");
+    if (path_exists(path)) return path;
+  }
+  return "";
+}
+
+// The volumes of the Bitnami image, of the Confluent and Apache images, and of ours.
+std::string default_directory(const NodeSettings& settings, const Sources& sources) {
+  if (!sources.file.empty()) return "/tmp/kafka-logs";
+  for (const auto& [volume, below] :
+       {std::pair("/bitnami/kafka", "/data"), std::pair("/var/lib/kafka/data", ""),
+        std::pair("/var/lib/barnabas", "/data")}) {
+    if (path_exists(sources.root + volume)) return sources.root + volume + below;
+  }
+  return "barnabas-data/node-" + settings.text(settings.has("node.id") ? "node.id" : "broker.id");
+}
+
+void default_to_single_node(NodeSettings& settings) {
+  for (const char* key : {"process.roles", "controller.quorum.voters",
+                          "controller.quorum.bootstrap.servers", "zookeeper.connect"}) {
+    if (settings.has(key)) return;
+  }
+  settings.set_default("process.roles", "broker,controller");
+  if (!settings.has("broker.id")) settings.set_default("node.id", "1");
+  for (const char* key :
+       {"offsets.topic.replication.factor", "transaction.state.log.replication.factor",
+        "transaction.state.log.min.isr", "share.coordinator.state.topic.replication.factor",
+        "share.coordinator.state.topic.min.isr"}) {
+    settings.set_default(key, "1");
+  }
+}
+
+}  // namespace
+
+std::string NodeSettings::text(const std::string& key) const {
+  const Properties::Entry* const entry = properties.find(key);
+  return entry == nullptr ? "" : std::string(absl::StripAsciiWhitespace(entry->value));
+}
+
+void NodeSettings::set_default(const std::string& key, const std::string& value,
+                               const std::string& origin) {
+  if (has(key)) return;
+  properties.put(key,
+                 {value, 0, absl::StrCat(key, "=", is_secret(key) ? "[hidden]" : value), origin});
+}
+
+NodeSettings read_node_settings(const Sources& sources) {
+  NodeSettings settings{.properties = Properties("the environment")};
+  const std::string file = sources.file.empty() ? mounted_file(sources.root) : sources.file;
+  if (!file.empty()) {
+    const std::string text = read_whole_file(file, settings.findings);
+    if (!settings.findings.empty()) return settings;
+    settings.properties = Properties::parse_all(text, file, settings.findings);
+  }
+  const ImageVariables variables(sources);
+  variables.add_settings(settings);
+  for (const auto& [key, value] : sources.overrides) settings.properties.set(key, value);
+  variables.add_defaults(settings);
+  if (sources.file.empty()) default_to_single_node(settings);
+  if (!settings.has("log.dir")) {
+    settings.set_default("log.dirs", default_directory(settings, sources));
+  }
+  return settings;
+}
+
+}  // namespace barnabas::cli::server

@@ -1,0 +1,42 @@
+// Collects a node's settings. From lowest to highest precedence: defaults, the file, the
+// environment, --override.
+
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/config/properties.h"
+
+namespace barnabas::cli::server {
+
+// Settings that only `barnabas start` reads.
+inline constexpr char kClusterIdKey[] = "cluster.id";
+inline constexpr char kInitialControllersKey[] = "initial.controllers";
+inline constexpr char kControllerMetricsKey[] = "controller.metrics.address";
+
+using Pairs = std::vector<std::pair<std::string, std::string>>;
+
+struct Sources {
+  std::string file = {};  // empty: the node runs as a container image does
+  Pairs overrides = {};
+  std::vector<std::string> environment = {};  // NAME=VALUE
+  std::string root = {};                      // for tests: precedes the images' fixed paths
+};
+
+struct NodeSettings {
+  Properties properties;
+  Pairs users = {};  // names and passwords, created with a new cluster
+  std::vector<ConfigFinding> findings = {};
+
+  bool has(const std::string& key) const { return properties.find(key) != nullptr; }
+  std::string text(const std::string& key) const;
+  // Sets `key` unless it is set. Messages name `origin` as its place.
+  void set_default(const std::string& key, const std::string& value,
+                   const std::string& origin = "default");
+};
+
+NodeSettings read_node_settings(const Sources& sources);
+
+}  // namespace barnabas::cli::server
