@@ -19,11 +19,17 @@ inline constexpr std::string_view kTransactionVersion = "transaction.version";
 // Level 1: share groups (KIP-932).
 inline constexpr std::string_view kShareVersion = "share.version";
 
+// Level 1 means that the consumer protocol (KIP-848) is enabled.
+inline constexpr std::string_view kGroupVersion = "group.version";
+
 // 0: the feature is off.
 inline int16_t kafka_feature_level(const metadata::Image& image, std::string_view name) {
   if (name == metadata::kMetadataVersion) return kKafkasMetadataVersion;
   if (name == kTransactionVersion) {
     return metadata::is_finalized(image, metadata::Level::kTransactions) ? 2 : 0;
+  }
+  if (name == kGroupVersion) {
+    return metadata::is_finalized(image, metadata::Level::kConsumerGroups) ? 1 : 0;
   }
   if (name == kShareVersion) {
     return metadata::is_finalized(image, metadata::Level::kShareGroups) ? 1 : 0;

@@ -309,7 +309,10 @@ void ShardRunner<Machine>::carry_out(Effects effects) {
     shard_.perform(effects);
     if (!effects.reload && effects.appends.empty() && effects.answers.empty()) break;
     Effects consequences;
-    for (const Append& one : effects.appends) append(one, consequences);
+    for (const Append& one : effects.appends) {
+      // After a refused append, a later one would leave a gap in what the shard has decided.
+      if (!consequences.reload) append(one, consequences);
+    }
     for (Answer<Result>& answer : effects.answers) {
       const auto found = waiting_.find(answer.token);
       if (found == waiting_.end()) continue;

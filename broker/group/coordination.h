@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/group/classic/membership.h"
+#include "broker/group/consumer/consumer_protocol.h"
 #include "broker/group/group_commands.h"
 #include "broker/group/offsets/offset_commands.h"
 #include "broker/group/share/share_groups.h"
@@ -21,6 +22,7 @@ class Coordination {
   Coordination(Options options, Random& random)
       : table(options),
         membership(table, random),
+        consumers(table, membership, random),
         transactional(table),
         offsets(table, transactional),
         groups(table, membership),
@@ -33,6 +35,7 @@ class Coordination {
 
   GroupTable table;
   Membership membership;
+  ConsumerProtocol consumers;
   TransactionalOffsets transactional;
   OffsetCommands offsets;
   GroupCommands groups;

@@ -44,6 +44,7 @@ void Coordination::drop(ErrorCode error, Effects& effects) {
     }
   }
   for (GroupKind* kind : table.kinds) kind->drop(error, effects);
+  consumers.drop();
   table.clear();
   transactional.clear();
   retention.reset();
@@ -70,6 +71,7 @@ absl::Status Shard::replay(std::string_view key, std::optional<std::string_view>
       group.forget_membership();
     }
   } else {
+    RETURN_IF_ERROR(coordination_->consumers.replay(key, value));
     for (GroupKind* kind : table.kinds) RETURN_IF_ERROR(kind->replay(key, value));
   }
   return absl::OkStatus();
@@ -94,6 +96,7 @@ void Shard::replay_marker(ProducerId producer, bool commit) {
 void Shard::loaded(Now now, Effects& effects) {
   GroupTable& table = coordination_->table;
   coordination_->phase = Coordination::Phase::kActive;
+  coordination_->consumers.loaded(now);
   std::vector<Group*> groups;
   for (const auto& [name, group] : table.groups()) groups.push_back(group.get());
   for (Group* group : groups) {
@@ -126,21 +129,33 @@ void Shard::join(Token token, JoinCommand command, Now now, Effects& effects) {
     effects.answers.push_back({token, refusal(command, ErrorCode::kInconsistentGroupProtocol)});
     return;
   }
+  if (ConsumerGroup* group = coordination_->consumers.find(command.group)) {
+    return coordination_->consumers.join(*group, token, std::move(command), now, effects);
+  }
   coordination_->membership.join(token, std::move(command), now, effects);
 }
 
 void Shard::sync(Token token, SyncCommand command, Now now, Effects& effects) {
   if (refused(*coordination_, token, command, effects)) return;
+  if (ConsumerGroup* group = coordination_->consumers.find(command.group)) {
+    return coordination_->consumers.sync(*group, token, command, effects);
+  }
   coordination_->membership.sync(token, std::move(command), now, effects);
 }
 
 void Shard::heartbeat(Token token, const HeartbeatCommand& command, Now now, Effects& effects) {
   if (refused(*coordination_, token, command, effects)) return;
+  if (ConsumerGroup* group = coordination_->consumers.find(command.group)) {
+    return coordination_->consumers.heartbeat(*group, token, command, now, effects);
+  }
   coordination_->membership.heartbeat(token, command, now, effects);
 }
 
 void Shard::leave(Token token, const LeaveCommand& command, Now now, Effects& effects) {
   if (refused(*coordination_, token, command, effects)) return;
+  if (ConsumerGroup* group = coordination_->consumers.find(command.group)) {
+    return coordination_->consumers.leave(*group, token, command, now, effects);
+  }
   coordination_->membership.leave(token, command, now, effects);
 }
 
@@ -181,15 +196,15 @@ void Shard::write_marker(Token token, const MarkerCommand& command, Now now, Eff
   coordination_->transactional.write_marker(token, command, now, effects);
 }
 
-void Shard::handle(Token token, ConsumerHeartbeatCommand command, Now /*now*/, Effects& effects) {
+void Shard::handle(Token token, ConsumerHeartbeatCommand command, Now now, Effects& effects) {
   if (refused(*coordination_, token, command, effects)) return;
-  effects.answers.push_back({token, refusal(command, ErrorCode::kUnsupportedVersion)});
+  coordination_->consumers.heartbeat(token, std::move(command), now, effects);
 }
 
 void Shard::handle(Token token, const DescribeConsumersCommand& command, Now /*now*/,
                    Effects& effects) {
   if (refused(*coordination_, token, command, effects)) return;
-  effects.answers.push_back({token, refusal(command, ErrorCode::kGroupIdNotFound)});
+  coordination_->consumers.describe(token, command, effects);
 }
 
 void Shard::handle(Token token, ShareHeartbeatCommand command, Now now, Effects& effects) {
@@ -256,6 +271,7 @@ std::optional<Instant> Shard::next_deadline() const {
   const auto consider = [&](std::optional<Instant> deadline) {
     if (deadline.has_value() && (!first.has_value() || *deadline < *first)) first = deadline;
   };
+  consider(coordination_->consumers.next_deadline());
   for (const GroupKind* kind : coordination_->table.kinds) consider(kind->next_deadline());
   return first;
 }
@@ -271,6 +287,7 @@ void Shard::tick(Now now, Effects& effects) {
     table.timers.set(*coordination_->retention,
                      now.steady + table.options.retention_check_interval);
   }
+  coordination_->consumers.tick(now, effects);
   for (GroupKind* kind : table.kinds) kind->tick(now, effects);
 }
 
@@ -352,6 +369,7 @@ std::string Shard::stored_state() const {
     }
     out.push_back('\n');
   }
+  coordination_->consumers.add_stored_state(out);
   for (const GroupKind* kind : coordination_->table.kinds) kind->add_stored_state(out);
   return out;
 }

@@ -9,15 +9,24 @@ namespace {
 
 using group::GroupState;
 
-constexpr GroupState kStates[] = {GroupState::kEmpty, GroupState::kPreparingRebalance,
-                                  GroupState::kCompletingRebalance, GroupState::kStable,
-                                  GroupState::kDead};
+constexpr GroupState kStates[] = {GroupState::kEmpty,
+                                  GroupState::kPreparingRebalance,
+                                  GroupState::kCompletingRebalance,
+                                  GroupState::kStable,
+                                  GroupState::kDead,
+                                  GroupState::kAssigning,
+                                  GroupState::kReconciling};
 
 void show_sums(const group::Statistics& sums, Exposition& into) {
   for (const GroupState state : kStates) {
     into.gauge("barnabas_groups", "Groups that this broker coordinates, by state",
                static_cast<double>(sums.groups_by_state[static_cast<size_t>(state)]),
                {{"state", group::name_of(state)}});
+  }
+  for (size_t type = 0; type < group::kGroupTypes; ++type) {
+    into.gauge("barnabas_groups_by_type", "Groups that this broker coordinates, by protocol",
+               static_cast<double>(sums.groups_by_type[type]),
+               {{"type", group::name_of(static_cast<group::GroupType>(type))}});
   }
   into.gauge("barnabas_group_members", "Members of the groups that this broker coordinates",
              static_cast<double>(sums.members));
@@ -30,6 +39,17 @@ void show_sums(const group::Statistics& sums, Exposition& into) {
   }
   into.counter("barnabas_group_rebalances_completed_total", "Rebalances completed",
                static_cast<double>(sums.completed_rebalances));
+  into.counter("barnabas_group_target_assignments_total",
+               "Target assignments computed for groups of the consumer protocol",
+               static_cast<double>(sums.target_assignments));
+  into.counter("barnabas_group_fenced_heartbeats_total",
+               "Heartbeats of the consumer protocol refused with FENCED_MEMBER_EPOCH",
+               static_cast<double>(sums.fenced_members));
+  for (const bool up : {true, false}) {
+    into.counter("barnabas_group_migrations_total", "Groups with members that changed protocol",
+                 static_cast<double>(up ? sums.upgrades : sums.downgrades),
+                 {{"to", up ? "consumer" : "classic"}});
+  }
   into.counter("barnabas_group_offset_commits_total", "Offsets committed",
                static_cast<double>(sums.offset_commits));
   into.counter("barnabas_group_offsets_expired_total", "Offsets expired",

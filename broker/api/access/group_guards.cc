@@ -6,6 +6,7 @@
 #include "broker/api/repeats.h"
 #include "broker/api/replicas.h"
 #include "kafka/messages/consumer_group_describe.h"
+#include "kafka/messages/consumer_group_heartbeat.h"
 #include "kafka/messages/delete_groups.h"
 #include "kafka/messages/describe_groups.h"
 #include "kafka/messages/find_coordinator.h"
@@ -29,6 +30,26 @@ void guard_group_descriptions(GuardedCall& call, Message& message,
         out.error_code = denial.code;
         if (version >= 6) out.error_message = denial.message;
       });
+}
+
+// A group is described only to a caller that may describe every topic in its assignments.
+void hide_if_topics_denied(kafka::ConsumerGroupDescribeResponse::DescribedGroup& group,
+                           const acl::Access& access, acl::Operation operation) {
+  std::set<std::string_view> topics;
+  for (const auto& member : group.members) {
+    for (const auto* assignment : {&member.assignment, &member.target_assignment}) {
+      for (const auto& topic : assignment->topic_partitions) topics.insert(topic.topic_name);
+    }
+  }
+  for (const std::string_view topic : topics) {
+    if (access.check(operation, Resource::kTopic, topic)) continue;
+    kafka::ConsumerGroupDescribeResponse::DescribedGroup hidden;
+    hidden.group_id = group.group_id;
+    hidden.error_code = code(kafka::ErrorCode::kTopicAuthorizationFailed);
+    hidden.error_message = "The group consumes a topic that the client may not describe.";
+    group = std::move(hidden);
+    return;
+  }
 }
 
 // Hides the offsets of topics that the caller may not describe. Reading them has changed nothing.
@@ -166,7 +187,34 @@ void guard_describe_groups(GuardedCall& call) {
 void guard_consumer_group_describe(GuardedCall& call) {
   kafka::ConsumerGroupDescribeRequest message;
   if (!call.decode(message)) return;
-  guard_group_descriptions<kafka::ConsumerGroupDescribeResponse>(call, message, message.group_ids);
+  using Response = kafka::ConsumerGroupDescribeResponse;
+  drop_repeats(message.group_ids, [](std::string_view group) { return group; });
+  call.pass_allowed<Response>(
+      message, message.group_ids,
+      [&](std::string_view group) { return call.check(Resource::kGroup, group); },
+      [](std::string_view group, const Denial& denial, Response& response) {
+        auto& out = response.groups.emplace_back();
+        out.group_id = group;
+        denial.write_to(out);
+      },
+      [access = call.access(), operation = call.needed(Resource::kTopic)](Response& response) {
+        for (auto& group : response.groups) hide_if_topics_denied(group, access, operation);
+      });
+}
+
+void guard_consumer_group_heartbeat(GuardedCall& call) {
+  kafka::ConsumerGroupHeartbeatRequest message;
+  if (!call.decode(message)) return;
+  Denial denial = call.check_request(message);
+  if (message.subscribed_topic_names.has_value()) {
+    for (const std::string_view topic : *message.subscribed_topic_names) {
+      if (!denial) denial = call.check(Resource::kTopic, topic);
+    }
+  }
+  if (!denial) return call.pass();
+  kafka::ConsumerGroupHeartbeatResponse response;
+  denial.write_to(response);
+  call.refuse(response, denial);
 }
 
 void guard_delete_groups(GuardedCall& call) {

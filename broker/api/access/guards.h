@@ -8,6 +8,7 @@ namespace barnabas::api {
 
 // group_guards.cc
 Guard guard_consumer_group_describe;
+Guard guard_consumer_group_heartbeat;
 Guard guard_delete_groups;
 Guard guard_describe_groups;
 Guard guard_find_coordinator;

@@ -82,6 +82,7 @@ void handle_api_versions(Services& services, Request request, Responder responde
     if (kafka_feature_level(image, kTransactionVersion) > 0) {
       add_feature(response, image, kTransactionVersion);
     }
+    if (kafka_feature_level(image, kGroupVersion) > 0) add_feature(response, image, kGroupVersion);
     if (kafka_feature_level(image, kShareVersion) > 0) add_feature(response, image, kShareVersion);
     responder.send(response);
   });

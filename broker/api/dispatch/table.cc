@@ -63,6 +63,7 @@ constexpr Api kApis[] = {
     {64, "UnregisterBroker", 0, 0, 0, true, handle_unregister_broker},
     {65, "DescribeTransactions", 0, 0, 0, true, handle_describe_transactions},
     {66, "ListTransactions", 0, 2, 0, true, handle_list_transactions},
+    {68, "ConsumerGroupHeartbeat", 0, 1, 0, true, handle_consumer_group_heartbeat},
     {69, "ConsumerGroupDescribe", 0, 1, 0, true, handle_consumer_group_describe},
     {74, "ListConfigResources", 0, 1, 0, true, handle_list_config_resources},
     {75, "DescribeTopicPartitions", 0, 0, 0, true, handle_describe_topic_partitions},

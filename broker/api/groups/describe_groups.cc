@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/api/access_of.h"
+#include "broker/api/groups/group_details.h"
 #include "broker/api/repeats.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
@@ -56,14 +57,9 @@ void fill(const DescribeGroupAnswer& answer, int16_t version, std::deque<std::st
 void add_details(const DescribeGroupAnswer& answer, std::deque<std::string>& texts,
                  DescribeGroupsResponse::DescribedGroup& out) {
   if (answer.error != ErrorCode::kNone) return;
-  kafka::GroupDetails told{std::nullopt, answer.generation, answer.offsets_expire_ms};
-  if (answer.last_rebalance.has_value()) {
-    const group::RebalanceReason& last = *answer.last_rebalance;
-    told.last_rebalance =
-        kafka::LastRebalance{group::name_of(last.kind), last.text,
-                             last.at.time_since_epoch().count(), last.generation, last.number};
-  }
-  out.unknown_tags.add({kafka::kLastRebalanceTag, texts.emplace_back(kafka::encode(told))});
+  const std::string& details = texts.emplace_back(
+      encode_group_details(answer.last_rebalance, answer.generation, answer.offsets_expire_ms));
+  out.unknown_tags.add({kafka::kLastRebalanceTag, details});
 }
 
 }  // namespace

@@ -88,6 +88,8 @@ std::vector<group::Command> FetchOffsetsCall::commands(const metadata::Image& im
   }
   for (const auto& group : message_.groups) {
     group::FetchOffsetsCommand& command = add(group.group_id);
+    command.member_id = group.member_id.value_or("");
+    command.member_epoch = group.member_epoch;
     if (!group.topics.has_value()) continue;
     command.topics.emplace();
     for (const Topics& topic : *group.topics) command.topics->push_back(named(image, topic));

@@ -67,13 +67,18 @@ const Member* find_sender(Group& group, const JoinCommand& command) {
 
 }  // namespace
 
+ErrorCode Membership::check_join(JoinCommand& command) const {
+  const ErrorCode error = check_form(command, table_.options);
+  if (error == ErrorCode::kNone) tidy(command);
+  return error;
+}
+
 void Membership::join(Token token, JoinCommand command, Now now, Effects& effects) {
   Group* known = table_.lookup(command.group);
-  const ErrorCode error = check_form(command, table_.options);
+  const ErrorCode error = check_join(command);
   if (error != ErrorCode::kNone) {
     return refuse_join(known, token, error, command.member_id, effects);
   }
-  tidy(command);
   Group* group = table_.find(command.group);
   if (group == nullptr) {
     if (!command.member_id.empty()) {

@@ -164,6 +164,28 @@ void Membership::drop_pending(Group& group) {
   }
 }
 
+void Membership::dissolve(Group& group, Effects& effects) {
+  drop_pending(group);
+  cancel_phase(group.join_phase);
+  cancel_phase(group.sync_phase);
+  group.storing.reset();
+  group.initial_rebalance = false;
+  for (const auto& [id, member] : group.members()) {
+    if (member->join().has_value()) {
+      refuse_join(&group, *member->join(), ErrorCode::kRebalanceInProgress,
+                  member->is_new ? "" : id, effects);
+    }
+    if (member->sync.has_value()) {
+      table_.reply(&group, *member->sync, refusal(SyncCommand(), ErrorCode::kRebalanceInProgress),
+                   effects);
+    }
+    table_.timers.remove(member->session);
+  }
+  const bool committed = group.record_committed;
+  group.forget_membership();
+  group.record_committed = committed;
+}
+
 void Membership::begin(Group& group, Now now, Effects& effects) {
   for (const auto& [id, member] : group.members()) {
     member->session = table_.timers.add({Due::Kind::kSession, &group, member.get(), nullptr});
@@ -174,6 +196,9 @@ void Membership::begin(Group& group, Now now, Effects& effects) {
             absl::StrCat("the group has ", group.size(), " members and group.max.size allows ",
                          table_.options.max_group_size),
             now, effects);
+  } else if (group.loaded_without_leader) {
+    prepare(group, RebalanceKind::kProtocolChanged,
+            "the last member of the consumer protocol is gone", now, effects);
   }
 }
 

@@ -38,6 +38,13 @@ class Membership {
   // Ids that were given out for the group are forgotten.
   void drop_pending(Group& group);
 
+  // ---- For the consumer protocol ----
+  // Checks the limits that hold for any JoinGroup, and normalizes a valid one.
+  kafka::ErrorCode check_join(JoinCommand& command) const;
+  std::string new_member_id(const JoinCommand& command);
+  // Forgets the members without a record. Parked requests get REBALANCE_IN_PROGRESS.
+  void dissolve(Group& group, Effects& effects);
+
  private:
   // ---- Joining (join.cc) ----
   // `member`: the one who asks, if the group has it.
@@ -52,7 +59,6 @@ class Membership {
                   Effects& effects);
   void update_member(Group& group, Member& member, Token token, JoinCommand command,
                      RebalanceKind kind, Now now, Effects& effects);
-  std::string new_member_id(const JoinCommand& command);
 
   // ---- Static members that come back (static_members.cc) ----
   // What it was, and what it meant to the group, until it came back.

@@ -279,6 +279,7 @@ void Group::load(StoredGroup stored) {
     member->assignment = std::move(from.assignment);
     add(std::move(member), {{protocol.value_or(""), std::move(from.subscription)}});
   }
+  loaded_without_leader = !members_.empty() && !stored.leader.has_value();
   leader_ = stored.leader.value_or("");
   if (find(leader_) == nullptr) leader_ = members_.empty() ? "" : members_.begin()->first;
   state = members_.empty() ? GroupState::kEmpty : GroupState::kStable;
@@ -292,6 +293,7 @@ void Group::forget_membership() {
   state_timestamp_ms = -1;
   record_appended = false;
   record_committed = false;
+  loaded_without_leader = false;
   members_.clear();
   static_members_.clear();
   support_.clear();

@@ -91,6 +91,8 @@ class Group {
   std::optional<Timers::Handle> join_phase;
   std::optional<Timers::Handle> sync_phase;
   std::unique_ptr<RebalanceReason> last_rebalance;
+  // Its record is that of a downgrade, whose assignment may be incomplete.
+  bool loaded_without_leader = false;
 
   // ---- What stands in the log (S26) ----
   GroupOffsets offsets;

@@ -1,0 +1,191 @@
+// One group of the consumer protocol: its members, their assignments and who owns each partition.
+// Plain data: no clock and no log. It notes what has changed, and ConsumerProtocol appends that.
+//
+// Invariant: a partition is in `assigned` or `revoking` of at most one member, its owner.
+
+#pragma once
+
+#include <absl/container/btree_map.h>
+#include <absl/container/flat_hash_map.h>
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/group/assignment/partition_set.h"
+#include "broker/group/assignment/subscriptions.h"
+#include "broker/group/consumer/regex.h"
+#include "broker/group/state/consumer_members.h"
+#include "broker/group/state/group.h"
+#include "metadata/group_settings.h"
+
+namespace barnabas::group {
+
+// Numbered as in the log.
+enum class ConsumerState : int8_t {
+  kStable = 0,
+  kUnrevoked = 1,   // it must give up `revoking` before it moves to a newer epoch
+  kUnreleased = 2,  // another member still owns a part of its target
+};
+
+// Of a member that uses JoinGroup and SyncGroup.
+struct ClassicDetails {
+  int32_t session_timeout_ms = 0;
+  std::vector<Protocol> protocols;  // never empty
+  friend bool operator==(const ClassicDetails&, const ClassicDetails&) = default;
+};
+
+// The fields that are not marked "free" change only through ConsumerGroup.
+struct Consumer {
+  // Its three records in the log.
+  enum Record : uint8_t { kMetadata = 1, kTarget = 2, kCurrent = 4 };
+
+  std::string id;
+  std::optional<std::string> instance_id;
+  const Subscription* subscription = nullptr;
+  std::unique_ptr<ClassicDetails> classic;
+
+  // Free; call ConsumerGroup::touch(kMetadata) after a change.
+  std::optional<std::string> rack;
+  std::optional<std::string> assignor;
+  std::string client_id;
+  std::string client_host;
+  int32_t rebalance_timeout_ms = -1;
+
+  int32_t epoch = kJoinEpoch;
+  int32_t previous_epoch = -1;
+  ConsumerState state = ConsumerState::kStable;
+  bool reconciled = false;  // stable in the group's assignment epoch
+  uint8_t changed = 0;      // a set of Records
+  PartitionSet target;
+  PartitionSet assigned;
+  PartitionSet revoking;
+
+  // Free.
+  uint32_t session_timer = 0;
+  uint32_t rebalance_timer = 0;
+};
+
+class ConsumerGroup final : public ConsumerMembers {
+ public:
+  using Members = absl::btree_map<std::string_view, std::unique_ptr<Consumer>>;
+
+  // The records that differ from the log.
+  struct Changes {
+    bool group = false;
+    bool assignment = false;
+    std::vector<std::string> removed;  // member ids
+    std::vector<Consumer*> members;    // see Consumer::changed
+    std::vector<std::string> regexes;  // written, or deleted if the group no longer has them
+
+    bool empty() const {
+      return !group && !assignment && removed.empty() && members.empty() && regexes.empty();
+    }
+  };
+
+  explicit ConsumerGroup(Group& group) : base(group) {}
+  // Null unless `group` uses the consumer protocol.
+  static ConsumerGroup* of(const Group* group) {
+    return group == nullptr ? nullptr : static_cast<ConsumerGroup*>(group->consumer.get());
+  }
+
+  Group& base;  // the id, the offsets and the state that others see
+
+  // ---- Stored ----
+  // Both start at 1, because a member's epoch 0 means that it is joining.
+  int32_t epoch = 1;
+  int32_t assignment_epoch = 1;
+  int64_t assignment_ms = 0;  // wall time of the target assignment, or of the last member's leave
+  int64_t metadata_hash = 0;  // of the topics that the target assignment covers
+  std::map<std::string, ResolvedRegex> regexes;  // those that members subscribe to
+
+  // ---- Not stored ----
+  Changes changes;
+  metadata::ConsumerGroupSettings settings;
+  uint64_t catalog_version = 0;  // of `settings`
+  bool topics_checked = false;   // against metadata_hash, since the catalog last changed
+  Instant next_assignment{};
+  bool rebalancing = false;
+  bool too_large = false;  // the target assignment would not fit into the log
+
+  // ---- Members ----
+  const Members& members() const { return members_; }
+  size_t size() const override { return members_.size(); }
+  size_t classic_members() const { return classic_members_; }
+  // True if every classic member supports this protocol.
+  bool classic_members_support(const std::string& protocol) const;
+  Consumer* find(std::string_view member_id) const;
+  Consumer* find_static(std::string_view instance_id) const;
+  // Neither id may be in use.
+  Consumer& add(std::string member_id, std::optional<std::string> instance_id);
+  void remove(Consumer& member);
+  // A static member continues under an unused id.
+  void rename(Consumer& member, std::string member_id);
+  void set_classic(Consumer& member, std::optional<ClassicDetails> details);
+  void touch(Consumer& member, uint8_t records);
+  void clear_changes();
+
+  // ---- Subscriptions ----
+  // True if it differs from the member's previous one. Its regex must be in `regexes`.
+  bool subscribe(Consumer& member, Subscription subscription);
+  bool subscribes(const Consumer& member, const std::string& topic) const;
+  // The names and the regex's matches, sorted.
+  std::vector<std::string> topics_of(const Subscription& subscription) const;
+  Topics topics() const override;
+  // The one that most members ask for, else the default.
+  std::string assignor() const;
+
+  // ---- Assignments ----
+  void set_target(Consumer& member, PartitionSet target);
+  // The targets now belong to the group's epoch.
+  void complete_assignment(int64_t wall_ms);
+  // Moves the member as far toward its target as is safe. `owned` is what it reports to have; null:
+  // unknown. `force`: its target may have changed within the epoch. True if `assigned` changed.
+  bool reconcile(Consumer& member, const PartitionSet* owned, bool force);
+  // True if every partition of its target is its own or has no owner.
+  bool target_is_free(const Consumer& member) const;
+  // A static member has stopped, and keeps `assigned` for its successor, who calls resume().
+  void suspend(Consumer& member);
+  void resume(Consumer& member);
+  GroupState state() const;
+
+  // For loading and migration. Does nothing if the partition has an owner.
+  void restore_partition(Consumer& member, const PartitionId& id, int32_t since, bool revoking);
+  // Call once, after the member's last restore_partition().
+  void restore_progress(Consumer& member, int32_t member_epoch, int32_t previous_epoch,
+                        ConsumerState member_state);
+  // The member epoch at which its owner got the partition.
+  int32_t owned_since(const PartitionId& id) const { return owners_.at(id).since; }
+
+  // ---- Offsets ----
+  kafka::ErrorCode check_commit(const CommitOffsetsCommand& command,
+                                const Catalog& catalog) const override;
+  kafka::ErrorCode check_fetch(const FetchOffsetsCommand& command) const override;
+  std::vector<LogRecord> tombstones() const override;
+
+ private:
+  struct Owner {
+    const Consumer* member = nullptr;
+    int32_t since = 0;
+  };
+
+  void release(const Consumer& member, const PartitionSet& partitions);
+  bool revoke_surplus(Consumer& member, const PartitionSet* owned);
+  bool take_free_partitions(Consumer& member);
+  void set_progress(Consumer& member, int32_t member_epoch, ConsumerState member_state);
+  void update_reconciled(Consumer& member);
+  void release_subscription(const Subscription* subscription);
+
+  Members members_;  // the keys point into the members
+  absl::btree_map<std::string_view, Consumer*> static_members_;
+  Subscriptions subscriptions_;
+  absl::flat_hash_map<PartitionId, Owner> owners_;
+  size_t classic_members_ = 0;
+  size_t reconciled_members_ = 0;
+};
+
+}  // namespace barnabas::group

@@ -1,0 +1,188 @@
+// Loading, timers, ConsumerGroupDescribe, and the steps that all requests share.
+
+#include "broker/group/consumer/consumer_protocol.h"
+
+#include <absl/strings/escaping.h>
+#include <absl/strings/str_cat.h>
+
+#include <utility>
+
+#include "common/probe.h"
+
+namespace barnabas::group {
+
+void ConsumerProtocol::loaded(Now now) {
+  for (const std::string& id : replayed_.ids()) {
+    Group& base = table_.find_or_create(id);
+    base.forget_membership();
+    base.consumer = replayed_.restore(base);
+    ConsumerGroup& group = *ConsumerGroup::of(&base);
+    base.protocol_type = kConsumerProtocolType;
+    base.record_appended = base.record_committed = true;
+    base.state = group.state();
+    base.state_timestamp_ms = group.assignment_ms;
+    refresh_settings(group);
+    for (const auto& [member_id, member] : group.members()) {
+      add_timers(group, *member);
+      keep_alive(group, *member, now);
+      if (member->state == ConsumerState::kUnrevoked) start_rebalance_timer(*member, now);
+    }
+  }
+  replayed_.clear();
+}
+
+void ConsumerProtocol::drop() {
+  timers_.clear();
+  replayed_.clear();
+}
+
+void ConsumerProtocol::add_stored_state(std::string& out) const {
+  for (const auto& [id, base] : table_.groups()) {
+    const ConsumerGroup* group = ConsumerGroup::of(base.get());
+    if (group == nullptr) continue;
+    for (const LogRecord& record : all_records(*group)) {
+      absl::StrAppend(&out, "consumer ", absl::CHexEscape(record.key), " ",
+                      absl::BytesToHexString(record.value.value_or("")), "\n");
+    }
+  }
+}
+
+void ConsumerProtocol::describe(Token token, const DescribeConsumersCommand& command,
+                                Effects& effects) {
+  DescribeConsumersAnswer answer;
+  const Group* base = table_.lookup(command.group);
+  ConsumerGroup* group = find(command.group);
+  if (group == nullptr) {
+    const bool exists =
+        table_.find(command.group) != nullptr || table_.kind_of(command.group) != nullptr;
+    answer.error = kafka::ErrorCode::kGroupIdNotFound;
+    answer.message = absl::StrCat("Group ", shown_id(command.group),
+                                  exists ? " is not a consumer group." : " not found.");
+    return table_.reply(base, token, std::move(answer), effects);
+  }
+  refresh_settings(*group);
+  answer.state = base->state;
+  answer.group_epoch = group->epoch;
+  answer.assignment_epoch = group->assignment_epoch;
+  answer.assignor = group->assignor();
+  if (base->last_rebalance != nullptr) answer.last_rebalance = *base->last_rebalance;
+  answer.offsets_expire_ms = base->first_expiry(table_.options.offsets_retention);
+  answer.members.reserve(group->size());
+  for (const auto& [id, member] : group->members()) {
+    answer.members.push_back({member->id, member->instance_id, member->rack, member->epoch,
+                              member->client_id, member->client_host, member->subscription->topics,
+                              member->subscription->regex, member->assigned, member->target,
+                              member->classic != nullptr});
+  }
+  table_.reply(base, token, std::move(answer), effects);
+}
+
+// ---- Timers ----
+
+void ConsumerProtocol::add_timers(ConsumerGroup& group, Consumer& member) {
+  member.session_timer = timers_.add({&group, &member, true});
+  member.rebalance_timer = timers_.add({&group, &member, false});
+}
+
+void ConsumerProtocol::keep_alive(const ConsumerGroup& group, const Consumer& member, Now now) {
+  const std::chrono::milliseconds timeout =
+      member.classic == nullptr ? group.settings.session_timeout
+                                : std::chrono::milliseconds(member.classic->session_timeout_ms);
+  timers_.set(member.session_timer, now.steady + timeout);
+}
+
+void ConsumerProtocol::start_rebalance_timer(const Consumer& member, Now now) {
+  timers_.set(member.rebalance_timer,
+              now.steady + std::chrono::milliseconds(member.rebalance_timeout_ms));
+}
+
+void ConsumerProtocol::tick(Now now, Effects& effects) {
+  while (const std::optional<Timer> due = timers_.take_due(now.steady)) {
+    RebalanceKind kind = RebalanceKind::kSessionExpired;
+    const char* why = "sent no heartbeat within its session timeout";
+    if (!due->is_session) {
+      kind = RebalanceKind::kRevocationTimedOut;
+      why = due->member->classic == nullptr
+                ? "did not give up its revoked partitions within its rebalance timeout"
+                : "did not join and sync within its rebalance timeout";
+    }
+    // A rebalance that is already under way logs no reason, and operators need this one.
+    if (due->group->rebalancing) {
+      effects.log_lines.push_back(absl::StrCat("group ", shown_id(due->group->base.id()),
+                                               ": member ", shown_id(due->member->id), " ", why));
+    }
+    remove_member(*due->group, *due->member, kind, why, now, effects);
+    after_removal(*due->group, now, effects);
+  }
+}
+
+// ---- Members and epochs ----
+
+Consumer& ConsumerProtocol::add_member(ConsumerGroup& group, std::string member_id,
+                                       std::optional<std::string> instance_id, Now now,
+                                       Effects& effects) {
+  Consumer& member = group.add(std::move(member_id), std::move(instance_id));
+  add_timers(group, member);
+  bump_epoch(group, RebalanceKind::kMemberJoined,
+             absl::StrCat("member ", shown_id(member.id), " joined"), now, effects);
+  return member;
+}
+
+void ConsumerProtocol::remove_member(ConsumerGroup& group, Consumer& member, RebalanceKind kind,
+                                     const char* why, Now now, Effects& effects) {
+  bump_epoch(group, kind, absl::StrCat("member ", shown_id(member.id), " ", why), now, effects);
+  timers_.remove(member.session_timer);
+  timers_.remove(member.rebalance_timer);
+  group.remove(member);
+}
+
+void ConsumerProtocol::after_removal(ConsumerGroup& group, Now now, Effects& effects) {
+  if (group.size() == 0) {
+    // Stores the time from which the offsets' retention counts.
+    group.complete_assignment(now.wall.time_since_epoch().count());
+    group.next_assignment = {};
+  }
+  append_changes(group, now, effects);
+  if (group.size() > 0) downgrade(group, now, effects);
+}
+
+// One rebalance lasts until the group is stable or empty, however many epochs it takes. A step that
+// has several reasons bumps the epoch once.
+void ConsumerProtocol::bump_epoch(ConsumerGroup& group, RebalanceKind kind, std::string text,
+                                  Now now, Effects& effects) {
+  if (group.changes.group && group.epoch > group.assignment_epoch) return;
+  Group& base = group.base;
+  if (!std::exchange(group.rebalancing, true)) {
+    const int64_t before = base.last_rebalance == nullptr ? 0 : base.last_rebalance->number;
+    base.last_rebalance = std::make_unique<RebalanceReason>(
+        RebalanceReason{kind, std::move(text), now.wall, group.epoch, before + 1});
+    ++table_.counted.rebalances[static_cast<size_t>(kind)];
+    effects.rebalances.push_back({base.id(), *base.last_rebalance, group.size()});
+  }
+  ++group.epoch;
+  group.changes.group = true;
+}
+
+void ConsumerProtocol::append_changes(ConsumerGroup& group, Now now, Effects& effects) {
+  if (group.changes.empty()) return;
+  Group& base = group.base;
+  base.state = group.state();
+  base.state_timestamp_ms = group.assignment_ms;
+  if (base.state == GroupState::kStable || base.state == GroupState::kEmpty) {
+    const bool was_rebalancing = std::exchange(group.rebalancing, false);
+    if (was_rebalancing && base.state == GroupState::kStable) ++table_.counted.completed_rebalances;
+  }
+  std::vector<LogRecord> records = changed_records(group);
+  group.clear_changes();
+  append(base, std::move(records), now, effects);
+}
+
+void ConsumerProtocol::append(Group& base, std::vector<LogRecord> records, Now now,
+                              Effects& effects) {
+  base.record_appended = true;
+  base.last_append = table_.append_records(
+      std::move(records), now, effects, [&base](Now, Effects&) { base.record_committed = true; });
+  if (!planted("group: sends an assignment before its commit")) base.decided_on = base.last_append;
+}
+
+}  // namespace barnabas::group
