@@ -87,17 +87,17 @@ void ShareCollector::collect_groups(const std::vector<PartitionFacts>& partition
     int64_t pending_dead_letters = 0;
     int64_t blocked = 0;
   };
-  if (starts_.empty()) return;
   RemoteOffsets::Ranges ranges = remote;
   for (const PartitionFacts& partition : partitions) {
-    if (!partition.here) continue;
+    if (!partition.here || starts_.empty()) continue;
     ranges[{partition.topic, partition.id.index.value()}] = {partition.view.log_start,
                                                              partition.view.high_watermark};
   }
-  std::map<std::string, Sums> groups;
+  std::map<std::string, Sums> groups = {{"", {}}};
   for (size_t i = 0; i < starts_.size(); ++i) {
     const group::OffsetFacts& start = starts_[i];
-    Sums& sums = groups[start.group];
+    const bool named = groups.size() <= kMaxGroups || groups.contains(start.group);
+    Sums& sums = groups[named ? start.group : ""];
     sums.pending_dead_letters += details_[i].pending_dead_letters;
     sums.blocked += details_[i].blocked ? 1 : 0;
     const auto range = ranges.find({start.topic, start.partition});
@@ -107,11 +107,7 @@ void ShareCollector::collect_groups(const std::vector<PartitionFacts>& partition
         std::max(start.offset + details_[i].complete, range->second.log_start.value());
     sums.lag += std::max<int64_t>(0, range->second.high_watermark.value() - first);
   }
-  size_t shown = 0;
   for (const auto& [group, sums] : groups) {
-    // Blocked groups have a limit of their own, so that an alert still names them.
-    if (shown >= (sums.blocked > 0 ? 2 : 1) * kMaxGroups) continue;
-    ++shown;
     if (sums.lag_is_known) {
       into.gauge("barnabas_share_lag_records",
                  "Records that a share group has not completed; sum over brokers",

@@ -150,6 +150,35 @@ groups:
             Producers get POLICY_VIOLATION. Make them reuse their ids, or raise
             transaction.state.max.ids.per.partition or transaction.max.partitions.
 
+      - alert: ShareDeadLettersBlocked
+        expr: sum by (group) (barnabas_share_blocked_partitions) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "share group {{ $labels.group }} cannot write to its dead letter topic"
+          description: >-
+            Its failed records are kept, and new deliveries stop at
+            share.partition.max.waiting.records. barnabas doctor names the cause.
+
+      - alert: ShareStateUnavailable
+        expr: rate(barnabas_share_state_write_failures_total[2m]) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot store the acknowledgements of share consumers"
+          description: >-
+            A partition of __share_group_state has no leader or too few in-sync replicas, so
+            delivery has stopped. barnabas doctor names the partition.
+
+      - alert: ShareLimitReached
+        expr: rate(barnabas_share_over_limit_total[5m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing share consumers"
+          description: >-
+            Raise group.share.max.share.sessions or share.fetch.max.share.partitions.
+
       - alert: ClientsLimited
         expr: sum by (instance, limit) (rate(barnabas_connections_limited_total[5m])) > 0
         for: 10m

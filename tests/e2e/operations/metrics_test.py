@@ -205,8 +205,9 @@ class Metrics(Watched):
             "JwksUnavailable", "KeptReplicas", "LagGrowing", "LastStableOffsetBlocked", "LoginsFailing",
             "MetadataBackupOld", "MovesBlocked", "MovesStalled", "NoController", "Offline",
             "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "ReplicationDenied",
-            "TransactionHanging", "TransactionLimitReached", "TransactionMarkersStuck", "UnderMinIsr",
-            "UnderReplicated", "UpgradeNotFinalized"])
+            "ShareDeadLettersBlocked", "ShareLimitReached", "ShareStateUnavailable", "TransactionHanging",
+            "TransactionLimitReached", "TransactionMarkersStuck", "UnderMinIsr", "UnderReplicated",
+            "UpgradeNotFinalized"])
         for rule in rules:
             self.assertEqual(sorted(rule), ["alert", "annotations", "expr", "for", "labels"])
             self.assertIn(rule["labels"]["severity"], ("warning", "critical"))

@@ -383,6 +383,52 @@ tests:
                 That exceeds the default transaction.max.timeout.ms, so a timeout may never end it. Run
                 barnabas txn find-hanging --all.
 
+  - name: one share group and one broker stay in trouble, others were briefly
+    interval: 1m
+    input_series:
+      - series: barnabas_share_blocked_partitions{instance="a",group="stuck"}
+        values: 1x30
+      - series: barnabas_share_blocked_partitions{instance="a",group="calm"}
+        values: 0 1 0x28
+      - series: barnabas_share_state_write_failures_total{instance="stuck"}
+        values: 0+5x30
+      - series: barnabas_share_state_write_failures_total{instance="calm"}
+        values: 0 0 3x28
+      - series: barnabas_share_over_limit_total{instance="stuck"}
+        values: 0+5x30
+      - series: barnabas_share_over_limit_total{instance="calm"}
+        values: 0 0 3x28
+    alert_rule_test:
+      - { eval_time: 2m, alertname: ShareDeadLettersBlocked, exp_alerts: [] }
+      - eval_time: 20m
+        alertname: ShareDeadLettersBlocked
+        exp_alerts:
+          - exp_labels: { severity: critical, group: stuck }
+            exp_annotations:
+              summary: "share group stuck cannot write to its dead letter topic"
+              description: >-
+                Its failed records are kept, and new deliveries stop at
+                share.partition.max.waiting.records. barnabas doctor names the cause.
+      - { eval_time: 2m, alertname: ShareStateUnavailable, exp_alerts: [] }
+      - eval_time: 20m
+        alertname: ShareStateUnavailable
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: stuck }
+            exp_annotations:
+              summary: "stuck cannot store the acknowledgements of share consumers"
+              description: >-
+                A partition of __share_group_state has no leader or too few in-sync replicas, so
+                delivery has stopped. barnabas doctor names the partition.
+      - { eval_time: 2m, alertname: ShareLimitReached, exp_alerts: [] }
+      - eval_time: 20m
+        alertname: ShareLimitReached
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: stuck }
+            exp_annotations:
+              summary: "stuck keeps refusing share consumers"
+              description: >-
+                Raise group.share.max.share.sessions or share.fetch.max.share.partitions.
+
   - name: one transaction coordinator is stuck and at its limit, another was briefly
     interval: 1m
     input_series:
