@@ -5,6 +5,7 @@
 
 #include <functional>
 
+#include "client/consumer_group_views.h"
 #include "client/group_messages.h"
 #include "client/wire_cluster.h"
 #include "kafka/errors.h"
@@ -135,9 +136,19 @@ Result<std::vector<GroupView>> WireCluster::describe_groups(const std::vector<st
         auto answer = link.call<kafka::DescribeGroupsResponse>(request, pool_.deadline());
         if (!answer.ok()) return answer.status();
         std::set<std::string> again;
+        std::vector<std::string_view> not_classic;
         for (const auto& group : answer->body.groups) {
           if (passes(group.error_code)) again.emplace(group.group_id);
+          if (group.group_state == "Dead") not_classic.push_back(group.group_id);
           found[std::string(group.group_id)] = view_of(group, node);
+        }
+        auto consumers =
+            describe_consumer_groups(link, node, std::move(not_classic), pool_.deadline());
+        if (!consumers.ok()) return consumers.status();
+        for (GroupView& view : *consumers) {
+          if (passes(view.code)) again.insert(view.id);
+          GroupView& place = found[view.id];
+          place = std::move(view);
         }
         return again;
       },

@@ -4,6 +4,7 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "cli/kafka_tools/consumer_groups.h"
@@ -15,9 +16,14 @@ namespace {
 
 constexpr size_t kColumn = 15;  // columns are this wide, or as wide as what stands in them
 
-std::string assignment_text(const GroupMember& member) {
+// Only groups of the consumer protocol have epochs.
+std::string epoch_text(const std::optional<int32_t>& epoch) {
+  return epoch.has_value() ? absl::StrCat(*epoch) : "-";
+}
+
+std::string assignment_text(const std::map<std::string, std::vector<int32_t>>& assignment) {
   std::vector<std::string> topics;
-  for (const auto& [topic, partitions] : member.assignment) {
+  for (const auto& [topic, partitions] : assignment) {
     topics.push_back(absl::StrCat(topic, ":", absl::StrJoin(partitions, ",")));
   }
   return topics.empty() ? "-" : absl::StrJoin(topics, ";");
@@ -125,28 +131,35 @@ void describe_members(const Group& group, bool verbose, Streams streams) {
     instances = instances || member.instance.has_value();
     instance = std::max(instance, member.instance.value_or("").size());
   }
-  const auto line = [&](std::string_view a, std::string_view b, std::string_view i,
-                        std::string_view c, std::string_view d, const std::string& count,
-                        const std::string& current) {
-    streams.out << pad(a, name) << ' ' << pad(b, consumer) << ' ';
-    if (instances) streams.out << pad(i, instance) << ' ';
-    streams.out << pad(c, host) << ' ' << pad(d, client) << ' ' << pad(count, 15) << ' ';
+  size_t current = 20, target = 20;
+  std::set<std::optional<bool>> protocols;
+  for (const GroupMember& member : group.members) {
+    current = std::max(current, assignment_text(member.assignment).size());
+    target = std::max(target, assignment_text(member.target).size());
+    protocols.insert(member.upgraded);
+  }
+  const auto line = [&](const std::array<std::string, 11>& cells) {
+    streams.out << pad(cells[0], name) << ' ' << pad(cells[1], consumer) << ' ';
+    if (instances) streams.out << pad(cells[2], instance) << ' ';
+    streams.out << pad(cells[3], host) << ' ' << pad(cells[4], client) << ' ' << pad(cells[5], 15)
+                << ' ';
     if (verbose) {
-      const bool head = count == "#PARTITIONS";
-      streams.out << pad(head ? "CURRENT-EPOCH" : "-", 15) << ' ' << pad(current, 20) << ' '
-                  << pad(head ? "TARGET-EPOCH" : "-", 15) << ' '
-                  << pad(head ? "TARGET-ASSIGNMENT" : "-", 20);
+      streams.out << pad(cells[6], 15) << ' ' << pad(cells[7], current) << ' ' << pad(cells[8], 15)
+                  << ' ' << pad(cells[9], target);
+      if (protocols.size() > 1) streams.out << ' ' << cells[10];  // during a migration
     }
     streams.out << '\n';
   };
   streams.out << '\n';
-  line("GROUP", "CONSUMER-ID", "GROUP-INSTANCE-ID", "HOST", "CLIENT-ID", "#PARTITIONS",
-       "CURRENT-ASSIGNMENT");
+  line({"GROUP", "CONSUMER-ID", "GROUP-INSTANCE-ID", "HOST", "CLIENT-ID", "#PARTITIONS",
+        "CURRENT-EPOCH", "CURRENT-ASSIGNMENT", "TARGET-EPOCH", "TARGET-ASSIGNMENT", "UPGRADED"});
   for (const GroupMember& member : group.members) {
     size_t count = 0;
     for (const auto& [topic, partitions] : member.assignment) count += partitions.size();
-    line(group.name, member.id, member.instance.value_or("-"), member.host, member.client_id,
-         absl::StrCat(count), assignment_text(member));
+    line({group.name, member.id, member.instance.value_or("-"), member.host, member.client_id,
+          absl::StrCat(count), epoch_text(member.epoch), assignment_text(member.assignment),
+          epoch_text(group.assignment_epoch), assignment_text(member.target),
+          member.upgraded == true ? "true" : "false"});
   }
 }
 
@@ -166,9 +179,9 @@ void describe_state(const Group& group, bool verbose, Streams streams) {
   streams.out << '\n';
   line("GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE", "GROUP-EPOCH",
        "TARGET-ASSIGNMENT-EPOCH", "#MEMBERS");
-  // Only groups of the newer protocol have epochs.
-  line(group.name, coordinator, group.assignor.empty() ? "-" : group.assignor, group.state, "-",
-       "-", absl::StrCat(group.members.size()));
+  line(group.name, coordinator, group.assignor.empty() ? "-" : group.assignor, group.state,
+       epoch_text(group.epoch), epoch_text(group.assignment_epoch),
+       absl::StrCat(group.members.size()));
 }
 
 }  // namespace

@@ -68,6 +68,8 @@ absl::StatusOr<Group> group_of(const client::GroupView& in, const std::string& n
   }
   out.state = in.state;
   out.assignor = in.assignor;
+  out.epoch = in.group_epoch;
+  out.assignment_epoch = in.assignment_epoch;
   for (const client::GroupMember& member : in.members) {
     out.members.push_back(
         {escape_text(member.id), escape_text(member.client_id), member.host, {}, {}});
@@ -75,6 +77,11 @@ absl::StatusOr<Group> group_of(const client::GroupView& in, const std::string& n
     for (const TopicPartition& id : member.assigned) {
       out.members.back().assignment[id.topic].push_back(id.partition);
     }
+    for (const TopicPartition& id : member.target) {
+      out.members.back().target[id.topic].push_back(id.partition);
+    }
+    out.members.back().epoch = member.epoch;
+    out.members.back().upgraded = member.upgraded;
   }
   return out;
 }

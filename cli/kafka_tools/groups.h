@@ -27,6 +27,10 @@ struct GroupMember {
   std::string id, client_id, host;
   std::optional<std::string> instance;
   std::map<std::string, std::vector<int32_t>> assignment;  // of consumers
+  // Of a group that uses the consumer protocol.
+  std::map<std::string, std::vector<int32_t>> target = {};
+  std::optional<int32_t> epoch = {};
+  std::optional<bool> upgraded = {};
 };
 
 struct Group {
@@ -35,6 +39,7 @@ struct Group {
   std::vector<GroupMember> members;
   std::map<TopicPartition, CommittedOffset> committed;  // only if asked for
   std::string missing;  // why there is no such group, in the broker's words
+  std::optional<int32_t> epoch, assignment_epoch;  // of the consumer protocol
   bool exists() const { return state != "Dead"; }
 };
 

@@ -106,11 +106,8 @@ void ConsumerProtocol::tick(Now now, Effects& effects) {
                 ? "did not give up its revoked partitions within its rebalance timeout"
                 : "did not join and sync within its rebalance timeout";
     }
-    // A rebalance that is already under way logs no reason, and operators need this one.
-    if (due->group->rebalancing) {
-      effects.log_lines.push_back(absl::StrCat("group ", shown_id(due->group->base.id()),
-                                               ": member ", shown_id(due->member->id), " ", why));
-    }
+    // Counts as a new rebalance even during another one, so that operators see this reason.
+    due->group->rebalancing = false;
     remove_member(*due->group, *due->member, kind, why, now, effects);
     after_removal(*due->group, now, effects);
   }

@@ -32,11 +32,20 @@ std::string partition_json(const PartitionLag& lag) {
   return object.add("error_code", lag.code).text();
 }
 
-std::string member_json(const GroupMember& member) {
-  std::vector<std::string> assigned;
-  for (const TopicPartition& one : member.assigned) {
-    assigned.push_back(JsonObject().add("topic", one.topic).add("partition", one.partition).text());
+std::string assignment_json(const std::vector<TopicPartition>& partitions) {
+  std::vector<std::string> objects;
+  objects.reserve(partitions.size());
+  for (const TopicPartition& one : partitions) {
+    objects.push_back(JsonObject().add("topic", one.topic).add("partition", one.partition).text());
   }
+  return json_list(objects);
+}
+
+const char* protocol_of(const GroupMember& member) {
+  return member.upgraded == false ? "classic" : "consumer";
+}
+
+std::string member_json(const GroupMember& member) {
   JsonObject object;
   object.add("id", member.id);
   if (member.instance.has_value()) {
@@ -44,9 +53,15 @@ std::string member_json(const GroupMember& member) {
   } else {
     object.add_null("instance");
   }
-  return object.add("client", member.client_id)
+  object.add("client", member.client_id)
       .add("host", member.host)
-      .add_json("assigned", json_list(assigned))
+      .add_json("assigned", assignment_json(member.assigned));
+  if (!member.epoch.has_value()) return object.text();
+  return object.add_json("target", assignment_json(member.target))
+      .add("epoch", *member.epoch)
+      .add("protocol", protocol_of(member))
+      .add_json("topics", json_strings(member.subscribed_topics))
+      .add("regex", member.subscribed_regex)
       .text();
 }
 
@@ -69,6 +84,7 @@ std::string group_json(const GroupFacts& group) {
   object.add("group", group.view.id)
       .add("state", group.view.state)
       .add("protocol_type", group.view.protocol_type)
+      .add("type", group.view.type)
       .add("assignor", group.view.assignor)
       .add_json("coordinator", JsonObject()
                                    .add("id", group.view.coordinator.id)
@@ -76,6 +92,9 @@ std::string group_json(const GroupFacts& group) {
                                    .text());
   const kafka::GroupDetails& details = group.view.details;
   add_number(object, "generation", details.generation);
+  if (group.view.assignment_epoch.has_value()) {
+    object.add("assignment_epoch", *group.view.assignment_epoch);
+  }
   add_number(object, "offsets_expire_ms", details.offsets_expire_ms);
   if (details.last_rebalance.has_value()) {
     object.add_json("last_rebalance", last_rebalance_json(*details.last_rebalance));
@@ -97,9 +116,10 @@ const GroupMember* member_of(const GroupFacts& group, const std::string& id) {
 }
 
 // "board:0,1 lane:3"
-std::string assigned_text(const GroupMember& member) {
+std::string assigned_text(const std::vector<TopicPartition>& partitions) {
+  if (partitions.empty()) return "nothing";
   std::map<std::string, std::vector<int32_t>> by_topic;
-  for (const TopicPartition& one : member.assigned) by_topic[one.topic].push_back(one.partition);
+  for (const TopicPartition& one : partitions) by_topic[one.topic].push_back(one.partition);
   return absl::StrJoin(by_topic, " ", [](std::string* out, const auto& entry) {
     absl::StrAppend(out, entry.first, ":", absl::StrJoin(entry.second, ","));
   });
@@ -109,9 +129,40 @@ std::string assigned_text(const GroupMember& member) {
 void print_last_rebalance(const Output& output, const GroupView& view, int64_t now_ms) {
   const kafka::LastRebalance& last = *view.details.last_rebalance;
   output.out << "rebalanced " << age_text(std::max<int64_t>(0, now_ms - last.at_ms)) << " ago ("
-             << last.reason << "): " << escape_text(last.text) << "; it ended generation "
-             << last.generation << ", number " << last.number << " since broker "
-             << view.coordinator.id << " coordinates it\n";
+             << last.reason << "): " << escape_text(last.text) << "; it ended "
+             << (view.group_epoch.has_value() ? "epoch " : "generation ") << last.generation
+             << ", number " << last.number << " since broker " << view.coordinator.id
+             << " coordinates it\n";
+}
+
+// Columns without a value are not shown: the target appears only while a member has not reached it.
+void print_members(const Output& output, const GroupView& view) {
+  constexpr int32_t kStaticLeaveEpoch = -2;
+  const bool migrating = std::ranges::any_of(
+      view.members, [](const GroupMember& member) { return member.upgraded == false; });
+  Table table({{"member"},
+               {"instance"},
+               {"client"},
+               {"host"},
+               {"protocol"},
+               {"epoch", Align::kRight},
+               {"reads"},
+               {"target"},
+               {"subscribes"}});
+  for (const GroupMember& member : view.members) {
+    std::string epoch;
+    std::string target;
+    std::vector<std::string> subscribes = member.subscribed_topics;
+    if (!member.subscribed_regex.empty()) subscribes.push_back("/" + member.subscribed_regex + "/");
+    if (member.epoch.has_value()) {
+      epoch = *member.epoch == kStaticLeaveEpoch ? "stopped" : absl::StrCat(*member.epoch);
+      if (member.target != member.assigned) target = assigned_text(member.target);
+    }
+    table.add({member.id, member.instance.value_or(""), member.client_id, member.host,
+               migrating ? protocol_of(member) : "", epoch, assigned_text(member.assigned), target,
+               output.wide() ? absl::StrJoin(subscribes, " ") : ""});
+  }
+  output.print(table);
 }
 
 void print_group(const Output& output, const GroupFacts& group, int64_t now_ms) {
@@ -121,7 +172,11 @@ void print_group(const Output& output, const GroupFacts& group, int64_t now_ms) 
                                            : view.state == "Empty" ? kYellow
                                                                    : kRed)
              << "   " << counted(static_cast<int64_t>(view.members.size()), "member", "members");
-  if (view.details.generation >= 0) output.out << "   generation " << view.details.generation;
+  if (view.group_epoch.has_value()) {
+    output.out << "   consumer protocol   epoch " << *view.group_epoch;
+  } else if (view.details.generation >= 0) {
+    output.out << "   generation " << view.details.generation;
+  }
   if (!view.assignor.empty()) output.out << "   assignor " << escape_text(view.assignor);
   output.out << "   coordinator " << view.coordinator.id << " (" << view.coordinator.endpoint
              << ")   lag " << number_text(group.lag());
@@ -158,14 +213,7 @@ void print_group(const Output& output, const GroupFacts& group, int64_t now_ms) 
     }
     output.print(table);
   }
-  if (view.members.empty()) return;
-  Table members({{"member"}, {"instance"}, {"client"}, {"host"}, {"reads"}});
-  for (const GroupMember& member : view.members) {
-    const std::string reads = assigned_text(member);
-    members.add({member.id, member.instance.value_or(""), member.client_id, member.host,
-                 reads.empty() ? "nothing" : reads});
-  }
-  output.print(members);
+  if (!view.members.empty()) print_members(output, view);
 }
 
 }  // namespace

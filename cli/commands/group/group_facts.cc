@@ -70,7 +70,9 @@ Result<std::vector<std::string>> names_or_all(ClusterPort& brokers,
   auto listed = brokers.list_groups();
   if (!listed.ok()) return listed.problem();
   std::vector<std::string> out;
-  for (const GroupListing& group : listed.value()) out.push_back(group.id);
+  for (const GroupListing& group : listed.value()) {
+    if (group.type != "share") out.push_back(group.id);
+  }
   std::sort(out.begin(), out.end());
   return out;
 }

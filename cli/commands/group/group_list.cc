@@ -19,18 +19,21 @@ bool same_word(const std::string& a, const std::string& b) {
   });
 }
 
+bool passes_filter(const std::vector<std::string>& words, const std::string& value) {
+  return words.empty() || std::ranges::any_of(words, [&](const std::string& word) {
+           return same_word(word, value);
+         });
+}
+
 }  // namespace
 
 int group_list(ClusterPort& brokers, const Output& output, const GroupListOptions& options) {
   auto listed = brokers.list_groups();
   if (!listed.ok()) return output.fail(listed.problem());
   std::vector<GroupListing>& groups = listed.value();
-  if (!options.states.empty()) {
-    std::erase_if(groups, [&](const GroupListing& group) {
-      return std::none_of(options.states.begin(), options.states.end(),
-                          [&](const std::string& state) { return same_word(state, group.state); });
-    });
-  }
+  std::erase_if(groups, [&](const GroupListing& group) {
+    return !passes_filter(options.states, group.state) || !passes_filter(options.types, group.type);
+  });
   std::sort(groups.begin(), groups.end(),
             [](const GroupListing& a, const GroupListing& b) { return a.id < b.id; });
   if (output.data()) {
@@ -49,6 +52,10 @@ int group_list(ClusterPort& brokers, const Output& output, const GroupListOption
   }
   if (output.quiet) {
     for (const GroupListing& group : groups) output.out << escape_text(group.id) << '\n';
+    return 0;
+  }
+  if (groups.empty() && !options.types.empty()) {
+    output.note("no group matches; barnabas group list   shows all");
     return 0;
   }
   if (groups.empty()) {
@@ -70,7 +77,8 @@ void define_group_list(Command& command) {
   auto& options = command.store<GroupListOptions>();
   command.watchable = true;
   command.option("--state", options.states,
-                 "Only groups in this state: Stable, Empty, PreparingRebalance, ...");
+                 "Only groups in this state: Stable, Empty, PreparingRebalance, Reconciling, ...");
+  command.option("--type", options.types, "Only groups of this type: classic, consumer or share");
   command.run = [&](const Context& context) {
     return group_list(context.brokers, context.output, options);
   };

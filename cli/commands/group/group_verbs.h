@@ -9,6 +9,7 @@ namespace barnabas::cli {
 
 struct GroupListOptions {
   std::vector<std::string> states;  // empty: any
+  std::vector<std::string> types = {};
 };
 
 struct GroupNames {

@@ -1,0 +1,25 @@
+// Names the groups of the consumer protocol whose rebalance or migration does not finish.
+
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <vector>
+
+#include "cli/commands/doctor/doctor.h"
+#include "cli/commands/doctor/doctor_advice.h"
+#include "client/cluster_port.h"
+#include "client/connection.h"
+
+namespace barnabas::cli {
+
+// A healthy rebalance takes two or three heartbeat intervals.
+inline constexpr std::chrono::milliseconds kSlowRebalanceAge{60'000};
+inline constexpr size_t kMaxGroupsChecked = 500;
+inline constexpr size_t kMaxGroupsShown = 10;
+
+std::vector<Advice> advise_groups(client::ClusterPort& cluster, int64_t now_ms);
+// The same for the cluster of `broker`. Empty if it does not have the consumer protocol.
+std::vector<Advice> advise_groups(const client::Connection& broker, const DoctorOptions& options);
+
+}  // namespace barnabas::cli
