@@ -10,6 +10,7 @@
 #include "cli/commands/table.h"
 #include "cli/framework/command_line.h"
 #include "cli/framework/run_verb.h"
+#include "cli/kafka_tools/share/share_tools.h"
 #include "cli/kafka_tools/tools.h"
 #include "cli/output/escaping_stream.h"
 #include "common/process/process.h"
@@ -27,7 +28,9 @@ int run_kafka_tool(const kafka_tools::Tool& tool, const std::vector<std::string>
   EscapingStream out(std::cout);
   EscapingStream err(std::cerr);
   // Records that go to a pipe or a file keep their bytes.
-  const bool exact = tool.run == kafka_tools::console_consumer && isatty(STDOUT_FILENO) != 1;
+  const bool exact = (tool.run == kafka_tools::console_consumer ||
+                      tool.run == kafka_tools::console_share_consumer) &&
+                     isatty(STDOUT_FILENO) != 1;
   return tool.run(words, {std::cin, exact ? std::cout : out, err});
 }
 

@@ -112,6 +112,8 @@ std::vector<std::string> names(AdminClient& client, ClusterPort& brokers, Comple
       return controllers(client);
     case Completion::Names::kTopicKeys:
       return names_of(metadata::topic_keys());
+    case Completion::Names::kGroupKeys:
+      return names_of(metadata::group_keys());
     case Completion::Names::kBrokerKeys:
       return names_of(metadata::broker_keys());
     case Completion::Names::kAllKeys:

@@ -30,6 +30,12 @@ void define_group_lag(Command& command);
 void define_group_seek(Command& command);
 void define_group_delete(Command& command);
 void define_group_offset_delete(Command& command);
+void define_share_list(Command& command);
+void define_share_describe(Command& command);
+void define_share_consume(Command& command);
+void define_share_reset(Command& command);
+void define_share_redrive(Command& command);
+void define_share_delete(Command& command);
 void define_txn_list(Command& command);
 void define_txn_describe(Command& command);
 void define_txn_abort(Command& command);
@@ -120,6 +126,14 @@ inline constexpr CommandEntry kCommands[] = {
     {"group seek", "Reset a group's committed offsets", define_group_seek},
     {"group delete", "Delete groups and their offsets", define_group_delete},
     {"group offset-delete", "Delete a group's offsets for some topics", define_group_offset_delete},
+    {"share", "Manage share groups (queues)"},
+    {"share list", "List share groups with their lag", define_share_list},
+    {"share describe", "Show members, start offsets, lag, retries and dead letters",
+     define_share_describe},
+    {"share consume", "Consume records as a member of a share group", define_share_consume},
+    {"share reset", "Reset a share group's start offsets", define_share_reset},
+    {"share redrive", "Send dead letters to their original topics again", define_share_redrive},
+    {"share delete", "Delete a share group, or its state in some topics", define_share_delete},
     {"txn", "Inspect and abort transactions"},
     {"txn list", "List transactional IDs", define_txn_list},
     {"txn describe", "Show a transaction's state, age, producer and partitions",
@@ -173,7 +187,7 @@ inline constexpr CommandEntry kCommands[] = {
     {"log", "Inspect partition logs on disk, without a cluster"},
     {"log dump", "Print the batches or records of a log", define_log_dump},
     {"log verify", "Check logs for damage", define_log_verify},
-    {"config", "Show and change topic, broker and cluster configs"},
+    {"config", "Show and change topic, group, broker and cluster configs"},
     {"config get", "Show current values and their sources", define_config_get},
     {"config describe", "Show values with their types, defaults and descriptions",
      define_config_describe},

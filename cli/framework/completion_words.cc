@@ -41,12 +41,15 @@ std::string name_of(const CLI::Option& option) {
 void value_of(const CLI::Option& option, const std::vector<std::string>& words, Completion& out) {
   const std::string name = name_of(option);
   const auto fixed = fixed_values().find(name);
-  const Names keys = of_brokers(words) ? Names::kBrokerKeys : Names::kTopicKeys;
+  const bool of_group = std::find(words.begin(), words.end(), "--group") != words.end();
+  const Names keys = of_brokers(words) ? Names::kBrokerKeys
+                     : of_group        ? Names::kGroupKeys
+                                       : Names::kTopicKeys;
   if (fixed != fixed_values().end()) {
     out.words = fixed->second;
   } else if (name == "topic" || name == "topics" || name == "--topic") {
     out.names = Names::kTopics;
-  } else if (name == "group" || name == "groups") {
+  } else if (name == "group" || name == "groups" || name == "--group") {
     out.names = Names::kGroups;
   } else if (name == "node" || name == "--node") {
     out.names = Names::kNodes;

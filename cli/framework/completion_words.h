@@ -18,6 +18,7 @@ struct Completion {
     kNodes,
     kControllers,
     kTopicKeys,
+    kGroupKeys,
     kBrokerKeys,
     kAllKeys,
     kErrors

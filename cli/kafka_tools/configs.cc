@@ -1,4 +1,4 @@
-// kafka-configs: configs of topics and brokers, credentials of users, and client quotas.
+// kafka-configs: configs of topics, groups and brokers, credentials of users, and client quotas.
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "cli/kafka_tools/quota_configs.h"
 #include "cli/kafka_tools/setting.h"
@@ -15,12 +16,13 @@
 #include "common/status.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/incremental_alter_configs.h"
+#include "kafka/messages/list_config_resources.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
 
 constexpr char kConfigsPurpose[] =
-    "Describe and alter topic and broker configs, user credentials and client quotas.";
+    "Describe and alter topic, group and broker configs, user credentials and client quotas.";
 
 std::vector<Flag> config_flags() {
   return with_common({
@@ -30,10 +32,12 @@ std::vector<Flag> config_flags() {
       {"add-config", Takes::kValue, "Configs to set: k1=v1,k2=[v2,v3]"},
       {"add-config-file", Takes::kValue, "Properties file with configs to set"},
       {"delete-config", Takes::kValues, "Configs to reset to their defaults: k1,k2"},
-      {"entity-type", Takes::kValues, "topics, brokers, users, clients or ips"},
-      {"entity-name", Takes::kValues, "Topic name, broker ID, user name, client id or IP address"},
+      {"entity-type", Takes::kValues, "topics, groups, brokers, users, clients or ips"},
+      {"entity-name", Takes::kValues,
+       "Topic name, group ID, broker ID, user name, client id or IP address"},
       {"entity-default", Takes::kNothing, "The default for all brokers, users, clients or ips"},
       {"topic", Takes::kValue, "Short for --entity-type topics --entity-name"},
+      {"group", Takes::kValue, "Short for --entity-type groups --entity-name"},
       {"broker", Takes::kValue, "Short for --entity-type brokers --entity-name"},
       {"user", Takes::kValue, "Short for --entity-type users --entity-name"},
       {"client", Takes::kValue, "Short for --entity-type clients --entity-name"},
@@ -45,13 +49,15 @@ std::vector<Flag> config_flags() {
   });
 }
 
-enum Resource : int8_t { kClient = -1, kTopic = 2, kBroker = 4 };  // kClient is not Kafka's
+// kClient is not Kafka's.
+enum Resource : int8_t { kClient = -1, kTopic = 2, kBroker = 4, kGroup = 32 };
 enum Source : int8_t {
   kDynamicTopic = 1,
   kDynamicBroker = 2,
   kDynamicDefault = 3,
   kStatic = 4,
   kDefault = 5,
+  kDynamicGroup = 8,
 };
 
 const char* source_name(int8_t source) {
@@ -68,7 +74,7 @@ const char* source_name(int8_t source) {
       return "DEFAULT_CONFIG";
     case 6:
       return "DYNAMIC_BROKER_LOGGER_CONFIG";
-    case 8:
+    case kDynamicGroup:
       return "DYNAMIC_GROUP_CONFIG";
     default:
       return "UNKNOWN";
@@ -87,7 +93,9 @@ bool may_have_credentials(const Entity& entity) {
          entity.clients[0].named == entity.clients[0].name.has_value();
 }
 
-const char* kind_of(const Entity& entity) { return entity.type == kTopic ? "topic" : "broker"; }
+const char* kind_of(const Entity& entity) {
+  return entity.type == kTopic ? "topic" : entity.type == kGroup ? "group" : "broker";
+}
 
 absl::StatusOr<Entity> entity_of(const Arguments& arguments,
                                  const std::vector<std::string>& words) {
@@ -95,15 +103,23 @@ absl::StatusOr<Entity> entity_of(const Arguments& arguments,
     return Entity{kClient, clients[0].name.value_or(""), clients};
   }
   if (const auto topic = arguments.value("topic")) return Entity{kTopic, *topic};
+  if (const auto group = arguments.value("group")) return Entity{kGroup, *group};
   if (const auto broker = arguments.value("broker")) return Entity{kBroker, *broker};
   if (arguments.has("broker-defaults")) return Entity{kBroker, ""};
   const std::string type = arguments.value_or("entity-type", "");
   if (type.empty()) {
     return absl::InvalidArgumentError("At least one entity type must be specified");
   }
+  if (type == "groups") {
+    if (!arguments.has("entity-default"))
+      return Entity{kGroup, arguments.value_or("entity-name", "")};
+    return absl::InvalidArgumentError(
+        "--entity-default must not be specified with --entity-type groups");
+  }
   if (type != "topics" && type != "brokers") {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "Invalid entity type ", type, ": it must be topics, brokers, users, clients or ips"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("Invalid entity type ", type,
+                     ": it must be topics, groups, brokers, users, clients or ips"));
   }
   return Entity{type == "topics" ? kTopic : kBroker, arguments.value_or("entity-name", "")};
 }
@@ -160,6 +176,7 @@ std::string headline(const Entity& entity, bool all) {
 
 bool is_own(const Entity& entity, int8_t source) {
   if (entity.type == kTopic) return source == kDynamicTopic;
+  if (entity.type == kGroup) return source == kDynamicGroup;
   return source == (entity.name.empty() ? kDynamicDefault : kDynamicBroker);
 }
 
@@ -194,6 +211,23 @@ absl::Status describe_one(WireCluster& cluster, const Entity& entity, bool all, 
   return absl::OkStatus();
 }
 
+// Groups that exist or have configs.
+absl::StatusOr<std::set<std::string>> groups_to_describe(WireCluster& cluster) {
+  const auto groups = cluster.list_groups();
+  if (!groups.ok()) return status_of(groups.problem());
+  std::set<std::string> names;
+  for (const client::GroupListing& group : groups.value()) names.insert(group.id);
+  kafka::ListConfigResourcesRequest request;
+  request.resource_types = {kGroup};
+  // This needs a permission on the cluster, so it is optional.
+  if (const auto listed = cluster.pool().ask<kafka::ListConfigResourcesResponse>(request);
+      listed.ok()) {
+    for (const auto& resource : listed->body.config_resources)
+      names.emplace(resource.resource_name);
+  }
+  return names;
+}
+
 absl::Status describe(WireCluster& cluster, const Arguments& arguments, const Entity& entity,
                       Streams streams) {
   if (entity.type == kClient) {
@@ -213,6 +247,9 @@ absl::Status describe(WireCluster& cluster, const Arguments& arguments, const En
     }
     std::sort(entities.begin(), entities.end(),
               [](const Entity& a, const Entity& b) { return a.name < b.name; });
+  } else if (entity.type == kGroup) {
+    ASSIGN_OR_RETURN(const std::set<std::string> names, groups_to_describe(cluster));
+    for (const std::string& name : names) entities.push_back({kGroup, name});
   } else {
     for (const client::Node& node : cluster.pool().nodes()) {
       entities.push_back({kBroker, std::to_string(node.id)});

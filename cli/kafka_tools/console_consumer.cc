@@ -10,8 +10,7 @@
 
 #include "cli/framework/interrupts.h"
 #include "cli/kafka_tools/console_client.h"
-#include "cli/kafka_tools/deserializer.h"
-#include "cli/kafka_tools/record_formatter.h"
+#include "cli/kafka_tools/line_format.h"
 #include "cli/output/output.h"
 #include "client/kafka_client.h"
 #include "common/status.h"
@@ -55,114 +54,35 @@ std::vector<Flag> consumer_flags() {
   });
 }
 
-struct Formatter {
-  RecordFormatter record = nullptr;  // says it all, where there is one
-  bool timestamp = false, partition = false, offset = false, headers = false, key = false,
-       value = true;
-  std::string separator = "\t", line_separator = "\n", header_separator = ",", null = "null";
-  Deserializer key_deserializer = nullptr, value_deserializer = nullptr,
-               header_deserializer = nullptr;  // nullptr: as it is
-};
-
-absl::StatusOr<Formatter> make_formatter(const std::map<std::string, std::string>& properties) {
-  Formatter out;
-  const auto flag = [&](const char* key, bool& into) {
-    if (const auto found = properties.find(key); found != properties.end()) {
-      into = is_true(found->second);
-    }
-  };
-  const auto text = [&](const char* key, std::string& into) {
-    if (const auto found = properties.find(key); found != properties.end()) {
-      into = unescaped(found->second);
-    }
-  };
-  flag("print.timestamp", out.timestamp);
-  flag("print.partition", out.partition);
-  flag("print.offset", out.offset);
-  flag("print.headers", out.headers);
-  flag("print.key", out.key);
-  flag("print.value", out.value);
-  text("key.separator", out.separator);
-  text("line.separator", out.line_separator);
-  text("headers.separator", out.header_separator);
-  text("null.literal", out.null);
-  for (const auto& [key, into] : {std::pair("key.deserializer", &out.key_deserializer),
-                                  std::pair("value.deserializer", &out.value_deserializer),
-                                  std::pair("headers.deserializer", &out.header_deserializer)}) {
-    const auto found = properties.find(key);
-    if (found == properties.end()) continue;
-    const auto deserializer = find_deserializer(found->second);
-    if (!deserializer.ok()) return deserializer.status();
-    *into = *deserializer;
-  }
-  return out;
-}
-
 std::optional<std::string_view> bytes_of(const void* data, size_t size) {
   if (data == nullptr) return std::nullopt;
   return std::string_view(static_cast<const char*>(data), size);
 }
 
-absl::StatusOr<std::string> text_of(const Formatter& formatter, Deserializer deserializer,
-                                    const void* data, size_t size) {
-  const auto bytes = bytes_of(data, size);
-  if (!bytes.has_value()) return formatter.null;
-  return deserializer == nullptr ? std::string(*bytes) : deserializer(*bytes);
-}
-
-absl::StatusOr<std::string> headers_text(const Formatter& formatter,
-                                         const rd_kafka_message_t* message) {
+ConsoleRecord record_of_message(const rd_kafka_message_t* message, bool with_headers) {
+  rd_kafka_timestamp_type_t type;
+  const int64_t time = rd_kafka_message_timestamp(message, &type);
+  ConsoleRecord record{{"",
+                        message->partition,
+                        message->offset,
+                        time,
+                        bytes_of(message->key, message->key_len),
+                        bytes_of(message->payload, message->len),
+                        {}},
+                       type == RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME};
   rd_kafka_headers_t* headers = nullptr;
-  if (rd_kafka_message_headers(message, &headers) != RD_KAFKA_RESP_ERR_NO_ERROR) {
-    return "NO_HEADERS";
+  if (!with_headers || rd_kafka_message_headers(message, &headers) != RD_KAFKA_RESP_ERR_NO_ERROR) {
+    return record;
   }
-  std::string out;
   const char* name = nullptr;
   const void* value = nullptr;
   size_t size = 0;
   for (size_t i = 0;
        rd_kafka_header_get_all(headers, i, &name, &value, &size) == RD_KAFKA_RESP_ERR_NO_ERROR;
        ++i) {
-    const auto text = text_of(formatter, formatter.header_deserializer, value, size);
-    if (!text.ok()) return text.status();
-    absl::StrAppend(&out, i == 0 ? "" : formatter.header_separator, name, ":", *text);
+    record.view.headers.emplace_back(name, bytes_of(value, size));
   }
-  return out;
-}
-
-std::string time_text(const rd_kafka_message_t* message) {
-  rd_kafka_timestamp_type_t type;
-  const int64_t time = rd_kafka_message_timestamp(message, &type);
-  if (type == RD_KAFKA_TIMESTAMP_NOT_AVAILABLE) return "NO_TIMESTAMP";
-  return absl::StrCat(type == RD_KAFKA_TIMESTAMP_CREATE_TIME ? "CreateTime:" : "LogAppendTime:",
-                      time);
-}
-
-// The whole line; an error where a part of it is not what its deserializer reads.
-absl::StatusOr<std::string> line_of(const Formatter& formatter, const rd_kafka_message_t* message) {
-  if (formatter.record != nullptr) {
-    return formatter.record(bytes_of(message->key, message->key_len),
-                            bytes_of(message->payload, message->len));
-  }
-  std::vector<absl::StatusOr<std::string>> fields;
-  if (formatter.timestamp) fields.emplace_back(time_text(message));
-  if (formatter.partition) fields.emplace_back(absl::StrCat("Partition:", message->partition));
-  if (formatter.offset) fields.emplace_back(absl::StrCat("Offset:", message->offset));
-  if (formatter.headers) fields.push_back(headers_text(formatter, message));
-  if (formatter.key) {
-    fields.push_back(
-        text_of(formatter, formatter.key_deserializer, message->key, message->key_len));
-  }
-  if (formatter.value) {
-    fields.push_back(
-        text_of(formatter, formatter.value_deserializer, message->payload, message->len));
-  }
-  std::string out;
-  for (const auto& field : fields) {
-    if (!field.ok()) return field.status();
-    absl::StrAppend(&out, &field == &fields.front() ? "" : formatter.separator, *field);
-  }
-  return out + formatter.line_separator;
+  return record;
 }
 
 absl::StatusOr<int64_t> start_offset(const Arguments& arguments) {
@@ -226,7 +146,7 @@ absl::Status read_all(rd_kafka_t* handle, const Formatter& formatter, bool skip,
     if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
       ++count;
       last = Clock::now();
-      const auto line = line_of(formatter, message);
+      const auto line = line_of(formatter, record_of_message(message, formatter.headers));
       if (line.ok()) {
         streams.out << *line;
       } else if (skip) {
@@ -297,21 +217,6 @@ void leave_out_internal_topics(const Arguments& arguments, Settings& settings) {
   }
   std::erase_if(settings,
                 [&](const auto& setting) { return setting.first == kExcludeInternalTopics; });
-}
-
-absl::StatusOr<Formatter> formatter_of(const Arguments& arguments) {
-  auto properties = properties_of(arguments, "formatter-property", "formatter-config");
-  if (!properties.ok()) return properties.status();
-  for (const auto& [flag, key] : {std::pair("key-deserializer", "key.deserializer"),
-                                  std::pair("value-deserializer", "value.deserializer")}) {
-    if (const auto name = arguments.value(flag)) (*properties)[key] = *name;
-  }
-  auto formatter = make_formatter(*properties);
-  if (!formatter.ok()) return formatter;
-  const auto record = find_record_formatter(arguments.value_or("formatter", kDefaultFormatter));
-  if (!record.ok()) return record.status();
-  formatter->record = *record;
-  return formatter;
 }
 
 absl::Status run_console_consumer(const Arguments& arguments, Streams streams) {

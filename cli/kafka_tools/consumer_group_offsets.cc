@@ -18,47 +18,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-// "topic" or "topic:0,1", as often as it was said.
-absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluster,
-                                                             const Arguments& arguments) {
-  std::vector<TopicPartition> out;
-  for (const std::string& word : arguments.values("topic")) {
-    const std::vector<std::string> parts = absl::StrSplit(word, absl::MaxSplits(':', 1));
-    if (parts.size() < 2) {
-      const auto all = partitions_of(cluster, parts[0]);
-      if (!all.ok()) return all.status();
-      out.insert(out.end(), all->begin(), all->end());
-      continue;
-    }
-    for (const absl::string_view piece : absl::StrSplit(parts[1], ',')) {
-      int32_t index = 0;
-      if (!absl::SimpleAtoi(piece, &index)) {
-        return absl::InvalidArgumentError(
-            absl::StrCat("Invalid partition number '", piece, "' in ", word));
-      }
-      out.push_back({parts[0], index});
-    }
-  }
-  return out;
-}
-
-absl::StatusOr<int64_t> time_of(const Arguments& arguments) {
-  if (const auto text = arguments.value("to-datetime")) {
-    absl::Time time;
-    std::string error;
-    // Without a zone it is UTC, as in Kafka.
-    if (!absl::ParseTime("%Y-%m-%dT%H:%M:%E*S%Ez", *text, &time, &error) &&
-        !absl::ParseTime("%Y-%m-%dT%H:%M:%E*S", *text, &time, &error)) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(*text, " is not YYYY-MM-DDTHH:mm:SS.sss: ", error));
-    }
-    return absl::ToUnixMillis(time);
-  }
-  const auto duration = parse_iso_duration(arguments.value_or("by-duration", ""));
-  if (!duration.ok()) return duration.status();
-  return absl::ToUnixMillis(absl::Now()) - duration->count();
-}
-
 // What a wish comes to within what there is.
 Offsets within(const Offsets& wishes, const std::map<TopicPartition, OffsetAnswer>& first,
                const std::map<TopicPartition, OffsetAnswer>& last, Streams streams) {
@@ -95,7 +54,7 @@ absl::StatusOr<ResetInputs> reset_inputs(WireCluster& cluster, const Arguments& 
     inputs.named = *std::move(meant);
   }
   if (arguments.has("to-datetime") || arguments.has("by-duration")) {
-    const auto when = time_of(arguments);
+    const auto when = reset_time_of(arguments);
     if (!when.ok()) return when.status();
     inputs.time = *when;
   }
@@ -206,6 +165,46 @@ void print_errors(const Errors& errors, Streams streams) {
 }
 
 }  // namespace
+
+absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluster,
+                                                             const Arguments& arguments) {
+  std::vector<TopicPartition> out;
+  for (const std::string& word : arguments.values("topic")) {
+    const std::vector<std::string> parts = absl::StrSplit(word, absl::MaxSplits(':', 1));
+    if (parts.size() < 2) {
+      const auto all = partitions_of(cluster, parts[0]);
+      if (!all.ok()) return all.status();
+      out.insert(out.end(), all->begin(), all->end());
+      continue;
+    }
+    for (const absl::string_view piece : absl::StrSplit(parts[1], ',')) {
+      int32_t index = 0;
+      if (!absl::SimpleAtoi(piece, &index)) {
+        return absl::InvalidArgumentError(
+            absl::StrCat("Invalid partition number '", piece, "' in ", word));
+      }
+      out.push_back({parts[0], index});
+    }
+  }
+  return out;
+}
+
+absl::StatusOr<int64_t> reset_time_of(const Arguments& arguments) {
+  if (const auto text = arguments.value("to-datetime")) {
+    absl::Time time;
+    std::string error;
+    // Without a zone it is UTC, as in Kafka.
+    if (!absl::ParseTime("%Y-%m-%dT%H:%M:%E*S%Ez", *text, &time, &error) &&
+        !absl::ParseTime("%Y-%m-%dT%H:%M:%E*S", *text, &time, &error)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(*text, " is not YYYY-MM-DDTHH:mm:SS.sss: ", error));
+    }
+    return absl::ToUnixMillis(time);
+  }
+  const auto duration = parse_iso_duration(arguments.value_or("by-duration", ""));
+  if (!duration.ok()) return duration.status();
+  return absl::ToUnixMillis(absl::Now()) - duration->count();
+}
 
 absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   const auto names = meant_groups(cluster, arguments);

@@ -20,6 +20,12 @@ inline absl::Status said_already() { return absl::AbortedError(""); }
 absl::StatusOr<std::vector<std::string>> meant_groups(WireCluster& cluster,
                                                       const Arguments& arguments);
 
+// Each --topic, which is "topic" or "topic:0,1".
+absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluster,
+                                                             const Arguments& arguments);
+// --to-datetime or --by-duration, in milliseconds since 1970.
+absl::StatusOr<int64_t> reset_time_of(const Arguments& arguments);
+
 absl::Status describe_groups(WireCluster& cluster, const Arguments& arguments, Streams streams);
 absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams);
 absl::Status delete_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams);

@@ -169,7 +169,7 @@ Result<std::vector<ShareRecord>> ShareConsumer::poll(int32_t max_records) {
   auto next = by_leader_.upper_bound(last_broker_);
   if (next == by_leader_.end()) next = by_leader_.begin();
   last_broker_ = next->first;
-  return fetch(next->first, next->second, std::clamp(max_records, 1, kMaxPollRecords));
+  return fetch(next->first, next->second, max_records);
 }
 
 Result<std::vector<ShareRecord>> ShareConsumer::fetch(int32_t broker,
@@ -279,6 +279,42 @@ std::optional<Problem> ShareConsumer::acknowledge(const std::vector<ShareRecord>
     }
   }
   return std::nullopt;
+}
+
+Result<ShareConsumer::End> ShareConsumer::consume(const Limits& limits,
+                                                  const Callbacks& callbacks) {
+  Deadline last_record = steady_clock::now();
+  for (int64_t left = limits.max_records; left > 0;) {
+    if (callbacks.stopped()) return End::kStopped;
+    auto polled = poll(static_cast<int32_t>(std::min(left, kMaxPollRecords)));
+    if (!polled.ok()) return polled.problem();
+    std::vector<ShareRecord>& records = polled.value();
+    for (ShareRecord& record : records) {
+      if (left == 0 || callbacks.stopped()) break;
+      record.outcome = callbacks.process(record);
+      --left;
+    }
+    const bool flushed = callbacks.flush();
+    for (ShareRecord& record : records) {
+      if (!flushed) record.outcome = Acknowledgement::kRelease;
+    }
+    if (const auto problem = acknowledge(records)) callbacks.unconfirmed(*problem);
+    if (!flushed) return End::kStopped;
+    const Deadline now = steady_clock::now();
+    if (!records.empty()) {
+      last_record = now;
+    } else if (limits.max_idle.has_value() && std::chrono::floor<std::chrono::milliseconds>(
+                                                  now - last_record) >= *limits.max_idle) {
+      return End::kIdle;
+    }
+  }
+  return End::kMaxRecords;
+}
+
+Result<ShareConsumer::End> ShareConsumer::run(const Limits& limits, const Callbacks& callbacks) {
+  Result<End> end = consume(limits, callbacks);
+  close();
+  return end;
 }
 
 void ShareConsumer::close() {

@@ -1,10 +1,11 @@
-// A member of a share group, for command-line tools. It has no thread: heartbeats are sent from
-// poll(). Each poll() fetches from one broker, and acknowledge() must follow before the next.
+// A member of a share group, for command-line tools. It has no thread: it sends heartbeats between
+// fetches, and fetches from one broker at a time.
 
 #pragma once
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -25,7 +26,7 @@ struct ShareRecord {
   TopicPartition partition;
   StoredRecord record;
   int16_t delivery_count = 0;
-  Acknowledgement outcome = Acknowledgement::kRelease;  // set by the caller
+  Acknowledgement outcome = Acknowledgement::kRelease;
 };
 
 class ShareConsumer {
@@ -34,16 +35,24 @@ class ShareConsumer {
   ShareConsumer(BrokerPool& pool, std::string group, std::vector<std::string> topics);
 
   static constexpr std::chrono::milliseconds kFetchWait{200};
-  static constexpr int32_t kMaxPollRecords = 500;
+  static constexpr int64_t kMaxPollRecords = 500;
 
-  // Returns after about kFetchWait if there are no records. Leader and coordinator changes are no
-  // problem. A broker may return more than `max_records`.
-  Result<std::vector<ShareRecord>> poll(int32_t max_records);
-  // Sends the outcomes of all records of the last poll(). After a problem, the records that the
-  // broker did not confirm are delivered again, and the consumer remains usable.
-  std::optional<Problem> acknowledge(const std::vector<ShareRecord>& records);
-  // Closes the share sessions and leaves the group.
-  void close();
+  struct Limits {
+    int64_t max_records = INT64_MAX;
+    std::optional<std::chrono::milliseconds> max_idle = {};
+  };
+  struct Callbacks {
+    std::function<bool()> stopped;
+    std::function<Acknowledgement(const ShareRecord&)> process;
+    // Called before processed records are acknowledged. False releases them and ends the run.
+    std::function<bool()> flush;
+    // The broker did not confirm an acknowledgement, so it may deliver the records again.
+    std::function<void(const Problem&)> unconfirmed;
+  };
+  enum class End { kMaxRecords, kIdle, kStopped };
+
+  // Joins the group, consumes and leaves. Follows changes of leaders and coordinators.
+  Result<End> run(const Limits& limits, const Callbacks& callbacks);
 
  private:
   using PartitionId = std::pair<Uuid, int32_t>;
@@ -55,6 +64,12 @@ class ShareConsumer {
     void advance() { epoch = epoch == INT32_MAX ? 1 : epoch + 1; }
   };
 
+  Result<End> consume(const Limits& limits, const Callbacks& callbacks);
+  // Fetches from one broker, which may return more than `max_records`.
+  Result<std::vector<ShareRecord>> poll(int32_t max_records);
+  // Takes all records of the last poll().
+  std::optional<Problem> acknowledge(const std::vector<ShareRecord>& records);
+  void close();
   std::optional<Problem> heartbeat(bool leave);
   std::optional<Problem> find_leaders();
   Result<std::vector<ShareRecord>> fetch(int32_t broker, const std::set<PartitionId>& partitions,

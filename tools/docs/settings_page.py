@@ -19,6 +19,8 @@ INTRODUCTION = """\
 SCOPES = {
     "topic": ("Topic settings", "Set these per topic, at runtime. The name in parentheses is the broker-level key "
               "for the default of all topics, where it differs."),
+    "group": ("Group settings", "Set these per consumer group or share group with `barnabas config set --group`. The "
+              "name in parentheses is the broker-level key for the default of all groups."),
     "broker": ("Cluster defaults", "Set these at runtime with `barnabas config set --cluster`, or in a broker's file."),
     "file": ("Broker settings", "A broker reads these from its properties file at startup."),
     "controller": ("Controller settings", "A controller reads these from its properties file at startup. It also "
@@ -39,10 +41,10 @@ def render(binaries: Path) -> str:
         raise RuntimeError(f"add a section to SCOPES for: {sorted(unknown)}")
     synonyms: dict[str, str] = {}
     for setting in settings:
-        if setting["of"] == "topic":
+        if setting["of"] in ("topic", "group"):
             explained = json.loads(barnabas(binaries, "config", "explain", setting["key"], "--format", "json"))
-            synonyms[setting["key"]] = explained.get("for_all_topics") or ""
-    # A broker-level synonym appears in the row of its topic setting.
+            synonyms[setting["key"]] = explained.get(f"for_all_{setting['of']}s") or ""
+    # A broker-level synonym appears in the row of its topic or group setting.
     settings = [one for one in settings if one["of"] != "broker" or one["key"] not in synonyms.values()]
 
     def section(heading: str, introduction: str, chosen: list[Setting]) -> str:

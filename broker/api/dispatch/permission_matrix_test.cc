@@ -74,6 +74,8 @@ std::vector<Usage> usages_of(kafka::ApiKey key) {
       return {{{kGroup}}, {{kTransactionalId}, {{"keyType", 1}}, 1}};
     case ApiKey::kShareFetch:  // the topic needs a session: see broker/api/share
     case ApiKey::kShareAcknowledge:
+    case ApiKey::kShareGroupDescribe:  // the topic needs a group: see broker/api/share_groups
+    case ApiKey::kDescribeShareGroupOffsets:
       return {{{kGroup}}};
     case ApiKey::kInitProducerId:
       return {{{kTransactionalId}}, {{kCluster}}};
@@ -82,7 +84,9 @@ std::vector<Usage> usages_of(kafka::ApiKey key) {
     case ApiKey::kDescribeConfigs:
     case ApiKey::kAlterConfigs:
     case ApiKey::kIncrementalAlterConfigs:
-      return {{{kTopic}, {{"resourceType", 2}}}, {{kCluster}, {{"resourceType", 4}}}};
+      return {{{kTopic}, {{"resourceType", 2}}},
+              {{kGroup}, {{"resourceType", 32}}},
+              {{kCluster}, {{"resourceType", 4}}}};
     default:
       return {{}};
   }
@@ -130,6 +134,7 @@ class RequestFiller final : public PassiveVisitor {
     if (name == "key" || name == "coordinatorKeys") {
       return names(acl::Resource::kGroup) ? "crew" : "ledger";
     }
+    if (name == "resourceName" && usage_.resources.contains(acl::Resource::kGroup)) return "crew";
     if (name.find("ransactionalId") != std::string_view::npos) return "ledger";
     return name.starts_with("group") ? "crew" : "board";
   }

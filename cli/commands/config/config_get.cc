@@ -16,9 +16,10 @@ std::string text(std::string_view view) { return std::string(view); }
 
 JsonObject target_json(const ConfigTarget& target) {
   JsonObject object;
-  object.add("kind", target.kind == ConfigTarget::Kind::kTopic  ? "topic"
-                     : target.kind == ConfigTarget::Kind::kNode ? "node"
-                                                                : "cluster");
+  object.add("kind", target.kind == ConfigTarget::Kind::kTopic   ? "topic"
+                     : target.kind == ConfigTarget::Kind::kGroup ? "group"
+                     : target.kind == ConfigTarget::Kind::kNode  ? "node"
+                                                                 : "cluster");
   return object.add("name", target.name);
 }
 

@@ -32,7 +32,9 @@ proto::AdminRequest request_of(const ConfigTarget& target, const ConfigOptions& 
   proto::AdminRequest request;
   request.mutable_alter_configs()->set_validate_only(options.validate_only);
   proto::ConfigResource& resource = *request.mutable_alter_configs()->add_resources();
-  resource.set_type(target.kind == ConfigTarget::Kind::kTopic ? kTopic : kBroker);
+  resource.set_type(target.kind == ConfigTarget::Kind::kTopic   ? kTopic
+                    : target.kind == ConfigTarget::Kind::kGroup ? kGroup
+                                                                : kBroker);
   resource.set_name(target.name);
   for (const auto& [key, value] : options.changes) {
     proto::ConfigChange& change = *resource.add_changes();
@@ -52,6 +54,8 @@ const char* source_of(const ConfigTarget& target) {
   switch (target.kind) {
     case ConfigTarget::Kind::kTopic:
       return "topic";
+    case ConfigTarget::Kind::kGroup:
+      return "group";
     case ConfigTarget::Kind::kNode:
       return "node";
     default:
@@ -159,7 +163,7 @@ int config_set(AdminClient& client, const Output& output, const ConfigOptions& o
       if (output.data()) {
         rows.push_back(change_json(target, change));
       } else if (!output.quiet) {
-        output.out << name_of(target) << "  " << change.key << ": "
+        output.out << escape_text(name_of(target)) << "  " << change.key << ": "
                    << shown(change.before, change.before_source) << " -> "
                    << shown(change.after, change.after_source)
                    << (options.validate_only ? "  would be" : "") << '\n';

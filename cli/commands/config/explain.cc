@@ -145,6 +145,9 @@ std::string how(const ConfigKey& key, bool of_topic) {
   if (of_topic) {
     return absl::StrCat("barnabas config set --topic NAME ", string_of(key.name), "=VALUE");
   }
+  if (metadata::find_group_key(key.name) != nullptr) {
+    return absl::StrCat("barnabas config set --group ID ", string_of(key.name), "=VALUE");
+  }
   switch (key.change) {
     case metadata::KeyChange::kFile:
       return metadata::find_controller_key(key.name) != nullptr
@@ -165,7 +168,11 @@ std::string how(const ConfigKey& key, bool of_topic) {
 int print_key(const Output& output, const ConfigKey& key) {
   const bool of_topic = metadata::find_topic_key(key.name) != nullptr;
   const bool of_controller = metadata::find_controller_key(key.name) != nullptr;
-  const std::string of = of_topic ? "topic" : of_controller ? "controller" : "broker";
+  const bool of_group = metadata::find_group_key(key.name) != nullptr;
+  const std::string of = of_topic        ? "topic"
+                         : of_group      ? "group"
+                         : of_controller ? "controller"
+                                         : "broker";
   if (output.data()) {
     output.print_data(JsonObject()
                           .add("key", string_of(key.name))
@@ -173,7 +180,8 @@ int print_key(const Output& output, const ConfigKey& key) {
                           .add("type", string_of(metadata::type_name(key.type)))
                           .add("default", string_of(key.default_value))
                           .add("allowed", metadata::allowed_values(key))
-                          .add("for_all_topics", string_of(key.broker_key))
+                          .add("for_all_topics", of_group ? "" : string_of(key.broker_key))
+                          .add("for_all_groups", of_group ? string_of(key.broker_key) : "")
                           .add("has_effect", key.has_effect)
                           .add("change", how(key, of_topic))
                           .add("documentation", string_of(key.documentation))
@@ -254,6 +262,9 @@ int config_list(const Output& output, const ConfigOptions& options) {
   std::vector<Row> rows;
   if (asked(ConfigTarget::Kind::kTopic)) {
     for (const ConfigKey& key : metadata::topic_keys()) rows.push_back({&key, "topic"});
+  }
+  if (asked(ConfigTarget::Kind::kGroup)) {
+    for (const ConfigKey& key : metadata::group_keys()) rows.push_back({&key, "group"});
   }
   if (asked(ConfigTarget::Kind::kCluster) || asked(ConfigTarget::Kind::kNode)) {
     for (const ConfigKey& key : metadata::broker_keys()) rows.push_back({&key, "broker"});

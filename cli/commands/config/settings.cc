@@ -54,13 +54,15 @@ Setting setting(const ConfigKey& key, std::string value, const char* source) {
   return {text_of_key(key.name), std::move(value), source, &key};
 }
 
-std::vector<Setting> of_topic(const Values& own, const Values& cluster, const Values& files) {
+std::vector<Setting> of_topic_or_group(const ConfigTarget& target, const Values& own,
+                                       const Values& cluster, const Values& files) {
+  const bool is_group = target.kind == ConfigTarget::Kind::kGroup;
   std::vector<Setting> out;
-  for (const ConfigKey& key : metadata::topic_keys()) {
+  for (const ConfigKey& key : is_group ? metadata::group_keys() : metadata::topic_keys()) {
     const auto set = own.find(text_of_key(key.name));
     const auto common = cluster.find(text_of_key(key.broker_key));
     if (set != own.end()) {
-      out.push_back(setting(key, set->second, "topic"));
+      out.push_back(setting(key, set->second, is_group ? "group" : "topic"));
     } else if (!key.broker_key.empty() && common != cluster.end()) {
       out.push_back(setting(key, common->second, "cluster"));
     } else if (const auto line = files.find(text_of_key(key.broker_key)); line != files.end()) {
@@ -117,6 +119,8 @@ std::string name_of(const ConfigTarget& target) {
   switch (target.kind) {
     case ConfigTarget::Kind::kTopic:
       return absl::StrCat("topic ", target.name);
+    case ConfigTarget::Kind::kGroup:
+      return absl::StrCat("group ", target.name);
     case ConfigTarget::Kind::kNode:
       return absl::StrCat("node ", target.name);
     default:
@@ -126,6 +130,7 @@ std::string name_of(const ConfigTarget& target) {
 
 const ConfigKey* find_key(const std::string& name) {
   if (const ConfigKey* key = metadata::find_topic_key(name)) return key;
+  if (const ConfigKey* key = metadata::find_group_key(name)) return key;
   if (const ConfigKey* key = metadata::find_broker_key(name)) return key;
   if (const ConfigKey* key = metadata::find_static_broker_key(name)) return key;
   return metadata::find_controller_key(name);
@@ -141,7 +146,7 @@ void warn_if_without_effect(const Output& output, const std::string& key,
 
 std::vector<std::string> all_keys() {
   std::vector<std::string> out;
-  for (const auto& keys : {metadata::topic_keys(), metadata::broker_keys(),
+  for (const auto& keys : {metadata::topic_keys(), metadata::group_keys(), metadata::broker_keys(),
                            metadata::static_broker_keys(), metadata::controller_keys()}) {
     for (const ConfigKey& key : keys) out.push_back(text_of_key(key.name));
   }
@@ -153,10 +158,11 @@ std::vector<std::string> all_keys() {
 Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* brokers,
                                          const ConfigTarget& target, std::string& note) {
   const std::string tried = absl::StrCat("read the settings of ", name_of(target));
-  if (target.kind == ConfigTarget::Kind::kTopic) {
-    auto values = ask(client, {{kTopic, target.name}, {kBroker, ""}, {kFiles, ""}}, tried, note);
+  if (target.kind == ConfigTarget::Kind::kTopic || target.kind == ConfigTarget::Kind::kGroup) {
+    const int32_t type = target.kind == ConfigTarget::Kind::kTopic ? kTopic : kGroup;
+    auto values = ask(client, {{type, target.name}, {kBroker, ""}, {kFiles, ""}}, tried, note);
     if (!values.ok()) return values.problem();
-    return of_topic(values.value()[0], values.value()[1], values.value()[2]);
+    return of_topic_or_group(target, values.value()[0], values.value()[1], values.value()[2]);
   }
   if (target.kind == ConfigTarget::Kind::kCluster) {
     auto values = ask(client, {{kBroker, ""}, {kFiles, ""}}, tried, note);
@@ -195,8 +201,8 @@ Result<std::vector<Setting>> settings_below(AdminClient& client, const ConfigTar
   const Values& cluster = below.value()[0];
   const Values& files = below.value()[1];
   if (target.kind == ConfigTarget::Kind::kCluster) return of_brokers({}, {}, files);
-  return target.kind == ConfigTarget::Kind::kTopic ? of_topic({}, cluster, files)
-                                                   : of_brokers({}, cluster, files);
+  return target.kind == ConfigTarget::Kind::kNode ? of_brokers({}, cluster, files)
+                                                  : of_topic_or_group(target, {}, cluster, files);
 }
 
 Result<std::vector<Setting>> chosen(const std::vector<Setting>& all,

@@ -11,9 +11,9 @@
 
 namespace barnabas::cli {
 
-// Whose settings: a topic's, one node's, or those that hold for all nodes.
+// Whose settings: a topic's, a group's, one node's, or those that hold for all nodes.
 struct ConfigTarget {
-  enum class Kind { kTopic, kNode, kCluster };
+  enum class Kind { kTopic, kNode, kCluster, kGroup };
   Kind kind = Kind::kCluster;
   std::string name;
 };
@@ -21,11 +21,12 @@ struct ConfigTarget {
 // Kafka's config resource types.
 inline constexpr int32_t kTopic = 2;
 inline constexpr int32_t kBroker = 4;
+inline constexpr int32_t kGroup = 32;
 
 struct Setting {
   std::string key;
   std::string value;                           // "(hidden)" for a secret
-  std::string source;                          // "topic", "node", "cluster", "file", "default"
+  std::string source;                          // topic, group, node, cluster, file or default
   const metadata::ConfigKey* about = nullptr;  // nullptr: a key of a newer version
   bool at_default() const { return source == "default"; }
 };

@@ -19,6 +19,7 @@
 #include "cli/commands/doctor/doctor_recovery.h"
 #include "cli/commands/doctor/doctor_report.h"
 #include "cli/commands/doctor/doctor_settings.h"
+#include "cli/commands/doctor/doctor_shares.h"
 #include "cli/commands/doctor/doctor_slow_disk.h"
 #include "cli/commands/doctor/doctor_talk.h"
 #include "cli/commands/doctor/doctor_tls.h"
@@ -217,6 +218,7 @@ class Doctor {
     if (unreachable == 0 && !view.nodes.empty()) {
       for (const Advice& advice : advise_transactions(broker, options_))
         report_.warn("transactions", advice);
+      for (const Advice& advice : advise_shares(broker, options_)) report_.warn("shares", advice);
     }
     const bool anonymous = options_.connection.protocol == SecurityProtocol::kPlaintext;
     for (const Advice& advice : advise_quotas(broker, anonymous, step_deadline()))

@@ -5,6 +5,7 @@
 #include "cli/kafka_tools/node/node_tools.h"
 #include "cli/kafka_tools/perf/perf_tools.h"
 #include "cli/kafka_tools/registry/run_class.h"
+#include "cli/kafka_tools/share/share_tools.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -16,6 +17,9 @@ const std::vector<Tool>& all_tools() {
       {"kafka-consumer-groups", consumer_groups},
       {"kafka-console-producer", console_producer},
       {"kafka-console-consumer", console_consumer},
+      {"kafka-groups", list_all_groups},
+      {"kafka-share-groups", share_groups},
+      {"kafka-console-share-consumer", console_share_consumer},
       {"kafka-get-offsets", get_offsets},
       {"kafka-delete-records", delete_records},
       {"kafka-log-dirs", log_dirs},

@@ -1,0 +1,70 @@
+#include "cli/commands/doctor/doctor_shares.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <map>
+
+#include "cli/output/output.h"
+#include "common/escape.h"
+#include "kafka/messages/describe_share_group_offsets.h"
+
+namespace barnabas::cli {
+
+std::vector<Advice> advise_share_group(const std::string& group,
+                                       const client::ShareOffsets& offsets) {
+  std::map<std::string, int64_t> blocked;  // pending dead letters by cause
+  std::map<int, int64_t> failed;           // partitions by error
+  for (const auto& [id, partition] : offsets) {
+    if (partition.code != 0) ++failed[partition.code];
+    if (partition.dead_letter_error.empty()) continue;
+    blocked[partition.dead_letter_error] += partition.dead_letters_pending;
+  }
+  std::vector<Advice> out;
+  for (const auto& [cause, records] : blocked) {
+    out.push_back(
+        {absl::StrCat("share group ", group, " keeps ", counted(records, "record", "records"),
+                      " that it cannot write to its dead letter topic"),
+         cause,
+         absl::StrCat("fix the cause, and the broker writes them; watch it with: "
+                      "barnabas share describe ",
+                      shell_quote(group))});
+  }
+  for (const auto& [code, partitions] : failed) {
+    out.push_back({absl::StrCat("the state of share group ", group, " cannot be read for ",
+                                counted(partitions, "partition", "partitions")),
+                   client::code_text(code), "barnabas topic describe __share_group_state"});
+  }
+  return out;
+}
+
+std::vector<Advice> advise_shares(const client::Connection& broker, const DoctorOptions& options) {
+  if (!broker.apis().contains(kafka::DescribeShareGroupOffsetsRequest::kApiKey)) return {};
+  ConnectionSettings settings = options.connection;
+  settings.bootstrap = to_string(broker.peer());
+  client::WireCluster cluster(settings, {.timeout = options.timeout, .per_request = true});
+  client::ShareAdmin admin(cluster);
+  // Other steps report brokers and coordinators that do not respond.
+  const auto groups = admin.list();
+  if (!groups.ok() || groups.value().empty()) return {};
+  std::set<std::string> names;
+  for (const GroupListing& group : groups.value()) {
+    if (names.size() < kMaxShareGroupsChecked) names.insert(group.id);
+  }
+  const auto offsets = admin.offsets(names);
+  if (!offsets.ok()) {
+    return {{"share groups were not checked", offsets.problem().came_back, "barnabas share list"}};
+  }
+  std::vector<Advice> out;
+  for (const auto& [group, partitions] : offsets.value()) {
+    std::ranges::move(advise_share_group(group, partitions), std::back_inserter(out));
+  }
+  if (out.size() > kMaxShareAdviceShown || names.size() < groups.value().size()) {
+    out.resize(std::min(out.size(), kMaxShareAdviceShown));
+    out.push_back({"more share groups may need attention", "only the first ones are shown",
+                   "barnabas share list"});
+  }
+  return out;
+}
+
+}  // namespace barnabas::cli

@@ -1,0 +1,22 @@
+// Names the share groups whose dead letters are blocked or whose state is unavailable.
+
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/commands/doctor/doctor.h"
+#include "cli/commands/doctor/doctor_advice.h"
+#include "client/share/share_admin.h"
+
+namespace barnabas::cli {
+
+inline constexpr size_t kMaxShareGroupsChecked = 1000;
+inline constexpr size_t kMaxShareAdviceShown = 10;
+
+std::vector<Advice> advise_share_group(const std::string& group,
+                                       const client::ShareOffsets& offsets);
+// For every share group in the cluster of `broker`.
+std::vector<Advice> advise_shares(const client::Connection& broker, const DoctorOptions& options);
+
+}  // namespace barnabas::cli

@@ -1,0 +1,221 @@
+// barnabas share list, barnabas share describe.
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <map>
+
+#include "cli/commands/group/group_facts.h"
+#include "cli/commands/share/share_context.h"
+#include "cli/commands/table.h"
+#include "cli/output/json_text.h"
+#include "common/escape.h"
+
+namespace barnabas::cli {
+namespace {
+
+using client::ShareGroupView;
+using client::ShareMemberView;
+using client::ShareOffsets;
+
+constexpr int8_t kSetOnGroup = 8;
+
+struct ShareTotals {
+  int64_t lag = kUnknown;
+  int64_t waiting = 0;
+  int64_t dead_letters = 0;
+};
+
+// The lag is unknown if a partition failed: a partial sum would hide a backlog.
+ShareTotals totals_of(const ShareOffsets& offsets) {
+  ShareTotals totals;
+  bool complete = true;
+  for (const auto& [id, partition] : offsets) {
+    if (partition.lag >= 0) totals.lag = std::max<int64_t>(totals.lag, 0) + partition.lag;
+    complete &= partition.code == 0 && (partition.lag >= 0 || partition.start_offset < 0);
+    totals.waiting += std::max<int64_t>(partition.waiting, 0);
+    totals.dead_letters += std::max<int64_t>(partition.dead_letters_pending, 0);
+  }
+  if (!complete) totals.lag = kUnknown;
+  return totals;
+}
+
+JsonObject summary_json(const ShareGroupView& group, const ShareTotals& totals) {
+  JsonObject object;
+  object.add("group", group.id).add("state", group.state).add("coordinator", group.coordinator.id);
+  add_number(object, "lag", totals.lag);
+  return object.add("waiting", totals.waiting).add("dead_letters_pending", totals.dead_letters);
+}
+
+// "jobs:0,1 mail:2"
+std::string assignment_text(const ShareMemberView& member) {
+  std::string text;
+  const std::string* topic = nullptr;
+  for (const TopicPartition& each : member.assigned) {
+    const bool same = topic != nullptr && *topic == each.topic;
+    absl::StrAppend(&text, same ? "," : absl::StrCat(topic ? " " : "", each.topic, ":"),
+                    each.partition);
+    topic = &each.topic;
+  }
+  return text.empty() ? "-" : text;
+}
+
+std::string description_json(const ShareGroupView& group, const ShareOffsets& offsets,
+                             const std::vector<ConfigValue>& settings) {
+  std::vector<std::string> members, partitions;
+  for (const ShareMemberView& member : group.members) {
+    std::vector<std::string> assigned;
+    for (const TopicPartition& each : member.assigned) {
+      assigned.push_back(
+          JsonObject().add("topic", each.topic).add("partition", each.partition).text());
+    }
+    members.push_back(JsonObject()
+                          .add("id", member.id)
+                          .add("epoch", member.epoch)
+                          .add("client_id", member.client_id)
+                          .add("host", member.host)
+                          .add_json("topics", json_strings(member.topics))
+                          .add_json("assigned", json_list(assigned))
+                          .text());
+  }
+  for (const auto& [id, partition] : offsets) {
+    JsonObject object;
+    object.add("topic", id.topic).add("partition", id.partition);
+    add_number(object, "start_offset", partition.start_offset);
+    add_number(object, "lag", partition.lag);
+    add_number(object, "waiting", partition.waiting);
+    add_number(object, "dead_letters_pending", partition.dead_letters_pending);
+    object.add("dead_letter_error", partition.dead_letter_error).add("error_code", partition.code);
+    partitions.push_back(object.text());
+  }
+  JsonObject own;
+  for (const ConfigValue& setting : settings) own.add(setting.key, setting.value.value_or(""));
+  return summary_json(group, totals_of(offsets))
+      .add("epoch", group.epoch)
+      .add_json("settings", own.text())
+      .add_json("members", json_list(members))
+      .add_json("partitions", json_list(partitions))
+      .text();
+}
+
+void print_description(const Output& output, const ShareGroupView& group,
+                       const ShareOffsets& offsets, const std::vector<ConfigValue>& settings) {
+  output.out << "share group " << escape_text(group.id) << "  " << group.state << "  "
+             << counted(std::ssize(group.members), "member", "members") << "  coordinator "
+             << group.coordinator.id << "  lag " << number_text(totals_of(offsets).lag) << '\n';
+  for (const ConfigValue& setting : settings) {
+    output.out << "  " << escape_text(setting.key + "=" + setting.value.value_or("")) << '\n';
+  }
+  Table members({{"member"}, {"client"}, {"host"}, {"partitions"}});
+  for (const ShareMemberView& member : group.members) {
+    members.add({member.id, member.client_id, member.host, assignment_text(member)});
+  }
+  if (!group.members.empty()) {
+    output.out << '\n';
+    output.print(members);
+  }
+  Table partitions({{"topic"},
+                    {"partition", Align::kRight},
+                    {"start offset", Align::kRight},
+                    {"lag", Align::kRight},
+                    {"waiting", Align::kRight},
+                    {"dead letters pending", Align::kRight},
+                    {"error"}});
+  std::set<std::string> blocked;
+  for (const auto& [id, partition] : offsets) {
+    partitions.add({id.topic, absl::StrCat(id.partition), number_text(partition.start_offset),
+                    number_text(partition.lag), number_text(partition.waiting),
+                    number_text(partition.dead_letters_pending),
+                    partition.code == 0 ? "" : client::code_text(partition.code)});
+    if (!partition.dead_letter_error.empty()) blocked.insert(partition.dead_letter_error);
+  }
+  if (!offsets.empty()) {
+    output.out << '\n';
+    output.print(partitions);
+  }
+  for (const std::string& why : blocked) {
+    output.note("dead letters are held back: " + escape_text(why));
+  }
+}
+
+int share_list(const Context& context) {
+  const Output& output = context.output;
+  ShareContext shares(context);
+  const auto listed = shares.admin.list();
+  if (!listed.ok()) return output.fail(listed.problem());
+  std::vector<std::string> names;
+  for (const GroupListing& group : listed.value()) names.push_back(group.id);
+  if (output.quiet && !output.data()) {
+    for (const std::string& name : names) output.out << escape_text(name) << '\n';
+    return 0;
+  }
+  const auto groups = shares.admin.describe(names);
+  if (!groups.ok()) return output.fail(groups.problem());
+  auto offsets = shares.admin.offsets({names.begin(), names.end()});
+  if (!offsets.ok()) return output.fail(offsets.problem());
+  std::vector<std::string> rows;
+  Table table({{"group"},
+               {"state"},
+               {"members", Align::kRight},
+               {"lag", Align::kRight},
+               {"waiting", Align::kRight},
+               {"dead letters pending", Align::kRight},
+               {"coordinator", Align::kRight}});
+  for (size_t i = 0; i < names.size(); ++i) {
+    ShareGroupView group = groups.value()[i];
+    if (group.code == kGroupIdNotFound) continue;  // deleted meanwhile
+    group.state = group.code == 0 ? group.state : listed.value()[i].state;
+    const int64_t members = group.code == 0 ? std::ssize(group.members) : kUnknown;
+    const ShareTotals totals = totals_of(offsets.value()[group.id]);
+    JsonObject object = summary_json(group, totals);
+    add_number(object, "members", members);
+    rows.push_back(object.text());
+    table.add({group.id, group.state, number_text(members), number_text(totals.lag),
+               number_text(totals.waiting), number_text(totals.dead_letters),
+               absl::StrCat(group.coordinator.id)});
+  }
+  if (output.data()) {
+    output.print_data(JsonObject().add_json("groups", json_list(rows)).text(), "groups");
+  } else if (rows.empty()) {
+    output.note("there are no share groups; the first member creates one");
+  } else {
+    output.print(table);
+  }
+  return 0;
+}
+
+int share_describe(const Context& context, const std::string& name) {
+  const Output& output = context.output;
+  ShareContext shares(context);
+  const auto group = shares.describe(name, absl::StrCat("describe share group ", name));
+  if (!group.ok()) return output.fail(group.problem());
+  const auto offsets = shares.offsets(name);
+  if (!offsets.ok()) return output.fail(offsets.problem());
+  // Settings need a permission of their own, so they are optional.
+  std::vector<ConfigValue> settings;
+  if (auto found = shares.admin.settings(name); found.ok()) settings = std::move(found.value());
+  std::erase_if(settings, [](const ConfigValue& each) { return each.source != kSetOnGroup; });
+  if (output.data()) {
+    output.print_data(description_json(group.value(), offsets.value(), settings), "partitions");
+  } else {
+    print_description(output, group.value(), offsets.value(), settings);
+  }
+  return 0;
+}
+
+}  // namespace
+
+void define_share_list(Command& command) {
+  command.watchable = true;
+  command.run = share_list;
+}
+
+void define_share_describe(Command& command) {
+  auto& group = command.store<std::string>();
+  command.watchable = true;
+  command.option("group", group, "Share group ID").required();
+  command.run = [&](const Context& context) { return share_describe(context, group); };
+}
+
+}  // namespace barnabas::cli

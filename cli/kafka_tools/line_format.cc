@@ -1,0 +1,112 @@
+#include "cli/kafka_tools/line_format.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <map>
+#include <vector>
+
+#include "cli/kafka_tools/console_client.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+absl::StatusOr<Formatter> make_formatter(const std::map<std::string, std::string>& properties) {
+  Formatter out;
+  const auto flag = [&](const char* key, bool& into) {
+    if (const auto found = properties.find(key); found != properties.end()) {
+      into = is_true(found->second);
+    }
+  };
+  const auto text = [&](const char* key, std::string& into) {
+    if (const auto found = properties.find(key); found != properties.end()) {
+      into = unescaped(found->second);
+    }
+  };
+  flag("print.timestamp", out.timestamp);
+  flag("print.partition", out.partition);
+  flag("print.offset", out.offset);
+  flag("print.delivery", out.delivery);
+  flag("print.headers", out.headers);
+  flag("print.key", out.key);
+  flag("print.value", out.value);
+  text("key.separator", out.separator);
+  text("line.separator", out.line_separator);
+  text("headers.separator", out.header_separator);
+  text("null.literal", out.null);
+  for (const auto& [key, into] : {std::pair("key.deserializer", &out.key_deserializer),
+                                  std::pair("value.deserializer", &out.value_deserializer),
+                                  std::pair("headers.deserializer", &out.header_deserializer)}) {
+    const auto found = properties.find(key);
+    if (found == properties.end()) continue;
+    const auto deserializer = find_deserializer(found->second);
+    if (!deserializer.ok()) return deserializer.status();
+    *into = *deserializer;
+  }
+  return out;
+}
+
+absl::StatusOr<std::string> field_text(const Formatter& formatter, Deserializer deserializer,
+                                       std::optional<std::string_view> bytes) {
+  if (!bytes.has_value()) return formatter.null;
+  return deserializer == nullptr ? std::string(*bytes) : deserializer(*bytes);
+}
+
+absl::StatusOr<std::string> headers_text(const Formatter& formatter, const RecordView& record) {
+  if (record.headers.empty()) return "NO_HEADERS";
+  std::string out;
+  for (const auto& header : record.headers) {
+    const auto text = field_text(formatter, formatter.header_deserializer, header.second);
+    if (!text.ok()) return text.status();
+    absl::StrAppend(&out, &header == record.headers.data() ? "" : formatter.header_separator,
+                    std::string(header.first), ":", *text);
+  }
+  return out;
+}
+
+std::string time_text(const ConsoleRecord& record) {
+  if (record.view.timestamp_ms == -1) return "NO_TIMESTAMP";
+  return absl::StrCat(record.log_append_time ? "LogAppendTime:" : "CreateTime:",
+                      record.view.timestamp_ms);
+}
+
+}  // namespace
+
+absl::StatusOr<Formatter> formatter_of(const Arguments& arguments) {
+  auto properties = properties_of(arguments, "formatter-property", "formatter-config");
+  if (!properties.ok()) return properties.status();
+  for (const auto& [flag, key] : {std::pair("key-deserializer", "key.deserializer"),
+                                  std::pair("value-deserializer", "value.deserializer")}) {
+    if (const auto name = arguments.value(flag)) (*properties)[key] = *name;
+  }
+  auto formatter = make_formatter(*properties);
+  if (!formatter.ok()) return formatter;
+  const auto record = find_record_formatter(arguments.value_or("formatter", kDefaultFormatter));
+  if (!record.ok()) return record.status();
+  formatter->record = *record;
+  return formatter;
+}
+
+absl::StatusOr<std::string> line_of(const Formatter& formatter, const ConsoleRecord& record) {
+  const RecordView& view = record.view;
+  if (formatter.record != nullptr) return formatter.record(view.key, view.value);
+  std::vector<absl::StatusOr<std::string>> fields;
+  if (formatter.timestamp) fields.emplace_back(time_text(record));
+  if (formatter.partition) fields.emplace_back(absl::StrCat("Partition:", view.partition));
+  if (formatter.offset) fields.emplace_back(absl::StrCat("Offset:", view.offset));
+  if (formatter.delivery) {
+    const std::optional<int16_t>& count = record.delivery_count;
+    fields.emplace_back("Delivery:" + (count.has_value() ? absl::StrCat(*count) : "NOT_PRESENT"));
+  }
+  if (formatter.headers) fields.push_back(headers_text(formatter, view));
+  if (formatter.key) fields.push_back(field_text(formatter, formatter.key_deserializer, view.key));
+  if (formatter.value)
+    fields.push_back(field_text(formatter, formatter.value_deserializer, view.value));
+  std::string out;
+  for (const auto& field : fields) {
+    if (!field.ok()) return field.status();
+    absl::StrAppend(&out, &field == &fields.front() ? "" : formatter.separator, *field);
+  }
+  return out + formatter.line_separator;
+}
+
+}  // namespace barnabas::cli::kafka_tools

@@ -1,0 +1,38 @@
+// Kafka's DefaultMessageFormatter, for both console consumers.
+
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "cli/kafka_tools/arguments.h"
+#include "cli/kafka_tools/deserializer.h"
+#include "cli/kafka_tools/record_formatter.h"
+#include "cli/output/record_layout.h"
+
+namespace barnabas::cli::kafka_tools {
+
+struct ConsoleRecord {
+  RecordView view;
+  bool log_append_time = false;
+  std::optional<int16_t> delivery_count = {};
+};
+
+struct Formatter {
+  RecordFormatter record = nullptr;  // if set, replaces all other fields
+  bool timestamp = false, partition = false, offset = false, delivery = false, headers = false,
+       key = false, value = true;
+  std::string separator = "\t", line_separator = "\n", header_separator = ",", null = "null";
+  Deserializer key_deserializer = nullptr, value_deserializer = nullptr,
+               header_deserializer = nullptr;  // nullptr: the bytes
+};
+
+// From --formatter, --formatter-property, --formatter-config and the deserializer flags.
+absl::StatusOr<Formatter> formatter_of(const Arguments& arguments);
+// Fails if a deserializer does.
+absl::StatusOr<std::string> line_of(const Formatter& formatter, const ConsoleRecord& record);
+
+}  // namespace barnabas::cli::kafka_tools

@@ -1,0 +1,142 @@
+// kafka-console-share-consumer: prints the records that a share group delivers.
+
+#include <absl/strings/str_cat.h>
+
+#include "cli/framework/interrupts.h"
+#include "cli/kafka_tools/console_client.h"
+#include "cli/kafka_tools/line_format.h"
+#include "cli/kafka_tools/share/share_tools.h"
+#include "cli/output/problem_text.h"
+#include "client/share/share_consumer.h"
+#include "common/status.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+using client::Acknowledgement;
+
+constexpr char kShareConsumerPurpose[] = "Consume records as a share group and print them.";
+constexpr char kConsoleShareGroup[] = "console-share-consumer";
+
+std::vector<Flag> share_consumer_flags() {
+  return with_common({
+      {"topic", Takes::kValue, "Topic to consume"},
+      {"group", Takes::kValue, "Share group ID (default: console-share-consumer)"},
+      {"max-messages", Takes::kValue, "Exit after this many records"},
+      {"timeout-ms", Takes::kValue, "Exit if no record arrives for this many milliseconds"},
+      {"reject", Takes::kNothing, "Reject the records"},
+      {"release", Takes::kNothing, "Release the records"},
+      {"reject-message-on-error", Takes::kNothing, "Reject records that cannot be printed"},
+      {"formatter-property", Takes::kValues,
+       "print.delivery, and the properties of kafka-console-consumer"},
+      {"property", Takes::kValues, "", "formatter-property"},
+      {"formatter-config", Takes::kValue, "File with these properties"},
+      {"formatter", Takes::kValue, "As for kafka-console-consumer"},
+      {"command-property", Takes::kValues,
+       "Client property as key=value: group.id, client.id, or a TLS or SASL setting"},
+      {"consumer-property", Takes::kValues, "", "command-property"},
+      {"consumer-config", Takes::kValue, "", "command-config"},
+      {"key-deserializer", Takes::kValue, "As for kafka-console-consumer"},
+      {"value-deserializer", Takes::kValue, "As for kafka-console-consumer"},
+      {"enable-systest-events", Takes::kNothing, "Ignored; accepted for compatibility"},
+  });
+}
+
+ConsoleRecord console_record_of(const client::ShareRecord& delivered) {
+  const client::StoredRecord& record = delivered.record;
+  ConsoleRecord out{{delivered.partition.topic,
+                     delivered.partition.partition,
+                     record.offset,
+                     record.timestamp_ms,
+                     record.key,
+                     record.value,
+                     {}},
+                    record.log_append_time,
+                    delivered.delivery_count};
+  for (const auto& [key, value] : record.headers) out.view.headers.emplace_back(key, value);
+  return out;
+}
+
+absl::Status run_share_consumer(const Arguments& arguments, Streams streams) {
+  ASSIGN_OR_RETURN(const Formatter formatter, formatter_of(arguments));
+  ASSIGN_OR_RETURN(const int64_t max_records, arguments.number_or("max-messages", -1));
+  ASSIGN_OR_RETURN(const int64_t timeout_ms, arguments.number_or("timeout-ms", -1));
+  ASSIGN_OR_RETURN(const Settings settings, client_settings(arguments, streams.err));
+  const std::string configured = setting_of(settings, "group.id");
+  const std::string group =
+      arguments.value_or("group", configured.empty() ? kConsoleShareGroup : configured);
+  if (!configured.empty() && group != configured) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "The group ids provided in different places do not match. Detected group ids: '", group,
+        "', '", configured, "'"));
+  }
+  ASSIGN_OR_RETURN(StreamOptions stream, stream_of(arguments, settings));
+  const std::string client_id = setting_of(settings, "client.id");
+  stream.connection.client_id = client_id.empty() ? kConsoleShareGroup : client_id;
+  WireCluster cluster(stream.connection, {.timeout = std::chrono::minutes(1), .per_request = true});
+  const Acknowledgement outcome = arguments.has("reject")    ? Acknowledgement::kReject
+                                  : arguments.has("release") ? Acknowledgement::kRelease
+                                                             : Acknowledgement::kAccept;
+  client::ShareConsumer::Limits limits;
+  if (max_records >= 0) limits.max_records = max_records;
+  if (timeout_ms >= 0) limits.max_idle = std::chrono::milliseconds(timeout_ms);
+  int64_t count = 0;
+  absl::Status status;
+  watch_interrupts();
+  const auto end =
+      client::ShareConsumer(cluster.pool(), group, {stream.topic})
+          .run(limits, {.stopped = [&] { return interrupted() || !status.ok(); },
+                        .process =
+                            [&](const client::ShareRecord& record) {
+                              ++count;
+                              const auto line = line_of(formatter, console_record_of(record));
+                              if (line.ok()) {
+                                streams.out << *line;
+                                return outcome;
+                              }
+                              if (!arguments.has("reject-message-on-error")) {
+                                status = line.status();
+                                return Acknowledgement::kRelease;
+                              }
+                              streams.err << "Error processing message, rejecting this message: "
+                                          << line.status().message() << '\n';
+                              return Acknowledgement::kReject;
+                            },
+                        .flush = [&] { return streams.out.flush().good(); },
+                        .unconfirmed =
+                            [&](const client::Problem& problem) {
+                              streams.err << "An acknowledgement failed: " << problem.came_back
+                                          << '\n';
+                            }});
+  if (!end.ok()) {
+    status = absl::UnavailableError(to_text(end.problem()));
+  } else if (end.value() == client::ShareConsumer::End::kIdle) {
+    streams.err << "Error processing message, terminating consumer process: "
+                   "org.apache.kafka.common.errors.TimeoutException\n";
+  }
+  streams.err << "Processed a total of " << count << " messages\n";
+  return status;
+}
+
+}  // namespace
+
+int console_share_consumer(const std::vector<std::string>& words, Streams streams) {
+  const std::vector<Flag> flags = share_consumer_flags();
+  const auto arguments = Arguments::parse(flags, words);
+  if (const auto code = settle(arguments, flags, kShareConsumerPurpose, streams)) return *code;
+  const char* wrong = nullptr;
+  if (!arguments->has("topic")) {
+    wrong = "--topic is a required argument";
+  } else if (!arguments->has("bootstrap-server")) {
+    wrong = "Missing required argument \"[bootstrap-server]\"";
+  } else if (arguments->has("reject") && arguments->has("release")) {
+    wrong = "At most one of --reject and --release may be specified.";
+  }
+  if (wrong != nullptr) return misuse(streams, wrong, kShareConsumerPurpose, flags);
+  const absl::Status status = run_share_consumer(*arguments, streams);
+  if (status.ok()) return 0;
+  streams.err << status.message() << '\n';
+  return 1;
+}
+
+}  // namespace barnabas::cli::kafka_tools

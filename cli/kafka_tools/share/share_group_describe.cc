@@ -1,0 +1,151 @@
+// kafka-share-groups --describe.
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "cli/kafka_tools/share/share_group_actions.h"
+#include "common/escape.h"
+#include "common/status.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+using client::ShareGroupView;
+
+// A column is as wide as its widest cell, and at least `width`.
+struct ShareColumn {
+  const char* title;
+  size_t width;
+  bool verbose_only = false;
+};
+
+void print_share_table(std::ostream& out, const std::vector<ShareColumn>& columns,
+                       std::vector<std::vector<std::string>> rows, bool verbose) {
+  std::vector<std::string> titles;
+  std::vector<size_t> widths;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (columns[i].verbose_only && !verbose) {
+      for (auto& row : rows) row.erase(row.begin() + std::ssize(titles));
+      continue;
+    }
+    size_t width = columns[i].width;
+    for (const auto& row : rows) width = std::max(width, escape_text(row[titles.size()]).size());
+    titles.emplace_back(columns[i].title);
+    widths.push_back(width);
+  }
+  print_cells(out, widths, titles);
+  for (const auto& row : rows) print_cells(out, widths, row);
+  out << '\n';
+}
+
+void note_if_empty(const ShareGroupView& group, Streams streams) {
+  if (!group.members.empty()) return;
+  streams.err << "\nShare group '" << escape_text(group.id) << "' has no active members.\n";
+}
+
+void print_share_state(const ShareGroupView& group, bool verbose, Streams streams) {
+  note_if_empty(group, streams);
+  print_share_table(
+      streams.out,
+      {{"GROUP", 15},
+       {"COORDINATOR (ID)", 25},
+       {"STATE", 15},
+       {"GROUP-EPOCH", 12, true},
+       {"ASSIGNMENT-EPOCH", 17, true},
+       {"#MEMBERS", 0}},
+      {{group.id, absl::StrCat(group.coordinator.endpoint, "  (", group.coordinator.id, ")"),
+        group.state, absl::StrCat(group.epoch), absl::StrCat(group.assignment_epoch),
+        absl::StrCat(group.members.size())}},
+      verbose);
+}
+
+void print_share_members(const ShareGroupView& group, bool verbose, Streams streams) {
+  note_if_empty(group, streams);
+  if (group.members.empty()) return;
+  std::vector<std::vector<std::string>> rows;
+  for (const client::ShareMemberView& member : group.members) {
+    std::string assignment;
+    const std::string* topic = nullptr;
+    for (const TopicPartition& each : member.assigned) {
+      const bool same = topic != nullptr && *topic == each.topic;
+      absl::StrAppend(&assignment, same ? "," : absl::StrCat(topic ? ";" : "", each.topic, ":"),
+                      each.partition);
+      topic = &each.topic;
+    }
+    rows.push_back({group.id, member.id, member.host, member.client_id,
+                    absl::StrCat(member.assigned.size()), absl::StrCat(member.epoch), assignment});
+  }
+  print_share_table(streams.out,
+                    {{"GROUP", 15},
+                     {"CONSUMER-ID", 15},
+                     {"HOST", 15},
+                     {"CLIENT-ID", 15},
+                     {"#PARTITIONS", 12},
+                     {"MEMBER-EPOCH", 13, true},
+                     {"ASSIGNMENT", 0}},
+                    std::move(rows), verbose);
+}
+
+void print_share_offsets(const std::string& group, const client::ShareOffsets& offsets,
+                         bool verbose, Streams streams) {
+  const auto number = [](int64_t value) { return value < 0 ? "-" : absl::StrCat(value); };
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& [id, partition] : offsets) {
+    if (partition.code != 0) {
+      streams.err << "\nError: " << id.topic << '-' << id.partition << ": "
+                  << exception(static_cast<int16_t>(partition.code), partition.message) << '\n';
+      continue;
+    }
+    rows.push_back({group, id.topic, absl::StrCat(id.partition), number(partition.leader_epoch),
+                    number(partition.start_offset), number(partition.lag)});
+  }
+  if (rows.empty()) {
+    streams.out << "\nShare group '" << escape_text(group) << "' has no offset information.\n";
+    return;
+  }
+  print_share_table(streams.out,
+                    {{"GROUP", 15},
+                     {"TOPIC", 15},
+                     {"PARTITION", 10},
+                     {"LEADER-EPOCH", 13, true},
+                     {"START-OFFSET", 13},
+                     {"LAG", 0}},
+                    std::move(rows), verbose);
+}
+
+}  // namespace
+
+void print_cells(std::ostream& out, const std::vector<size_t>& widths,
+                 const std::vector<std::string>& cells) {
+  for (size_t i = 0; i < cells.size(); ++i) {
+    out << (i == 0 ? '\n' : ' ') << pad(cells[i], i + 1 < cells.size() ? widths[i] : 0);
+  }
+}
+
+absl::Status describe_share_groups(WireCluster& cluster, const Arguments& arguments,
+                                   Streams streams) {
+  client::ShareAdmin admin(cluster);
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, meant_share_groups(admin, arguments));
+  const auto groups = admin.describe(names);
+  if (!groups.ok()) return status_of(groups.problem());
+  for (const ShareGroupView& group : groups.value()) {
+    if (group.code == 0) continue;
+    return absl::InternalError(exception(static_cast<int16_t>(group.code), group.message));
+  }
+  const bool verbose = arguments.has("verbose");
+  if (arguments.has("members") || arguments.has("state")) {
+    const auto print = arguments.has("members") ? print_share_members : print_share_state;
+    for (const ShareGroupView& group : groups.value()) print(group, verbose, streams);
+    return absl::OkStatus();
+  }
+  const auto offsets = admin.offsets({names.begin(), names.end()});
+  if (!offsets.ok()) return status_of(offsets.problem());
+  for (const auto& [group, partitions] : offsets.value()) {
+    print_share_offsets(group, partitions, verbose, streams);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace barnabas::cli::kafka_tools

@@ -1,0 +1,284 @@
+// kafka-share-groups: lists, describes and deletes share groups, and resets their offsets.
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "cli/kafka_tools/consumer_groups.h"
+#include "cli/kafka_tools/offsets.h"
+#include "cli/kafka_tools/share/share_group_actions.h"
+#include "cli/kafka_tools/share/share_tools.h"
+#include "common/escape.h"
+#include "common/status.h"
+#include "kafka/errors.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+constexpr char kShareGroupsPurpose[] =
+    "List, describe and delete share groups, and reset their offsets.";
+
+std::vector<Flag> share_group_flags() {
+  return with_common({
+      {"list", Takes::kNothing, "List all share groups"},
+      {"describe", Takes::kNothing, "Show a group's offsets and lag, or its --members or --state"},
+      {"delete", Takes::kNothing, "Delete empty groups"},
+      {"reset-offsets", Takes::kNothing, "Reset the start offsets of an empty group"},
+      {"delete-offsets", Takes::kNothing, "Delete a group's offsets for the given topics"},
+      {"group", Takes::kValues, "Share group ID; repeatable"},
+      {"all-groups", Takes::kNothing, "Apply to all share groups"},
+      {"topic", Takes::kValues, "Topic; with --reset-offsets also topic:0,1"},
+      {"all-topics", Takes::kNothing, "All topics of the group"},
+      {"members", Takes::kNothing, "Show members (with --describe)"},
+      {"offsets", Takes::kNothing, "Show offsets and lag (with --describe; default)"},
+      {"state", Takes::kMaybe, "Show group states; with --list, a value filters by state"},
+      {"verbose", Takes::kNothing, "Show more columns"},
+      {"timeout", Takes::kValue, "Timeout in milliseconds (default: 30000)"},
+      {"dry-run", Takes::kNothing, "Only show what --reset-offsets would do"},
+      {"execute", Takes::kNothing, "Set the new offsets"},
+      {"to-earliest", Takes::kNothing, "Reset to the earliest offset"},
+      {"to-latest", Takes::kNothing, "Reset to the latest offset"},
+      {"to-datetime", Takes::kValue, "Reset to the first record since YYYY-MM-DDTHH:mm:SS.sss"},
+  });
+}
+
+int count_flags(const Arguments& arguments, std::initializer_list<const char*> names) {
+  return static_cast<int>(
+      std::ranges::count_if(names, [&](const char* name) { return arguments.has(name); }));
+}
+
+std::set<std::string> wanted_states(const Arguments& arguments) {
+  std::set<std::string> states;
+  const std::string text = arguments.value_or("state", "");
+  for (const absl::string_view word : absl::StrSplit(text, ',', absl::SkipWhitespace())) {
+    states.insert(absl::AsciiStrToLower(absl::StripAsciiWhitespace(word)));
+  }
+  return states;
+}
+
+std::string share_groups_misuse(const Arguments& arguments) {
+  if (count_flags(arguments, {"list", "describe", "delete", "reset-offsets", "delete-offsets"}) !=
+      1) {
+    return "Command must include exactly one action: --list, --describe, --delete, "
+           "--reset-offsets, --delete-offsets.";
+  }
+  if (!arguments.has("bootstrap-server")) return "Missing required argument \"[bootstrap-server]\"";
+  const int groups = count_flags(arguments, {"group", "all-groups"});
+  if (arguments.has("list")) {
+    for (const std::string& state : wanted_states(arguments)) {
+      if (state == "stable" || state == "dead" || state == "empty") continue;
+      return absl::StrCat("Invalid state list '", arguments.value_or("state", ""),
+                          "'. Valid states are: Stable, Dead, Empty");
+    }
+    return arguments.has("group") ? "Option [list] does not take the option: [group]" : "";
+  }
+  if (arguments.has("describe") || arguments.has("delete")) {
+    if (groups != 1) return "This action takes one of these options: [all-groups], [group]";
+    if (arguments.has("topic")) return "This action does not take the option: [topic]";
+    if (!arguments.value_or("state", "").empty()) return "Option [state] takes no value here";
+    return count_flags(arguments, {"members", "offsets", "state"}) > 1
+               ? "Option [describe] takes at most one of these options: [members], [offsets], "
+                 "[state]"
+               : "";
+  }
+  if (arguments.values("group").size() != 1 || groups != 1) {
+    return "This action takes the option [group], once";
+  }
+  if (arguments.has("delete-offsets")) {
+    return arguments.has("topic")
+               ? ""
+               : "Option [delete-offsets] takes the following options: [group], [topic]";
+  }
+  if (count_flags(arguments, {"dry-run", "execute"}) != 1) {
+    return "Option [reset-offsets] takes the option: [execute] or [dry-run]";
+  }
+  if (count_flags(arguments, {"topic", "all-topics"}) != 1) {
+    return "Option [reset-offsets] takes one of these options: [all-topics], [topic]";
+  }
+  return count_flags(arguments, {"to-earliest", "to-latest", "to-datetime"}) == 1
+             ? ""
+             : "Option [reset-offsets] takes exactly one of: --to-earliest, --to-latest, "
+               "--to-datetime";
+}
+
+absl::Status list_share_groups(WireCluster& cluster, const Arguments& arguments, Streams streams) {
+  auto groups = client::ShareAdmin(cluster).list();
+  if (!groups.ok()) return status_of(groups.problem());
+  const std::set<std::string> states = wanted_states(arguments);
+  std::erase_if(groups.value(), [&](const client::GroupListing& group) {
+    return !states.empty() && !states.contains(absl::AsciiStrToLower(group.state));
+  });
+  size_t width = 15;
+  for (const auto& group : groups.value()) width = std::max(width, escape_text(group.id).size());
+  const bool with_state = arguments.has("state");
+  if (with_state) streams.out << pad("GROUP", width) << " STATE\n";
+  for (const auto& group : groups.value()) {
+    streams.out << (with_state ? pad(group.id, width) + " " + group.state : escape_text(group.id))
+                << '\n';
+  }
+  return absl::OkStatus();
+}
+
+absl::Status delete_share_groups(WireCluster& cluster, const Arguments& arguments,
+                                 Streams streams) {
+  client::ShareAdmin admin(cluster);
+  ASSIGN_OR_RETURN(std::vector<std::string> names, meant_share_groups(admin, arguments));
+  const auto listed = admin.list();
+  if (!listed.ok()) return status_of(listed.problem());
+  std::map<std::string, std::string> failed;
+  std::erase_if(names, [&](const std::string& name) {
+    const auto group =
+        std::ranges::lower_bound(listed.value(), name, {}, &client::GroupListing::id);
+    if (group == listed.value().end() || group->id != name) {
+      failed[name] = absl::StrCat("java.lang.IllegalArgumentException: Group '", name,
+                                  "' is not a share group.");
+    } else if (group->state != "Empty") {
+      failed[name] = exception(static_cast<int16_t>(kafka::ErrorCode::kNonEmptyGroup),
+                               absl::StrCat("Share group '", name, "' is not EMPTY."));
+    }
+    return failed.contains(name);
+  });
+  const auto codes = cluster.delete_groups(names);
+  if (!codes.ok()) return status_of(codes.problem());
+  std::vector<std::string> deleted;
+  for (const auto& [name, code] : codes.value()) {
+    if (code == 0) {
+      deleted.push_back(absl::StrCat("'", escape_text(name), "'"));
+    } else {
+      failed[name] = exception(static_cast<int16_t>(code), std::nullopt);
+    }
+  }
+  if (failed.empty()) {
+    streams.out << "Deletion of requested share groups (" << absl::StrJoin(deleted, ", ")
+                << ") was successful.\n";
+    return absl::OkStatus();
+  }
+  streams.out << "\nError: Deletion of some share groups failed:\n";
+  for (const auto& [name, why] : failed) {
+    streams.out << "* Group '" << escape_text(name)
+                << "' could not be deleted due to: " << escape_text(why) << '\n';
+  }
+  if (!deleted.empty()) {
+    streams.out << "\nThese share groups were deleted successfully: "
+                << absl::StrJoin(deleted, ", ") << '\n';
+  }
+  return said_already();
+}
+
+absl::Status delete_share_offsets(WireCluster& cluster, const Arguments& arguments,
+                                  Streams streams) {
+  const std::vector<std::string> topics = arguments.values("topic");
+  const auto errors = client::ShareAdmin(cluster).delete_offsets(arguments.value_or("group", ""),
+                                                                 {topics.begin(), topics.end()});
+  if (!errors.ok()) return status_of(errors.problem());
+  size_t width = 15;
+  for (const std::string& topic : topics) width = std::max(width, escape_text(topic).size());
+  print_cells(streams.out, {width}, {"TOPIC", "STATUS"});
+  bool failed = false;
+  for (const auto& [topic, error] : errors.value()) {
+    failed |= error.code != 0;
+    print_cells(streams.out, {width},
+                {topic, error.code == 0 ? "Successful"
+                                        : "Error: " + sentence(static_cast<int16_t>(error.code),
+                                                               error.message)});
+  }
+  streams.out << '\n';
+  return failed ? said_already() : absl::OkStatus();
+}
+
+absl::StatusOr<std::map<TopicPartition, int64_t>> plan_share_reset(WireCluster& cluster,
+                                                                   const Arguments& arguments) {
+  ASSIGN_OR_RETURN(std::vector<TopicPartition> ids, meant_partitions(cluster, arguments));
+  if (arguments.has("all-topics")) {
+    const std::string group = arguments.value_or("group", "");
+    auto offsets = client::ShareAdmin(cluster).offsets({group});
+    if (!offsets.ok()) return status_of(offsets.problem());
+    for (const auto& [id, partition] : offsets.value()[group]) ids.push_back(id);
+  }
+  int64_t when = arguments.has("to-earliest") ? kEarliest : kLatest;
+  if (arguments.has("to-datetime")) {
+    ASSIGN_OR_RETURN(when, reset_time_of(arguments));
+    when = std::max<int64_t>(when, 0);
+  }
+  ASSIGN_OR_RETURN(const auto ends, list_offsets(cluster, ids, kLatest));
+  ASSIGN_OR_RETURN(const auto found, list_offsets(cluster, ids, when));
+  std::map<TopicPartition, int64_t> plan;
+  for (const auto& [id, at] : found) plan[id] = at.offset >= 0 ? at.offset : ends.at(id).offset;
+  return plan;
+}
+
+absl::Status reset_share_offsets(WireCluster& cluster, const Arguments& arguments,
+                                 Streams streams) {
+  client::ShareAdmin admin(cluster);
+  const std::string group = arguments.value_or("group", "");
+  const auto described = admin.describe({group});
+  if (!described.ok()) return status_of(described.problem());
+  if (!described.value().front().members.empty()) {
+    streams.err << "Share group '" << escape_text(group) << "' is not empty.\n";
+    return said_already();
+  }
+  ASSIGN_OR_RETURN(const auto plan, plan_share_reset(cluster, arguments));
+  if (arguments.has("execute") && !plan.empty()) {
+    const auto errors = admin.reset(group, plan);
+    if (!errors.ok()) return status_of(errors.problem());
+    for (const auto& [id, error] : errors.value()) {
+      if (error.code == 0) continue;
+      return absl::InternalError(exception(static_cast<int16_t>(error.code), error.message));
+    }
+  }
+  std::vector<size_t> widths = {std::max<size_t>(15, escape_text(group).size()), 15, 10};
+  for (const auto& [id, offset] : plan) widths[1] = std::max(widths[1], id.topic.size());
+  print_cells(streams.out, widths, {"GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"});
+  for (const auto& [id, offset] : plan) {
+    print_cells(streams.out, widths,
+                {group, id.topic, absl::StrCat(id.partition), absl::StrCat(offset)});
+  }
+  streams.out << '\n';
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> meant_share_groups(client::ShareAdmin& admin,
+                                                            const Arguments& arguments) {
+  const std::vector<std::string> named = arguments.values("group");
+  std::set<std::string> names(named.begin(), named.end());
+  if (arguments.has("all-groups")) {
+    const auto groups = admin.list();
+    if (!groups.ok()) return status_of(groups.problem());
+    for (const client::GroupListing& group : groups.value()) names.insert(group.id);
+  }
+  return std::vector<std::string>(names.begin(), names.end());
+}
+
+int share_groups(const std::vector<std::string>& words, Streams streams) {
+  const std::vector<Flag> flags = share_group_flags();
+  const auto arguments = Arguments::parse(flags, words);
+  if (const auto code = settle(arguments, flags, kShareGroupsPurpose, streams)) return *code;
+  const auto timeout = arguments->number_or("timeout", 30'000);
+  const std::string wrong =
+      timeout.ok() ? share_groups_misuse(*arguments) : std::string(timeout.status().message());
+  if (!wrong.empty()) return misuse(streams, wrong, kShareGroupsPurpose, flags);
+  const auto action = arguments->has("list")            ? list_share_groups
+                      : arguments->has("describe")      ? describe_share_groups
+                      : arguments->has("delete")        ? delete_share_groups
+                      : arguments->has("reset-offsets") ? reset_share_offsets
+                                                        : delete_share_offsets;
+  const auto cluster = find_cluster(*arguments, std::chrono::milliseconds(*timeout));
+  const absl::Status status =
+      cluster.ok() ? action(**cluster, *arguments, streams) : cluster.status();
+  if (status.ok()) return 0;
+  if (!status.message().empty()) {
+    streams.out << "\nError: Executing share group command failed due to " << status.message()
+                << '\n';
+  }
+  return 1;
+}
+
+}  // namespace barnabas::cli::kafka_tools
