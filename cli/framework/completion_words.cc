@@ -19,7 +19,9 @@ const std::map<std::string, std::vector<std::string>>& fixed_values() {
       {"--offset", {"start", "end", "@-5m"}},
       {"--to", {"start", "end", "@-5m"}},
       {"--before", {"end", "@-5m"}},
-      {"--state", {"Stable", "Empty", "PreparingRebalance", "CompletingRebalance", "Dead"}},
+      {"--state",
+       {"Stable", "Empty", "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling",
+        "Dead"}},
       {"shell", {"bash", "zsh", "fish"}},
   };
   return *values;

@@ -1,4 +1,5 @@
-// Converts a group between the classic and the consumer protocol. Its offsets are not touched.
+// Converts a group between the classic and the consumer protocol. Its offsets are not touched,
+// and generations and epochs continue each other.
 
 #include <absl/strings/str_cat.h>
 
@@ -63,8 +64,8 @@ std::optional<StoredGroup> as_classic_group(const ConsumerGroup& group, const Ca
   StoredGroup stored;
   stored.protocol_type = kConsumerProtocolType;
   stored.state_timestamp_ms = group.assignment_ms;
-  if (group.size() == 0) return stored;
   stored.generation = group.assignment_epoch;
+  if (group.size() == 0) return stored;
   for (const Protocol& protocol : group.members().begin()->second->classic->protocols) {
     if (!group.classic_members_support(protocol.name)) continue;
     stored.protocol = protocol.name;
@@ -98,11 +99,11 @@ absl::StatusOr<ConsumerGroup*> ConsumerProtocol::upgrade(
   Group& base = table_.find_or_create(id);
   auto group = std::make_unique<ConsumerGroup>(base);
   group->assignment_ms = now.wall.time_since_epoch().count();
+  group->epoch = group->assignment_epoch = std::max(base.generation, 1);
   const bool is_live = base.size() > 0;
   if (is_live) {
     if (!settings.may_upgrade) return refuse("group.consumer.migration.policy does not allow it");
     if (!base.is_consumer_group()) return refuse("its members are not consumers");
-    group->epoch = group->assignment_epoch = std::max(base.generation, 1);
     if (const char* why = copy_classic_members(*group, catalog())) return refuse(why);
     // Ahead of the copied targets, which may be incomplete.
     ++group->epoch;

@@ -13,6 +13,7 @@
 #include "cli/commands/doctor/doctor_acls.h"
 #include "cli/commands/doctor/doctor_advice.h"
 #include "cli/commands/doctor/doctor_damage.h"
+#include "cli/commands/doctor/doctor_groups.h"
 #include "cli/commands/doctor/doctor_lost_replicas.h"
 #include "cli/commands/doctor/doctor_moves.h"
 #include "cli/commands/doctor/doctor_quotas.h"
@@ -218,6 +219,7 @@ class Doctor {
     if (unreachable == 0 && !view.nodes.empty()) {
       for (const Advice& advice : advise_transactions(broker, options_))
         report_.warn("transactions", advice);
+      for (const Advice& advice : advise_groups(broker, options_)) report_.warn("groups", advice);
       for (const Advice& advice : advise_shares(broker, options_)) report_.warn("shares", advice);
     }
     const bool anonymous = options_.connection.protocol == SecurityProtocol::kPlaintext;
