@@ -1,0 +1,229 @@
+#include "cli/server/plan.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <stdlib.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "broker/config/config_keys.h"
+#include "cli/server/directories.h"
+#include "cli/server/run_server.h"
+#include "common/tls/testing.h"
+
+namespace barnabas::cli::server {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+constexpr char kCombined[] =
+    "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n"
+    "listeners=PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093\n";
+
+class ServerPlans : public testing::Test {
+ protected:
+  ServerPlans() : root_(testing::TempDir() + "/plan-XXXXXX") {
+    CHECK(mkdtemp(root_.data()) != nullptr);
+  }
+  ~ServerPlans() override { std::filesystem::remove_all(root_); }
+
+  void write(const std::string& path, const std::string& text) const {
+    std::filesystem::create_directories(std::filesystem::path(root_ + path).parent_path());
+    std::ofstream(root_ + path) << text;
+  }
+  ServerPlan of_file(const std::string& lines, std::vector<std::string> environment = {},
+                     Pairs overrides = {}) const {
+    write("/server.properties", "log.dirs=" + data() + "\n" + lines);
+    return plan_server(read_node_settings(
+        {root_ + "/server.properties", std::move(overrides), std::move(environment), root_}));
+  }
+  ServerPlan of_variables(std::vector<std::string> environment) const {
+    return plan_server(read_node_settings({"", {}, std::move(environment), root_}));
+  }
+  std::string data() const { return root_ + "/data"; }
+  static std::string errors(const ServerPlan& plan) {
+    return std::string(first_errors(plan.findings).message());
+  }
+  static std::string everything(const ServerPlan& plan) {
+    std::string out;
+    for (const ConfigFinding& finding : plan.findings) out += finding.text + "\n";
+    return out;
+  }
+  static std::string voters(const ServerPlan& plan) {
+    return controller::format_voters(plan.bootstrap.voters);
+  }
+
+  std::string root_;
+};
+
+TEST_F(ServerPlans, EachRoleGetsItsListenersKeysAndDirectory) {
+  const ServerPlan plan =
+      of_file(std::string(kCombined) +
+              "advertised.listeners=PLAINTEXT://kafka:9092,CONTROLLER://kafka:9093\n"
+              "broker.session.timeout.ms=5000\nnum.network.threads=3\n"
+              "metrics.address=127.0.0.1:1\ncontroller.metrics.address=127.0.0.1:2\n");
+  ASSERT_EQ(everything(plan), "");
+  ASSERT_EQ(plan.broker->listeners.size(), 1U);
+  ASSERT_EQ(plan.broker->advertised.size(), 1U);
+  EXPECT_EQ(plan.broker->advertised[0].host, "kafka");
+  EXPECT_EQ(plan.broker->network_threads, 3);
+  EXPECT_EQ(plan.broker->directory, data());
+  EXPECT_EQ(plan.broker->metrics_address->port, 1);
+  EXPECT_EQ(plan.controller->listen, (Endpoint{"127.0.0.1", 9093}));
+  EXPECT_EQ(plan.controller->session_timeout, std::chrono::seconds(5));
+  EXPECT_EQ(plan.controller->directory, data() + "/__cluster_metadata");
+  EXPECT_EQ(plan.controller->metrics_address->port, 2);
+  EXPECT_EQ(voters(plan), "1@kafka:9093");
+}
+
+TEST_F(ServerPlans, MetadataLogDirSeparatesTheDirectories) {
+  const auto directory = [&](const std::string& value) {
+    return of_file(kCombined + ("metadata.log.dir=" + value + "\n")).controller->directory;
+  };
+  EXPECT_EQ(directory(root_ + "/meta"), root_ + "/meta");
+  EXPECT_EQ(directory(data() + "/"), data() + "/__cluster_metadata");
+}
+
+TEST_F(ServerPlans, OverridesBeatVariablesWhichBeatTheFile) {
+  const std::string file = std::string(kCombined) + "broker.rack=file\n";
+  EXPECT_EQ(of_file(file).broker->rack, "file");
+  EXPECT_EQ(of_file(file, {"KAFKA_BROKER_RACK=plain"}).broker->rack, "plain");
+  const std::vector<std::string> both = {"KAFKA_CFG_BROKER_RACK=bitnami",
+                                         "KAFKA_BROKER_RACK=plain"};
+  EXPECT_EQ(of_file(file, both).broker->rack, "bitnami");
+  EXPECT_EQ(of_file(file, both, {{"broker.rack", "flag"}}).broker->rack, "flag");
+}
+
+TEST_F(ServerPlans, FollowsKafkasRulesForListenersAndUnknownKeys) {
+  const ServerPlan plan = of_file(
+      "process.roles=controller, broker\nbroker.id=4\ncontroller.listener.names=ctl\n"
+      "listeners=in://127.0.0.1:1,Out://127.0.0.1:2,CTL://127.0.0.1:3\n"
+      "advertised.listeners=OUT://kafka:2\ninter.broker.listener.name=In\n"
+      "listener.security.protocol.map=In:plaintext,out:PLAINTEXT\nlog.retention.hour=1\n");
+  ASSERT_EQ(errors(plan), "");
+  EXPECT_EQ(plan.broker->inter_broker_listener, "IN");
+  EXPECT_EQ(plan.broker->advertised.size(), 2U);
+  EXPECT_EQ(plan.controller->node, ControllerId{4});
+  EXPECT_THAT(everything(plan), HasSubstr(":9: log.retention.hour: ignored: there is no such key; "
+                                          "is log.retention.hours meant?"));
+}
+
+TEST_F(ServerPlans, AnErrorQuotesTheLineAsWrittenAndOnlyOnce) {
+  const ServerPlan plan = of_file(std::string(kCombined) + "super.users=admin\n" +
+                                  "listeners=PLAINTEXT://:9092,CONTROLLER://127.0.0.1:9093\n");
+  EXPECT_THAT(errors(plan),
+              HasSubstr(":7: listeners=PLAINTEXT://:9092,CONTROLLER://127.0.0.1:9093: "));
+  EXPECT_EQ(std::ranges::count_if(plan.findings, &ConfigFinding::is_error), 2);
+}
+
+TEST_F(ServerPlans, ZooKeeperAndSeveralDirectoriesGetTheLinesToWrite) {
+  EXPECT_THAT(errors(of_file("broker.id=0\nzookeeper.connect=zk:2181\n")),
+              testing::AllOf(HasSubstr(":3: zookeeper.connect=zk:2181: "),
+                             HasSubstr("process.roles=broker,controller")));
+  EXPECT_THAT(errors(of_file(std::string(kCombined) + "log.dirs=/a,/b\n")),
+              HasSubstr("Write log.dirs=/a."));
+  EXPECT_THAT(errors(of_file("node.id=1\n")), HasSubstr("process.roles is missing"));
+}
+
+TEST_F(ServerPlans, AControllerAcceptsEveryKeyOfABroker) {
+  for (const std::string& key : broker::all_key_names()) {
+    const ServerPlan plan = of_file("process.roles=controller\nnode.id=1\n" + key + "=1\n");
+    EXPECT_THAT(errors(plan), Not(HasSubstr("no such key"))) << key;
+  }
+}
+
+TEST_F(ServerPlans, AControllerFoundsAQuorumOnlyIfItIsTheOnlyBootstrapServer) {
+  const auto with = [&](const std::string& servers, const std::string& more = "") {
+    return voters(
+        of_file(kCombined + ("controller.quorum.bootstrap.servers=" + servers + "\n" + more)));
+  };
+  EXPECT_EQ(with("localhost:9093"), "1@127.0.0.1:9093");
+  EXPECT_EQ(with("127.0.0.1:9094"), "");
+  EXPECT_EQ(with("127.0.0.2:9093"), "");
+  EXPECT_EQ(with("127.0.0.1:9093,127.0.0.1:9094"), "");
+  EXPECT_EQ(with("127.0.0.1:9093", "initial.controllers=2@127.0.0.1:9094\n"), "");
+  EXPECT_EQ(
+      with("127.0.0.1:9094", "initial.controllers=1@127.0.0.1:9093:AAAAAAAAAAAAAAAAAAAABA,2@b:1\n"),
+      "1@127.0.0.1:9093,2@b:1");
+}
+
+TEST_F(ServerPlans, TheFormatOfTheDirectoryDecidesBeforeTheBootstrapServers) {
+  const std::string file =
+      std::string(kCombined) + "controller.quorum.bootstrap.servers=localhost:9093\n";
+  const NodeDirectory directory{data() + kMetadataSubdirectory, true};
+  ASSERT_TRUE(format_directory(directory, 1, {.cluster_id = "one", .joins = true}).ok());
+  EXPECT_EQ(voters(of_file(file)), "");
+  EXPECT_EQ(of_file(file).bootstrap.cluster_id, "one");
+  const controller::VoterAddresses known = {{ControllerId{1}, {"old", 1}},
+                                            {ControllerId{2}, {"b", 2}}};
+  ASSERT_TRUE(format_directory(directory, 1, {.voters = known}).ok());
+  EXPECT_EQ(voters(of_file(file)), "1@127.0.0.1:9093,2@b:2");
+}
+
+TEST_F(ServerPlans, RefusesDirectoriesOfOtherClustersNodesAndRoles) {
+  const auto refusal = [&](const std::string& more) {
+    return check_plan(of_file(kCombined + more)).value_or(client::Problem{}).came_back;
+  };
+  ASSERT_TRUE(format_directory({data(), false}, 1, {.cluster_id = "one"}).ok());
+  EXPECT_EQ(refusal("cluster.id=one\n"), "");
+  EXPECT_THAT(refusal("cluster.id=two\n"), HasSubstr("belongs to cluster one, not to cluster two"));
+  EXPECT_THAT(refusal("node.id=2\n"), HasSubstr("belongs to node 1"));
+  write("/data/vote", "");
+  EXPECT_THAT(refusal(""), HasSubstr("write metadata.log.dir=" + data()));
+  write("/data/__cluster_metadata-0/quorum-state", "");
+  EXPECT_THAT(refusal(""), HasSubstr("data of Apache Kafka"));
+}
+
+TEST_F(ServerPlans, WithoutSettingsOneNodeListensOnLoopbackAndUsesAMountedVolume) {
+  const ServerPlan plan = of_variables({"KAFKA_HEAP_OPTS=-Xmx1g"});
+  ASSERT_EQ(everything(plan), "");
+  EXPECT_EQ(plan.broker->listeners[0].bind, (Endpoint{"127.0.0.1", 9092}));
+  EXPECT_EQ(plan.broker->directory, "barnabas-data/node-1");
+  EXPECT_EQ(voters(plan), "1@127.0.0.1:9640");
+  write("/bitnami/kafka/.keep", "");
+  const ServerPlan open =
+      of_variables({"ALLOW_PLAINTEXT_LISTENER=yes", "KAFKA_KRAFT_CLUSTER_ID=abc"});
+  EXPECT_EQ(open.broker->listeners[0].bind, (Endpoint{"", 9092}));
+  EXPECT_EQ(open.broker->directory, root_ + "/bitnami/kafka/data");
+  EXPECT_EQ(open.bootstrap.cluster_id, "abc");
+}
+
+TEST_F(ServerPlans, AClusterIdOfTheShellDoesNotApplyToAFile) {
+  EXPECT_EQ(of_file(kCombined, {"CLUSTER_ID=a", "KAFKA_CLUSTER_ID=b"}).layout.cluster_id, "");
+  EXPECT_THAT(errors(of_variables({"CLUSTER_ID=a b"})), HasSubstr("a cluster id has"));
+}
+
+TEST_F(ServerPlans, BitnamisCertificatesRequireClientCertificatesByDefault) {
+  const tls::TestAuthority authority;
+  const std::string stem = root_ + "/bitnami/kafka/config/certs/kafka.";
+  write("/bitnami/kafka/config/certs/.keep", "");
+  std::filesystem::copy(authority.path("broker-1"), stem + "keystore.pem");
+  std::filesystem::copy(authority.path("broker-1"), stem + "keystore.key");
+  std::filesystem::copy(authority.path("ca"), stem + "truststore.pem");
+  const ServerPlan plan = of_variables({"KAFKA_TLS_TYPE=PEM", "KAFKA_CFG_LISTENERS=A://:1,B://:2",
+                                        "KAFKA_TLS_B_CLIENT_AUTH=none",
+                                        "KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=A:SSL,B:SSL"});
+  ASSERT_EQ(errors(plan), "");
+  EXPECT_EQ(plan.broker->listeners[0].tls.client_auth, ClientAuth::kRequired);
+  EXPECT_EQ(plan.broker->listeners[1].tls.client_auth, ClientAuth::kNone);
+  EXPECT_FALSE(plan.controller->tls.has_value());
+}
+
+TEST_F(ServerPlans, NoMessageShowsAPassword) {
+  write("/etc/kafka/secrets/password", "hunter2\r\n");
+  write("/jaas.conf", "KafkaServer { Unknown required password=\"hunter2\"; };");
+  for (const std::string& variable : std::vector<std::string>{
+           "KAFKA_SSL_KEYSTORE_CREDENTIALS=password", "KAFKA_CLIENT_PASSWORDS=hunter2",
+           "KAFKA_CFG_SSL_KEY_PASSWORD=hunter2", "KAFKA_CERTIFICATE_PASSWORD=hunter2",
+           "KAFKA_OTHER_THING=hunter2",
+           "KAFKA_OPTS=-Djava.security.auth.login.config=" + root_ + "/jaas.conf"}) {
+    const ServerPlan plan = of_variables({"KAFKA_LISTENERS=SASL_SSL://:9092", variable});
+    EXPECT_NE(errors(plan), "") << variable;
+    EXPECT_THAT(everything(plan), Not(HasSubstr("hunter2"))) << variable;
+  }
+}
+
+}  // namespace
+}  // namespace barnabas::cli::server
