@@ -2,6 +2,7 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
+#include <unistd.h>
 
 #include <filesystem>
 
@@ -24,14 +25,16 @@ std::string mounted_file(const std::string& root) {
   return "";
 }
 
-// The volumes of the Bitnami image, of the Confluent and Apache images, and of ours.
+// A volume that is mounted for the Bitnami, Confluent or Apache image must get the data, even if
+// writing there fails. Our own directory also exists on machines that have the package.
 std::string default_directory(const NodeSettings& settings, const Sources& sources) {
   if (!sources.file.empty()) return "/tmp/kafka-logs";
   for (const auto& [volume, below] :
-       {std::pair("/bitnami/kafka", "/data"), std::pair("/var/lib/kafka/data", ""),
-        std::pair("/var/lib/barnabas", "/data")}) {
+       {std::pair("/bitnami/kafka", "/data"), std::pair("/var/lib/kafka/data", "")}) {
     if (path_exists(sources.root + volume)) return sources.root + volume + below;
   }
+  const std::string own = sources.root + "/var/lib/barnabas";
+  if (access(own.c_str(), W_OK) == 0) return own + "/data";
   return "barnabas-data/node-" + settings.text(settings.has("node.id") ? "node.id" : "broker.id");
 }
 

@@ -102,8 +102,11 @@ class ConfigCheck(unittest.TestCase):
         self.assertIn('"role":"controller"', self.check("--format", "json").stdout)
         self.assertEqual(self.errors(controller), [])
         self.assertEqual(len(self.errors(controller, "--role", "broker")), 1)  # the role itself
-        (error,) = self.errors(GOOD + "process.roles=broker,controller\n")
-        self.assertIn("barnabas-controller", error["text"])
+        combined = GOOD + "process.roles=broker,controller\n"
+        self.assertEqual(self.errors(combined), [])
+        self.assertIn('"role":"server"', self.check("--format", "json").stdout)
+        (error,) = self.errors(combined, "--role", "broker")
+        self.assertIn("barnabas start", error["text"])
 
     def test_a_file_that_is_not_there_is_not_found(self):
         ran = self.check()

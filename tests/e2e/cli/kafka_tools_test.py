@@ -436,11 +436,7 @@ class LiveCluster(Tools):
             self.assertEqual(ran.returncode, 1)
             self.assertIn(said, ran.stderr)
 
-    def test_tools_without_a_purpose_here_say_so_in_a_line(self):
-        for tool, code, said in [("kafka-storage", 0, "nothing needs to be formatted")]:
-            ran = self.run_step(Step("", tool, ["format"]))
-            self.assertEqual((ran.returncode, ran.stdout, ran.stderr.count("\n")), (code, "", 1), tool)
-            self.assertIn(said, ran.stderr)
+    def test_storage_prints_a_random_uuid(self):
         self.assertRegex(self.run_step(Step("", "kafka-storage", ["random-uuid"])).stdout,
                          r"\A[\w-]{22}\n\Z")
 

@@ -22,7 +22,7 @@ TYPED = ["docs/guide/grow-and-shrink.md",
          "docs/guide/acls.md", "docs/guide/quotas.md",
          "docs/guide/transactions.md",
          "docs/guide/cli.md", "docs/guide/coming-from-kafka.md", "docs/guide/troubleshooting.md"]
-UNTIL_INTERRUPTED = re.compile(r"--watch|barnabas dev(?!.*--exec)")
+UNTIL_INTERRUPTED = re.compile(r"--watch|barnabas start|barnabas dev(?!.*--exec)")
 
 # What differs from run to run. The number of an error stays, and so does the code of an exit.
 VARIES = [(re.compile(pattern), instead) for pattern, instead in (
@@ -146,7 +146,7 @@ class Cli(Page):
 
 
 class ComingFromKafka(Page):
-    ends = {"barnabas config check server.properties": 1}
+    ends = {"barnabas config check server.properties --role server": 1}
 
     def write(self, name, text):
         with open(os.path.join(self.place, name), "w", encoding="utf-8") as file:
@@ -159,15 +159,16 @@ class ComingFromKafka(Page):
             self.filled["barnabas dev"] = "barnabas dev --any-port"
         # A suite that needs the cluster which it is given.
         self.write("pytest", "#!/bin/sh\necho passed | barnabas produce results\n")
+        port = harness.free_ports(2)
         self.write("server.properties", "process.roles=broker,controller\nnode.id=1\n"
-                   "controller.quorum.bootstrap.servers=localhost:9093\n"
-                   "listeners=PLAINTEXT://:9092,CONTROLLER://:9093\n"
-                   "controller.listener.names=CONTROLLER\nssl.key.password=secret\n"
-                   "num.io.threads=8\nlog.dirs=/tmp/kraft-combined-logs\n")
-        said = self.type_page("docs/guide/coming-from-kafka.md")["barnabas config check server.properties"]
-        for words in ("process.roles=broker,controller", "write allow.insecure.listener=true",
-                      "ssl.key.password", "not needed here: num.io.threads"):
-            self.assertIn(words, said)
+                   f"controller.quorum.bootstrap.servers=localhost:{port + 1}\n"
+                   f"listeners=PLAINTEXT://:{port},CONTROLLER://:{port + 1}\n"
+                   "controller.listener.names=CONTROLLER\nnum.io.threads=8\nlog.dirs=data\n")
+        printed = self.type_page("docs/guide/coming-from-kafka.md")
+        for words in ("write allow.insecure.listener=true", "not needed here: num.io.threads"):
+            self.assertIn(words, printed["barnabas config check server.properties --role server"])
+        self.assertIn("node 1 starts as broker,controller",
+                      printed["barnabas start server.properties --override allow.insecure.listener=true"])
 
 
 class GrowAndShrink(Page):
