@@ -9,8 +9,15 @@
 #include "metadata/feature_levels.h"
 
 namespace barnabas::api {
+namespace {
 
 using kafka::ErrorCode;
+
+const char* api_name(const ShareRequest& request) {
+  return request.is_fetch ? "ShareFetch" : "ShareAcknowledge";
+}
+
+}  // namespace
 
 ErrorCode ShareItem::fetch_error() const {
   // Acquired records are locked, so they go out. The next fetch meets the error again.
@@ -56,8 +63,7 @@ bool ShareCall::refuse(ErrorCode error, std::string message) {
 }
 
 bool ShareCall::admit() {
-  const acl::Access access =
-      access_of(services_, *connection_, message_.is_fetch ? "ShareFetch" : "ShareAcknowledge");
+  const acl::Access access = access_of(services_, *connection_, api_name(message_));
   if (!access.check(acl::Operation::kRead, acl::Resource::kGroup, message_.group)) {
     return refuse(ErrorCode::kGroupAuthorizationFailed,
                   acl::denial_message(connection_->principal.name, acl::Operation::kRead,
@@ -128,9 +134,9 @@ bool ShareCall::update_session() {
   lock_duration_ms_ = static_cast<int32_t>(session.lock_duration.count());
 
   auto& partitions = session.partitions;
-  const auto added = std::ranges::count_if(
-      message_.partitions, [&](const auto& named) { return !partitions.contains(named.first); });
-  if (partitions.size() + static_cast<size_t>(added) > share::kMaxSessionPartitions) {
+  size_t size = partitions.size();
+  for (const auto& [id, named] : message_.partitions) size += partitions.contains(id) ? 0 : 1;
+  if (size > share::kMaxSessionPartitions) {
     return refuse(
         ErrorCode::kInvalidRequest,
         absl::StrCat("a share session has at most ", share::kMaxSessionPartitions, " partitions"));
@@ -155,10 +161,15 @@ bool ShareCall::update_session() {
         (partition.runner != nullptr && partition.runner->holds_locks(session.member));
     entry = needed ? std::next(entry) : partitions.erase(entry);
   }
+  const std::vector<LeaderEpoch> epochs = check_items();
+  for (size_t i = 0; i < items_.size(); ++i) attach(partitions[items_[i].id], items_[i], epochs[i]);
+  return true;
+}
 
+// Returns the leader epoch of each item.
+std::vector<LeaderEpoch> ShareCall::check_items() {
   // Each request is checked again, so a revoked permission ends the session's reads.
-  const acl::Access access =
-      access_of(services_, *connection_, message_.is_fetch ? "ShareFetch" : "ShareAcknowledge");
+  const acl::Access access = access_of(services_, *connection_, api_name(message_));
   std::vector<LeaderEpoch> epochs;
   epochs.reserve(items_.size());
   services_.session.with_image([&](const metadata::Image& image) {
@@ -178,8 +189,7 @@ bool ShareCall::update_session() {
                                                                 : ErrorCode::kNone;
     }
   });
-  for (size_t i = 0; i < items_.size(); ++i) attach(partitions[items_[i].id], items_[i], epochs[i]);
-  return true;
+  return epochs;
 }
 
 void ShareCall::attach(share::Session::Partition& partition, ShareItem& item, LeaderEpoch epoch) {

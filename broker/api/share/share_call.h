@@ -78,6 +78,7 @@ class ShareCall : public std::enable_shared_from_this<ShareCall> {
   bool admit();
   bool find_session();
   bool update_session();
+  std::vector<LeaderEpoch> check_items();
   void attach(share::Session::Partition& partition, ShareItem& item, LeaderEpoch epoch);
   void acknowledge();
   void acknowledged(size_t index, kafka::ErrorCode error);
