@@ -44,7 +44,7 @@ absl::Status add_jaas_entry(const std::string& section, const std::string& entry
 }  // namespace
 
 absl::StatusOr<Pairs> parse_jaas_file(const std::string& text) {
-  const absl::Status malformed = absl::InvalidArgumentError(
+  absl::Status malformed = absl::InvalidArgumentError(
       "the form is: KafkaServer { MODULE required NAME=\"VALUE\" ...; };");
   Pairs out;
   std::string section;  // empty: between sections

@@ -117,8 +117,8 @@ class Archive(ServerTest):
                     "--override authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", 9092)
         for expected, command in tutorial_commands():
             with self.subTest(command):
-                said = self.shell(command, B="--bootstrap-server localhost:9092", PATH=f"{self.bin}:{os.environ['PATH']}",
-                                  DATA=self.path("kraft-combined-logs"))
+                said = self.shell(command, B="--bootstrap-server localhost:9092", DATA=self.path("kraft-combined-logs"),
+                                  PATH=f"{self.bin}:{os.environ['PATH']}")
                 self.assertRegex(said, expected)
 
 
