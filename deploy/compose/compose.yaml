@@ -1,6 +1,8 @@
 # Three controllers, three brokers, the topic `board` with 3 partitions and 3 replicas, something
 # that writes to it, and two consumers.
 #
+#   deploy/package.sh --out dist
+#   docker build -f deploy/compose/Dockerfile -t barnabas dist
 #   docker compose -f deploy/compose/compose.yaml up
 #
 # From the machine itself: localhost:9092, :9093 and :9094 are the brokers, 9640 to 9642 the
@@ -8,6 +10,7 @@
 # Metrics and health: 9700 to 9702 for the controllers, 9703 to 9705 for the brokers.
 x-node: &node
   image: barnabas
+  # Used only if that image does not exist: the binaries of the last bazel build.
   build:
     context: ../../bazel-bin
     dockerfile: ../deploy/compose/Dockerfile

@@ -203,6 +203,10 @@ class Units(unittest.TestCase):
             ran = subprocess.run(["systemd-analyze", "verify", path], capture_output=True,
                                  text=True, timeout=60)
             self.assertEqual((ran.returncode, ran.stderr), (0, ""))
+            # The exposure is from 0 to 100. A service without restrictions has 96.
+            ran = subprocess.run(["systemd-analyze", "security", "--offline=true", "--threshold=20", path],
+                                 capture_output=True, text=True, timeout=60)
+            self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
 
     def test_the_shipped_files_are_taken_by_the_checker(self):
         for role in ("broker", "controller"):
@@ -214,7 +218,7 @@ class Units(unittest.TestCase):
 class Image(unittest.TestCase):
     def test_it_has_the_libraries_that_the_binaries_need(self):
         with open(os.path.join(DEPLOY, "compose", "Dockerfile"), encoding="utf-8") as file:
-            installed = file.read().split("--no-install-recommends")[1].split("&&")[0].split()
+            installed = file.read().split("--no-install-recommends")[-1].split(";")[0].split()
         binaries = [os.path.join(harness.binaries(), name)
                     for name in ("barnabas", "barnabas-broker", "barnabas-controller")]
         headers = subprocess.run(["readelf", "-d", *binaries], check=True, capture_output=True,

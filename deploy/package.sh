@@ -1,0 +1,18 @@
+#!/bin/bash
+# Builds a .deb, a .deb of debug symbols and a relocatable .tar.gz.
+#
+#   deploy/package.sh --out DIR              # install missing build tools, build, package
+#   deploy/package.sh --out DIR --bin BIN    # package the three binaries in BIN
+#   deploy/package.sh --help                 # --only, --fast
+set -euo pipefail
+deploy=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
+
+install=0
+for arg in "$@"; do
+  case "$arg" in
+    --out | --out=*) install=1 ;;
+    --help | -h) install=0 && break ;;
+  esac
+done
+if ((install)); then "$deploy/install_deps.sh" --no-lint --no-test >&2; fi
+exec python3 -B "$deploy/package/main.py" "$@"

@@ -1,0 +1,67 @@
+"""Builds a .deb, a .deb of debug symbols and a relocatable .tar.gz. Root is needed only to install missing tools."""
+
+import argparse
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+import debs
+import tarball
+from contents import stage
+from programs import BINARIES, ROOT, PackageError
+
+BUILDERS = {"tar": tarball.build, "deb": debs.build, "dbgsym": debs.build_debug_symbols}
+
+
+def build_binaries() -> dict[str, Path]:
+    labels = [f"//{package}:{name}" for name, package in BINARIES.items()]
+    if subprocess.run(["bazel", "build", "--config=opt", *labels], cwd=ROOT, stdout=sys.stderr).returncode != 0:
+        raise PackageError("bazel build failed; see its first error above")
+    output = subprocess.run(["bazel", "info", "--config=opt", "bazel-bin"], cwd=ROOT, check=True,
+                            stdout=subprocess.PIPE, text=True).stdout.strip()
+    return {name: Path(output, package, name) for name, package in BINARIES.items()}
+
+
+def find_binaries(directory: Path) -> dict[str, Path]:
+    binaries = {name: directory.resolve() / name for name in BINARIES}
+    if missing := [name for name, path in binaries.items() if not path.is_file()]:
+        raise PackageError(f"{directory} does not contain {', '.join(missing)}")
+    return binaries
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="deploy/package.sh", description=__doc__, allow_abbrev=False)
+    parser.add_argument("--out", type=Path, required=True, metavar="DIR", help="directory for the packages")
+    parser.add_argument("--bin", type=Path, metavar="DIR", help="package these binaries; default: build with Bazel")
+    parser.add_argument("--only", action="append", choices=list(BUILDERS), help="build only this package; repeatable")
+    parser.add_argument("--fast", action="store_true", help="compress less")
+    return parser.parse_args()
+
+
+def main() -> int:
+    arguments = parse_arguments()
+    try:
+        binaries = find_binaries(arguments.bin) if arguments.bin else None
+        out = arguments.out.resolve()
+        out.mkdir(parents=True, exist_ok=True)
+        # Inside `out`, so that a finished package appears by a rename.
+        with tempfile.TemporaryDirectory(prefix=".package-", dir=out) as directory:
+            binaries = binaries or build_binaries()
+            work = Path(directory)
+            work.chmod(0o700)  # clears an inherited setgid bit, which dpkg-deb rejects
+            os.umask(0o022)
+            contents = stage(binaries, work / "common")
+            for kind in dict.fromkeys(arguments.only or BUILDERS):
+                built = BUILDERS[kind](contents, work / kind, arguments.fast)
+                package = built.replace(out / built.name)
+                print(f"{package}  {package.stat().st_size / 1e6:.1f} MB", flush=True)
+    except (PackageError, OSError, subprocess.CalledProcessError) as error:
+        print(f"deploy/package.sh: {error}", file=sys.stderr)
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,31 @@
+"""The .tar.gz, which runs from any directory."""
+
+import platform
+import shutil
+from pathlib import Path
+
+import libraries
+from contents import Contents, install, install_matches, link
+from programs import BINARIES, ROOT, run
+
+
+def build(contents: Contents, work: Path, fast: bool) -> Path:
+    top = work / f"barnabas-{contents.version}"
+    shutil.copytree(contents.tree, top, symlinks=True)
+    link(top / "bin", contents.tools, "barnabas")
+    (top / "share" / "barnabas" / "config").rename(top / "config")
+    install_matches(ROOT / "deploy", ["systemd/*"], top / "share" / "barnabas")
+    install(ROOT / "LICENSE", top / "LICENSE")
+
+    binaries = [top / "bin" / name for name in BINARIES]
+    bundled = libraries.bundle(binaries, top / "lib")
+    libraries.write_licences([*libraries.EMBEDDED, *bundled], top / "licenses")
+    for binary in binaries:
+        # Unlike a RUNPATH, an RPATH also applies to the libraries' own dependencies, so those stay unmodified.
+        run("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib", binary)
+
+    archive = work / f"{top.name}-linux-{platform.machine()}.tar.gz"
+    run("tar", "--create", "--file", archive, "--directory", work, "--sort=name", "--owner=0", "--group=0",
+        "--numeric-owner", f"--mtime=@{contents.timestamp}",
+        f"--use-compress-program=libdeflate-gzip -{1 if fast else 12}", top.name)
+    return archive
