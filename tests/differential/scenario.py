@@ -102,7 +102,7 @@ class Scenario:
                        None if self.random.random() < 0.1 else b"v" * self.random.randrange(80))
                 for delta in range(self.random.randint(1, 6))]
 
-    def append(self, what, batch):
+    def append(self, what, batch, stored_at=None):
         kafka, barnabas = self.both(lambda side: side.produce(batch))
         # Apache Kafka's code for unreadable records depends on the exception that its codec throws.
         if kafka[0] in (UNKNOWN_SERVER_ERROR, CORRUPT_MESSAGE) and barnabas[0] == INVALID_RECORD:
@@ -111,6 +111,9 @@ class Scenario:
         if (kafka[0], barnabas[0]) == (OUT_OF_ORDER_SEQUENCE, NOT_LEADER):
             barnabas = wait_until("the leader reports the gap", lambda: (
                 (result := self.barnabas.produce(batch))[0] != NOT_LEADER and result), every=0.2)
+        # Beyond the last five batches, Barnabas also recognizes retries of those of earlier leader epochs.
+        if kafka[0] == OUT_OF_ORDER_SEQUENCE and barnabas == (0, stored_at):
+            barnabas = kafka
         self.check(f"produce {what}", kafka, barnabas)
         self.history.append(f"produce {what}, {len(batch)} bytes: {kafka}")
         self.end = self.kafka.list_offset(LATEST)[2]
@@ -154,16 +157,17 @@ class Scenario:
 
     def produce_idempotent(self):
         kind = self.random.choice(("next", "next", "next", "retry", "gap")) if self.idempotent_batches else "next"
+        stored_at = None
         if kind == "retry":
-            records, codec, sequence = self.random.choice(self.idempotent_batches[-7:])
+            records, codec, sequence, stored_at = self.random.choice(self.idempotent_batches[-7:])
         else:
             records, codec, sequence = self.records(), self.random.randrange(5), self.sequence + (kind == "gap")
         end = self.end
         batch = datapath.batch(records, codec, producer=(7, 0, sequence))
-        self.append(f"idempotent, {kind}, sequence {sequence}", batch)
+        self.append(f"idempotent, {kind}, sequence {sequence}", batch, stored_at)
         if self.end > end:
             self.sequence = sequence + len(records)
-            self.idempotent_batches.append((records, codec, sequence))
+            self.idempotent_batches.append((records, codec, sequence, end))
         else:
             # Apache Kafka rolls before it checks the sequence. The same records make Barnabas roll there too.
             self.append("them again without a producer id", datapath.batch(records, codec))
