@@ -38,7 +38,8 @@ struct Links::Channels {
         erase(peers, loop, random),
         summarize(peers, loop, random),
         produce(peers, loop, random),
-        end_offsets(peers, loop, random) {}
+        end_offsets(peers, loop, random),
+        load(peers, loop, random) {}
 
   State<kafka::InitializeShareGroupStateRequest, kafka::InitializeShareGroupStateResponse>
       initialize;
@@ -49,6 +50,7 @@ struct Links::Channels {
       summarize;
   Of<ProduceCall> produce;
   Of<EndOffsetsCall> end_offsets;
+  Of<LoadCall> load;
 };
 
 Links::Links(api::Services& services, Coordinator& coordinator,
@@ -177,6 +179,10 @@ void Links::end_offsets(const std::vector<metadata::TopicPartition>& partitions,
     }
   }
   add(std::move(local));
+}
+
+void Links::load(BrokerId leader, Key key) {
+  if (channels_ != nullptr) channels_->load.send(leader, std::move(key));
 }
 
 void Links::off_loop(Task work, Task done) {

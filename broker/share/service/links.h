@@ -39,6 +39,8 @@ class Links : public std::enable_shared_from_this<Links> {
   // High watermarks. Partitions whose leader does not respond are left out.
   void end_offsets(const std::vector<metadata::TopicPartition>& partitions,
                    absl::AnyInvocable<void(EndOffsets)> done);
+  // Asks another broker to load a share partition that it leads.
+  void load(BrokerId leader, Key key);
   // Runs `work` on a thread that may wait for the disk, and then `done`.
   void off_loop(Task work, Task done);
   void stop();

@@ -13,6 +13,7 @@
 #include "broker/share/state/encoding.h"
 #include "kafka/messages/list_offsets.h"
 #include "kafka/messages/produce.h"
+#include "kafka/messages/share_fetch.h"
 
 namespace barnabas::share {
 
@@ -117,6 +118,25 @@ struct EndOffsetsCall {
 
   Named named;
   absl::AnyInvocable<void(Links::EndOffsets)> done;
+};
+
+// A ShareFetch for no records. Its session ends with the link.
+struct LoadCall {
+  using Request = kafka::ShareFetchRequest;
+  using Response = kafka::ShareFetchResponse;
+  static constexpr int16_t kVersion = 1;
+
+  size_t partitions() const { return INT32_MAX; }  // goes alone
+  void add_to(Request& request) const {
+    request.group_id = key.group;
+    request.member_id = "barnabas-share-coordinator";
+    request.topics.emplace_back().topic_id = key.partition.topic;
+    request.topics.back().partitions.emplace_back().partition_index = key.partition.index.value();
+  }
+  void finish(const Response& /*response*/, size_t /*position*/) {}
+  void fail() {}
+
+  Key key;
 };
 
 }  // namespace barnabas::share

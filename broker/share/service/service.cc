@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "broker/api/replicas.h"
 #include "metadata/group_settings.h"
 
 namespace barnabas::share {
@@ -120,9 +121,34 @@ void Service::image_changed(const metadata::Image& image, const metadata::Delta&
   }
 }
 
+// A leader loads a share partition for a fetch. Dead letters that its predecessor left must not
+// wait for one, because retention would remove their records.
+void Service::resume_dead_letters() {
+  bool in_use = false;
+  services_.session.with_image(
+      [&](const metadata::Image& image) { in_use = image.topic_by_name(kStateTopic) != nullptr; });
+  if (!in_use) return;
+  for (const StateFacts::Position& position : coordinator_.facts().positions) {
+    if (position.pending_dead_letters == 0) continue;
+    partition::LeaderHint now;
+    services_.session.with_image([&](const metadata::Image& image) {
+      const metadata::TopicPartition& id = position.key.partition;
+      now = api::seek(image.topic(id.topic), id.index.value()).leader;
+    });
+    if (now.leader == kNoBroker || now.epoch.value() <= position.leader_epoch) continue;
+    if (now.leader == services_.options.self) {
+      runner(position.key, now.epoch);
+    } else {
+      links_.front()->loop().post([links = links_.front(), leader = now.leader,
+                                   key = position.key] { links->load(leader, key); });
+    }
+  }
+}
+
 void Service::tick() {
   if (++ticks_ < kTicksPerSweep) return;
   ticks_ = 0;
+  resume_dead_letters();
   MutexLock lock(mutex_);
   for (auto next = runners_.begin(); next != runners_.end();) {
     next = next->second->evict_if_idle() ? remove(next) : std::next(next);

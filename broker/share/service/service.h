@@ -50,10 +50,11 @@ class Service {
   Found runner(const Key& key, LeaderEpoch epoch);
 
  private:
-  static constexpr int kTicksPerSweep = 10;
+  static constexpr int kTicksPerSweep = 5;
   using Runners = std::map<Key, std::shared_ptr<PartitionRunner>>;
 
   std::shared_ptr<Links> links_of(const Executor& loop) const;
+  void resume_dead_letters();
   Runners::iterator remove(Runners::iterator runner) REQUIRES(mutex_);
 
   const broker::ShareSettings settings_;

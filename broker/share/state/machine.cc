@@ -249,7 +249,7 @@ void Machine::add_facts(StateFacts& facts) const {
   for (const auto& [key, entry] : entries_) {
     if (!entry.started) continue;
     const Result summary = summarize(entry, WallTime());
-    facts.positions.push_back({key, summary.start, summary.complete,
+    facts.positions.push_back({key, summary.leader_epoch, summary.start, summary.complete,
                                summary.status.pending_dead_letters,
                                !summary.status.dead_letter_error.empty()});
   }

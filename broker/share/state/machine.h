@@ -33,6 +33,7 @@ struct MachineOptions {
 struct StateFacts {
   struct Position {
     Key key;
+    int32_t leader_epoch = -1;  // of the last leader that loaded it
     int64_t start = 0;
     int64_t complete = 0;  // offsets above `start`
     int64_t pending_dead_letters = 0;
