@@ -1,0 +1,204 @@
+#include "broker/share/delivery/share_partition.h"
+
+#include <gtest/gtest.h>
+
+#include <set>
+
+namespace barnabas::share {
+namespace {
+
+using kafka::ErrorCode;
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+using Ranges = std::vector<AcquiredRange>;
+using enum AckType;
+using enum SharePartition::Phase;
+
+class SharePartitionTest : public ::testing::Test {
+ protected:
+  SharePartitionTest() {
+    settings.retry.jitter = 0;
+    for (int64_t first = 0; first < 1000; first += 10) log.push_back({first, first + 10});
+  }
+
+  SharePartition& partition() {
+    if (!partition_.has_value()) partition_.emplace(stored, settings, now, *random);
+    return *partition_;
+  }
+  // Stores the changes, and starts a new leader from them.
+  void fail_over() {
+    stored.merge(partition().start(), partition().take_changes());
+    partition_.reset();
+  }
+  Ranges fetch(MemberId member, int64_t wanted, bool exact = false) {
+    Acquisition acquisition{.member = member, .wanted = wanted, .exact = exact};
+    while (const auto read = partition().next_read(acquisition)) {
+      const auto first = std::ranges::upper_bound(log, read->from, {}, &LogBatch::end);
+      if (first == log.end()) break;
+      partition().acquire(acquisition, read->from, std::span(first, log.end()), now);
+    }
+    return acquisition.ranges;
+  }
+  ErrorCode ack(MemberId member, const std::vector<Ack>& acks) {
+    return partition().acknowledge(member, acks, now);
+  }
+  void wait(milliseconds time) {
+    now = {now.steady + time, now.wall + time};
+    partition().tick(now);
+  }
+
+  metadata::ShareGroupSettings settings;
+  std::vector<LogBatch> log;
+  StoredState stored;
+  Now now{Instant(seconds(100)), WallTime(seconds(1'700'000'000))};
+  const std::unique_ptr<Random> random = seeded_random(1);
+
+ private:
+  std::optional<SharePartition> partition_;
+};
+
+TEST_F(SharePartitionTest, AcquiresWholeBatchesUnlessTheLimitIsExact) {
+  EXPECT_EQ(fetch(1, 15), (Ranges{{0, 20, 1}}));
+  EXPECT_EQ(fetch(2, 15, /*exact=*/true), (Ranges{{20, 35, 1}}));
+  EXPECT_EQ(fetch(1, 1), (Ranges{{35, 40, 1}}));
+}
+
+TEST_F(SharePartitionTest, StartOffsetPassesOnlyCompleteRecords) {
+  fetch(1, 10);
+  ASSERT_EQ(ack(1, {{0, 2, kAccept}, {2, 3, kRelease}, {3, 5, kReject}, {5, 10, kGap}}),
+            ErrorCode::kNone);
+  EXPECT_EQ(partition().start(), 2);
+  EXPECT_EQ(fetch(2, 1), (Ranges{{2, 3, 2}}));
+  ASSERT_EQ(ack(2, {{2, 3, kAccept}}), ErrorCode::kNone);
+  EXPECT_EQ(partition().start(), 10);
+  EXPECT_EQ(partition().range_count(), 1u);
+}
+
+TEST_F(SharePartitionTest, RefusedAcknowledgementChangesNothing) {
+  fetch(1, 10);
+  fetch(2, 10);
+  EXPECT_EQ(ack(1, {{0, 5, kAccept}, {9, 11, kAccept}}), ErrorCode::kInvalidRecordState);
+  EXPECT_EQ(ack(2, {{19, 21, kAccept}}), ErrorCode::kInvalidRecordState);
+  EXPECT_EQ(partition().count(kAcquired), 20);
+  EXPECT_TRUE(partition().take_changes().empty());
+}
+
+TEST_F(SharePartitionTest, LockExpiresUnlessRenewed) {
+  fetch(1, 10);
+  wait(seconds(29));
+  ASSERT_EQ(ack(1, {{0, 4, kRenew}}), ErrorCode::kNone);
+  wait(seconds(1));
+  EXPECT_EQ(ack(1, {{4, 5, kAccept}}), ErrorCode::kInvalidRecordState);
+  EXPECT_EQ(fetch(2, 6), (Ranges{{4, 10, 2}}));
+  settings.renew_enabled = false;
+  partition().configure(settings);
+  EXPECT_EQ(ack(1, {{0, 4, kRenew}}), ErrorCode::kInvalidRecordState);
+  EXPECT_EQ(ack(1, {{0, 4, kAccept}}), ErrorCode::kNone);
+}
+
+TEST_F(SharePartitionTest, LockLimitStopsAcquisitionUntilRecordsAreAcknowledged) {
+  settings.partition_max_record_locks = 25;
+  EXPECT_EQ(fetch(1, 500), (Ranges{{0, 30, 1}}));
+  EXPECT_TRUE(fetch(2, 500).empty());
+  const uint64_t version = partition().version();
+  ASSERT_EQ(ack(1, {{10, 30, kAccept}}), ErrorCode::kNone);
+  EXPECT_GT(partition().version(), version);
+  EXPECT_EQ(fetch(2, 500, /*exact=*/true), (Ranges{{30, 45, 1}}));
+}
+
+TEST_F(SharePartitionTest, HugeBatchExceedsTheLockLimitByABoundedAmount) {
+  log = {{0, 1'000'000}};
+  EXPECT_EQ(fetch(1, 1), (Ranges{{0, 2000 + SharePartition::kMaxLockOvershoot, 1}}));
+}
+
+TEST_F(SharePartitionTest, FailingRecordsGoOutInSmallerSetsAndAloneOnTheLastAttempt) {
+  log = {{0, 8}};
+  for (int16_t count = 1; count <= 3; ++count) {
+    ASSERT_EQ(fetch(1, 8), (Ranges{{0, 8, count}}));
+    partition().release(1, /*back_off=*/true, now);
+  }
+  EXPECT_EQ(fetch(1, 8), (Ranges{{0, 4, 4}}));
+  partition().release(1, /*back_off=*/true, now);
+  EXPECT_EQ(fetch(1, 8), (Ranges{{0, 1, 5}}));
+  ASSERT_EQ(ack(1, {{0, 1, kRelease}}), ErrorCode::kNone);
+  EXPECT_EQ(partition().start(), 1);
+  EXPECT_EQ(partition().counters().exhausted, 1);
+}
+
+TEST_F(SharePartitionTest, SkipsMarkersAbortedBatchesAndCompactedOffsets) {
+  log = {{5, 8}, {8, 9, false}, {9, 12, false}, {20, 22}, {22, 23, false}};
+  EXPECT_EQ(fetch(1, 100), (Ranges{{5, 8, 1}, {20, 22, 1}}));
+  ASSERT_EQ(ack(1, {{5, 8, kRelease}, {20, 22, kAccept}}), ErrorCode::kNone);
+  log = {{5, 12, false}, {20, 22}};  // compacted meanwhile
+  EXPECT_TRUE(fetch(1, 100).empty());
+  EXPECT_EQ(partition().start(), 23);
+}
+
+TEST_F(SharePartitionTest, RetentionDropsUndeliveredRecordsAndLeavesLocksAlone) {
+  fetch(1, 10);
+  ASSERT_EQ(ack(1, {{0, 5, kRelease}}), ErrorCode::kNone);
+  partition().log_start_moved(50);
+  EXPECT_EQ(partition().counters().deleted, 45);
+  EXPECT_EQ(fetch(2, 10), (Ranges{{50, 60, 1}}));
+  EXPECT_EQ(ack(1, {{5, 10, kAccept}}), ErrorCode::kNone);
+  EXPECT_EQ(partition().start(), 50);
+}
+
+TEST_F(SharePartitionTest, WaitingRecordHoldsUpLaterOnesOnlyAtTheLimit) {
+  settings.retry.initial = seconds(10);
+  settings.partition_max_record_locks = 10;
+  settings.partition_max_waiting_records = 50;
+  for (int64_t first = 0; first < 500; first += 10) {
+    ASSERT_EQ(fetch(1, 10), (Ranges{{first, first + 10, 1}}));
+    ASSERT_EQ(ack(1, {{first, first + 1, kRelease}, {first + 1, first + 10, kAccept}}),
+              ErrorCode::kNone);
+  }
+  EXPECT_TRUE(fetch(1, 10).empty());
+  wait(seconds(10));
+  EXPECT_EQ(fetch(1, 2), (Ranges{{0, 1, 2}, {10, 11, 2}}));
+}
+
+TEST_F(SharePartitionTest, BackoffGrowsAndSurvivesAFailover) {
+  settings.retry.initial = seconds(10);
+  log = {{0, 1}};
+  fetch(1, 1);
+  ASSERT_EQ(ack(1, {{0, 1, kRelease}}), ErrorCode::kNone);
+  wait(seconds(10));
+  ASSERT_EQ(fetch(1, 1), (Ranges{{0, 1, 2}}));
+  ASSERT_EQ(ack(1, {{0, 1, kRelease}}), ErrorCode::kNone);
+  wait(seconds(5));
+  fail_over();
+  wait(milliseconds(14'999));
+  EXPECT_TRUE(fetch(1, 1).empty());
+  wait(milliseconds(1));
+  EXPECT_EQ(fetch(1, 1), (Ranges{{0, 1, 3}}));
+  partition().release(1, /*back_off=*/false, now);
+  EXPECT_EQ(fetch(1, 1), (Ranges{{0, 1, 4}}));
+}
+
+TEST_F(SharePartitionTest, DelayIsCappedAndJittered) {
+  const metadata::RetryBackoff backoff{seconds(1), 100, seconds(60), 0.25};
+  std::set<Duration> delays;
+  for (int i = 0; i < 100; ++i) delays.insert(retry_delay(backoff, 1000, *random));
+  EXPECT_GT(delays.size(), 90u);
+  EXPECT_GE(*delays.begin(), seconds(45));
+  EXPECT_LE(*delays.rbegin(), seconds(60));
+}
+
+TEST_F(SharePartitionTest, DeadLetterIsOfferedOnceStoredAndKeptUntilRetired) {
+  settings.dead_letter_topic = "dlq.jobs";
+  fetch(1, 10);
+  ASSERT_EQ(ack(1, {{0, 2, kReject}, {2, 10, kAccept}}), ErrorCode::kNone);
+  EXPECT_TRUE(partition().dead_letters(0, 100).empty());
+  fail_over();
+  partition().log_start_moved(10);
+  const std::vector<DeadLetters> letters = partition().dead_letters(500, 100);
+  ASSERT_EQ(letters.size(), 1u);
+  EXPECT_EQ(letters[0].end - letters[0].first, 2);
+  EXPECT_EQ(partition().start(), 0);
+  partition().retire(letters);
+  EXPECT_EQ(partition().start(), 10);
+}
+
+}  // namespace
+}  // namespace barnabas::share

@@ -1,0 +1,233 @@
+#include "broker/share/state/machine.h"
+
+#include <absl/strings/escaping.h>
+#include <gtest/gtest.h>
+
+#include <set>
+
+#include "broker/share/state/records.h"
+#include "common/sim/probes.h"
+
+namespace barnabas::share {
+namespace {
+
+using kafka::ErrorCode;
+using Kind = Command::Kind;
+using Stage = Progress::Stage;
+using Log = std::vector<coordinator::LogRecord>;
+
+const Key kKey{{Uuid({0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 7}), PartitionIndex{3}}, "g"};
+constexpr Progress kComplete{.stage = Stage::kComplete};
+
+// Keeps the last record of each key below `end`, as compaction does.
+Log compacted(const Log& log, size_t end) {
+  std::map<std::string, size_t> last;
+  for (size_t i = 0; i < end; ++i) last[log[i].key] = i;
+  Log out;
+  for (size_t i = 0; i < log.size(); ++i) {
+    if (i >= end || last[log[i].key] == i) out.push_back(log[i]);
+  }
+  return out;
+}
+
+class ShareCoordinatorTest : public ::testing::Test {
+ protected:
+  ShareCoordinatorTest() { reload(); }
+
+  void reload() {
+    machine.emplace(MachineOptions{2, [this](auto&) { return topic_exists; }}, *random);
+    for (const auto& record : log) ASSERT_TRUE(machine->replay(record.key, record.value).ok());
+    Machine::Effects effects;
+    machine->loaded(now, effects);
+  }
+  void commit(Machine::Effects& effects) {
+    for (const coordinator::Append& append : std::exchange(effects.appends, {})) {
+      log.insert(log.end(), append.records.begin(), append.records.end());
+      machine->committed(append.id, now, effects);
+    }
+  }
+  Result run(Command command) {
+    Machine::Effects effects;
+    machine->handle(1, std::move(command), now, effects);
+    EXPECT_TRUE(effects.appends.empty() || effects.answers.empty());
+    commit(effects);
+    return effects.answers.at(0).result;
+  }
+  ErrorCode initialize(int64_t start = -1, int32_t epoch = -1, const Key& key = kKey) {
+    Command command(Kind::kInitialize, key);
+    command.start = start;
+    command.state_epoch = epoch;
+    return run(command).error;
+  }
+  Result read(int32_t leader_epoch) {
+    Command command(Kind::kRead, kKey);
+    command.leader_epoch = leader_epoch;
+    return run(command);
+  }
+  static Command change(const Result& by, int64_t start, std::vector<StateBatch> batches = {}) {
+    Command command(Kind::kWrite, kKey);
+    command.leader_epoch = by.leader_epoch;
+    command.state_epoch = by.state_epoch;
+    command.start = start;
+    command.batches = std::move(batches);
+    return command;
+  }
+  Result summary() { return run(Command(Kind::kSummarize, kKey)); }
+
+  const std::unique_ptr<Random> random = seeded_random(1);
+  const coordinator::Now now{Instant(), WallTime(std::chrono::milliseconds(1000))};
+  bool topic_exists = true;
+  Log log;
+  std::optional<Machine> machine;
+};
+
+TEST_F(ShareCoordinatorTest, InitializeLeavesExistingStateAlone) {
+  EXPECT_EQ(read(1).error, ErrorCode::kGroupIdNotFound);
+  ASSERT_EQ(initialize(), ErrorCode::kNone);
+  const Result leader = read(1);
+  EXPECT_EQ(leader.start, -1);
+  ASSERT_EQ(run(change(leader, 40)).error, ErrorCode::kNone);
+  ASSERT_EQ(initialize(), ErrorCode::kNone);
+  EXPECT_EQ(run(change(leader, 30)).error, ErrorCode::kNone);
+  EXPECT_EQ(summary().start, 40);
+}
+
+TEST_F(ShareCoordinatorTest, ReadFencesEarlierLeadersAcrossAReload) {
+  initialize(0);
+  const Result old = read(1);
+  read(2);
+  reload();
+  EXPECT_EQ(read(1).error, ErrorCode::kFencedLeaderEpoch);
+  EXPECT_EQ(run(change(old, 5)).error, ErrorCode::kFencedLeaderEpoch);
+  EXPECT_EQ(summary().start, 0);
+  const Planted bug("share: a deposed leader may write");
+  EXPECT_EQ(run(change(old, 5)).error, ErrorCode::kNone);
+}
+
+TEST_F(ShareCoordinatorTest, ResetAndDeletionFenceDelayedWrites) {
+  initialize(0);
+  const Result before_reset = read(1);
+  run(change(before_reset, 50));
+  ASSERT_EQ(initialize(10, before_reset.state_epoch + 1), ErrorCode::kNone);
+  EXPECT_EQ(initialize(10, before_reset.state_epoch + 1), ErrorCode::kFencedStateEpoch);
+  const Result before_deletion = read(1);
+  EXPECT_EQ(before_deletion.start, 10);
+  EXPECT_EQ(run(change(before_reset, 60)).error, ErrorCode::kFencedStateEpoch);
+
+  ASSERT_EQ(run(Command(Kind::kDelete, kKey)).error, ErrorCode::kNone);
+  reload();
+  EXPECT_EQ(summary().state_epoch, -1);
+  initialize();
+  read(1);
+  EXPECT_EQ(run(change(before_reset, 60)).error, ErrorCode::kFencedStateEpoch);
+  EXPECT_EQ(run(change(before_deletion, 60)).error, ErrorCode::kFencedStateEpoch);
+}
+
+TEST_F(ShareCoordinatorTest, FailedAppendFailsItsResultsAndReloads) {
+  initialize(0);
+  Machine::Effects effects;
+  machine->handle(1, change(read(1), 5), now, effects);
+  machine->handle(2, Command(Kind::kSummarize, kKey), now, effects);
+  ASSERT_TRUE(effects.answers.empty());
+  machine->append_failed(effects.appends.at(0).id, ErrorCode::kRequestTimedOut, effects);
+  EXPECT_TRUE(effects.reload);
+  ASSERT_EQ(effects.answers.size(), 2u);
+  for (const auto& answer : effects.answers) EXPECT_NE(answer.result.error, ErrorCode::kNone);
+}
+
+TEST_F(ShareCoordinatorTest, SummarizesRetriesAndBlockedDeadLetters) {
+  initialize(0);
+  Command command = change(read(1), 0,
+                           {{0, 2, {.stage = Stage::kArchiving, .delivery_count = 1}},
+                            {2, 5, {.delivery_count = 1, .retry_at_ms = 2000}},
+                            {5, 6, {.delivery_count = 1, .retry_at_ms = 900}},
+                            {10, 20, kComplete}});
+  command.dead_letter_error = "blocked";
+  run(command);
+  reload();
+  EXPECT_EQ(summary().complete, 10);
+  EXPECT_EQ(summary().status, (kafka::ShareStatus{3, 2, "blocked"}));
+}
+
+TEST_F(ShareCoordinatorTest, RefusesInvalidCommandsAndTooManyStates) {
+  EXPECT_EQ(initialize(-2), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(initialize(INT64_MAX), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(initialize(0, -1, {kKey.partition, ""}), ErrorCode::kInvalidRequest);
+  EXPECT_TRUE(log.empty());
+  EXPECT_EQ(initialize(0, -1, {kKey.partition, "a"}), ErrorCode::kNone);
+  EXPECT_EQ(initialize(0, -1, {kKey.partition, "b"}), ErrorCode::kNone);
+  EXPECT_EQ(initialize(), ErrorCode::kPolicyViolation);
+}
+
+TEST_F(ShareCoordinatorTest, DeletedTopicLeavesOnlyTombstones) {
+  initialize(0);
+  topic_exists = false;
+  Machine::Effects effects;
+  machine->topic_deleted("jobs", now, effects);
+  commit(effects);
+  for (const auto& record : compacted(log, log.size())) EXPECT_FALSE(record.value.has_value());
+  EXPECT_EQ(initialize(), ErrorCode::kUnknownTopicOrPartition);
+}
+
+TEST_F(ShareCoordinatorTest, CompactionAtAnyPointLosesNothing) {
+  initialize(0);
+  const Result leader = read(1);
+  StoredState expected;
+  size_t updates = 0;
+  for (int step = 0; step < 600; ++step) {
+    const int64_t start = expected.start() + (random->chance(10) ? 1 : 0);
+    const int64_t first = start + static_cast<int64_t>(random->below(300));
+    Progress progress{.delivery_count = static_cast<int16_t>(1 + random->below(4)),
+                      .retry_at_ms = static_cast<int64_t>(random->below(3))};
+    if (random->chance(20)) progress = {Stage::kArchiving, 2, 0, Cause::kExhausted};
+    if (random->chance(20)) progress = kComplete;
+    const std::vector<StateBatch> batches = {{first, first + 2, progress}};
+    ASSERT_EQ(run(change(leader, start, batches)).error, ErrorCode::kNone);
+    expected.merge(start, batches);
+    updates += log.back().key[1] == 1 ? 1 : 0;
+    if (!random->chance(15)) continue;
+    log = compacted(log, random->below(log.size() + 1));
+    reload();
+    const Result loaded = read(1);
+    ASSERT_EQ(loaded.start, expected.start()) << step;
+    ASSERT_EQ(loaded.batches, expected.batches()) << step;
+  }
+  EXPECT_GT(updates, 400u) << "a large state is not written whole each time";
+  EXPECT_LE(compacted(log, log.size()).size(), 2u);
+}
+
+TEST(ShareRecords, HaveKafkasLayout) {
+  const StateRecord record{RecordType::kUpdate, kKey,
+                           RecordValue{.snapshot_epoch = 1,
+                                       .leader_epoch = 2,
+                                       .start = 3,
+                                       .batches = {{4, 6, {.delivery_count = 7}}}}};
+  const coordinator::LogRecord bytes = encode_record(record);
+  EXPECT_EQ(absl::BytesToHexString(bytes.key),
+            "00010001670000000000000000000000000000000700000003");
+  EXPECT_EQ(absl::BytesToHexString(*bytes.value),
+            "000000000001000000020000000000000003"
+            "02000000000000000400000000000000050000070000");
+  EXPECT_EQ(decode_record(bytes.key, bytes.value).value(), record);
+}
+
+TEST(ShareRecords, DamagedRecordsAreRefusedOrLoadSafely) {
+  const auto random = seeded_random(2);
+  const coordinator::LogRecord sound = encode_record(
+      {RecordType::kSnapshot, kKey,
+       RecordValue{.start = 3,
+                   .batches = {{4, 6, {Stage::kAvailable, 1, 99}}, {8, 9, kComplete}}}});
+  for (size_t size = 0; size < sound.value->size(); ++size) {
+    EXPECT_FALSE(decode_record(sound.key, sound.value->substr(0, size)).ok()) << size;
+  }
+  std::set<bool> outcomes;
+  for (int i = 0; i < 3000; ++i) {
+    std::string value = *sound.value;
+    value[random->below(value.size())] = static_cast<char>(random->next());
+    outcomes.insert(Machine({}, *random).replay(sound.key, value).ok());
+  }
+  EXPECT_EQ(outcomes.size(), 2u);
+}
+
+}  // namespace
+}  // namespace barnabas::share
