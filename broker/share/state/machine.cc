@@ -206,7 +206,6 @@ ErrorCode Machine::initialize(const Command& command, Now now, Effects& effects)
 ErrorCode Machine::write(Entry& entry, Command& command, Now now, Effects& effects) {
   const bool deposed = command.leader_epoch < entry.leader_epoch;
   if (deposed && !planted("share: a deposed leader may write")) {
-    reached("share: the write of a deposed leader was refused");
     return ErrorCode::kFencedLeaderEpoch;
   }
   if (command.state_epoch != entry.state_epoch || command.leader_epoch > entry.leader_epoch) {

@@ -98,6 +98,17 @@ void draw_trims(Random& random, SwarmOptions& out) {
   if (random.chance(60) && right) trims.retention = between(random, seconds(20), seconds(120));
 }
 
+void draw_shares(Random& random, SwarmOptions& out) {
+  out.cluster.broker.shares.log_partitions = 1 + static_cast<int32_t>(random.below(3));
+  out.cluster.broker.shares.write_timeout = milliseconds(1500);
+  ShareOptions& shares = out.shares;
+  shares.partitions = 1 + static_cast<int>(random.below(3));
+  shares.delivery_limit = 2 + static_cast<int>(random.below(4));
+  shares.backoff_ms = 50 * static_cast<int>(random.below(3));
+  shares.pause = between(random, milliseconds(20), milliseconds(100));
+  if (random.chance(30)) shares.members = 1 + static_cast<int>(random.below(3));
+}
+
 void draw_transactions(Random& random, SwarmOptions& out) {
   out.cluster.broker.transactions.log_partitions = 1 + static_cast<int32_t>(random.below(3));
   TransactionOptions& transactions = out.transactions;
@@ -193,6 +204,7 @@ SwarmOptions draw(uint64_t seed) {
   draw_faults(*seeded_random(seed)->fork("fourth faults"), kThirdFaultCount, kAtlasFaultCount, out);
   draw_trims(*seeded_random(seed)->fork("trims"), out);
   draw_transactions(*seeded_random(seed)->fork("transactions"), out);
+  draw_shares(*seeded_random(seed)->fork("shares"), out);
   out.majority_first = seeded_random(seed)->fork("healing")->chance(40);
   draw_moves(*seeded_random(seed)->fork("moves"), out);
   // Whoever moves the leadership asks until it has moved; to a voter that is gone it never does,
@@ -218,6 +230,7 @@ SwarmOptions draw_beyond_the_atlas(uint64_t seed) {
   work.moves = {};
   work.trims.partitions = 0;
   out.transactions.writers = 0;
+  out.shares.members = 0;
   work.risky.partitions = 2 + static_cast<int>(random->below(3));
   work.risky.min_in_sync = 1 + static_cast<int>(random->below(2));
   work.risky.unclean = random->chance(50);
@@ -255,9 +268,10 @@ std::string to_string(const SwarmOptions& options) {
       options.workload.risky.unclean ? " unclean" : " clean", ", trims ",
       options.workload.trims.partitions, " kept for ", in_ms(options.workload.trims.retention),
       " ms, transactional writers ", options.transactions.writers, " (",
-      options.transactions.version_2_percent, " % in version 2), clocks drift ",
-      options.cluster.clock_drift_ppm, " ppm, groups ", options.workload.groups.groups, " of ",
-      options.workload.groups.members, options.workload.groups.cooperative ? " cooperative" : "",
+      options.transactions.version_2_percent, " % in version 2), share consumers ",
+      options.shares.members, ", clocks drift ", options.cluster.clock_drift_ppm, " ppm, groups ",
+      options.workload.groups.groups, " of ", options.workload.groups.members,
+      options.workload.groups.cooperative ? " cooperative" : "",
       options.workload.groups.statics ? " static" : "",
       options.workload.groups.restless ? " restless" : "", " members, sessions ",
       in_ms(options.workload.groups.session_timeout), " ms, operators every ",

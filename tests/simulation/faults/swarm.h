@@ -11,6 +11,7 @@
 
 #include "tests/simulation/clients/workload.h"
 #include "tests/simulation/cluster/cluster.h"
+#include "tests/simulation/shares/shares.h"
 #include "tests/simulation/transactions/transactions.h"
 
 namespace barnabas::simulation {
@@ -68,6 +69,7 @@ struct SwarmOptions {
   ClusterOptions cluster;
   WorkloadOptions workload;
   TransactionOptions transactions;
+  ShareOptions shares;
   std::vector<Fault> faults;  // which kinds this run has
   Duration between_faults = std::chrono::milliseconds(700);
   Duration fault_length_max = std::chrono::seconds(3);

@@ -4,7 +4,7 @@ namespace barnabas::simulation {
 namespace {
 
 // What needs none of the clients' coming and going, nor the calm.
-#define PLAIN "churn=0,groups=0,risky=0,transactional=0,operations=none,calm_ms=0"
+#define PLAIN "churn=0,groups=0,risky=0,transactional=0,shares=0,operations=none,calm_ms=0"
 
 // Leaderships that move, by death and by sleep, over slow disks.
 constexpr char kMoves[] =
@@ -44,11 +44,11 @@ constexpr char kSlowControllers[] =
 // Controllers that come and go while topics do.
 constexpr char kControllers[] =
     "faults=kill-active+power-controller+partition+kill-controller+isolate,between_faults_ms=250,"
-    "groups=0,risky=0,transactional=0,operations=none,calm_ms=0";
+    "groups=0,risky=0,transactional=0,shares=0,operations=none,calm_ms=0";
 // Topics that come and go, and whose leaders do.
 constexpr char kNamesakes[] =
     "faults=kill-broker,between_faults_ms=500,fault_length_ms=500,brokers=3,churn=1,groups=0,"
-    "risky=0,trims=0,transactional=0,operations=none,calm_ms=0";
+    "risky=0,trims=0,transactional=0,shares=0,operations=none,calm_ms=0";
 // Transactions, while leaders and coordinators lose their power.
 constexpr char kTransactions[] =
     "faults=power-broker+kill-broker+power-all,between_faults_ms=700,fault_length_ms=500,"
@@ -58,6 +58,12 @@ constexpr char kTransactions[] =
 constexpr char kReassignments[] =
     "faults=kill-broker+power-broker,between_faults_ms=300,fault_length_ms=3000,brokers=5,"
     "min_isr=2," PLAIN ",moves_every_ms=150";
+
+// A share group, while its leaders and coordinators lose their power.
+constexpr char kShares[] =
+    "faults=power-broker+kill-broker+power-all,between_faults_ms=700,fault_length_ms=500,"
+    "sync_us=20000,brokers=3,majority=0," PLAIN
+    ",shares=2,topics=1,partitions=1,producers=0,trims=0";
 
 #undef PLAIN
 
@@ -90,6 +96,10 @@ const std::vector<Plant> kPlants = {
     {"partition: trusts a proposed in-sync set", kCuts},
     {"raft: applies what is not on its own disk", kSlowControllers},
     {"raft: decides before its own term is applied", kControllers},
+    {"share: a failed dead letter counts as written", kShares},
+    {"share: a new leader loads only the start offset", kShares},
+    {"share: an acknowledgement is confirmed before it is stored", kShares},
+    {"share: the coordinator responds before the commit", kShares},
     {"storage: a failed sync counts", kBadDisks},
     {"storage: a namesake takes over what was deleted", kNamesakes},
     {"storage: an old flush completion counts", kCutsUnderHungDisks},

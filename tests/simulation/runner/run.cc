@@ -37,6 +37,7 @@ void Happenings::operator+=(const Happenings& other) {
   voter_damages += other.voter_damages;
   majorities += other.majorities;
   transactions += other.transactions;
+  share_acks += other.share_acks;
   simulated += other.simulated;
 }
 
@@ -48,10 +49,11 @@ std::string to_string(const Happenings& h) {
   return absl::StrFormat(
       "%d runs, %.0f simulated seconds, %d events, %d faults, %d exits, %d records acknowledged, "
       "%d consumed, %d leaderships, %d images compared, %d topics created and %d deleted, %d times "
-      "records deleted, %d majorities at work, %d transactions committed",
+      "records deleted, %d majorities at work, %d transactions committed, "
+      "%d share acknowledgements",
       h.runs, static_cast<double>(h.simulated.count()) / 1e6, h.events, h.all_faults(), h.exits,
       h.acknowledged, h.consumed, h.leaderships, h.images, h.topics_created, h.topics_deleted,
-      h.records_deleted, h.majorities, h.transactions);
+      h.records_deleted, h.majorities, h.transactions, h.share_acks);
 }
 
 Run::Run(SwarmOptions options)
@@ -62,6 +64,10 @@ Run::Run(SwarmOptions options)
                     [this](BrokerId broker, const std::string& topic, int32_t partition) {
                       return workload_.is_behind(broker, topic, partition);
                     }),
+      shares_(cluster_, options_.shares, findings_,
+              [this](BrokerId broker, const std::string& topic, int32_t partition) {
+                return workload_.is_behind(broker, topic, partition);
+              }),
       faults_(cluster_, options_),
       leaderships_(findings_),
       images_(findings_),
@@ -76,8 +82,10 @@ std::string Run::execute() {
     faults_.start();
     until([] { return false; }, options_.safety_phase, "");
     workload_.slow_down(options_.calm_pause_between_batches);
-    if (options_.calm_phase > Duration(0))
+    if (options_.calm_phase > Duration(0)) {
       transactions_.slow_down(options_.calm_pause_between_batches);
+      shares_.slow_down(options_.calm_pause_between_batches);
+    }
     if (!findings_.any()) until([] { return false; }, options_.calm_phase, "");
     if (options_.majority_first) work_as_a_majority();
     faults_.heal();
@@ -106,6 +114,7 @@ bool Run::form() {
   cluster_.note("all brokers serve");
   workload_.start();
   transactions_.start();
+  shares_.start();
   return until([this] { return workload_.topics_ready(); }, kFormingLimit,
                "the first topics are created");
 }
@@ -122,7 +131,8 @@ bool Run::until(absl::AnyInvocable<bool()> done, Duration limit, const char* wha
   if (!in_time && *what != 0) {
     findings_.report("I25 after healing everything works again within a bound",
                      absl::StrCat("not in time: ", what, ". ", workload_.unfinished(),
-                                  transactions_.unfinished(), not_whole(), describe_quorum()));
+                                  transactions_.unfinished(), shares_.unfinished(), not_whole(),
+                                  describe_quorum()));
   }
   return !findings_.any();
 }
@@ -130,9 +140,14 @@ bool Run::until(absl::AnyInvocable<bool()> done, Duration limit, const char* wha
 bool Run::finish() {
   workload_.finish();
   transactions_.finish();
+  shares_.finish();
   const auto transactions_done = [this] { return transactions_.unfinished().empty(); };
-  if (!until([&] { return workload_.finished() && whole() && transactions_done(); },
-             options_.liveness_limit, "everything is acknowledged, read and replicated")) {
+  if (!until(
+          [&] {
+            return workload_.finished() && whole() && transactions_done() &&
+                   shares_.unfinished().empty();
+          },
+          options_.liveness_limit, "everything is acknowledged, read and replicated")) {
     return false;
   }
   cluster_.note("everything is acknowledged, read and replicated");
@@ -144,6 +159,7 @@ bool Run::finish() {
   }
   workload_.judge_records();
   transactions_.judge();
+  shares_.judge();
   compare_replicas();
   for (const std::string& name : cluster_.names()) {
     look_at(name);
@@ -380,6 +396,7 @@ void Run::count() {
   happened_.acknowledged = workload_.acknowledged();
   happened_.consumed = workload_.consumed();
   happened_.transactions = transactions_.ledger().acknowledged();
+  happened_.share_acks = shares_.ledger().confirmations();
   happened_.leaderships = leaderships_.count();
   happened_.images = images_.count();
   happened_.exits = cluster_.exits().size();

@@ -44,6 +44,7 @@ struct Happenings {
   uint64_t voter_damages = 0;     // the same
   uint64_t records_deleted = 0;   // requests for it that were carried out
   uint64_t transactions = 0;      // whose commit was acknowledged
+  uint64_t share_acks = 0;        // that were confirmed
   uint64_t majorities = 0;        // that worked while the others were away
   Duration simulated{0};
   uint64_t all_faults() const;
@@ -102,6 +103,7 @@ class Run {
   Cluster cluster_;
   Workload workload_;
   Transactions transactions_;
+  Shares shares_;
   FaultDriver faults_;
   Leaderships leaderships_;
   EqualImages images_;

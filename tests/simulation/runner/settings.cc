@@ -112,6 +112,8 @@ const std::vector<Setting>& settings() {
            [](int64_t v, SwarmOptions& o) { o.workload.trims.partitions = static_cast<int>(v); })},
       {"transactional", "writers; 0: no transactions",
        number([](int64_t v, SwarmOptions& o) { o.transactions.writers = static_cast<int>(v); })},
+      {"shares", "members; 0: no share group",
+       number([](int64_t v, SwarmOptions& o) { o.shares.members = static_cast<int>(v); })},
       {"version_2_percent", "of the transactional programs", number([](int64_t v, SwarmOptions& o) {
          o.transactions.version_2_percent = static_cast<uint32_t>(v);
        })},

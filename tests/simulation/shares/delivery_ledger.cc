@@ -1,0 +1,72 @@
+#include "tests/simulation/shares/delivery_ledger.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+namespace barnabas::simulation {
+namespace {
+
+constexpr char kNeverReturns[] = "I60 a record does not return after a confirmed accept or reject";
+constexpr char kNeverLost[] = "I61 every record is accepted or dead-lettered";
+constexpr char kCounts[] = "I62 delivery counts grow, within the limit";
+
+}  // namespace
+
+void DeliveryLedger::report(const char* invariant, Place place, const std::string& what) {
+  findings_.report(invariant,
+                   absl::StrCat("offset ", place.second, " of partition ", place.first, " ", what));
+}
+
+DeliveryLedger::Entry& DeliveryLedger::entry(Place place, std::string_view value) {
+  Entry& known = entries_.try_emplace(place, Entry{.value = std::string(value)}).first->second;
+  if (known.value != value) {
+    report(kNeverLost, place,
+           absl::StrCat("was '", known.value, "', not '", std::string(value), "'"));
+  }
+  return known;
+}
+
+void DeliveryLedger::produced(Place place, std::string_view value) { entry(place, value); }
+
+void DeliveryLedger::delivered(Place place, std::string_view value, int count, Instant fetch_sent) {
+  const Entry& known = entry(place, value);
+  if (fetch_sent > known.settled_at) report(kNeverReturns, place, "was delivered again");
+  const int least = fetch_sent > known.released_at ? known.released_count + 1 : 1;
+  if (count < least || count > limit_) {
+    report(kCounts, place, absl::StrCat("has count ", count, ", not ", least, " to ", limit_));
+  }
+}
+
+void DeliveryLedger::acknowledging(Place place, Outcome outcome) {
+  entries_.at(place).accept_sent |= outcome == Outcome::kAccept;
+  entries_.at(place).reject_sent |= outcome == Outcome::kReject;
+}
+
+void DeliveryLedger::confirmed(Place place, Outcome outcome, int count, Instant now) {
+  ++confirmations_;
+  Entry& known = entries_.at(place);
+  if (outcome != Outcome::kRelease) {
+    known.settled_at = std::min(known.settled_at, now);
+  } else if (count > known.released_count) {
+    known.released_count = count;
+    known.released_at = now;
+  }
+}
+
+void DeliveryLedger::dead_letter(Place place, std::string_view value, int count, bool rejected) {
+  Entry& known = entry(place, value);
+  known.dead_letter = true;
+  if (rejected ? !known.reject_sent : count != limit_) {
+    report(kNeverLost, place,
+           absl::StrCat("became a dead letter without a cause, at count ", count));
+  }
+}
+
+void DeliveryLedger::judge() {
+  for (const auto& [place, known] : entries_) {
+    if (!known.accept_sent && !known.dead_letter) report(kNeverLost, place, "is neither");
+  }
+}
+
+}  // namespace barnabas::simulation

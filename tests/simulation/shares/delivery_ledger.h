@@ -1,0 +1,58 @@
+// Checks the deliveries to one share group:
+//
+//   I60  A fetch that is sent after a confirmed accept or reject does not return the record.
+//   I61  Every record is accepted or dead-lettered, and a dead letter has a cause.
+//   I62  A delivery count stays within the limit, and exceeds that of each confirmed release.
+
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "common/clock.h"
+#include "tests/simulation/checks/findings.h"
+
+namespace barnabas::simulation {
+
+class DeliveryLedger {
+ public:
+  using Place = std::pair<int32_t, int64_t>;  // partition, offset
+  enum class Outcome : int8_t { kAccept = 1, kRelease = 2, kReject = 3 };
+
+  DeliveryLedger(Findings& findings, int delivery_limit)
+      : findings_(findings), limit_(delivery_limit) {}
+
+  void produced(Place place, std::string_view value);
+  void delivered(Place place, std::string_view value, int count, Instant fetch_sent);
+  void acknowledging(Place place, Outcome outcome);
+  void confirmed(Place place, Outcome outcome, int count, Instant now);
+  void dead_letter(Place place, std::string_view value, int count, bool rejected);
+  // Once the group has completed all records, and all dead letters are read.
+  void judge();
+
+  uint64_t confirmations() const { return confirmations_; }
+
+ private:
+  struct Entry {
+    std::string value;
+    bool accept_sent = false;
+    bool reject_sent = false;
+    bool dead_letter = false;
+    Instant settled_at = Instant::max();
+    int released_count = 0;
+    Instant released_at{};
+  };
+
+  Entry& entry(Place place, std::string_view value);
+  void report(const char* invariant, Place place, const std::string& what);
+
+  Findings& findings_;
+  const int limit_;
+  std::map<Place, Entry> entries_;
+  uint64_t confirmations_ = 0;
+};
+
+}  // namespace barnabas::simulation
