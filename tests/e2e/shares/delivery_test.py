@@ -1,0 +1,162 @@
+"""Delivery to share groups, with unmodified clients: Java's KafkaShareConsumer and franz-go.
+
+A worker program runs two members, one in each acquire mode. A record's value says what they do with it:
+
+    bad...      reject
+    poison...   release
+    flaky...    release twice, then accept
+    slow...     renew the lock for four seconds, then accept
+    any other   accept
+
+After each acknowledgement they print "VALUE DELIVERY_COUNT RECEIVED_MS CONFIRMED".
+"""
+
+import collections
+import os
+import subprocess
+import threading
+
+import confluent_kafka
+import fetched
+import harness
+from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, ResourceType
+from harness import wait_until
+
+BACKOFF_MS = 300
+
+
+class Worker:
+    def __init__(self, command):
+        self.lines = []
+        self.process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
+        self.reader = threading.Thread(target=lambda: self.lines.extend(map(str.split, self.process.stdout)))
+        self.reader.start()
+
+    def stop(self):
+        self.process.kill()
+        self.process.wait()
+        self.reader.join()
+        self.process.stdout.close()
+
+    def deliveries(self):
+        """By value: the count and time of each delivery whose acknowledgement was confirmed."""
+        assert self.process.poll() is None, "the worker has exited"
+        out = collections.defaultdict(list)
+        for value, *rest in list(self.lines):
+            if rest[-1] == "true":
+                out[value].append((int(rest[0]), int(rest[1])))
+        return {value: sorted(seen) for value, seen in out.items()}
+
+    def counts(self):
+        return {value: [count for count, _ in seen] for value, seen in self.deliveries().items()}
+
+
+class Delivery(harness.ClusterTest):
+    controllers = 1
+    settings = {"offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2,
+                "share.coordinator.state.topic.num.partitions": 3, "group.share.min.record.lock.duration.ms": 1000,
+                "group.share.min.heartbeat.interval.ms": 300, "group.share.heartbeat.interval.ms": 300}
+
+    def client(self, **settings):
+        return {"bootstrap.servers": self.cluster.bootstrap, "log_level": 0, "reconnect.backoff.max.ms": 300,
+                **{key.replace("_", "."): value for key, value in settings.items()}}
+
+    def configure(self, group, settings):
+        entries = [ConfigEntry(key, str(value), incremental_operation=AlterConfigOpType.SET)
+                   for key, value in settings.items()]
+        admin = AdminClient(self.client())
+        resource = ConfigResource(ResourceType.GROUP, group, incremental_configs=entries)
+        admin.incremental_alter_configs([resource])[resource].result(30)
+
+    def send(self, producer, topic, values):
+        for number, value in enumerate(values):
+            producer.produce(topic, value, key=f"key-{value}", partition=number % 3, headers={"trace": value})
+        self.assertEqual(producer.flush(60), 0)
+
+    def dead_letters(self, topic, count):
+        consumer = confluent_kafka.Consumer(self.client(group_id="reader"))
+        self.addCleanup(consumer.close)
+        consumer.assign([confluent_kafka.TopicPartition(topic, 0, 0)])
+        return {record.value().decode(): {"key": record.key().decode(),
+                                          **{name: value.decode() for name, value in record.headers()}}
+                for record in consumer.consume(count, 60)}
+
+    def check_delivery(self, name, command, also=lambda worker, committed: None):
+        """`name` is that of the topic and of the group."""
+        self.cluster.create(name, partitions=3)
+        common = {"share.auto.offset.reset": "earliest", "share.isolation.level": "read_committed"}
+        self.configure(f"{name}-implicit", common)
+        self.configure(name, {**common, "share.record.lock.duration.ms": 3000, "share.delivery.count.limit": 3,
+                              "share.retry.backoff.ms": BACKOFF_MS, "share.retry.backoff.jitter": 0,
+                              "errors.deadletterqueue.topic.name": f"dlq.{name}",
+                              "errors.deadletterqueue.copy.record.enable": "true"})
+        producer = confluent_kafka.Producer(self.client(compression_type="lz4", enable_idempotence=True))
+        expected = {"bad": [1], "poison": [1, 2, 3], "flaky": [1, 2, 3], **{f"ok-{i}": [1] for i in range(300)}}
+        self.send(producer, name, expected)
+        writer = confluent_kafka.Producer(self.client(transactional_id=name))
+        writer.init_transactions(60)
+        for value, end in (("aborted", writer.abort_transaction), ("committed", writer.commit_transaction)):
+            writer.begin_transaction()
+            self.send(writer, name, [value])
+            end(60)
+        expected["committed"] = [1]
+
+        worker = Worker(command)
+        self.addCleanup(worker.stop)
+
+        def wait_for_deliveries():
+            total = sum(map(len, expected.values()))
+            wait_until("all deliveries are confirmed", lambda: sum(map(len, worker.counts().values())) >= total, 90)
+            self.assertEqual(worker.counts(), expected)
+
+        wait_for_deliveries()
+        first, second, third = (received for _, received in worker.deliveries()["flaky"])
+        self.assertGreaterEqual(second - first, BACKOFF_MS)
+        self.assertGreaterEqual(third - second, 2 * BACKOFF_MS)
+        self.send(producer, name, ["slow"])
+        expected["slow"] = [1]
+        wait_for_deliveries()
+        also(worker, expected)
+
+        # The dead letter topic does not exist yet, so its records must survive the crash too.
+        before = len(worker.lines)
+        for node in self.cluster.of("broker"):
+            self.cluster.kill(node)
+        self.cluster.up()
+        self.cluster.create(f"dlq.{name}", errors_deadletterqueue_group_enable="true")
+        later = [f"later-{i}" for i in range(3)]
+        self.send(producer, name, later)
+        wait_until("each partition delivers again", lambda: set(later) <= set(worker.counts()), 90)
+        self.assertEqual({line[0] for line in worker.lines[before:]} - {"implicit"}, set(later))
+
+        def letter(value, partition, count, message):
+            context = {"topic": name, "partition": partition, "offset": 0, "group": name, "delivery.count": count,
+                       "message": message}
+            return {"key": f"key-{value}", "trace": value,
+                    **{f"__dlq.errors.{key}": str(text) for key, text in context.items()}}
+
+        self.assertEqual(self.dead_letters(f"dlq.{name}", 2), {
+            "bad": letter("bad", 0, 1, "Offset rejected by client."),
+            "poison": letter("poison", 1, 3, "Offset delivery count exceeded the threshold.")})
+
+    @fetched.needs("goclient")
+    def test_franz_go(self):
+        self.check_delivery("go", [f"{fetched.HOME}/goclient", "franz-go", "share", self.cluster.bootstrap, "go", "go"])
+
+    @fetched.needs("java")
+    def test_java(self):
+        def implicit_group_gets_each_record_once(worker, committed):
+            def received():
+                return sorted(line[1] for line in list(worker.lines) if line[0] == "implicit")
+            wait_until("the implicit group has all records", lambda: len(received()) >= len(committed), 60)
+            self.assertEqual(received(), sorted(committed))
+
+        self.check_delivery("java", [
+            "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx256m",
+            "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", f"{fetched.HOME}/java/*",
+            os.path.join(os.path.dirname(__file__), "Worker.java"), self.cluster.bootstrap, "java", "java"],
+            implicit_group_gets_each_record_once)
+
+
+if __name__ == "__main__":
+    harness.main()
