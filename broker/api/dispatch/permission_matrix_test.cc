@@ -72,7 +72,8 @@ std::vector<Usage> usages_of(kafka::ApiKey key) {
       return {{}, {.from_version = 6, .by_topic_id = true}};
     case ApiKey::kFindCoordinator:
       return {{{kGroup}}, {{kTransactionalId}, {{"keyType", 1}}, 1}};
-    case ApiKey::kShareFetch:  // the topic needs a session: see broker/api/share
+    case ApiKey::kConsumerGroupDescribe:  // the topic needs a group: see broker/api/groups
+    case ApiKey::kShareFetch:             // the topic needs a session: see broker/api/share
     case ApiKey::kShareAcknowledge:
     case ApiKey::kShareGroupDescribe:  // the topic needs a group: see broker/api/share_groups
     case ApiKey::kDescribeShareGroupOffsets:

@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "broker/testing/admin_port.h"
-#include "kafka/messages/consumer_group_describe.h"
 #include "kafka/messages/create_partitions.h"
 #include "kafka/messages/describe_acls.h"
 #include "kafka/messages/describe_quorum.h"
@@ -31,15 +30,6 @@ TEST_F(Admin, WhoAsksForAclsHearsThatThereIsNoSecurity) {
     EXPECT_EQ(got.body.error_code, 54);
     EXPECT_TRUE(got.body.resources.empty());
   }
-}
-
-TEST_F(Admin, NoGroupIsOneOfTheNewerProtocol) {
-  kafka::ConsumerGroupDescribeRequest message;
-  message.group_ids = {"readers", "readers", "others"};
-  const auto got = call<kafka::ConsumerGroupDescribeResponse>(message, 1);
-  ASSERT_EQ(got.body.groups.size(), 2U);
-  EXPECT_EQ(got.body.groups[1].group_id, "others");
-  EXPECT_EQ(got.body.groups[1].error_code, 69);
 }
 
 // ---- More partitions

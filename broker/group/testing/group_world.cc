@@ -106,6 +106,12 @@ Token GroupWorld::describe_group(DescribeGroupCommand command) {
       [&](Token token, Effects& effects) { shard_->describe_group(token, command, effects); });
 }
 
+Token GroupWorld::send(Command command) {
+  return ask([&](Token token, Effects& effects) {
+    hand_over(*shard_, token, std::move(command), now(), effects);
+  });
+}
+
 void GroupWorld::partitions_deleted(const TopicPartitions& deleted) {
   Effects effects;
   shard_->partitions_deleted(deleted, now(), effects);

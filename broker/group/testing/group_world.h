@@ -17,6 +17,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/group/routing.h"
 #include "broker/group/shard.h"
 #include "common/random.h"
 
@@ -45,6 +46,7 @@ class GroupWorld {
   Token delete_groups(DeleteGroupsCommand command);
   Token list_groups(ListGroupsCommand command);
   Token describe_group(DescribeGroupCommand command);
+  Token send(Command command);
   void partitions_deleted(const TopicPartitions& deleted);
 
   // What the shard wants done; or what a test says that it wants.

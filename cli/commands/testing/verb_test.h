@@ -57,7 +57,7 @@ class FakeBrokers final : public ClusterPort {
     if (problem) return *problem;
     std::vector<GroupListing> out;
     for (const auto& [name, group] : groups) {
-      out.push_back({name, group.state, group.protocol_type, "classic", group.coordinator.id});
+      out.push_back({name, group.state, group.protocol_type, group.type, group.coordinator.id});
     }
     return out;
   }

@@ -37,6 +37,9 @@ bool has_remedy_for_members(ErrorCode error) {
     case ErrorCode::kUnknownMemberId:
     case ErrorCode::kIllegalGeneration:
     case ErrorCode::kFencedInstanceId:
+    case ErrorCode::kFencedMemberEpoch:
+    case ErrorCode::kStaleMemberEpoch:
+    case ErrorCode::kUnreleasedInstanceId:
     case ErrorCode::kUnstableOffsetCommit:
     case ErrorCode::kUnknownTopicOrPartition:  // a broker that is behind
       return true;

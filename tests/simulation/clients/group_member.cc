@@ -28,6 +28,10 @@ GroupMember::GroupMember(Client& coordinator, Client& data, GroupMemberOptions o
   data_.on_refreshed([this, alive = std::weak_ptr<char>(alive_)] {
     if (!alive.expired()) fetch();
   });
+  if (options_.consumer_protocol) {
+    member_id_ = Uuid::make(coordinator_.random()).text();
+    consumer_.may_lease = !options_.may_be_replaced;
+  }
   begin(State::kJoining);
   find();
   data_.loop().after(options_.commit_every, [this, alive = std::weak_ptr<char>(alive_)] {
@@ -35,7 +39,7 @@ GroupMember::GroupMember(Client& coordinator, Client& data, GroupMemberOptions o
   });
 }
 
-GroupMember::~GroupMember() = default;
+GroupMember::~GroupMember() { checks_.exclusive.forget(member_id_); }
 
 std::optional<std::string_view> GroupMember::instance() const {
   if (options_.instance_id.empty()) return std::nullopt;
@@ -105,6 +109,9 @@ void GroupMember::go_on() {
 void GroupMember::lose_everything() {
   parts_.clear();
   generation_ = -1;
+  consumer_.assigned.reset();
+  ++consumer_.life;
+  checks_.exclusive.forget(member_id_);
 }
 
 bool GroupMember::is_sound(const char* what, int16_t error) {
@@ -124,16 +131,19 @@ bool GroupMember::is_sound(const char* what, int16_t error) {
       rejoin();
       return false;
     case ErrorCode::kUnknownMemberId:
-      member_id_.clear();
+      if (!options_.consumer_protocol) member_id_.clear();
       [[fallthrough]];
+    case ErrorCode::kFencedMemberEpoch:
     case ErrorCode::kIllegalGeneration:
       lose_everything();
       rejoin();
       return false;
     case ErrorCode::kFencedInstanceId:
+    case ErrorCode::kUnreleasedInstanceId:
       lose_everything();
       over_ = true;
       return false;
+    case ErrorCode::kStaleMemberEpoch:
     case ErrorCode::kUnstableOffsetCommit:
     case ErrorCode::kUnknownTopicOrPartition:  // a broker that is behind
       later(kMemberBackoff, &GroupMember::go_on);
@@ -204,6 +214,7 @@ std::string GroupMember::subscription() const {
 void GroupMember::join() {
   begin(State::kJoining);
   if (coordinator_id_ == kNoBroker) return;
+  if (options_.consumer_protocol) return consumer_heartbeat();
   kafka::JoinGroupRequest request;
   const std::string metadata = subscription();
   request.group_id = options_.group;
@@ -283,10 +294,9 @@ void GroupMember::sync(const std::map<std::string, Assignment>& shares) {
 void GroupMember::synced(const kafka::SyncGroupResponse& response) {
   if (!is_sound("sync", response.error_code)) return;
   const Assignment assigned = decode_assignment(response.assignment);
-  checks_.fenced.given_out(sender(), asked_);
-  const std::string owner = options_.instance_id.empty() ? member_id_ : options_.instance_id;
+  if (!options_.group_has_epochs) checks_.fenced.given_out(sender(), asked_);
   for (const TopicPartition& partition : assigned) {
-    checks_.owners.assigned(place(partition), generation_, owner);
+    checks_.owners.assigned(place(partition), generation_, owner());
   }
   const size_t before = parts_.size();
   std::erase_if(parts_, [&](const auto& part) { return assigned.count(part.first) == 0; });
@@ -308,6 +318,10 @@ void GroupMember::ask_where_to_begin() {
   request.require_stable = true;
   auto& group = request.groups.emplace_back();
   group.group_id = options_.group;
+  if (options_.consumer_protocol) {
+    group.member_id = member_id_;
+    group.member_epoch = generation_;
+  }
   group.topics.emplace();
   Questions questions;
   for (const auto& [partition, part] : parts_) {
@@ -360,7 +374,11 @@ void GroupMember::tick() {
   data_.loop().after(options_.commit_every, [this, alive = std::weak_ptr<char>(alive_)] {
     if (!alive.expired()) tick();
   });
-  if (state_ != State::kWorking && state_ != State::kAsking) return;
+  if (options_.consumer_protocol) {
+    adopt_assignment();
+  } else if (state_ != State::kWorking && state_ != State::kAsking) {
+    return;
+  }
   const auto beats = std::max<int64_t>(1, options_.heartbeat_every / options_.commit_every);
   if (ticks_ % static_cast<uint64_t>(beats) == 0) heartbeat();
   if (state_ != State::kWorking || leaving_) return;
@@ -371,6 +389,7 @@ void GroupMember::tick() {
 }
 
 void GroupMember::heartbeat() {
+  if (options_.consumer_protocol) return consumer_heartbeat();
   if (heartbeat_under_way_ || coordinator_id_ == kNoBroker) return;
   heartbeat_under_way_ = true;
   kafka::HeartbeatRequest request;
@@ -399,9 +418,16 @@ void GroupMember::leave() {
   commit([this] { say_goodbye(); });
 }
 
-// A static member is expected back and says nothing.
+// A static member is expected back. In the classic protocol it says nothing.
 void GroupMember::say_goodbye() {
-  if (options_.instance_id.empty() && coordinator_id_ != kNoBroker) {
+  checks_.exclusive.forget(member_id_);
+  if (options_.consumer_protocol) {
+    if (coordinator_id_ != kNoBroker) {
+      coordinator_.ask<kafka::ConsumerGroupHeartbeatResponse>(
+          coordinator_id_, consumer_request(options_.instance_id.empty() ? -1 : -2), kMemberLimit,
+          [](absl::StatusOr<const kafka::ConsumerGroupHeartbeatResponse*>) {});
+    }
+  } else if (options_.instance_id.empty() && coordinator_id_ != kNoBroker) {
     kafka::LeaveGroupRequest request;
     request.group_id = options_.group;
     request.members.emplace_back().member_id = member_id_;

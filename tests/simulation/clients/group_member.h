@@ -1,7 +1,8 @@
 // One member of a consumer group: a process of its own, as clients have it. It finds the
 // coordinator, joins, shares out partitions when it leads the group, reads what it was given,
 // commits what it has read, says that it lives, and joins again when it is told to. Eager members
-// give up everything before they join, cooperative ones only what they must.
+// give up everything before they join, cooperative ones only what they must. Members of the
+// consumer protocol only send heartbeats (group_member_consumer.cc).
 //
 //   joining --> syncing --> asking where to begin --> working --.
 //      ^-- the group rebalances, or has gone on without it -----'
@@ -11,6 +12,7 @@
 
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -18,6 +20,7 @@
 #include <string>
 #include <vector>
 
+#include "kafka/messages/consumer_group_heartbeat.h"
 #include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/heartbeat.h"
 #include "kafka/messages/join_group.h"
@@ -27,6 +30,7 @@
 #include "kafka/messages/sync_group.h"
 #include "tests/simulation/checks/findings.h"
 #include "tests/simulation/checks/groups/committed_offsets.h"
+#include "tests/simulation/checks/groups/exclusive_owners.h"
 #include "tests/simulation/checks/groups/fenced_commits.h"
 #include "tests/simulation/checks/groups/partition_owners.h"
 #include "tests/simulation/checks/groups/processed_records.h"
@@ -49,6 +53,7 @@ inline constexpr int16_t kVersion<kafka::OffsetFetchRequest> = 9;
 struct GroupChecks {
   explicit GroupChecks(Findings& findings)
       : owners(findings),
+        exclusive(findings),
         fenced(findings),
         committed(findings),
         processed(findings),
@@ -56,6 +61,7 @@ struct GroupChecks {
         served(findings),
         whole(findings) {}
   PartitionOwners owners;
+  ExclusiveOwners exclusive;
   FencedCommits fenced;
   CommittedOffsets committed;
   ProcessedRecords processed;
@@ -69,6 +75,10 @@ struct GroupMemberOptions {
   std::vector<std::string> topics;
   std::string instance_id;  // empty: a dynamic member
   bool cooperative = false;
+  bool consumer_protocol = false;
+  bool group_has_epochs = false;  // it or other members of its group use the consumer protocol
+  bool may_be_replaced = false;   // while it runs, by a classic member with its instance id
+  std::function<Instant()> true_time;
   Duration session_timeout = std::chrono::seconds(2);
   Duration rebalance_timeout = std::chrono::seconds(3);
   Duration heartbeat_every = std::chrono::milliseconds(300);
@@ -108,6 +118,9 @@ class GroupMember {
     return {options_.group, options_.instance_id, member_id_, generation_};
   }
   std::optional<std::string_view> instance() const;
+  const std::string& owner() const {
+    return options_.instance_id.empty() ? member_id_ : options_.instance_id;
+  }
   std::string subscription() const;
   Assignment all_partitions() const;
 
@@ -141,6 +154,11 @@ class GroupMember {
                  const std::map<TopicPartition, uint64_t>& commits, const Positions& positions,
                  const kafka::OffsetCommitResponse* response);
   void say_goodbye();
+  kafka::ConsumerGroupHeartbeatRequest consumer_request(int32_t epoch) const;
+  void consumer_heartbeat();
+  void consumer_heard(const kafka::ConsumerGroupHeartbeatResponse& response, Instant sent);
+  void adopt_assignment();
+  void report_ownership();
   void fetch();
   void fetch_from(BrokerId broker);
   void fetched(const Positions& asked, const kafka::FetchResponse& response);
@@ -168,6 +186,15 @@ class GroupMember {
   std::set<BrokerId> fetching_;
   bool committing_ = false;
   bool heartbeat_under_way_ = false;
+  struct ConsumerProtocol {
+    std::optional<std::set<std::pair<Uuid, int32_t>>> assigned;  // and not adopted yet
+    std::map<std::string, Uuid> topic_ids;
+    bool send_all = false;
+    bool send_owned = false;
+    uint64_t life = 0;  // counts how often it has lost everything
+    bool may_lease = false;
+    Instant lease{};  // see ExclusiveOwners
+  } consumer_;
   uint64_t ticks_ = 0;
   std::string trouble_ = "nothing asked yet";
   std::shared_ptr<char> alive_ = std::make_shared<char>();

@@ -36,13 +36,17 @@ void GroupMember::commit(Task then) {
   request.member_id = sender.member_id;
   request.group_instance_id = instance();
   std::map<TopicPartition, uint64_t> commits;
+  std::string fenced_by = checks_.fenced.fenced_by(sender);
   for (const auto& [partition, position] : positions) {
+    if (options_.group_has_epochs && fenced_by.empty()) {
+      fenced_by = checks_.owners.successor(place(partition), sender.generation, owner());
+    }
     commits.emplace(partition, checks_.committed.sent(place(partition), position));
   }
   coordinator_.ask<kafka::OffsetCommitResponse>(
       coordinator_id_, request, kCommitLimit,
-      [this, sender, fenced_by = checks_.fenced.fenced_by(sender), commits, positions, at = step_,
-       then = std::move(then), alive = std::weak_ptr<char>(alive_)](
+      [this, sender, fenced_by, commits, positions, at = step_, then = std::move(then),
+       alive = std::weak_ptr<char>(alive_)](
           absl::StatusOr<const kafka::OffsetCommitResponse*> response) mutable {
         if (alive.expired()) return;
         committing_ = false;
@@ -76,6 +80,7 @@ void GroupMember::committed(const FencedCommits::Sender& sender, const std::stri
             break;
           }
           case ErrorCode::kIllegalGeneration:
+          case ErrorCode::kStaleMemberEpoch:
           case ErrorCode::kUnknownMemberId:
           case ErrorCode::kFencedInstanceId:
           case ErrorCode::kRebalanceInProgress:

@@ -23,8 +23,19 @@ std::string group_name(int group) { return absl::StrCat("group-", group); }
 
 }  // namespace
 
+void use_consumer_protocol(uint32_t percent, GroupOptions& groups, broker::BrokerConfig& brokers) {
+  groups.consumer_percent = percent;
+  const int64_t session = std::chrono::ceil<milliseconds>(groups.session_timeout).count();
+  brokers.topic_defaults["group.consumer.session.timeout.ms"] = absl::StrCat(session);
+  brokers.topic_defaults["group.consumer.heartbeat.interval.ms"] = "200";
+}
+
 Groups::Groups(Cluster& cluster, GroupOptions options, Findings& findings)
-    : cluster_(cluster), options_(options), random_(cluster.fork("groups")), checks_(findings) {}
+    : cluster_(cluster),
+      options_(options),
+      consumer_session_(options.session_timeout),
+      random_(cluster.fork("groups")),
+      checks_(findings) {}
 
 Groups::~Groups() {
   for (const auto& slot : slots_) end_all(*slot);
@@ -85,6 +96,14 @@ void Groups::spawn(Slot& slot) {
     member.instance_id = absl::StrCat(member.group, "-instance-", slot.number);
   }
   member.session_timeout = options_.session_timeout;
+  if (options_.consumer_percent > 0 && slot.group == options_.groups - 1) {
+    member.group_has_epochs = true;
+    // The brokers' session timeout is too short for the slow pace.
+    member.consumer_protocol = !calm_ && random_->chance(options_.consumer_percent);
+    member.may_be_replaced = options_.consumer_percent < 100 && !member.instance_id.empty();
+    member.true_time = [this] { return cluster_.simulation().now(); };
+    if (member.consumer_protocol) member.session_timeout = consumer_session_;
+  }
   if (calm_) {
     member.heartbeat_every = member.commit_every = kCalmCommit;
     member.fetch_wait = kCalmFetch;

@@ -21,9 +21,15 @@ struct GroupOptions {
   bool cooperative = false;  // every other group; the others are eager
   bool statics = false;      // every other member has an instance id
   bool restless = true;      // members die and come back
+  // How many processes of the last group use the consumer protocol. Below 100 the group migrates
+  // back and forth. Set it with use_consumer_protocol().
+  uint32_t consumer_percent = 0;
   Duration session_timeout = std::chrono::seconds(2);
   Duration life_max = std::chrono::seconds(6);
 };
+
+// Also gives the brokers the members' session timeout.
+void use_consumer_protocol(uint32_t percent, GroupOptions& groups, broker::BrokerConfig& brokers);
 
 class Groups {
  public:
@@ -78,6 +84,7 @@ class Groups {
 
   Cluster& cluster_;
   GroupOptions options_;
+  const Duration consumer_session_;
   std::unique_ptr<Random> random_;
   GroupChecks checks_;
   std::vector<std::string> topics_;

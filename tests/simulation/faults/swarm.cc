@@ -34,6 +34,8 @@ void draw_groups(Random& random, SwarmOptions& out) {
   groups.restless = random.chance(85);
   groups.session_timeout = between(random, seconds(1), seconds(4));
   groups.life_max = between(random, seconds(2), seconds(8));
+  // The first group stays classic.
+  if (groups.groups > 1) use_consumer_protocol(random.chance(50) ? 100 : 50, groups, broker);
 }
 
 void draw_operators(Random& random, SwarmOptions& out) {
@@ -273,7 +275,9 @@ std::string to_string(const SwarmOptions& options) {
       options.workload.groups.groups, " of ", options.workload.groups.members,
       options.workload.groups.cooperative ? " cooperative" : "",
       options.workload.groups.statics ? " static" : "",
-      options.workload.groups.restless ? " restless" : "", " members, sessions ",
+      options.workload.groups.restless ? " restless" : "", " members, ",
+      options.workload.groups.consumer_percent,
+      "% of the last with the consumer protocol, sessions ",
       in_ms(options.workload.groups.session_timeout), " ms, operators every ",
       in_ms(options.workload.operators.every), " ms:", operations, ", moves every ",
       in_ms(options.workload.moves.every), " ms",

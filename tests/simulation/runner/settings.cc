@@ -90,6 +90,10 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) { o.workload.groups.groups = static_cast<int>(v); })},
       {"members", "of each group",
        number([](int64_t v, SwarmOptions& o) { o.workload.groups.members = static_cast<int>(v); })},
+      {"consumer_percent", "of the last group's members use the consumer protocol",
+       number([](int64_t v, SwarmOptions& o) {
+         use_consumer_protocol(static_cast<uint32_t>(v), o.workload.groups, o.cluster.broker);
+       })},
       {"restless", "0: members live on",
        number([](int64_t v, SwarmOptions& o) { o.workload.groups.restless = v != 0; })},
       {"operations", "of operators, by '+', or none; also turns moves off", set_operations},

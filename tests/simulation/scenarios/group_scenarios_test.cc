@@ -42,8 +42,9 @@ class GroupScenario : public ::testing::Test {
 
 // Whoever leads a partition of the offsets topic coordinates groups: each of them dies again and
 // again, while members come and go.
-TEST_F(GroupScenario, F50_CoordinatorsDieInTheMiddleOfRebalances) {
+void kill_coordinators_during_rebalances(uint32_t consumer_percent) {
   SwarmOptions options = with_groups(41);
+  use_consumer_protocol(consumer_percent, options.workload.groups, options.cluster.broker);
   options.workload.groups.life_max = seconds(2);
   simulation::Run run(std::move(options));
   ASSERT_TRUE(run.form()) << run.report();
@@ -72,6 +73,18 @@ TEST_F(GroupScenario, F50_CoordinatorsDieInTheMiddleOfRebalances) {
   EXPECT_GT(run.workload().groups().commits(), 50U);
 }
 
+TEST_F(GroupScenario, F50_CoordinatorsDieInTheMiddleOfRebalances) {
+  kill_coordinators_during_rebalances(0);
+}
+
+TEST_F(GroupScenario, F50_CoordinatorsDieWhileAGroupUsesTheConsumerProtocol) {
+  kill_coordinators_during_rebalances(100);
+}
+
+TEST_F(GroupScenario, F50_CoordinatorsDieWhileAGroupMigrates) {
+  kill_coordinators_during_rebalances(40);
+}
+
 TEST_F(GroupScenario, GroupsThatAreLeftInPeaceProcessAndCommitEverything) {
   SwarmOptions options = with_groups(42);
   options.workload.groups.restless = false;
@@ -98,9 +111,11 @@ class GroupMistake : public GroupScenario {
     ADD_FAILURE() << mistake << ": no seed has caught it";
   }
 
+  uint32_t consumer_percent = 0;
+
  private:
-  static std::string run(uint64_t seed, const std::string& mistake,
-                         const std::vector<Fault>& faults) {
+  std::string run(uint64_t seed, const std::string& mistake,
+                  const std::vector<Fault>& faults) const {
     SwarmOptions options = with_groups(seed);
     options.faults = faults;
     options.between_faults = milliseconds(1000);
@@ -108,6 +123,7 @@ class GroupMistake : public GroupScenario {
     options.workload.groups.life_max = seconds(3);
     options.workload.groups.session_timeout = seconds(1);
     options.liveness_limit = seconds(20);
+    use_consumer_protocol(consumer_percent, options.workload.groups, options.cluster.broker);
     const Planted planted(mistake);
     simulation::Run run(std::move(options));
     return run.execute();
@@ -120,6 +136,16 @@ TEST_F(GroupMistake, ACoordinatorThatAnswersBeforeTheCommitIsSeen) {
 
 TEST_F(GroupMistake, ACoordinatorThatKeepsTheGenerationIsSeen) {
   expect_caught("group: keeps the generation", {Fault::kKillBroker}, 1);
+}
+
+TEST_F(GroupMistake, APartitionThatMovesBeforeItsRevocationIsSeen) {
+  consumer_percent = 100;
+  expect_caught("group: does not wait for a revocation", {Fault::kKillBroker}, 1);
+}
+
+TEST_F(GroupMistake, AGroupThatDoesNotConvergeIsSeen) {
+  consumer_percent = 100;
+  expect_caught("group: keeps the partitions of a removed consumer", {}, 1);
 }
 
 }  // namespace

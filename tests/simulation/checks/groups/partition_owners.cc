@@ -13,4 +13,13 @@ void PartitionOwners::assigned(const GroupPlace& place, int32_t generation,
                                 found->second, " and ", owner));
 }
 
+std::string PartitionOwners::successor(const GroupPlace& place, int32_t generation,
+                                       const std::string& owner) const {
+  for (auto later = owners_.upper_bound({place, generation});
+       later != owners_.end() && later->first.first == place; ++later) {
+    if (later->second != owner) return later->second;
+  }
+  return "";
+}
+
 }  // namespace barnabas::simulation

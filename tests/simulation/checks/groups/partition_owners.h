@@ -21,6 +21,9 @@ class PartitionOwners {
   explicit PartitionOwners(Findings& findings) : findings_(findings) {}
 
   void assigned(const GroupPlace& place, int32_t generation, const std::string& owner);
+  // Another owner that was given the partition after this generation; empty: none.
+  std::string successor(const GroupPlace& place, int32_t generation,
+                        const std::string& owner) const;
   uint64_t count() const { return owners_.size(); }
 
  private:

@@ -15,6 +15,8 @@ TEST(PartitionOwners, AnotherGenerationMayHaveAnotherOwner) {
   owners.assigned(kOwnedPlace, 2, "b");
   owners.assigned({"g", "t", 1}, 1, "b");
   owners.assigned({"h", "t", 0}, 1, "b");
+  EXPECT_EQ(owners.successor(kOwnedPlace, 1, "a"), "b");
+  EXPECT_EQ(owners.successor(kOwnedPlace, 2, "a"), "");
   EXPECT_FALSE(findings.any()) << findings.text();
 }
 
