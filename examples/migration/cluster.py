@@ -1,9 +1,11 @@
 """The questions that migrate.py asks a cluster. They use only the Kafka protocol, so they work on both sides."""
 
+import sys
 from collections.abc import Iterator
 from typing import Any
 
 from confluent_kafka import (
+    OFFSET_BEGINNING,
     Consumer,
     ConsumerGroupTopicPartitions,
     IsolationLevel,
@@ -12,7 +14,7 @@ from confluent_kafka import (
     Message,
     TopicPartition,
 )
-from confluent_kafka.admin import AdminClient, ConfigResource, ConfigSource, OffsetSpec
+from confluent_kafka.admin import AdminClient, ConfigResource, ConfigSource, OffsetSpec  # type: ignore[attr-defined]
 
 TIMEOUT_SECONDS = 30
 Partition = tuple[str, int]
@@ -31,7 +33,7 @@ class Cluster:
     def partitions(self, topics: list[str]) -> list[Partition]:
         known = self.admin.list_topics(timeout=TIMEOUT_SECONDS).topics
         if missing := set(topics) - set(known):
-            raise SystemExit(f"{self.bootstrap} has no topic {', '.join(sorted(missing))}")
+            sys.exit(f"{self.bootstrap} has no topic {', '.join(sorted(missing))}")
         return [(topic, number) for topic in topics for number in sorted(known[topic].partitions)]
 
     def settings(self, topic: str) -> dict[str, str]:
@@ -75,6 +77,18 @@ class Cluster:
     def commit(self, group: str, offsets: dict[Partition, int]) -> None:
         request = ConsumerGroupTopicPartitions(group, [TopicPartition(*key, offset) for key, offset in offsets.items()])
         checked(self.admin.alter_consumer_group_offsets([request])[group].result())
+
+
+def translate(source: Cluster, target: Cluster, partition: Partition, offset: int) -> int:
+    """Offsets differ between the clusters, so look for the copy of the first unread record."""
+    end = target.ends([partition])[partition]
+    unread = next(source.records(partition, offset), None)
+    if unread is None:
+        return end
+    if (found := target.find(partition, unread)) is not None:
+        return found
+    print(f"{partition}: offset {offset} has no copy; the group will read from the start", file=sys.stderr)
+    return next((first.offset() or 0 for first in target.records(partition, OFFSET_BEGINNING)), end)
 
 
 def checked(result: ConsumerGroupTopicPartitions) -> list[TopicPartition]:

@@ -10,7 +10,7 @@ import urllib.request
 from collections import Counter
 from typing import Any
 
-from cluster import TIMEOUT_SECONDS, Cluster, Partition
+from cluster import TIMEOUT_SECONDS, Cluster, Partition, translate
 from confluent_kafka import OFFSET_BEGINNING
 
 # These name the source's brokers, or would change or reject the timestamps of copied records.
@@ -94,17 +94,6 @@ class Mirror:
         return [partition for partition in self.partitions
                 if next(self.source.records(partition, copied.get(partition, OFFSET_BEGINNING)), None) is not None]
 
-    def translate(self, partition: Partition, offset: int) -> int:
-        """Offsets differ between the clusters, so look for the copy of the first unread record."""
-        unread = next(self.source.records(partition, offset), None)
-        if unread is None:
-            return self.target.ends([partition])[partition]
-        if (found := self.target.find(partition, unread)) is not None:
-            return found
-        print(f"{partition}: offset {offset} has no copy; the group will read from the start", file=sys.stderr)
-        return next((first.offset() or 0 for first in self.target.records(partition, OFFSET_BEGINNING)),
-                    self.target.ends([partition])[partition])
-
     def finish(self, groups: list[str]) -> None:
         ends = self.source.ends(self.partitions)
 
@@ -123,7 +112,7 @@ class Mirror:
             offsets = {key: offset for key, offset in self.source.offsets(group).items() if key in ends}
             if not offsets:
                 sys.exit(f"the group {group} has no offsets for these topics")
-            translated = {key: self.translate(key, offset) for key, offset in offsets.items()}
+            translated = {key: translate(self.source, self.target, key, offset) for key, offset in offsets.items()}
             self.target.commit(group, translated)
             for (topic, number), offset in sorted(offsets.items()):
                 print(f"{group}: {topic}-{number} at offset {offset} -> {translated[topic, number]}")

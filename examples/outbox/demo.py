@@ -22,12 +22,12 @@ def demo(example: Example) -> None:
     cluster.show("topic", "create", "orders", "--partitions", 3, "--replicas", 3, "-c", "min.insync.replicas=2")
 
     def rows(table: str) -> list[Any]:
-        return database.execute(f"SELECT * FROM {table} ORDER BY 1").fetchall()
+        return list(database.execute(f"SELECT * FROM {table} ORDER BY 1"))
 
     def kill_after(message: str, script: str, *arguments: Word) -> None:
         example.python("kill_after.py", message, example.source / script, url, *arguments).finish(-signal.SIGKILL)
-        print(f"killed {script} after it {message + ':':31} {len(rows('orders'))} orders, {len(rows('outbox'))} in "
-              f"the outbox, {len(cluster.read('orders')):2} in the topic, {len(rows('shipments'))} shipped")
+        print(f"{f'killed {script} after it {message}':56} orders {len(rows('orders'))}, outbox {len(rows('outbox'))}, "
+              f"topic {len(cluster.read('orders'))}, shipments {len(rows('shipments'))}")
 
     step("Kill the shop before and after its commit")
     kill_after("inserted the order and its event", "shop.py", 1, "lamp", 1)

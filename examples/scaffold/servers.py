@@ -3,6 +3,7 @@
 import json
 import os
 import pwd
+import shlex
 import shutil
 import signal
 import subprocess
@@ -30,7 +31,7 @@ class Cluster:
         return process.finish()
 
     def show(self, *words: Word) -> None:
-        print("$ barnabas", *words)
+        print("$ barnabas", shlex.join(map(str, words)))
         for line in self.cli(*words):
             print(line)
 
