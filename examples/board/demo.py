@@ -3,7 +3,7 @@
 from examples.scaffold.example import Example, check, run, step
 from examples.scaffold.servers import Barnabas
 
-AUTHORS = ["alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi"]
+AUTHORS = ["alice", "bob", "erin", "grace", "trent"]  # These keys reach all three partitions.
 POSTS = [f"{AUTHORS[number % len(AUTHORS)]}: post {number}" for number in range(600)]
 
 
