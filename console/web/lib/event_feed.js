@@ -1,0 +1,57 @@
+// Follows the cluster's events.
+
+import { h } from "./dom.js";
+import { capitalize, count } from "./format.js";
+import { href } from "./view.js";
+import { badge, link, muted } from "./widgets.js";
+
+/** @import {Int64} from "./json.js" */
+/** @import {View} from "./view.js" */
+/** @typedef {{time_ms: Int64, type: string, topic: string, partition?: number, broker?: number, detail: string}} ClusterEvent */
+/** @typedef {{event: ClusterEvent, similar: number}} EventRow */
+
+export const EVENT_POLL_MS = 1000;
+const MAX_EVENTS = 500;
+const BAD = ["broker_fenced", "leader_lost", "unclean_election"];
+const NOTABLE = ["leader_changed", "controller_elected", "broker_stopping"];
+
+/**
+ * Returns a function that loads the new events, and returns all of them, newest first.
+ * @param {View} view
+ */
+export function eventFeed(view) {
+  /** @type {EventRow[]} */
+  let rows = [];
+  let cursor = "";
+  let gap = false;
+  return async () => {
+    const sent = cursor;
+    const page = await view.call("events", { cursor });
+    // Another call may have added the same events meanwhile.
+    if (cursor === sent) {
+      rows = [...page.rows.reverse(), ...rows].slice(0, MAX_EVENTS);
+      cursor = page.cursor;
+      gap ||= page.gap;
+    }
+    return { rows, gap };
+  };
+}
+
+/** @param {ClusterEvent} event */
+export function eventBadge({ type }) {
+  const tone = BAD.includes(type) ? "bad" : NOTABLE.includes(type) ? "warn" : type === "broker_unfenced" ? "good" : "plain";
+  return badge(capitalize(type.replaceAll("_", " ").replace("isr", "ISR")), tone);
+}
+
+/** @param {EventRow} row */
+export function eventDetails({ event, similar }) {
+  const name = event.partition === undefined ? event.topic : `${event.topic}-${event.partition}`;
+  return h(
+    "span",
+    { class: "spaced" },
+    event.topic && link(href(["topics", event.topic, "partitions"]), name),
+    event.broker !== undefined && h("span", {}, `${event.topic ? "→ " : ""}broker ${event.broker}`),
+    event.detail && muted(event.detail),
+    similar > 0 && muted(`and ${count(similar)} more`),
+  );
+}

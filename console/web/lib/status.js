@@ -1,0 +1,109 @@
+// The cluster's health, as `barnabas status` reports it.
+
+import { command } from "./api.js";
+import { h } from "./dom.js";
+import { capitalize, UNKNOWN } from "./format.js";
+import { notice, stateBadge } from "./widgets.js";
+
+/** @import {Int64} from "./json.js" */
+/**
+ * @typedef {object} Broker
+ * @property {number} id
+ * @property {string} state
+ * @property {string} rack
+ * @property {string} software
+ * @property {string[]} listeners
+ * @property {number} leaders
+ * @property {number} replicas
+ * @property {Int64} uptime_ms
+ * @property {Int64} disk_free_bytes
+ * @property {Int64} disk_total_bytes
+ * @property {boolean} draining
+ * @property {boolean} [decommissioning]
+ */
+/**
+ * @typedef {object} Cluster
+ * @property {string} cluster_id
+ * @property {Broker[]} brokers
+ * @property {number} topics
+ * @property {number} partitions
+ * @property {number} leaderless
+ * @property {number} under_replicated
+ * @property {number} under_min_in_sync
+ */
+/** @typedef {{id: number, endpoint: string, kind: string, match: Int64, lag: Int64, since_contact_ms: Int64}} Controller */
+/**
+ * @typedef {object} Quorum
+ * @property {number} leader
+ * @property {number} answered_by
+ * @property {number} term
+ * @property {Int64} commit
+ * @property {Int64} snapshot
+ * @property {string} doing
+ * @property {Controller[]} voters
+ * @property {Controller[]} learners
+ * @property {Controller[]} observers
+ */
+/** @typedef {{verdict: string, reasons: string[], cluster: Cluster | null, quorum: Quorum | null}} Status */
+
+export const STATUS_POLL_MS = 1000;
+const SILENT_CONTROLLER_MS = 3000;
+
+/** The last verdict, for the sidebar. */
+export const health = {
+  time: -Infinity,
+  /** @type {(verdict: string) => void} */
+  show: () => {},
+};
+
+/**
+ * @param {AbortSignal} signal
+ * @returns {Promise<Status>}
+ */
+export async function loadStatus(signal) {
+  const { result } = await command("status", {}, signal);
+  health.time = performance.now();
+  health.show(result.verdict);
+  return result;
+}
+
+/** @param {Status} status */
+export function verdictBanner({ verdict, reasons, quorum }) {
+  const title = h("strong", {}, `The cluster is ${verdict}`);
+  const list = reasons.length > 0 && h("ul", {}, reasons.map((reason) => h("li", {}, capitalize(reason))));
+  const hint = !quorum && h("p", { class: "muted" }, "Check that the controllers run at the address given with --controllers. This page keeps trying.");
+  return notice([title, list, hint], verdict === "healthy" ? "good" : verdict === "down" ? "bad" : "warn");
+}
+
+/** @param {Broker} broker */
+export function brokerState(broker) {
+  if (broker.state !== "running") return stateBadge(broker.state);
+  return stateBadge(broker.decommissioning ? "decommissioning" : broker.draining ? "drained" : "running");
+}
+
+/** @param {Broker} broker */
+export function diskUsage(broker) {
+  const total = Number(broker.disk_total_bytes);
+  if (total <= 0) return UNKNOWN;
+  const used = 1 - Number(broker.disk_free_bytes) / total;
+  const meter = h("meter", { value: used.toFixed(2), low: 0.8, high: 0.9, optimum: 0, "aria-label": "Disk usage" });
+  return h("span", { class: "gauge" }, meter, `${Math.floor(used * 100)}%`);
+}
+
+/** @param {Quorum} quorum */
+export function controllersOf(quorum) {
+  return [...quorum.voters, ...quorum.learners, ...quorum.observers];
+}
+
+/**
+ * @param {Quorum} quorum
+ * @param {Controller} controller
+ */
+export function controllerState(quorum, controller) {
+  if (controller.kind === "learner" || controller.kind === "observer") return stateBadge(controller.kind);
+  // Only the leader knows the state of the others.
+  if (quorum.answered_by !== quorum.leader) return stateBadge("unknown");
+  if (controller.id === quorum.leader) return stateBadge("active");
+  const silence = Number(controller.since_contact_ms);
+  return stateBadge(silence < 0 || silence >= SILENT_CONTROLLER_MS ? "unreachable" : "standby");
+}

@@ -1,0 +1,113 @@
+import { h, patch } from "../lib/dom.js";
+import { count, dateTime, duration, offset } from "../lib/format.js";
+import { assignmentList, deleteGroupDialog, groupTabs, offsetLink, resetDialog } from "../lib/group_parts.js";
+import { LAG_POLL_MS, lagChart } from "../lib/lag_chart.js";
+import { pagedList, queryToggle, table, toolbar } from "../lib/table.js";
+import { href } from "../lib/view.js";
+import { badge, button, emptyState, link, muted, pageHeader, stateBadge, stats } from "../lib/widgets.js";
+import { lagAge, protocolName } from "./groups.js";
+
+/** @import {Page} from "../lib/api.js" */
+/** @import {Amount} from "../lib/format.js" */
+/** @import {Assignment} from "../lib/group_parts.js" */
+/** @import {Int64} from "../lib/json.js" */
+/** @typedef {{topic: string, partition: number, committed: Int64 | null, end: Amount, lag: Amount, lag_ms: Amount, member: string, error: string}} Offset */
+/** @typedef {{id: string, instance: string, client: string, host: string, assigned: Assignment, target?: Assignment, epoch?: number, classic?: boolean}} Member */
+/**
+ * @typedef {object} Summary
+ * @property {string} state
+ * @property {string} type
+ * @property {string} assignor
+ * @property {number} coordinator
+ * @property {number | null} epoch
+ * @property {number} members
+ * @property {Amount} lag
+ * @property {Amount} lag_ms
+ * @property {boolean} exact
+ * @property {{text: string, at_ms: Int64}} [last_rebalance]
+ */
+
+/** @param {Offset[]} rows */
+function offsetsTable(rows) {
+  return table(rows, [
+    ["Topic", ({ topic }) => link(href(["topics", topic]), topic), "name"],
+    ["Partition", ({ partition }) => partition, "number"],
+    ["Committed", (row) => offsetLink(row, row.committed), "number"],
+    ["End offset", ({ end }) => offset(end), "number"],
+    ["Lag", ({ lag, error }) => (error ? badge(error, "bad") : count(lag)), "number"],
+    ["Behind", ({ lag_ms }) => duration(lag_ms), "number"],
+    ["Member", ({ member }) => (member ? h("code", {}, member) : muted("none")), "name"],
+  ]);
+}
+
+/**
+ * @param {Member[]} rows
+ * @param {boolean} hasEpochs
+ */
+function membersTable(rows, hasEpochs) {
+  return table(rows, [
+    ["Member", ({ id, instance, classic }) => [h("code", {}, id), instance && h("small", {}, `Instance ${instance}`), classic && h("small", {}, "Still uses the classic protocol")], "name"],
+    ["Client id", ({ client }) => client, "name"],
+    ["Host", ({ host }) => host],
+    hasEpochs && ["Epoch", ({ epoch }) => epoch, "number"],
+    ["Assigned", ({ assigned }) => assignmentList(assigned), "name"],
+    hasEpochs && ["Target", ({ target }) => (target ? assignmentList(target) : muted("reached")), "name"],
+  ]);
+}
+
+/** @param {Summary} group */
+function summaryOf(group) {
+  const last = group.last_rebalance;
+  const facts = [
+    `Coordinator: broker ${group.coordinator}`,
+    group.assignor && `Assignor: ${group.assignor}`,
+    group.epoch !== null && `${group.type === "consumer" ? "Epoch" : "Generation"}: ${group.epoch}`,
+    last && `Last rebalance: ${dateTime(last.at_ms).slice(0, 19)}, ${last.text}`,
+  ];
+  return [
+    stats([
+      ["State", stateBadge(group.state)],
+      ["Protocol", protocolName(group.type)],
+      ["Members", count(group.members)],
+      ["Lag", count(group.lag)],
+      ["Behind", lagAge(group.lag_ms, group.exact)],
+    ]),
+    h("p", { class: "muted" }, facts.filter(Boolean).join(" · ")),
+  ];
+}
+
+/** @param {import("../lib/view.js").View} view */
+export function groupPage(view) {
+  const group = view.path[1];
+  const tab = groupTabs(view, { offsets: "Offsets", members: "Members" });
+  const summary = h("div", { class: "stack" });
+  const records = lagChart(view, "Lag in records");
+  const seconds = lagChart(view, "Lag in seconds", 1);
+  let members = 0;
+  const list = pagedList(view, {
+    call: "group",
+    params: { group, list: tab.current },
+    interval: LAG_POLL_MS,
+    loaded(/** @type {Page<Offset & Member> & Summary} */ data) {
+      members = data.members;
+      patch(summary, summaryOf(data));
+      records.add(data.lag);
+      seconds.add(data.lag_ms === null ? null : Number(data.lag_ms) / 1000);
+    },
+    table: ({ rows, type }) => (tab.current === "members" ? membersTable(rows, type === "consumer") : offsetsTable(rows)),
+    empty: () => emptyState(tab.current === "members" ? "The group has no members" : "The group has no offsets"),
+  });
+  const reset = () => resetDialog(view, { name: "group seek", group, members, done: list.refresh });
+  const actions = [
+    view.canWrite && button("Delete group", () => deleteGroupDialog(view, group), "danger"),
+    button(view.canWrite ? "Reset offsets" : "Preview a reset", reset),
+  ];
+  return [
+    pageHeader(group, { parent: link(href(["groups"]), "Consumer groups"), actions }),
+    summary,
+    h("div", { class: "charts" }, records.node, seconds.node),
+    tab.node,
+    tab.current === "offsets" && toolbar(queryToggle(view, ["sort", "lag"], "Largest lag first", list.refresh)),
+    list.node,
+  ];
+}

@@ -1,0 +1,77 @@
+import { h } from "../lib/dom.js";
+import { EVENT_POLL_MS, eventBadge, eventDetails, eventFeed } from "../lib/event_feed.js";
+import { count, plural, timeOfDay } from "../lib/format.js";
+import { brokerState, controllersOf, controllerState, diskUsage, loadStatus, STATUS_POLL_MS, verdictBanner } from "../lib/status.js";
+import { table } from "../lib/table.js";
+import { href } from "../lib/view.js";
+import { emptyState, link, muted, pageHeader, section, stats } from "../lib/widgets.js";
+
+/** @import {Broker, Cluster, Quorum} from "../lib/status.js" */
+/** @import {View} from "../lib/view.js" */
+
+const RECENT_EVENTS = 12;
+
+/** @param {Cluster} cluster */
+function clusterStats(cluster) {
+  const running = cluster.brokers.filter(({ state }) => state === "running").length;
+  /** @param {number} partitions */
+  const unhealthy = (partitions) => (partitions > 0 ? link(href(["topics"], { unhealthy: "true", internal: "true" }), count(partitions)) : "0");
+  return stats([
+    ["Brokers running", `${running} of ${cluster.brokers.length}`, running < cluster.brokers.length ? "warn" : "plain"],
+    ["Topics", count(cluster.topics)],
+    ["Partitions", count(cluster.partitions)],
+    ["Under-replicated", unhealthy(cluster.under_replicated), cluster.under_replicated ? "warn" : "plain"],
+    ["Below min ISR", unhealthy(cluster.under_min_in_sync), cluster.under_min_in_sync ? "bad" : "plain"],
+    ["Without a leader", unhealthy(cluster.leaderless), cluster.leaderless ? "bad" : "plain"],
+  ]);
+}
+
+/** @param {Broker} broker */
+function brokerCard(broker) {
+  return h(
+    "div",
+    { class: "card node" },
+    h("header", {}, link(href(["brokers", String(broker.id)]), `Broker ${broker.id}`), brokerState(broker)),
+    h("div", {}, muted(`Leads ${count(broker.leaders)} of ${plural(broker.replicas, "replica")}`)),
+    h("div", { class: "spaced" }, muted("Disk"), diskUsage(broker)),
+  );
+}
+
+/** @param {Quorum} quorum */
+function controllerCards(quorum) {
+  return controllersOf(quorum).map((controller) =>
+    h(
+      "div",
+      { class: "card node" },
+      h("header", {}, link(href(["quorum"]), `Controller ${controller.id}`), controllerState(quorum, controller)),
+      h("div", {}, muted(controller.endpoint)),
+    ),
+  );
+}
+
+/** @param {View} view */
+export function overviewPage(view) {
+  const status = view.live(
+    () => loadStatus(view.signal),
+    (status) => [
+      verdictBanner(status),
+      status.cluster && clusterStats(status.cluster),
+      status.cluster && h("div", { class: "cards" }, status.cluster.brokers.map(brokerCard)),
+      status.quorum && h("div", { class: "cards" }, controllerCards(status.quorum)),
+    ],
+    STATUS_POLL_MS,
+  );
+  const events = view.live(
+    eventFeed(view),
+    ({ rows }) =>
+      rows.length === 0
+        ? emptyState("No recent events")
+        : table(rows.slice(0, RECENT_EVENTS), [
+            ["Time", ({ event }) => timeOfDay(event.time_ms), "fit muted"],
+            ["Event", ({ event }) => eventBadge(event), "fit"],
+            ["Details", eventDetails, "name"],
+          ]),
+    EVENT_POLL_MS,
+  );
+  return [pageHeader("Overview"), status.node, section("Live events", events.node)];
+}

@@ -1,0 +1,89 @@
+import { change, field, formDialog, input } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { offset, plural, size } from "../lib/format.js";
+import { pagedList, queryToggle, table, toolbar } from "../lib/table.js";
+import { href } from "../lib/view.js";
+import { badge, button, emptyState, link, rowButton } from "../lib/widgets.js";
+import { moveDialog } from "./moves.js";
+
+/** @import {Page} from "../lib/api.js" */
+/** @import {Amount} from "../lib/format.js" */
+/** @import {Int64} from "../lib/json.js" */
+/**
+ * @typedef {object} Partition
+ * @property {{index: number, leader: number, leader_epoch: number, replicas: number[], in_sync: number[], adding: number[]}} state
+ * @property {{node: number, lag: Int64}[]} replicas
+ * @property {Amount} start
+ * @property {Amount} end
+ * @property {Amount} bytes
+ */
+
+const PARTITIONS_POLL_MS = 2000;
+
+/** @param {Partition} partition */
+function replicaBadges({ state, replicas }) {
+  const badges = state.replicas.map((node) => {
+    if (state.in_sync.includes(node)) return badge(String(node), "good");
+    const lag = replicas.find((replica) => replica.node === node)?.lag;
+    const behind = Number(lag) > 0 ? `, ${plural(lag ?? 0, "record")} behind` : "";
+    return state.adding.includes(node) ? badge(`${node} copying`, "warn") : badge(`${node} out of sync${behind}`, "bad");
+  });
+  return h("span", { class: "spaced tight" }, badges);
+}
+
+/**
+ * @param {string} topic
+ * @param {() => void} done
+ */
+function addPartitionsDialog(topic, done) {
+  const total = input({ type: "number", min: 2, required: true });
+  formDialog({
+    title: "Add partitions",
+    submit: "Add partitions",
+    content: [
+      h("p", {}, "Partitions cannot be removed again, and records with the same key may then go to another partition."),
+      field("New total", total),
+    ],
+    async run() {
+      await change("topic add-partitions", { topic, "--partitions": total.value }, `The topic now has ${total.value} partitions`);
+      done();
+    },
+  });
+}
+
+/**
+ * @param {import("../lib/view.js").View} view
+ * @param {string} topic
+ * @param {() => void} changed
+ */
+export function partitionsTab(view, topic, changed) {
+  const refresh = () => {
+    list.refresh();
+    changed();
+  };
+  /** @param {Partition} partition */
+  const moveButton = ({ state }) =>
+    rowButton("Move", `partition ${state.index}`, () =>
+      moveDialog({ topic, partitions: String(state.index), replicas: state.replicas.join(",") }, refresh),
+    );
+  const list = pagedList(view, {
+    call: "partitions",
+    params: { topic },
+    interval: PARTITIONS_POLL_MS,
+    table: (/** @type {Page<Partition>} */ { rows }) =>
+      table(rows, [
+        ["Partition", ({ state }) => link(href(["topics", topic, "messages"], { partition: String(state.index) }), state.index)],
+        ["Leader", ({ state }) => (state.leader < 0 ? badge("none", "bad") : `Broker ${state.leader}`)],
+        ["Replicas", replicaBadges],
+        ["ISR", ({ state }) => `${state.in_sync.length} of ${state.replicas.length}`],
+        ["Leader epoch", ({ state }) => state.leader_epoch, "number"],
+        ["Start offset", ({ start }) => offset(start), "number"],
+        ["End offset", ({ end }) => offset(end), "number"],
+        ["Size", ({ bytes }) => size(bytes), "number"],
+        view.canWrite && ["", moveButton, "row-actions"],
+      ]),
+    empty: () => emptyState("All partitions are in sync"),
+  });
+  const add = view.canWrite && button("Add partitions", () => addPartitionsDialog(topic, refresh), "end");
+  return [toolbar(queryToggle(view, ["unhealthy", "true"], "Only unhealthy", list.refresh), add), list.node];
+}

@@ -1,0 +1,135 @@
+// Shows one record: in a table cell, and whole in a dialog.
+
+import { call } from "../lib/api.js";
+import { decodeField, hexDump, printable, toHex } from "../lib/bytes.js";
+import { field, openDialog, select } from "../lib/dialog.js";
+import { fill, h } from "../lib/dom.js";
+import { dateTime, plural, size } from "../lib/format.js";
+import { indentJson, isJson } from "../lib/json.js";
+import { table } from "../lib/table.js";
+import { button, emptyState, errorBox, muted, notice, toast } from "../lib/widgets.js";
+import { produceDialog } from "./produce.js";
+
+/** @import {Field} from "../lib/bytes.js" */
+/** @import {Int64} from "../lib/json.js" */
+/** @import {View} from "../lib/view.js" */
+/**
+ * @typedef {object} KafkaRecord
+ * @property {number} partition
+ * @property {Int64} offset
+ * @property {Int64} timestamp_ms
+ * @property {Field | null} key
+ * @property {Field | null} value
+ * @property {{key: Field, value: Field | null}[]} headers
+ * @property {number} header_count
+ * @property {string} codec
+ * @property {Int64} producer_id
+ * @property {boolean} transactional
+ */
+
+export const FORMATS = { auto: "Auto", json: "JSON", text: "Text", hex: "Hex" };
+const CELL_CHARACTERS = 300;
+const MAX_COLORED_TOKENS = 20000;
+
+/**
+ * One line.
+ * @param {Field | null} field
+ * @param {string} format
+ */
+export function fieldSummary(field, format = "auto") {
+  if (!field) return muted("null");
+  if (field.size === 0) return muted("empty");
+  const { bytes, text } = decodeField(field);
+  const asHex = format === "hex" || (text === null && format !== "text");
+  const shown = asHex ? toHex(bytes.subarray(0, CELL_CHARACTERS / 3)) : (text ?? printable(bytes));
+  return h("code", { class: asHex && "muted" }, shown.slice(0, CELL_CHARACTERS));
+}
+
+/** @param {string} text */
+function coloredJson(text) {
+  const tokens = indentJson(text);
+  if (tokens.length > MAX_COLORED_TOKENS) return tokens.map((token) => token.text).join("");
+  return tokens.map(({ kind, text }) => (kind === "plain" ? text : h("span", { class: `json-${kind}` }, text)));
+}
+
+/**
+ * @param {string} title
+ * @param {Field | null} field
+ * @param {string} format
+ */
+function fieldBlock(title, field, format) {
+  if (!field) return h("section", {}, h("h3", {}, title, " ", muted("null")));
+  const { bytes, truncated, text } = decodeField(field);
+  const asJson = (format === "json" || format === "auto") && text !== null && isJson(text);
+  const asHex = format === "hex" || (format === "auto" && text === null);
+  const block = h("pre", { tabindex: 0, class: asHex && "hex" }, asJson ? coloredJson(text) : asHex ? hexDump(bytes) : printable(bytes));
+  const remarks = [size(field.size), truncated && `the first ${size(bytes.length)} are shown`, format === "json" && !asJson && "not JSON"];
+  const copy = async () => {
+    await navigator.clipboard.writeText(block.textContent ?? "");
+    toast(`Copied the ${title.toLowerCase()}`);
+  };
+  const heading = h("h3", {}, title, " ", muted(remarks.filter(Boolean).join(", ")));
+  return h("section", {}, h("header", {}, heading, isSecureContext && button("Copy", copy, "small")), block);
+}
+
+/** @param {KafkaRecord} record */
+function headersBlock({ headers, header_count }) {
+  if (header_count === 0) return null;
+  /** @param {Field | null} field */
+  const cell = (field) => {
+    if (!field) return muted("null");
+    const { bytes, text, truncated } = decodeField(field);
+    return h("code", {}, text ?? toHex(bytes), truncated && "…");
+  };
+  return h(
+    "section",
+    {},
+    h("header", {}, h("h3", {}, "Headers")),
+    table(headers, [["Name", ({ key }) => cell(key), "name"], ["Value", ({ value }) => cell(value), "name"]]),
+    headers.length < header_count && notice(`${plural(header_count - headers.length, "more header")} are not shown.`),
+  );
+}
+
+/**
+ * Loads the whole record. The URL names it while the dialog is open.
+ * @param {View} view
+ * @param {string} topic
+ * @param {string} position "PARTITION:OFFSET"
+ * @param {() => void} produced
+ */
+export async function recordDialog(view, topic, position, produced) {
+  const [partition, at] = position.split(":");
+  const body = h("div", { class: "stack record" }, h("p", { class: "loading" }, "Loading…"));
+  const dialog = openDialog(`Partition ${partition}, offset ${at}`, body, "wide");
+  view.set({ record: position });
+  dialog.addEventListener("close", () => view.set({ record: "" }));
+  /** @type {KafkaRecord | undefined} */
+  let found;
+  try {
+    const query = { topic, partition, from: "offset", at, whole: true, uncommitted: view.get("uncommitted") };
+    [found] = (await call("messages", query)).rows;
+  } catch (error) {
+    return fill(body, errorBox(error));
+  }
+  const record = found;
+  if (!record || String(record.offset) !== at) {
+    return fill(body, emptyState("No record has this offset", "Retention or compaction may have deleted it."));
+  }
+  const format = select(FORMATS, view.get("format"));
+  const fields = h("div", { class: "stack" });
+  const showFields = () => fill(fields, fieldBlock("Key", record.key, format.value), fieldBlock("Value", record.value, format.value));
+  format.onchange = showFields;
+  showFields();
+  const facts = [
+    dateTime(record.timestamp_ms),
+    record.codec !== "none" && record.codec,
+    Number(record.producer_id) >= 0 && `producer ${record.producer_id}`,
+    record.transactional && "transactional",
+  ];
+  const again = () => {
+    dialog.close();
+    produceDialog(topic, produced, record);
+  };
+  const controls = h("div", { class: "toolbar" }, field("View as", format), muted(facts.filter(Boolean).join(" · ")), view.canWrite && button("Produce a copy", again, "end"));
+  fill(body, controls, fields, headersBlock(record));
+}

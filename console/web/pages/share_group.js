@@ -1,0 +1,104 @@
+import { settingsTable } from "../lib/config_table.js";
+import { h, patch } from "../lib/dom.js";
+import { count } from "../lib/format.js";
+import { assignmentList, deleteGroupDialog, groupTabs, offsetLink, resetDialog } from "../lib/group_parts.js";
+import { LAG_POLL_MS, lagChart } from "../lib/lag_chart.js";
+import { pagedList, table } from "../lib/table.js";
+import { href } from "../lib/view.js";
+import { badge, button, emptyState, link, notice, pageHeader, stateBadge, stats } from "../lib/widgets.js";
+
+/** @import {Page} from "../lib/api.js" */
+/** @import {Setting} from "../lib/config_table.js" */
+/** @import {Assignment} from "../lib/group_parts.js" */
+/** @import {Int64} from "../lib/json.js" */
+/** @import {Progress, ShareGroup} from "./share_groups.js" */
+/** @typedef {Progress & {topic: string, partition: number, start_offset: Int64 | null, error: string}} Offset */
+/** @typedef {{id: string, epoch: number, client: string, host: string, assigned: Assignment}} Member */
+
+/** @param {Offset[]} rows */
+function offsetsTable(rows) {
+  return table(rows, [
+    ["Topic", ({ topic }) => link(href(["topics", topic]), topic), "name"],
+    ["Partition", ({ partition }) => partition, "number"],
+    ["Start offset", (row) => offsetLink(row, row.start_offset), "number"],
+    ["Lag", ({ lag, error }) => (error ? badge(error, "bad") : count(lag)), "number"],
+    ["In flight", ({ in_flight }) => count(in_flight), "number"],
+    ["Awaiting retry", ({ waiting }) => count(waiting), "number"],
+    ["Dead letters pending", (row) => count(row.dead_letters_pending), "number"],
+  ]);
+}
+
+/** @param {Member[]} rows */
+function membersTable(rows) {
+  return table(rows, [
+    ["Member", ({ id }) => h("code", {}, id), "name"],
+    ["Client id", ({ client }) => client, "name"],
+    ["Host", ({ host }) => host],
+    ["Epoch", ({ epoch }) => epoch, "number"],
+    ["Assigned", ({ assigned }) => assignmentList(assigned), "name"],
+  ]);
+}
+
+/**
+ * Puts the settings of retries and dead letters first.
+ * @param {Setting[]} rows
+ */
+function shareSettings(rows) {
+  /** @param {Setting} setting */
+  const rank = ({ key }) => (/retry|delivery|deadletter/.test(key) ? 0 : 1);
+  const topic = rows.find(({ key }) => key === "errors.deadletterqueue.topic.name")?.value;
+  const where = topic
+    ? ["Rejected and exhausted records go to ", link(href(["topics", topic]), topic), "."]
+    : "The group has no dead letter topic, so it skips rejected and exhausted records.";
+  return h("div", { class: "stack" }, notice(where, "plain"), settingsTable(rows.toSorted((a, b) => rank(a) - rank(b))));
+}
+
+/** @param {ShareGroup} group */
+function summaryOf(group) {
+  return [
+    stats([
+      ["State", stateBadge(group.state)],
+      ["Members", count(group.members)],
+      ["Lag", count(group.lag)],
+      ["In flight", count(group.in_flight)],
+      ["Awaiting retry", count(group.waiting)],
+      ["Dead letters pending", count(group.dead_letters_pending), group.dead_letter_error ? "bad" : "plain"],
+    ]),
+    group.dead_letter_error && notice(`Dead letters cannot be written, so their records are kept: ${group.dead_letter_error}`, "bad"),
+  ];
+}
+
+/** @param {import("../lib/view.js").View} view */
+export function shareGroupPage(view) {
+  const group = view.path[1];
+  const tab = groupTabs(view, { offsets: "Offsets", members: "Members", settings: "Settings" });
+  const summary = h("div", { class: "stack" });
+  const lag = lagChart(view, "Lag in records");
+  const waiting = lagChart(view, "Records awaiting a retry");
+  let members = 0;
+  const list = pagedList(view, {
+    call: "share-group",
+    params: { group, list: tab.current },
+    interval: LAG_POLL_MS,
+    loaded(/** @type {Page<Offset & Member & Setting> & ShareGroup} */ data) {
+      members = data.members;
+      patch(summary, summaryOf(data));
+      lag.add(data.lag);
+      waiting.add(data.waiting);
+    },
+    table: ({ rows }) => (tab.current === "members" ? membersTable : tab.current === "settings" ? shareSettings : offsetsTable)(rows),
+    empty: () => emptyState(`The group has no ${tab.current}`),
+  });
+  const reset = () => resetDialog(view, { name: "share reset", group, members, done: list.refresh });
+  const actions = [
+    view.canWrite && button("Delete group", () => deleteGroupDialog(view, group), "danger"),
+    button(view.canWrite ? "Reset offsets" : "Preview a reset", reset),
+  ];
+  return [
+    pageHeader(group, { parent: link(href(["share-groups"]), "Share groups"), actions }),
+    summary,
+    h("div", { class: "charts" }, lag.node, waiting.node),
+    tab.node,
+    list.node,
+  ];
+}
