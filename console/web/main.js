@@ -35,7 +35,13 @@ const SECTIONS = [
   { group: "Cluster", path: "moves", title: "Replica moves", page: movesPage },
   { group: "Data", path: "topics", title: "Topics", page: topicsPage, item: topicPage },
   { group: "Data", path: "groups", title: "Consumer groups", page: groupsPage, item: groupPage },
-  { group: "Data", path: "share-groups", title: "Share groups", page: shareGroupsPage, item: shareGroupPage },
+  {
+    group: "Data",
+    path: "share-groups",
+    title: "Share groups",
+    page: shareGroupsPage,
+    item: shareGroupPage,
+  },
   { group: "Data", path: "transactions", title: "Transactions", page: transactionsPage },
   { group: "Security", path: "users", title: "Users", page: usersPage },
   { group: "Security", path: "acls", title: "ACLs", page: aclsPage },
@@ -89,5 +95,13 @@ try {
     await showPages(session.needs_login && !session.user ? await logIn() : session);
   }
 } catch (error) {
-  fill(document.body, h("main", { class: "login card stack" }, errorBox(error), button("Reload", () => location.reload())));
+  fill(
+    document.body,
+    h(
+      "main",
+      { class: "login card stack" },
+      errorBox(error),
+      button("Reload", () => location.reload()),
+    ),
+  );
 }

@@ -51,7 +51,10 @@ export async function call(name, params = {}, signal) {
   if (response.ok) return parseJson(text);
   if (response.status === 401 && name !== "login") dispatchEvent(new Event(SESSION_ENDED));
   const isProblem = response.headers.get("Content-Type") === "application/json";
-  throw new ApiError(response.status, isProblem ? parseJson(text).error : { tried: "run the request", came_back: text });
+  throw new ApiError(
+    response.status,
+    isProblem ? parseJson(text).error : { tried: "run the request", came_back: text },
+  );
 }
 
 /**

@@ -22,7 +22,9 @@ export function toBase64(bytes) {
 function textOf(bytes, truncated) {
   if (bytes.some((byte) => byte < 32 && byte !== 9 && byte !== 10 && byte !== 13)) return null;
   try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes, { stream: truncated });
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes, {
+      stream: truncated,
+    });
   } catch {
     return null;
   }
@@ -66,8 +68,12 @@ export function hexDump(bytes) {
   const lines = [];
   for (let start = 0; start < bytes.length; start += HEX_ROW_BYTES) {
     const row = bytes.subarray(start, start + HEX_ROW_BYTES);
-    const ascii = Array.from(row, (byte) => (byte >= 32 && byte < 127 ? String.fromCharCode(byte) : "."));
-    lines.push(`${start.toString(16).padStart(6, "0")}  ${toHex(row).padEnd(HEX_ROW_BYTES * 3)} ${ascii.join("")}`);
+    const ascii = Array.from(row, (byte) =>
+      byte >= 32 && byte < 127 ? String.fromCharCode(byte) : ".",
+    );
+    lines.push(
+      `${start.toString(16).padStart(6, "0")}  ${toHex(row).padEnd(HEX_ROW_BYTES * 3)} ${ascii.join("")}`,
+    );
   }
   return lines.join("\n");
 }

@@ -30,7 +30,14 @@ function readable({ key, value }) {
 export function settingsTable(settings, actions) {
   return table(settings, [
     ["Setting", (one) => [h("code", {}, one.key), h("small", {}, one.documentation)], "name"],
-    ["Value", (one) => [one.value === "" ? muted("empty") : h("code", {}, one.value), h("small", {}, readable(one))], "name"],
+    [
+      "Value",
+      (one) => [
+        one.value === "" ? muted("empty") : h("code", {}, one.value),
+        h("small", {}, readable(one)),
+      ],
+      "name",
+    ],
     ["Source", (one) => (one.source === "default" ? muted("default") : badge(one.source, "good"))],
     actions !== undefined && ["", actions, "row-actions"],
   ]);
@@ -47,12 +54,21 @@ export function configList(view, target, actions) {
     ({ result, notes }) => {
       const filter = (view.get("filter") ?? "").toLowerCase();
       const shown = /** @type {Setting[]} */ (result.configs)
-        .filter(({ key, source }) => key.includes(filter) && (source !== "default" || !view.get("changed")))
+        .filter(
+          ({ key, source }) =>
+            key.includes(filter) && (source !== "default" || !view.get("changed")),
+        )
         .sort((a, b) => Number(a.source === "default") - Number(b.source === "default"));
-      return [notes.map((note) => notice(note, "plain")), shown.length > 0 ? settingsTable(shown, actions) : emptyState("No setting matches")];
+      return [
+        notes.map((note) => notice(note, "plain")),
+        shown.length > 0 ? settingsTable(shown, actions) : emptyState("No setting matches"),
+      ];
     },
     CONFIG_POLL_MS,
   );
-  const controls = toolbar(filterBox(view, "Filter settings", list.refresh), queryToggle(view, ["changed", "true"], "Hide defaults", list.refresh));
+  const controls = toolbar(
+    filterBox(view, "Filter settings", list.refresh),
+    queryToggle(view, ["changed", "true"], "Hide defaults", list.refresh),
+  );
   return { nodes: [controls, list.node], refresh: list.refresh };
 }

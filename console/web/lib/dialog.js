@@ -15,7 +15,11 @@ import { button, errorBox, toast } from "./widgets.js";
  */
 export function openDialog(title, content, kind = "") {
   const dialog = h("dialog", { class: kind, "aria-label": title, onclose: () => dialog.remove() });
-  const close = h("button", { type: "button", class: "close", "aria-label": "Close", onclick: () => dialog.close() }, "×");
+  const close = h(
+    "button",
+    { type: "button", class: "close", "aria-label": "Close", onclick: () => dialog.close() },
+    "×",
+  );
   fill(dialog, h("h2", {}, title), content, close);
   document.body.append(dialog);
   dialog.showModal();
@@ -28,7 +32,12 @@ export function openDialog(title, content, kind = "") {
  * @param {string} hint
  */
 export function field(label, control, hint = "") {
-  return h("div", { class: "field" }, h("label", {}, h("span", {}, label), control), hint && h("small", {}, hint));
+  return h(
+    "div",
+    { class: "field" },
+    h("label", {}, h("span", {}, label), control),
+    hint && h("small", {}, hint),
+  );
 }
 
 /** @param {Content[]} fields */
@@ -46,7 +55,9 @@ export function input(attributes = {}) {
  * @param {string} [selected]
  */
 export function select(labels, selected) {
-  const options = Object.entries(labels).map(([value, label]) => h("option", { value, selected: value === selected }, label));
+  const options = Object.entries(labels).map(([value, label]) =>
+    h("option", { value, selected: value === selected }, label),
+  );
   return h("select", {}, options);
 }
 
@@ -101,7 +112,12 @@ export function onSubmit(form, errors, run) {
 export function formDialog({ title, content, submit, run, danger = false, wide = false }) {
   const errors = h("div");
   const submitButton = h("button", { class: danger ? "danger filled" : "primary" }, submit);
-  const footer = h("footer", {}, button("Cancel", () => dialog.close()), submitButton);
+  const footer = h(
+    "footer",
+    {},
+    button("Cancel", () => dialog.close()),
+    submitButton,
+  );
   const form = h("form", { class: "stack" }, content, errors, footer);
   onSubmit(form, errors, async () => {
     if ((await run()) !== false) dialog.close();
@@ -118,7 +134,10 @@ export function formDialog({ title, content, submit, run, danger = false, wide =
  */
 export async function change(name, options, done) {
   const { notes } = await command(name, options);
-  toast(done, ...notes.filter((note) => note.startsWith("warning") || note.includes("does not enforce")));
+  toast(
+    done,
+    ...notes.filter((note) => note.startsWith("warning") || note.includes("does not enforce")),
+  );
 }
 
 /**
@@ -127,7 +146,10 @@ export async function change(name, options, done) {
  */
 export function confirmDialog({ title, text, submit, typed, run }) {
   const confirmation = input();
-  const content = [h("p", {}, text), typed !== undefined && field(`Type ${typed} to confirm`, confirmation)];
+  const content = [
+    h("p", {}, text),
+    typed !== undefined && field(`Type ${typed} to confirm`, confirmation),
+  ];
   const { submitButton } = formDialog({ title, content, submit, run, danger: true });
   confirmation.oninput = () => (submitButton.disabled = confirmation.value !== typed);
   submitButton.disabled = typed !== undefined;

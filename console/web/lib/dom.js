@@ -56,7 +56,11 @@ export function patch(parent, ...content) {
     const old = parent.childNodes.item(index);
     if (!old) {
       parent.append(node);
-    } else if (old instanceof HTMLElement && node instanceof HTMLElement && old.tagName === node.tagName) {
+    } else if (
+      old instanceof HTMLElement &&
+      node instanceof HTMLElement &&
+      old.tagName === node.tagName
+    ) {
       copyAttributes(node, old);
       patch(old, [...node.childNodes]);
     } else if (!old.isEqualNode(node)) {

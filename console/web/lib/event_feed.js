@@ -39,7 +39,13 @@ export function eventFeed(view) {
 
 /** @param {ClusterEvent} event */
 export function eventBadge({ type }) {
-  const tone = BAD.includes(type) ? "bad" : NOTABLE.includes(type) ? "warn" : type === "broker_unfenced" ? "good" : "plain";
+  const tone = BAD.includes(type)
+    ? "bad"
+    : NOTABLE.includes(type)
+      ? "warn"
+      : type === "broker_unfenced"
+        ? "good"
+        : "plain";
   return badge(capitalize(type.replaceAll("_", " ").replace("isr", "ISR")), tone);
 }
 

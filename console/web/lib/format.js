@@ -57,7 +57,9 @@ export function dateTime(value) {
   if (ms < 0) return UNKNOWN;
   const local = new Date(ms - new Date(ms).getTimezoneOffset() * 60e3);
   // A producer can set any timestamp.
-  return local.getUTCFullYear() <= 9999 ? local.toISOString().slice(0, -1).replace("T", " ") : String(value);
+  return local.getUTCFullYear() <= 9999
+    ? local.toISOString().slice(0, -1).replace("T", " ")
+    : String(value);
 }
 
 /** @param {Int64} value milliseconds since 1970 */

@@ -1,7 +1,16 @@
 // Parts of the pages of consumer groups and share groups.
 
 import { command } from "./api.js";
-import { change, confirmDialog, field, fieldRow, formDialog, input, invalid, select } from "./dialog.js";
+import {
+  change,
+  confirmDialog,
+  field,
+  fieldRow,
+  formDialog,
+  input,
+  invalid,
+  select,
+} from "./dialog.js";
 import { fill, h, patch } from "./dom.js";
 import { count, offset, plural } from "./format.js";
 import { pager, table } from "./table.js";
@@ -20,9 +29,17 @@ export function assignmentList({ count: total, partitions }) {
   if (total === 0) return muted("none");
   /** @type {Map<string, number[]>} */
   const byTopic = new Map();
-  for (const { topic, partition } of partitions) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
-  const lines = [...byTopic].map(([topic, numbers]) => h("div", {}, link(href(["topics", topic]), topic), ` ${numbers.join(", ")}`));
-  return h("div", {}, lines, total > partitions.length && muted(`and ${count(total - partitions.length)} more`));
+  for (const { topic, partition } of partitions)
+    byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
+  const lines = [...byTopic].map(([topic, numbers]) =>
+    h("div", {}, link(href(["topics", topic]), topic), ` ${numbers.join(", ")}`),
+  );
+  return h(
+    "div",
+    {},
+    lines,
+    total > partitions.length && muted(`and ${count(total - partitions.length)} more`),
+  );
 }
 
 /**
@@ -32,7 +49,14 @@ export function assignmentList({ count: total, partitions }) {
  */
 export function offsetLink({ topic, partition }, at) {
   if (at === null) return offset(at);
-  return link(href(["topics", topic, "messages"], { partition: String(partition), from: "offset", at: String(at) }), at);
+  return link(
+    href(["topics", topic, "messages"], {
+      partition: String(partition),
+      from: "offset",
+      at: String(at),
+    }),
+    at,
+  );
 }
 
 /**
@@ -42,7 +66,9 @@ export function offsetLink({ topic, partition }, at) {
 export function groupTabs(view, labels) {
   const names = Object.keys(labels);
   const current = names.includes(view.path[2]) ? view.path[2] : names[0];
-  const node = tabs(names.map((name) => [labels[name], href([...view.path.slice(0, 2), name]), name === current]));
+  const node = tabs(
+    names.map((name) => [labels[name], href([...view.path.slice(0, 2), name]), name === current]),
+  );
   return { current, node };
 }
 
@@ -70,23 +96,39 @@ export function deleteGroupDialog(view, group) {
 function showPlan(into, plan, page = 1) {
   const rows = plan.slice((page - 1) * PREVIEW_PAGE_SIZE, page * PREVIEW_PAGE_SIZE);
   /** @param {Int64 | null} from @param {Int64 | null} to */
-  const distance = (from, to) => (from === null || to === null ? null : String(BigInt(to) - BigInt(from)));
+  const distance = (from, to) =>
+    from === null || to === null ? null : String(BigInt(to) - BigInt(from));
   patch(
     into,
     table(rows, [
       ["Topic", (row) => row.topic, "name"],
       ["Partition", (row) => row.partition, "number"],
       ["Now", (row) => offset(row.from), "number"],
-      ["New", (row) => (row.error_code ? badge(`error ${row.error_code}`, "bad") : h("strong", {}, offset(row.to))), "number"],
+      [
+        "New",
+        (row) =>
+          row.error_code
+            ? badge(`error ${row.error_code}`, "bad")
+            : h("strong", {}, offset(row.to)),
+        "number",
+      ],
       ["New lag", (row) => count(distance(row.to, row.end)), "number"],
     ]),
-    pager({ total: plan.length, page, page_size: PREVIEW_PAGE_SIZE, rows }, (next) => showPlan(into, plan, next)),
+    pager({ total: plan.length, page, page_size: PREVIEW_PAGE_SIZE, rows }, (next) =>
+      showPlan(into, plan, next),
+    ),
   );
 }
 
 /** The fields that choose a position, and its text for the option --to. */
 function positionFields() {
-  const kind = select({ start: "Earliest", end: "Latest", time: "A time", offset: "An offset", shift: "Shift by" });
+  const kind = select({
+    start: "Earliest",
+    end: "Latest",
+    time: "A time",
+    offset: "An offset",
+    shift: "Shift by",
+  });
   const value = input({ required: true, disabled: true });
   kind.onchange = () => {
     value.value = "";
@@ -111,7 +153,11 @@ function positionFields() {
  */
 export function resetDialog(view, { name, group, members, done }) {
   const topic = input({ placeholder: "All of the group's topics" });
-  const partitions = input({ placeholder: "All", pattern: "\\d+(, ?\\d+)*", title: "Numbers separated by commas" });
+  const partitions = input({
+    placeholder: "All",
+    pattern: "\\d+(, ?\\d+)*",
+    title: "Numbers separated by commas",
+  });
   const position = positionFields();
   const preview = h("div", { class: "stack" });
   let previewed = "";
@@ -126,7 +172,10 @@ export function resetDialog(view, { name, group, members, done }) {
     submit: "Preview",
     wide: true,
     content: [
-      members > 0 && notice(`The group has ${plural(members, "member")}. Stop them before you reset its offsets.`),
+      members > 0 &&
+        notice(
+          `The group has ${plural(members, "member")}. Stop them before you reset its offsets.`,
+        ),
       fieldRow(field("Topic", topic), field("Partitions", partitions)),
       position.node,
       preview,

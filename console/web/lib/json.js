@@ -11,7 +11,9 @@ const MAX_INDENT = 32;
  * @returns {any}
  */
 export function parseJson(text) {
-  return JSON.parse(text.replace(TOKEN, (token) => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token)));
+  return JSON.parse(
+    text.replace(TOKEN, (token) => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token)),
+  );
 }
 
 /** @param {string} text */

@@ -35,17 +35,29 @@ function chartConfig(canvas, points, decimals) {
   const style = getComputedStyle(canvas);
   const ticks = { color: () => style.color, maxTicksLimit: 5 };
   const grid = { color: () => style.outlineColor, drawBorder: false };
-  const line = { borderColor: () => style.caretColor, backgroundColor: () => style.textDecorationColor };
+  const line = {
+    borderColor: () => style.caretColor,
+    backgroundColor: () => style.textDecorationColor,
+  };
   return {
     type: "line",
-    data: { datasets: [{ data: points, ...line, borderWidth: 2, pointRadius: 1, fill: true, spanGaps: 30e3 }] },
+    data: {
+      datasets: [
+        { data: points, ...line, borderWidth: 2, pointRadius: 1, fill: true, spanGaps: 30e3 },
+      ],
+    },
     options: {
       animation: false,
       maintainAspectRatio: false,
       interaction: { mode: "index", intersect: false },
       plugins: {
         legend: { display: false },
-        tooltip: { displayColors: false, callbacks: { title: (/** @type {{parsed: Point}[]} */ [item]) => timeOfDay(item.parsed.x) } },
+        tooltip: {
+          displayColors: false,
+          callbacks: {
+            title: (/** @type {{parsed: Point}[]} */ [item]) => timeOfDay(item.parsed.x),
+          },
+        },
       },
       scales: {
         x: {
@@ -55,7 +67,11 @@ function chartConfig(canvas, points, decimals) {
             axis.max = points.at(-1)?.x ?? Date.now();
             axis.min = Math.min(points[0]?.x ?? Infinity, axis.max - MIN_SPAN_MS);
           },
-          ticks: { ...ticks, maxRotation: 0, callback: (/** @type {number} */ ms) => timeOfDay(ms) },
+          ticks: {
+            ...ticks,
+            maxRotation: 0,
+            callback: (/** @type {number} */ ms) => timeOfDay(ms),
+          },
           grid: { display: false },
         },
         y: { beginAtZero: true, suggestedMax: 1, ticks: { ...ticks, precision: decimals }, grid },
@@ -82,7 +98,12 @@ export function lagChart(view, title, decimals = 0) {
     view.signal.addEventListener("abort", () => chart?.destroy());
   });
   return {
-    node: h("figure", { class: "card" }, h("figcaption", {}, title), h("div", { class: "chart" }, canvas)),
+    node: h(
+      "figure",
+      { class: "card" },
+      h("figcaption", {}, title),
+      h("div", { class: "chart" }, canvas),
+    ),
     /** @param {Amount} value */
     add(value) {
       const now = Date.now();

@@ -17,7 +17,11 @@ const SEARCH_PAUSE_MS = 150;
  * @returns {Promise<Destination[]>}
  */
 async function searchCluster(filter) {
-  const lists = [["topics", "name", "topic"], ["groups", "group", "consumer group"], ["share-groups", "group", "share group"]];
+  const lists = [
+    ["topics", "name", "topic"],
+    ["groups", "group", "consumer group"],
+    ["share-groups", "group", "share group"],
+  ];
   const found = await Promise.allSettled(
     lists.map(async ([list, key, kind]) => {
       /** @type {{rows: Record<string, string>[]}} */
@@ -35,11 +39,16 @@ export function openPalette(pages) {
   const dialog = openDialog("Go to", [search, results], "palette");
   /** @param {Destination[]} destinations */
   const linksTo = (destinations) =>
-    destinations.map(({ name, kind, target }) => h("a", { href: target, onclick: () => dialog.close() }, h("span", {}, name), muted(kind)));
+    destinations.map(({ name, kind, target }) =>
+      h("a", { href: target, onclick: () => dialog.close() }, h("span", {}, name), muted(kind)),
+    );
   let timer = 0;
   search.oninput = () => {
     const text = search.value;
-    fill(results, linksTo(pages.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase()))));
+    fill(
+      results,
+      linksTo(pages.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase()))),
+    );
     clearTimeout(timer);
     if (!text) return;
     const mine = setTimeout(async () => {

@@ -27,10 +27,14 @@ export function applyTheme(theme) {
 
 function themeButton() {
   const current = () => document.documentElement.dataset.theme ?? "auto";
-  const node = button(`Theme: ${current()}`, () => {
-    applyTheme(THEMES[(THEMES.indexOf(current()) + 1) % THEMES.length]);
-    node.textContent = `Theme: ${current()}`;
-  }, "small");
+  const node = button(
+    `Theme: ${current()}`,
+    () => {
+      applyTheme(THEMES[(THEMES.indexOf(current()) + 1) % THEMES.length]);
+      node.textContent = `Theme: ${current()}`;
+    },
+    "small",
+  );
   return node;
 }
 
@@ -55,7 +59,8 @@ async function logOut() {
     await call("logout");
     dispatchEvent(new Event(SESSION_ENDED));
   } catch (error) {
-    if (error instanceof ApiError && error.status !== 401) toast(`Could not log out: ${error.message}`);
+    if (error instanceof ApiError && error.status !== 401)
+      toast(`Could not log out: ${error.message}`);
   }
 }
 
@@ -87,29 +92,52 @@ function addShortcuts(goTo, signal) {
  * @param {AbortSignal} signal ends its polling and its shortcuts
  */
 export function showShell(sections, session, signal) {
-  const goTo = () => openPalette(sections.map(({ path, title }) => ({ name: title, kind: "page", target: href([path]) })));
+  const goTo = () =>
+    openPalette(
+      sections.map(({ path, title }) => ({ name: title, kind: "page", target: href([path]) })),
+    );
   const main = h("main", { class: "stack" });
   const verdict = h("a", { href: href([]), class: "verdict" });
   const links = sections.map(({ path, title }) => h("a", { href: href([path]) }, title));
-  const menu = sections.map(({ group }, index) => [group !== sections[index - 1]?.group && h("div", { class: "menu-title" }, group), links[index]]);
+  const menu = sections.map(({ group }, index) => [
+    group !== sections[index - 1]?.group && h("div", { class: "menu-title" }, group),
+    links[index],
+  ]);
   const footer = h(
     "footer",
     {},
     session.read_only && badge("read-only", "warn"),
-    session.needs_login && h("div", { class: "user" }, h("span", {}, session.user), button("Log out", logOut, "small")),
+    session.needs_login &&
+      h("div", { class: "user" }, h("span", {}, session.user), button("Log out", logOut, "small")),
     themeButton(),
     h("small", {}, `Version ${session.version}`),
   );
   const sidebar = h(
     "aside",
     {},
-    h("div", { class: "brand" }, h("img", { src: "icon.svg", alt: "" }), h("strong", {}, "Barnabas"), verdict),
-    h("button", { type: "button", class: "go-to", onclick: goTo }, "Go to…", h("kbd", {}, "Ctrl K")),
+    h(
+      "div",
+      { class: "brand" },
+      h("img", { src: "icon.svg", alt: "" }),
+      h("strong", {}, "Barnabas"),
+      verdict,
+    ),
+    h(
+      "button",
+      { type: "button", class: "go-to", onclick: goTo },
+      "Go to…",
+      h("kbd", {}, "Ctrl K"),
+    ),
     h("nav", { "aria-label": "Main" }, menu),
     footer,
   );
   const skip = button("Skip to content", () => main.querySelector("h1")?.focus(), "skip");
-  fill(document.body, skip, h("div", { class: "shell" }, sidebar, main), h("div", { class: "toasts", role: "status" }));
+  fill(
+    document.body,
+    skip,
+    h("div", { class: "shell" }, sidebar, main),
+    h("div", { class: "toasts", role: "status" }),
+  );
   health.show = (word) => patch(verdict, stateBadge(word));
   health.time = -Infinity;
   watchHealth(signal);
@@ -118,7 +146,9 @@ export function showShell(sections, session, signal) {
     main,
     /** @param {string} path */
     markCurrent(path) {
-      links.forEach((node, index) => (node.ariaCurrent = sections[index].path === path ? "page" : null));
+      links.forEach(
+        (node, index) => (node.ariaCurrent = sections[index].path === path ? "page" : null),
+      );
     },
   };
 }

@@ -70,15 +70,32 @@ export async function loadStatus(signal) {
 /** @param {Status} status */
 export function verdictBanner({ verdict, reasons, quorum }) {
   const title = h("strong", {}, `The cluster is ${verdict}`);
-  const list = reasons.length > 0 && h("ul", {}, reasons.map((reason) => h("li", {}, capitalize(reason))));
-  const hint = !quorum && h("p", { class: "muted" }, "Check that the controllers run at the address given with --controllers. This page keeps trying.");
-  return notice([title, list, hint], verdict === "healthy" ? "good" : verdict === "down" ? "bad" : "warn");
+  const list =
+    reasons.length > 0 &&
+    h(
+      "ul",
+      {},
+      reasons.map((reason) => h("li", {}, capitalize(reason))),
+    );
+  const hint =
+    !quorum &&
+    h(
+      "p",
+      { class: "muted" },
+      "Check that the controllers run at the address given with --controllers. This page keeps trying.",
+    );
+  return notice(
+    [title, list, hint],
+    verdict === "healthy" ? "good" : verdict === "down" ? "bad" : "warn",
+  );
 }
 
 /** @param {Broker} broker */
 export function brokerState(broker) {
   if (broker.state !== "running") return stateBadge(broker.state);
-  return stateBadge(broker.decommissioning ? "decommissioning" : broker.draining ? "drained" : "running");
+  return stateBadge(
+    broker.decommissioning ? "decommissioning" : broker.draining ? "drained" : "running",
+  );
 }
 
 /** @param {Broker} broker */
@@ -86,7 +103,13 @@ export function diskUsage(broker) {
   const total = Number(broker.disk_total_bytes);
   if (total <= 0) return UNKNOWN;
   const used = 1 - Number(broker.disk_free_bytes) / total;
-  const meter = h("meter", { value: used.toFixed(2), low: 0.8, high: 0.9, optimum: 0, "aria-label": "Disk usage" });
+  const meter = h("meter", {
+    value: used.toFixed(2),
+    low: 0.8,
+    high: 0.9,
+    optimum: 0,
+    "aria-label": "Disk usage",
+  });
   return h("span", { class: "gauge" }, meter, `${Math.floor(used * 100)}%`);
 }
 
@@ -100,7 +123,8 @@ export function controllersOf(quorum) {
  * @param {Controller} controller
  */
 export function controllerState(quorum, controller) {
-  if (controller.kind === "learner" || controller.kind === "observer") return stateBadge(controller.kind);
+  if (controller.kind === "learner" || controller.kind === "observer")
+    return stateBadge(controller.kind);
   // Only the leader knows the state of the others.
   if (quorum.answered_by !== quorum.leader) return stateBadge("unknown");
   if (controller.id === quorum.leader) return stateBadge("active");

@@ -23,8 +23,18 @@ const TYPING_PAUSE_MS = 200;
 export function table(rows, candidates) {
   const columns = candidates.filter((column) => column !== false);
   const head = columns.map(([title, , kind]) => h("th", { class: kind, scope: "col" }, title));
-  const body = rows.map((row) => h("tr", {}, columns.map(([, cell, kind]) => h("td", { class: kind }, cell(row)))));
-  return h("div", { class: "table" }, h("table", {}, h("thead", {}, h("tr", {}, head)), h("tbody", {}, body)));
+  const body = rows.map((row) =>
+    h(
+      "tr",
+      {},
+      columns.map(([, cell, kind]) => h("td", { class: kind }, cell(row))),
+    ),
+  );
+  return h(
+    "div",
+    { class: "table" },
+    h("table", {}, h("thead", {}, h("tr", {}, head)), h("tbody", {}, body)),
+  );
 }
 
 /**
@@ -35,14 +45,24 @@ export function pager({ total, page, page_size }, go) {
   const last = Math.ceil(total / page_size);
   if (last <= 1) return null;
   /** @type {[string, number][]} */
-  const targets = [["First", 1], ["Previous", page - 1], ["Next", page + 1], ["Last", last]];
+  const targets = [
+    ["First", 1],
+    ["Previous", page - 1],
+    ["Next", page + 1],
+    ["Last", last],
+  ];
   const buttons = targets.map(([label, target]) => {
     const node = button(label, () => go(target), "small");
     node.disabled = target === page || target < 1 || target > last;
     return node;
   });
   const range = `${count((page - 1) * page_size + 1)}–${count(Math.min(total, page * page_size))}`;
-  return h("nav", { class: "pager", "aria-label": "Pages" }, h("span", {}, `${range} of ${count(total)}`), buttons);
+  return h(
+    "nav",
+    { class: "pager", "aria-label": "Pages" },
+    h("span", {}, `${range} of ${count(total)}`),
+    buttons,
+  );
 }
 
 /**
@@ -53,7 +73,12 @@ export function pager({ total, page, page_size }, go) {
  */
 export function filterBox(view, label, changed) {
   let timer = 0;
-  const input = h("input", { type: "search", placeholder: label, "aria-label": label, value: view.get("filter") });
+  const input = h("input", {
+    type: "search",
+    placeholder: label,
+    "aria-label": label,
+    value: view.get("filter"),
+  });
   input.oninput = () => {
     view.set({ filter: input.value, page: "" });
     clearTimeout(timer);
@@ -111,7 +136,11 @@ export function pagedList(view, options) {
     const query = view.query.toString();
     const omitSlow = query !== shownQuery;
     const slow = slowFlag ? { [slowFlag]: !omitSlow } : {};
-    const data = await view.call(options.call, { ...Object.fromEntries(view.query), ...options.params, ...slow });
+    const data = await view.call(options.call, {
+      ...Object.fromEntries(view.query),
+      ...options.params,
+      ...slow,
+    });
     shownQuery = query;
     isPartial = omitSlow && slowFlag !== undefined;
     return data;
@@ -124,9 +153,19 @@ export function pagedList(view, options) {
   /** @param {Data} data */
   const render = (data) => {
     options.loaded?.(data);
-    const rows = data.total > 0 ? options.table(data) : view.get("filter") ? emptyState("Nothing matches the filter") : options.empty();
+    const rows =
+      data.total > 0
+        ? options.table(data)
+        : view.get("filter")
+          ? emptyState("Nothing matches the filter")
+          : options.empty();
     return [
-      h("div", { class: "stack" }, options.above?.(data), data.missing && notice(`Some figures are missing: ${data.missing}`)),
+      h(
+        "div",
+        { class: "stack" },
+        options.above?.(data),
+        data.missing && notice(`Some figures are missing: ${data.missing}`),
+      ),
       h("div", {}, rows),
       pager(data, go),
     ];

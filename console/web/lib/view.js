@@ -38,7 +38,9 @@ function decode(part) {
 export async function pause(ms) {
   await new Promise((resolve) => setTimeout(resolve, ms));
   if (!document.hidden) return;
-  await new Promise((resolve) => document.addEventListener("visibilitychange", resolve, { once: true }));
+  await new Promise((resolve) =>
+    document.addEventListener("visibilitychange", resolve, { once: true }),
+  );
 }
 
 /**
@@ -116,7 +118,10 @@ export class View {
           const data = await load();
           if (!isCurrent()) return;
           const wanted = typeof interval === "number" ? interval : interval();
-          wait = wanted === 0 ? 0 : Math.max(wanted, (performance.now() - started) * PAUSE_PER_REQUEST_TIME);
+          wait =
+            wanted === 0
+              ? 0
+              : Math.max(wanted, (performance.now() - started) * PAUSE_PER_REQUEST_TIME);
           loaded = true;
           patch(errors);
           patch(content, render(data));

@@ -72,7 +72,11 @@ export function button(label, onclick, kind = "") {
  * @param {() => unknown} onclick
  */
 export function rowButton(label, subject, onclick) {
-  return h("button", { type: "button", class: "small", "aria-label": `${label} ${subject}`, onclick }, label);
+  return h(
+    "button",
+    { type: "button", class: "small", "aria-label": `${label} ${subject}`, onclick },
+    label,
+  );
 }
 
 /**
@@ -85,7 +89,12 @@ export function pageHeader(title, { parent, actions } = {}) {
   return h(
     "header",
     { class: "page-header" },
-    h("div", {}, parent && h("div", { class: "breadcrumb" }, parent), h("h1", { tabindex: -1 }, title)),
+    h(
+      "div",
+      {},
+      parent && h("div", { class: "breadcrumb" }, parent),
+      h("h1", { tabindex: -1 }, title),
+    ),
     h("div", { class: "actions" }, actions),
   );
 }
@@ -102,7 +111,9 @@ export function section(title, ...content) {
  * @param {[label: string, target: string, current: boolean][]} items
  */
 export function tabs(items) {
-  const links = items.map(([label, href, current]) => h("a", { href, "aria-current": current && "page" }, label));
+  const links = items.map(([label, href, current]) =>
+    h("a", { href, "aria-current": current && "page" }, label),
+  );
   return h("nav", { class: "tabs", "aria-label": "Sections" }, links);
 }
 
@@ -110,7 +121,9 @@ export function tabs(items) {
  * @param {[label: string, value: Content, tone?: Tone][]} items
  */
 export function stats(items) {
-  const boxes = items.map(([label, value, tone]) => h("div", { class: tone }, h("dt", {}, label), h("dd", {}, value)));
+  const boxes = items.map(([label, value, tone]) =>
+    h("div", { class: tone }, h("dt", {}, label), h("dd", {}, value)),
+  );
   return h("dl", { class: "stats" }, boxes);
 }
 
@@ -149,7 +162,11 @@ export function errorBox(error) {
 
 /** @param {string[]} lines */
 export function toast(...lines) {
-  const node = h("div", { class: "toast" }, lines.map((line) => h("p", {}, capitalize(line))));
+  const node = h(
+    "div",
+    { class: "toast" },
+    lines.map((line) => h("p", {}, capitalize(line))),
+  );
   document.querySelector(".toasts")?.append(node);
   setTimeout(() => node.remove(), TOAST_MS);
 }

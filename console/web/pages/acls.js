@@ -1,5 +1,15 @@
 import { command } from "../lib/api.js";
-import { change, checkbox, confirmDialog, field, fieldRow, formDialog, input, invalid, select } from "../lib/dialog.js";
+import {
+  change,
+  checkbox,
+  confirmDialog,
+  field,
+  fieldRow,
+  formDialog,
+  input,
+  invalid,
+  select,
+} from "../lib/dialog.js";
 import { fill, h } from "../lib/dom.js";
 import { filterBox, pagedList, table, toolbar } from "../lib/table.js";
 import { badge, button, emptyState, notice, pageHeader, rowButton } from "../lib/widgets.js";
@@ -8,13 +18,35 @@ import { badge, button, emptyState, notice, pageHeader, rowButton } from "../lib
 /** @typedef {{principal: string, permission: string, operation: string, resource_type: string, resource_name: string, pattern: string, host: string}} Acl */
 /** @typedef {{enforced: boolean, allow_everyone_if_no_acl_found: boolean, super_users: string[]}} Authorizer */
 
-const RESOURCES = { topic: "Topic", group: "Group", "transactional-id": "Transactional id", cluster: "Cluster" };
+const RESOURCES = {
+  topic: "Topic",
+  group: "Group",
+  "transactional-id": "Transactional id",
+  cluster: "Cluster",
+};
 /** @type {Record<string, string[]>} */
 const OPERATIONS = {
-  topic: ["read", "write", "describe", "create", "delete", "alter", "describe-configs", "alter-configs"],
+  topic: [
+    "read",
+    "write",
+    "describe",
+    "create",
+    "delete",
+    "alter",
+    "describe-configs",
+    "alter-configs",
+  ],
   group: ["read", "describe", "delete", "describe-configs", "alter-configs"],
   "transactional-id": ["write", "describe"],
-  cluster: ["describe", "create", "alter", "describe-configs", "alter-configs", "cluster-action", "idempotent-write"],
+  cluster: [
+    "describe",
+    "create",
+    "alter",
+    "describe-configs",
+    "alter-configs",
+    "cluster-action",
+    "idempotent-write",
+  ],
 };
 
 /**
@@ -35,26 +67,51 @@ function subjectFields(showOperations) {
   };
   showOperations(OPERATIONS[type.value]);
   return {
-    nodes: [fieldRow(field("Principal", principal), field("Host", host)), fieldRow(field("Resource type", type), field("Resource name", name))],
-    options: () => ({ principal: principal.value, "--host": host.value || null, ...resourceOption(type.value, name.value) }),
+    nodes: [
+      fieldRow(field("Principal", principal), field("Host", host)),
+      fieldRow(field("Resource type", type), field("Resource name", name)),
+    ],
+    options: () => ({
+      principal: principal.value,
+      "--host": host.value || null,
+      ...resourceOption(type.value, name.value),
+    }),
   };
 }
 
 /** @param {() => void} done */
 function addAclDialog(done) {
   const boxes = h("div", { class: "toolbar" });
-  const subject = subjectFields((names) => fill(boxes, [...names, "all"].map((name) => checkbox(name, input({ type: "checkbox", value: name })))));
+  const subject = subjectFields((names) =>
+    fill(
+      boxes,
+      [...names, "all"].map((name) => checkbox(name, input({ type: "checkbox", value: name }))),
+    ),
+  );
   const permission = select({ allow: "Allow", deny: "Deny" });
   const pattern = select({ literal: "Literal name, or *", prefixed: "Prefix" });
   formDialog({
     title: "Add ACLs",
     submit: "Add",
-    content: [subject.nodes, fieldRow(field("Permission", permission), field("Pattern", pattern)), h("fieldset", {}, h("legend", {}, "Operations"), boxes)],
+    content: [
+      subject.nodes,
+      fieldRow(field("Permission", permission), field("Pattern", pattern)),
+      h("fieldset", {}, h("legend", {}, "Operations"), boxes),
+    ],
     async run() {
-      const operations = [...boxes.querySelectorAll("input")].filter((box) => box.checked).map((box) => box.value);
+      const operations = [...boxes.querySelectorAll("input")]
+        .filter((box) => box.checked)
+        .map((box) => box.value);
       if (operations.length === 0) throw invalid("choose at least one operation");
-      const flags = { "--deny": permission.value === "deny", "--prefix": pattern.value === "prefixed" };
-      await change("acl add", { ...subject.options(), ...flags, "--op": operations }, "Added the ACLs");
+      const flags = {
+        "--deny": permission.value === "deny",
+        "--prefix": pattern.value === "prefixed",
+      };
+      await change(
+        "acl add",
+        { ...subject.options(), ...flags, "--op": operations },
+        "Added the ACLs",
+      );
       done();
     },
   });
@@ -62,20 +119,39 @@ function addAclDialog(done) {
 
 function testAccessDialog() {
   const operation = select({});
-  const subject = subjectFields((names) => fill(operation, names.map((name) => h("option", {}, name))));
+  const subject = subjectFields((names) =>
+    fill(
+      operation,
+      names.map((name) => h("option", {}, name)),
+    ),
+  );
   const outcome = h("div", { class: "stack", role: "status" });
   const { form } = formDialog({
     title: "Test access",
     submit: "Test",
     content: [subject.nodes, field("Operation", operation), outcome],
     async run() {
-      const { result, notes } = await command("acl test", { ...subject.options(), "--op": operation.value });
+      const { result, notes } = await command("acl test", {
+        ...subject.options(),
+        "--op": operation.value,
+      });
       /** @type {{allowed: boolean, rule: string, nodes: string[]}[]} */
       const decisions = result.decisions;
       fill(
         outcome,
         decisions.map(({ allowed, rule, nodes }) =>
-          notice([h("strong", {}, allowed ? "Allowed" : "Denied", decisions.length > 1 && ` on ${nodes.join(", ")}`), h("p", {}, rule)], allowed ? "good" : "bad"),
+          notice(
+            [
+              h(
+                "strong",
+                {},
+                allowed ? "Allowed" : "Denied",
+                decisions.length > 1 && ` on ${nodes.join(", ")}`,
+              ),
+              h("p", {}, rule),
+            ],
+            allowed ? "good" : "bad",
+          ),
         ),
         notes.map((note) => notice(note, "plain")),
       );
@@ -103,7 +179,17 @@ function removeAclDialog(acl, done) {
     async run() {
       const flags = { "--deny": acl.permission === "deny", "--prefix": acl.pattern === "prefixed" };
       const resource = resourceOption(acl.resource_type, acl.resource_name);
-      await change("acl remove", { principal: acl.principal, "--op": acl.operation, "--host": acl.host, ...resource, ...flags }, "Removed the ACL");
+      await change(
+        "acl remove",
+        {
+          principal: acl.principal,
+          "--op": acl.operation,
+          "--host": acl.host,
+          ...resource,
+          ...flags,
+        },
+        "Removed the ACL",
+      );
       done();
     },
   });
@@ -111,30 +197,58 @@ function removeAclDialog(acl, done) {
 
 /** @param {Authorizer} authorizer */
 function authorizerNotice({ enforced, super_users, allow_everyone_if_no_acl_found }) {
-  if (!enforced) return notice("The controllers do not enforce ACLs, because authorizer.class.name is not set.");
+  if (!enforced)
+    return notice("The controllers do not enforce ACLs, because authorizer.class.name is not set.");
   const fallback = `A resource without ACLs is ${allow_everyone_if_no_acl_found ? "open to everyone" : "closed to all but super users"}.`;
-  return h("p", { class: "muted" }, `${fallback} Super users: ${super_users.join(", ") || "none"}.`);
+  return h(
+    "p",
+    { class: "muted" },
+    `${fallback} Super users: ${super_users.join(", ") || "none"}.`,
+  );
 }
 
 /** @param {import("../lib/view.js").View} view */
 export function aclsPage(view) {
   /** @param {Acl} acl */
-  const remove = (acl) => Object.hasOwn(RESOURCES, acl.resource_type) && rowButton("Remove", describe(acl), () => removeAclDialog(acl, list.refresh));
+  const remove = (acl) =>
+    Object.hasOwn(RESOURCES, acl.resource_type) &&
+    rowButton("Remove", describe(acl), () => removeAclDialog(acl, list.refresh));
   const list = pagedList(view, {
     call: "acls",
     above: (/** @type {Page<Acl> & Authorizer} */ data) => authorizerNotice(data),
     table: ({ rows }) =>
       table(rows, [
         ["Principal", ({ principal }) => principal, "name"],
-        ["Permission", ({ permission }) => badge(permission, permission === "allow" ? "good" : "bad")],
+        [
+          "Permission",
+          ({ permission }) => badge(permission, permission === "allow" ? "good" : "bad"),
+        ],
         ["Operation", ({ operation }) => operation],
         ["Resource", (acl) => acl.resource_type],
-        ["Name", (acl) => h("span", { class: "spaced" }, h("code", {}, acl.resource_name), acl.pattern === "prefixed" && badge("prefix")), "name"],
+        [
+          "Name",
+          (acl) =>
+            h(
+              "span",
+              { class: "spaced" },
+              h("code", {}, acl.resource_name),
+              acl.pattern === "prefixed" && badge("prefix"),
+            ),
+          "name",
+        ],
         ["Host", ({ host }) => (host === "*" ? "any" : host)],
         view.canWrite && ["", remove, "row-actions"],
       ]),
-    empty: () => emptyState("No ACLs", "An ACL allows or denies a principal an operation on a resource."),
+    empty: () =>
+      emptyState("No ACLs", "An ACL allows or denies a principal an operation on a resource."),
   });
-  const actions = [button("Test access", testAccessDialog), view.canWrite && button("Add ACLs", () => addAclDialog(list.refresh), "primary")];
-  return [pageHeader("ACLs", { actions }), toolbar(filterBox(view, "Filter by principal or name", list.refresh)), list.node];
+  const actions = [
+    button("Test access", testAccessDialog),
+    view.canWrite && button("Add ACLs", () => addAclDialog(list.refresh), "primary"),
+  ];
+  return [
+    pageHeader("ACLs", { actions }),
+    toolbar(filterBox(view, "Filter by principal or name", list.refresh)),
+    list.node,
+  ];
 }

@@ -1,7 +1,13 @@
 import { configList } from "../lib/config_table.js";
 import { h } from "../lib/dom.js";
 import { count, duration, size, UNKNOWN } from "../lib/format.js";
-import { brokerState, diskUsage, loadStatus, STATUS_POLL_MS, verdictBanner } from "../lib/status.js";
+import {
+  brokerState,
+  diskUsage,
+  loadStatus,
+  STATUS_POLL_MS,
+  verdictBanner,
+} from "../lib/status.js";
 import { table } from "../lib/table.js";
 import { href } from "../lib/view.js";
 import { emptyState, link, pageHeader, section, stats } from "../lib/widgets.js";
@@ -22,7 +28,11 @@ export function brokersPage(view) {
       return table(status.cluster.brokers, [
         ["Broker", ({ id }) => link(href(["brokers", String(id)]), `Broker ${id}`), "fit"],
         ["State", brokerState],
-        ["Listeners", ({ listeners }) => listeners.map((listener) => h("div", {}, h("code", {}, listener))), "name"],
+        [
+          "Listeners",
+          ({ listeners }) => listeners.map((listener) => h("div", {}, h("code", {}, listener))),
+          "name",
+        ],
         ["Rack", ({ rack }) => rack || UNKNOWN],
         ["Leaders", ({ leaders }) => count(leaders), "number"],
         ["Replicas", ({ replicas }) => count(replicas), "number"],

@@ -10,9 +10,12 @@ export function eventsPage(view) {
     ({ rows, gap }) => {
       const filter = (view.get("filter") ?? "").toLowerCase();
       const shown = rows.filter((row) =>
-        `${eventBadge(row.event).textContent} ${eventDetails(row).textContent}`.toLowerCase().includes(filter),
+        `${eventBadge(row.event).textContent} ${eventDetails(row).textContent}`
+          .toLowerCase()
+          .includes(filter),
       );
-      if (shown.length === 0) return emptyState(filter ? "No recent event matches the filter" : "No recent events");
+      if (shown.length === 0)
+        return emptyState(filter ? "No recent event matches the filter" : "No recent events");
       return [
         gap && notice("Some events are missing: the active controller no longer had them."),
         table(shown, [

@@ -1,10 +1,25 @@
 import { h, patch } from "../lib/dom.js";
 import { count, dateTime, duration, offset } from "../lib/format.js";
-import { assignmentList, deleteGroupDialog, groupTabs, offsetLink, resetDialog } from "../lib/group_parts.js";
+import {
+  assignmentList,
+  deleteGroupDialog,
+  groupTabs,
+  offsetLink,
+  resetDialog,
+} from "../lib/group_parts.js";
 import { LAG_POLL_MS, lagChart } from "../lib/lag_chart.js";
 import { pagedList, queryToggle, table, toolbar } from "../lib/table.js";
 import { href } from "../lib/view.js";
-import { badge, button, emptyState, link, muted, pageHeader, stateBadge, stats } from "../lib/widgets.js";
+import {
+  badge,
+  button,
+  emptyState,
+  link,
+  muted,
+  pageHeader,
+  stateBadge,
+  stats,
+} from "../lib/widgets.js";
 import { lagAge, protocolName } from "./groups.js";
 
 /** @import {Page} from "../lib/api.js" */
@@ -46,12 +61,24 @@ function offsetsTable(rows) {
  */
 function membersTable(rows, hasEpochs) {
   return table(rows, [
-    ["Member", ({ id, instance, classic }) => [h("code", {}, id), instance && h("small", {}, `Instance ${instance}`), classic && h("small", {}, "Still uses the classic protocol")], "name"],
+    [
+      "Member",
+      ({ id, instance, classic }) => [
+        h("code", {}, id),
+        instance && h("small", {}, `Instance ${instance}`),
+        classic && h("small", {}, "Still uses the classic protocol"),
+      ],
+      "name",
+    ],
     ["Client id", ({ client }) => client, "name"],
     ["Host", ({ host }) => host],
     hasEpochs && ["Epoch", ({ epoch }) => epoch, "number"],
     ["Assigned", ({ assigned }) => assignmentList(assigned), "name"],
-    hasEpochs && ["Target", ({ target }) => (target ? assignmentList(target) : muted("reached")), "name"],
+    hasEpochs && [
+      "Target",
+      ({ target }) => (target ? assignmentList(target) : muted("reached")),
+      "name",
+    ],
   ]);
 }
 
@@ -94,8 +121,12 @@ export function groupPage(view) {
       records.add(data.lag);
       seconds.add(data.lag_ms === null ? null : Number(data.lag_ms) / 1000);
     },
-    table: ({ rows, type }) => (tab.current === "members" ? membersTable(rows, type === "consumer") : offsetsTable(rows)),
-    empty: () => emptyState(tab.current === "members" ? "The group has no members" : "The group has no offsets"),
+    table: ({ rows, type }) =>
+      tab.current === "members" ? membersTable(rows, type === "consumer") : offsetsTable(rows),
+    empty: () =>
+      emptyState(
+        tab.current === "members" ? "The group has no members" : "The group has no offsets",
+      ),
   });
   const reset = () => resetDialog(view, { name: "group seek", group, members, done: list.refresh });
   const actions = [
@@ -107,7 +138,8 @@ export function groupPage(view) {
     summary,
     h("div", { class: "charts" }, records.node, seconds.node),
     tab.node,
-    tab.current === "offsets" && toolbar(queryToggle(view, ["sort", "lag"], "Largest lag first", list.refresh)),
+    tab.current === "offsets" &&
+      toolbar(queryToggle(view, ["sort", "lag"], "Largest lag first", list.refresh)),
     list.node,
   ];
 }

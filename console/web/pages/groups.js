@@ -45,7 +45,10 @@ export function groupList(view, topic) {
     empty: () =>
       topic
         ? emptyState("No consumer group has committed an offset in this topic")
-        : emptyState("No consumer groups", "A group appears with its first member or its first commit."),
+        : emptyState(
+            "No consumer groups",
+            "A group appears with its first member or its first commit.",
+          ),
   });
   return [toolbar(filterBox(view, "Filter groups", list.refresh)), list.node];
 }

@@ -14,7 +14,11 @@ export function logIn() {
     "form",
     { class: "stack" },
     h("div", { class: "brand" }, h("img", { src: "icon.svg", alt: "" }), h("h1", {}, "Barnabas")),
-    h("p", { class: "muted" }, "Log in as a user of the cluster. Your ACLs decide what you can see and change."),
+    h(
+      "p",
+      { class: "muted" },
+      "Log in as a user of the cluster. Your ACLs decide what you can see and change.",
+    ),
     field("User name", user),
     field("Password", password),
     errors,
@@ -24,6 +28,8 @@ export function logIn() {
   fill(document.body, h("main", { class: "login card" }, form));
   user.focus();
   return new Promise((resolve) => {
-    onSubmit(form, errors, async () => resolve(await call("login", { user: user.value, password: password.value })));
+    onSubmit(form, errors, async () =>
+      resolve(await call("login", { user: user.value, password: password.value })),
+    );
   });
 }

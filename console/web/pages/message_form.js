@@ -10,14 +10,36 @@ import { FORMATS } from "./record.js";
  * @param {{search: () => void, redraw: () => void}} handlers
  */
 export function messageForm(view, { search, redraw }) {
-  const from = select({ newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time" }, view.get("from"));
+  const from = select(
+    { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time" },
+    view.get("from"),
+  );
   const at = view.get("at") ?? "";
-  const offset = input({ inputmode: "numeric", pattern: "\\d+", required: true, value: from.value === "offset" ? at : "" });
+  const offset = input({
+    inputmode: "numeric",
+    pattern: "\\d+",
+    required: true,
+    value: from.value === "offset" ? at : "",
+  });
   const time = input({ type: "datetime-local", step: "any", required: true });
-  time.value = from.value === "time" ? dateTime(at).replace(" ", "T") : dateTime(Date.now() - 3600e3).slice(0, 16).replace(" ", "T");
-  const partition = input({ type: "number", min: 0, placeholder: "All", class: "short", value: view.get("partition") });
+  time.value =
+    from.value === "time"
+      ? dateTime(at).replace(" ", "T")
+      : dateTime(Date.now() - 3600e3)
+          .slice(0, 16)
+          .replace(" ", "T");
+  const partition = input({
+    type: "number",
+    min: 0,
+    placeholder: "All",
+    class: "short",
+    value: view.get("partition"),
+  });
   const filter = input({ type: "search", placeholder: "Text to find", value: view.get("filter") });
-  const where = select({ any: "Anywhere", key: "Key", value: "Value", headers: "Headers" }, view.get("field"));
+  const where = select(
+    { any: "Anywhere", key: "Key", value: "Value", headers: "Headers" },
+    view.get("field"),
+  );
   const format = select(FORMATS, view.get("format"));
   const regex = input({ type: "checkbox", checked: view.get("regex") === "true" });
   const uncommitted = input({ type: "checkbox", checked: view.get("uncommitted") === "true" });
@@ -31,14 +53,36 @@ export function messageForm(view, { search, redraw }) {
   const form = h(
     "form",
     { class: "card search", role: "search" },
-    h("div", { class: "toolbar" }, field("Start at", from), offsetField, timeField, field("Partition", partition), field("Filter", filter), field("Search in", where), field("View as", format), h("button", {}, "Search")),
-    h("div", { class: "toolbar" }, checkbox("Live tail", tail), checkbox("Regular expression", regex), checkbox("Include uncommitted", uncommitted)),
+    h(
+      "div",
+      { class: "toolbar" },
+      field("Start at", from),
+      offsetField,
+      timeField,
+      field("Partition", partition),
+      field("Filter", filter),
+      field("Search in", where),
+      field("View as", format),
+      h("button", {}, "Search"),
+    ),
+    h(
+      "div",
+      { class: "toolbar" },
+      checkbox("Live tail", tail),
+      checkbox("Regular expression", regex),
+      checkbox("Include uncommitted", uncommitted),
+    ),
   );
   form.onsubmit = (event) => {
     event.preventDefault();
     view.set({
       from: from.value === "newest" ? "" : from.value,
-      at: from.value === "offset" ? offset.value : from.value === "time" ? String(new Date(time.value).getTime()) : "",
+      at:
+        from.value === "offset"
+          ? offset.value
+          : from.value === "time"
+            ? String(new Date(time.value).getTime())
+            : "",
       partition: partition.value,
       filter: filter.value,
       field: where.value === "any" ? "" : where.value,

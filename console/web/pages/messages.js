@@ -91,7 +91,10 @@ class Search {
         this.rows = [...this.rows, ...page.rows].slice(-MAX_ROWS);
         [this.cursor, this.more] = [page.cursor, page.more];
         wanted -= page.rows.length;
-        if (!page.all_partitions) this.notes.add("Partitions take turns, so records are in time order only within each partition.");
+        if (!page.all_partitions)
+          this.notes.add(
+            "Partitions take turns, so records are in time order only within each partition.",
+          );
         this.changed();
         if (!page.more || this.stopped || !this.isActive()) break;
       }
@@ -110,13 +113,28 @@ class Search {
       let wait = TAIL_POLL_MS;
       try {
         this.notes.clear();
-        const page = await this.request(cursor ? { from: "oldest", cursor, limit: TAIL_RECORDS } : { from: "newest", limit: PAGE_RECORDS });
+        const page = await this.request(
+          cursor
+            ? { from: "oldest", cursor, limit: TAIL_RECORDS }
+            : { from: "newest", limit: PAGE_RECORDS },
+        );
         if (!this.isTailing()) break;
-        this.rows = (cursor ? [...page.rows.reverse(), ...this.rows] : page.rows).slice(0, MAX_ROWS);
+        this.rows = (cursor ? [...page.rows.reverse(), ...this.rows] : page.rows).slice(
+          0,
+          MAX_ROWS,
+        );
         const backlog = cursor && page.more ? Number(page.remaining) : 0;
         if (backlog > 0) wait = TAIL_CATCH_UP_MS;
-        if (backlog > MAX_TAIL_BACKLOG) this.notes.add(`Records arrive faster than the tail reads them: it is ${count(backlog)} behind${this.query.filter ? "" : ", and skips ahead"}.`);
-        cursor = backlog > MAX_TAIL_BACKLOG && !this.query.filter ? "" : cursor ? page.cursor : page.tail_cursor;
+        if (backlog > MAX_TAIL_BACKLOG)
+          this.notes.add(
+            `Records arrive faster than the tail reads them: it is ${count(backlog)} behind${this.query.filter ? "" : ", and skips ahead"}.`,
+          );
+        cursor =
+          backlog > MAX_TAIL_BACKLOG && !this.query.filter
+            ? ""
+            : cursor
+              ? page.cursor
+              : page.tail_cursor;
       } catch (error) {
         this.error = error;
         if (isPermanent(error)) break;
@@ -133,9 +151,14 @@ class Search {
 /** @param {Search} search */
 function progress(search) {
   const { rows, scanned, busy, more } = search;
-  const found = search.query.filter ? `${count(rows.length)} shown of ${plural(scanned, "record")} searched` : plural(rows.length, "record");
-  if (search.isTailing()) return h("div", { class: "pager" }, h("span", { class: "pulse" }, `Following · ${found}`));
-  const action = busy ? button("Stop", () => (search.stopped = true)) : more && button(search.query.filter ? "Search further" : "Load more", () => search.loadMore());
+  const found = search.query.filter
+    ? `${count(rows.length)} shown of ${plural(scanned, "record")} searched`
+    : plural(rows.length, "record");
+  if (search.isTailing())
+    return h("div", { class: "pager" }, h("span", { class: "pulse" }, `Following · ${found}`));
+  const action = busy
+    ? button("Stop", () => (search.stopped = true))
+    : more && button(search.query.filter ? "Search further" : "Load more", () => search.loadMore());
   return h("div", { class: "pager" }, h("span", {}, found), action);
 }
 
@@ -144,7 +167,12 @@ function noRecords({ busy, error, more, query }) {
   if (busy) return h("p", { class: "loading" }, "Loading…");
   if (error) return null;
   if (query.filter) return emptyState(more ? "No match so far" : "No record matches the filter");
-  return emptyState("No records", query.at ? "No record is at or after this position." : "Produce one, or turn on the live tail to wait for some.");
+  return emptyState(
+    "No records",
+    query.at
+      ? "No record is at or after this position."
+      : "Produce one, or turn on the live tail to wait for some.",
+  );
 }
 
 /**
@@ -158,7 +186,9 @@ export function messagesTab(view, topic) {
   const refresh = () => search.isTailing() || start();
   /** @param {KafkaRecord} record */
   const openButton = ({ partition, offset }) =>
-    rowButton("Open", `partition ${partition} offset ${offset}`, () => recordDialog(view, topic, `${partition}:${offset}`, refresh));
+    rowButton("Open", `partition ${partition} offset ${offset}`, () =>
+      recordDialog(view, topic, `${partition}:${offset}`, refresh),
+    );
   const redraw = () => {
     const format = view.get("format");
     const rows = table(search.rows, [
@@ -167,13 +197,22 @@ export function messagesTab(view, topic) {
       ["Offset", (record) => record.offset, "number"],
       ["Key", (record) => fieldSummary(record.key, format), "clip key"],
       ["Value", (record) => fieldSummary(record.value, format), "clip"],
-      ["Headers", (record) => (record.header_count > 0 ? record.header_count : muted("–")), "number"],
+      [
+        "Headers",
+        (record) => (record.header_count > 0 ? record.header_count : muted("–")),
+        "number",
+      ],
       ["", openButton, "row-actions"],
     ]);
     results.ariaBusy = search.busy ? "true" : null;
     patch(
       results,
-      h("div", { class: "stack" }, search.error !== null && errorBox(search.error), [...search.notes].map((note) => notice(note, "plain"))),
+      h(
+        "div",
+        { class: "stack" },
+        search.error !== null && errorBox(search.error),
+        [...search.notes].map((note) => notice(note, "plain")),
+      ),
       h("div", {}, search.isTailing() && progress(search)),
       h("div", {}, search.rows.length > 0 ? rows : noRecords(search)),
       !search.isTailing() && (search.scanned > 0 || search.more) && progress(search),
@@ -188,7 +227,8 @@ export function messagesTab(view, topic) {
   };
   // A click anywhere on a row opens its record, unless the user is selecting text.
   results.onclick = ({ target }) => {
-    if (!(target instanceof Element) || target.closest("button") || getSelection()?.toString()) return;
+    if (!(target instanceof Element) || target.closest("button") || getSelection()?.toString())
+      return;
     target.closest("tbody tr")?.querySelector("button")?.click();
   };
   start();

@@ -4,7 +4,17 @@ import { fill, h } from "../lib/dom.js";
 import { count, plural, size, UNKNOWN } from "../lib/format.js";
 import { pagedList, table } from "../lib/table.js";
 import { href } from "../lib/view.js";
-import { button, emptyState, errorBox, link, notice, pageHeader, rowButton, stateBadge, stats } from "../lib/widgets.js";
+import {
+  button,
+  emptyState,
+  errorBox,
+  link,
+  notice,
+  pageHeader,
+  rowButton,
+  stateBadge,
+  stats,
+} from "../lib/widgets.js";
 
 /** @import {Page} from "../lib/api.js" */
 /** @import {Int64} from "../lib/json.js" */
@@ -18,7 +28,8 @@ const MOVES_POLL_MS = 1000;
 const NUMBERS = { pattern: "\\d+(, ?\\d+)*", title: "Numbers separated by commas" };
 
 /** @param {HTMLInputElement} control */
-const throttleField = (control) => field("Throttle", control, "Optional. Bytes per second for each broker, such as 50MB.");
+const throttleField = (control) =>
+  field("Throttle", control, "Optional. Bytes per second for each broker, such as 50MB.");
 
 /**
  * @param {{topic?: string, partitions?: string, replicas?: string}} preset
@@ -27,7 +38,12 @@ const throttleField = (control) => field("Throttle", control, "Optional. Bytes p
 export function moveDialog(preset, done) {
   const topic = input({ required: true, value: preset.topic });
   const partitions = input({ ...NUMBERS, placeholder: "All", value: preset.partitions });
-  const replicas = input({ ...NUMBERS, required: true, placeholder: "4,5,6", value: preset.replicas });
+  const replicas = input({
+    ...NUMBERS,
+    required: true,
+    placeholder: "4,5,6",
+    value: preset.replicas,
+  });
   const throttle = input({ placeholder: "No limit" });
   formDialog({
     title: "Move replicas",
@@ -39,7 +55,11 @@ export function moveDialog(preset, done) {
     ],
     async run() {
       const chosen = partitions.value ? `${topic.value}:${partitions.value}` : topic.value;
-      await change("partition move", { topic: chosen, "--to": replicas.value, "--throttle": throttle.value || null }, "Started the move");
+      await change(
+        "partition move",
+        { topic: chosen, "--to": replicas.value, "--throttle": throttle.value || null },
+        "Started the move",
+      );
       done();
     },
   });
@@ -51,7 +71,11 @@ function planTable({ brokers }) {
   const step = (before, after) => (before === after ? before : `${before} → ${after}`);
   return table(brokers, [
     ["Broker", ({ id, excluded }) => [`Broker ${id}`, h("small", {}, excluded)]],
-    ["Replicas", ({ before, after }) => step(count(before.replicas), count(after.replicas)), "number"],
+    [
+      "Replicas",
+      ({ before, after }) => step(count(before.replicas), count(after.replicas)),
+      "number",
+    ],
     ["Leaders", ({ before, after }) => step(count(before.leaders), count(after.leaders)), "number"],
     ["Size", ({ before, after }) => step(size(before.bytes), size(after.bytes)), "number"],
   ]);
@@ -80,8 +104,16 @@ async function balanceDialog(view, done) {
     const plan = (await command("balance --plan")).result;
     const moves = plan.moves.length;
     submitButton.disabled = moves === 0 || !view.canWrite;
-    const verdict = moves === 0 ? "The cluster is balanced." : `The plan changes ${plural(moves, "partition")} and copies ${size(plan.bytes_to_copy)}.`;
-    fill(preview, h("p", {}, verdict), planTable(plan), !submitButton.disabled && throttleField(throttle));
+    const verdict =
+      moves === 0
+        ? "The cluster is balanced."
+        : `The plan changes ${plural(moves, "partition")} and copies ${size(plan.bytes_to_copy)}.`;
+    fill(
+      preview,
+      h("p", {}, verdict),
+      planTable(plan),
+      !submitButton.disabled && throttleField(throttle),
+    );
   } catch (error) {
     fill(preview, errorBox(error));
   }
@@ -90,7 +122,11 @@ async function balanceDialog(view, done) {
 /** @param {Move} move */
 function progressOf({ bytes, bytes_left }) {
   const done = Number(bytes) - Number(bytes_left);
-  const bar = h("progress", { value: done, max: Math.max(1, Number(bytes)), "aria-label": "Copied" });
+  const bar = h("progress", {
+    value: done,
+    max: Math.max(1, Number(bytes)),
+    "aria-label": "Copied",
+  });
   return h("span", { class: "gauge" }, bar, `${size(done)} of ${size(bytes)}`);
 }
 
@@ -103,7 +139,11 @@ export function movesPage(view) {
       text: `${topic}-${partition} returns to brokers ${from.join(", ")}. The copied data is discarded.`,
       submit: "Cancel the move",
       async run() {
-        await change("partition move", { topic: `${topic}:${partition}`, "--cancel": true }, "Cancelled the move");
+        await change(
+          "partition move",
+          { topic: `${topic}:${partition}`, "--cancel": true },
+          "Cancelled the move",
+        );
         list.refresh();
       },
     });
@@ -119,19 +159,48 @@ export function movesPage(view) {
           ["Left to copy", size(totals.bytes_left)],
         ]),
       totals.decommissioning.map(({ broker, replicas_left, blocked }) =>
-        notice([`Broker ${broker} is being decommissioned: ${plural(replicas_left, "replica")} left.`, blocked.map((reason) => h("p", {}, reason))], "plain"),
+        notice(
+          [
+            `Broker ${broker} is being decommissioned: ${plural(replicas_left, "replica")} left.`,
+            blocked.map((reason) => h("p", {}, reason)),
+          ],
+          "plain",
+        ),
       ),
     ],
     table: ({ rows }) =>
       table(rows, [
-        ["Partition", ({ topic, partition }) => link(href(["topics", topic, "partitions"]), `${topic}-${partition}`), "name"],
-        ["State", ({ blocked, queued }) => [stateBadge(blocked ? "blocked" : queued ? "queued" : "running"), h("small", {}, blocked)]],
+        [
+          "Partition",
+          ({ topic, partition }) =>
+            link(href(["topics", topic, "partitions"]), `${topic}-${partition}`),
+          "name",
+        ],
+        [
+          "State",
+          ({ blocked, queued }) => [
+            stateBadge(blocked ? "blocked" : queued ? "queued" : "running"),
+            h("small", {}, blocked),
+          ],
+        ],
         ["Brokers", ({ from, to }) => `${from.join(", ")} → ${to.join(", ")}`],
         ["Copied", progressOf],
-        ["Throttle", ({ throttle }) => (Number(throttle) > 0 ? `${size(throttle)}/s` : UNKNOWN), "number"],
-        view.canWrite && ["", (move) => rowButton("Cancel", `${move.topic}-${move.partition}`, () => cancel(move)), "row-actions"],
+        [
+          "Throttle",
+          ({ throttle }) => (Number(throttle) > 0 ? `${size(throttle)}/s` : UNKNOWN),
+          "number",
+        ],
+        view.canWrite && [
+          "",
+          (move) => rowButton("Cancel", `${move.topic}-${move.partition}`, () => cancel(move)),
+          "row-actions",
+        ],
       ]),
-    empty: () => emptyState("No replicas are moving", "A balance evens out bytes, replicas and leaders across the brokers."),
+    empty: () =>
+      emptyState(
+        "No replicas are moving",
+        "A balance evens out bytes, replicas and leaders across the brokers.",
+      ),
   });
   const actions = [
     view.canWrite && button("Move replicas", () => moveDialog({}, list.refresh)),

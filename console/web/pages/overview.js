@@ -1,7 +1,15 @@
 import { h } from "../lib/dom.js";
 import { EVENT_POLL_MS, eventBadge, eventDetails, eventFeed } from "../lib/event_feed.js";
 import { count, plural, timeOfDay } from "../lib/format.js";
-import { brokerState, controllersOf, controllerState, diskUsage, loadStatus, STATUS_POLL_MS, verdictBanner } from "../lib/status.js";
+import {
+  brokerState,
+  controllersOf,
+  controllerState,
+  diskUsage,
+  loadStatus,
+  STATUS_POLL_MS,
+  verdictBanner,
+} from "../lib/status.js";
 import { table } from "../lib/table.js";
 import { href } from "../lib/view.js";
 import { emptyState, link, muted, pageHeader, section, stats } from "../lib/widgets.js";
@@ -15,13 +23,28 @@ const RECENT_EVENTS = 12;
 function clusterStats(cluster) {
   const running = cluster.brokers.filter(({ state }) => state === "running").length;
   /** @param {number} partitions */
-  const unhealthy = (partitions) => (partitions > 0 ? link(href(["topics"], { unhealthy: "true", internal: "true" }), count(partitions)) : "0");
+  const unhealthy = (partitions) =>
+    partitions > 0
+      ? link(href(["topics"], { unhealthy: "true", internal: "true" }), count(partitions))
+      : "0";
   return stats([
-    ["Brokers running", `${running} of ${cluster.brokers.length}`, running < cluster.brokers.length ? "warn" : "plain"],
+    [
+      "Brokers running",
+      `${running} of ${cluster.brokers.length}`,
+      running < cluster.brokers.length ? "warn" : "plain",
+    ],
     ["Topics", count(cluster.topics)],
     ["Partitions", count(cluster.partitions)],
-    ["Under-replicated", unhealthy(cluster.under_replicated), cluster.under_replicated ? "warn" : "plain"],
-    ["Below min ISR", unhealthy(cluster.under_min_in_sync), cluster.under_min_in_sync ? "bad" : "plain"],
+    [
+      "Under-replicated",
+      unhealthy(cluster.under_replicated),
+      cluster.under_replicated ? "warn" : "plain",
+    ],
+    [
+      "Below min ISR",
+      unhealthy(cluster.under_min_in_sync),
+      cluster.under_min_in_sync ? "bad" : "plain",
+    ],
     ["Without a leader", unhealthy(cluster.leaderless), cluster.leaderless ? "bad" : "plain"],
   ]);
 }
@@ -31,7 +54,12 @@ function brokerCard(broker) {
   return h(
     "div",
     { class: "card node" },
-    h("header", {}, link(href(["brokers", String(broker.id)]), `Broker ${broker.id}`), brokerState(broker)),
+    h(
+      "header",
+      {},
+      link(href(["brokers", String(broker.id)]), `Broker ${broker.id}`),
+      brokerState(broker),
+    ),
     h("div", {}, muted(`Leads ${count(broker.leaders)} of ${plural(broker.replicas, "replica")}`)),
     h("div", { class: "spaced" }, muted("Disk"), diskUsage(broker)),
   );
@@ -43,7 +71,12 @@ function controllerCards(quorum) {
     h(
       "div",
       { class: "card node" },
-      h("header", {}, link(href(["quorum"]), `Controller ${controller.id}`), controllerState(quorum, controller)),
+      h(
+        "header",
+        {},
+        link(href(["quorum"]), `Controller ${controller.id}`),
+        controllerState(quorum, controller),
+      ),
       h("div", {}, muted(controller.endpoint)),
     ),
   );

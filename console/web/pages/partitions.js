@@ -26,7 +26,9 @@ function replicaBadges({ state, replicas }) {
     if (state.in_sync.includes(node)) return badge(String(node), "good");
     const lag = replicas.find((replica) => replica.node === node)?.lag;
     const behind = Number(lag) > 0 ? `, ${plural(lag ?? 0, "record")} behind` : "";
-    return state.adding.includes(node) ? badge(`${node} copying`, "warn") : badge(`${node} out of sync${behind}`, "bad");
+    return state.adding.includes(node)
+      ? badge(`${node} copying`, "warn")
+      : badge(`${node} out of sync${behind}`, "bad");
   });
   return h("span", { class: "spaced tight" }, badges);
 }
@@ -41,11 +43,19 @@ function addPartitionsDialog(topic, done) {
     title: "Add partitions",
     submit: "Add partitions",
     content: [
-      h("p", {}, "Partitions cannot be removed again, and records with the same key may then go to another partition."),
+      h(
+        "p",
+        {},
+        "Partitions cannot be removed again, and records with the same key may then go to another partition.",
+      ),
       field("New total", total),
     ],
     async run() {
-      await change("topic add-partitions", { topic, "--partitions": total.value }, `The topic now has ${total.value} partitions`);
+      await change(
+        "topic add-partitions",
+        { topic, "--partitions": total.value },
+        `The topic now has ${total.value} partitions`,
+      );
       done();
     },
   });
@@ -64,7 +74,10 @@ export function partitionsTab(view, topic, changed) {
   /** @param {Partition} partition */
   const moveButton = ({ state }) =>
     rowButton("Move", `partition ${state.index}`, () =>
-      moveDialog({ topic, partitions: String(state.index), replicas: state.replicas.join(",") }, refresh),
+      moveDialog(
+        { topic, partitions: String(state.index), replicas: state.replicas.join(",") },
+        refresh,
+      ),
     );
   const list = pagedList(view, {
     call: "partitions",
@@ -72,8 +85,18 @@ export function partitionsTab(view, topic, changed) {
     interval: PARTITIONS_POLL_MS,
     table: (/** @type {Page<Partition>} */ { rows }) =>
       table(rows, [
-        ["Partition", ({ state }) => link(href(["topics", topic, "messages"], { partition: String(state.index) }), state.index)],
-        ["Leader", ({ state }) => (state.leader < 0 ? badge("none", "bad") : `Broker ${state.leader}`)],
+        [
+          "Partition",
+          ({ state }) =>
+            link(
+              href(["topics", topic, "messages"], { partition: String(state.index) }),
+              state.index,
+            ),
+        ],
+        [
+          "Leader",
+          ({ state }) => (state.leader < 0 ? badge("none", "bad") : `Broker ${state.leader}`),
+        ],
         ["Replicas", replicaBadges],
         ["ISR", ({ state }) => `${state.in_sync.length} of ${state.replicas.length}`],
         ["Leader epoch", ({ state }) => state.leader_epoch, "number"],
@@ -84,6 +107,10 @@ export function partitionsTab(view, topic, changed) {
       ]),
     empty: () => emptyState("All partitions are in sync"),
   });
-  const add = view.canWrite && button("Add partitions", () => addPartitionsDialog(topic, refresh), "end");
-  return [toolbar(queryToggle(view, ["unhealthy", "true"], "Only unhealthy", list.refresh), add), list.node];
+  const add =
+    view.canWrite && button("Add partitions", () => addPartitionsDialog(topic, refresh), "end");
+  return [
+    toolbar(queryToggle(view, ["unhealthy", "true"], "Only unhealthy", list.refresh), add),
+    list.node,
+  ];
 }

@@ -30,10 +30,13 @@ function bytesField(label, control, formats, original) {
   control.disabled = format.value === "null";
   const read = () => {
     if (format.value === "null") return null;
-    if (format.value === "json" && !isJson(control.value)) throw invalid(`the ${label.toLowerCase()} is not valid JSON`);
-    const bytes = format.value === "hex" ? fromHex(control.value) : new TextEncoder().encode(control.value);
+    if (format.value === "json" && !isJson(control.value))
+      throw invalid(`the ${label.toLowerCase()} is not valid JSON`);
+    const bytes =
+      format.value === "hex" ? fromHex(control.value) : new TextEncoder().encode(control.value);
     if (!bytes) throw invalid(`the ${label.toLowerCase()} is not pairs of hex digits`);
-    if (bytes.length > MAX_RECORD_BYTES) throw invalid("the console produces records of up to 1 MiB");
+    if (bytes.length > MAX_RECORD_BYTES)
+      throw invalid("the console produces records of up to 1 MiB");
     return toBase64(bytes);
   };
   return { fields: [field(label, control), field(`${label} format`, format)], read };
@@ -46,8 +49,16 @@ function headerFields(originals) {
   const node = h("div", { class: "stack" });
   /** @param {KafkaRecord["headers"][number]} [original] */
   const add = (original) => {
-    const name = input({ required: true, value: original && (decodeField(original.key).text ?? "") });
-    const { fields, read } = bytesField("Header value", input(), TEXT_OR_HEX, original?.value ?? undefined);
+    const name = input({
+      required: true,
+      value: original && (decodeField(original.key).text ?? ""),
+    });
+    const { fields, read } = bytesField(
+      "Header value",
+      input(),
+      TEXT_OR_HEX,
+      original?.value ?? undefined,
+    );
     const header = { name, read };
     const remove = () => {
       headers.delete(header);
@@ -60,7 +71,14 @@ function headerFields(originals) {
   };
   originals.forEach(add);
   return {
-    nodes: [node, h("div", {}, button("Add a header", () => add().focus(), "small"))],
+    nodes: [
+      node,
+      h(
+        "div",
+        {},
+        button("Add a header", () => add().focus(), "small"),
+      ),
+    ],
     read: () => ({
       header_names: [...headers].map(({ name }) => name.value),
       header_values: [...headers].map(({ read }) => read() ?? ""),
@@ -87,7 +105,12 @@ export function produceDialog(topic, done, original) {
   const keyInput = input({ placeholder: original ? "" : "None" });
   const key = bytesField("Key", keyInput, TEXT_OR_HEX, original?.key ?? undefined);
   const valueFormats = { text: "Text", json: "JSON", hex: "Hex", null: "Null (tombstone)" };
-  const value = bytesField("Value", h("textarea", { rows: 8, spellcheck: "false" }), valueFormats, original?.value);
+  const value = bytesField(
+    "Value",
+    h("textarea", { rows: 8, spellcheck: "false" }),
+    valueFormats,
+    original?.value,
+  );
   const partition = input({ type: "number", min: 0, placeholder: "Chosen by the key" });
   const headers = headerFields(original?.headers ?? []);
   formDialog({
@@ -95,7 +118,9 @@ export function produceDialog(topic, done, original) {
     submit: "Produce",
     wide: true,
     content: [
-      original && !isCopiedExactly(original) && notice("This copy is not exact: the record is too large, or has a null header."),
+      original &&
+        !isCopiedExactly(original) &&
+        notice("This copy is not exact: the record is too large, or has a null header."),
       fieldRow(key.fields),
       value.fields[0],
       fieldRow(value.fields[1], field("Partition", partition)),
@@ -104,7 +129,11 @@ export function produceDialog(topic, done, original) {
     async run() {
       const hasKey = keyInput.value !== "" || original?.key?.size === 0;
       const record = { key: hasKey ? key.read() : null, value: value.read(), ...headers.read() };
-      const written = await call("produce", { topic, partition: partition.value || null, ...record });
+      const written = await call("produce", {
+        topic,
+        partition: partition.value || null,
+        ...record,
+      });
       toast(`Produced to partition ${written.partition} at offset ${written.offset}`);
       done();
     },

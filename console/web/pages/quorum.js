@@ -1,6 +1,12 @@
 import { h } from "../lib/dom.js";
 import { capitalize, count, duration, offset, UNKNOWN } from "../lib/format.js";
-import { controllersOf, controllerState, loadStatus, STATUS_POLL_MS, verdictBanner } from "../lib/status.js";
+import {
+  controllersOf,
+  controllerState,
+  loadStatus,
+  STATUS_POLL_MS,
+  verdictBanner,
+} from "../lib/status.js";
 import { table } from "../lib/table.js";
 import { notice, pageHeader, stats } from "../lib/widgets.js";
 
@@ -13,7 +19,11 @@ function render(status) {
     !cluster && verdictBanner(status),
     quorum.doing && notice(capitalize(quorum.doing), "plain"),
     stats([
-      ["Active controller", quorum.leader < 0 ? "none" : quorum.leader, quorum.leader < 0 ? "bad" : "plain"],
+      [
+        "Active controller",
+        quorum.leader < 0 ? "none" : quorum.leader,
+        quorum.leader < 0 ? "bad" : "plain",
+      ],
       ["Voters", quorum.voters.length],
       ["Term", quorum.term],
       ["Commit index", offset(quorum.commit)],
@@ -25,7 +35,12 @@ function render(status) {
       ["Address", ({ endpoint }) => h("code", {}, endpoint), "name"],
       ["Log index", ({ match }) => offset(fromLeader ? match : null), "number"],
       ["Lag", ({ lag }) => count(fromLeader ? lag : null), "number"],
-      ["Last contact", (one) => (fromLeader && one.id !== quorum.leader ? duration(one.since_contact_ms) : UNKNOWN), "number"],
+      [
+        "Last contact",
+        (one) =>
+          fromLeader && one.id !== quorum.leader ? duration(one.since_contact_ms) : UNKNOWN,
+        "number",
+      ],
     ]),
     cluster && h("p", { class: "muted" }, "Cluster id ", h("code", {}, cluster.cluster_id)),
   ];
@@ -33,5 +48,8 @@ function render(status) {
 
 /** @param {import("../lib/view.js").View} view */
 export function quorumPage(view) {
-  return [pageHeader("Quorum"), view.live(() => loadStatus(view.signal), render, STATUS_POLL_MS).node];
+  return [
+    pageHeader("Quorum"),
+    view.live(() => loadStatus(view.signal), render, STATUS_POLL_MS).node,
+  ];
 }

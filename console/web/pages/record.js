@@ -49,7 +49,9 @@ export function fieldSummary(field, format = "auto") {
 function coloredJson(text) {
   const tokens = indentJson(text);
   if (tokens.length > MAX_COLORED_TOKENS) return tokens.map((token) => token.text).join("");
-  return tokens.map(({ kind, text }) => (kind === "plain" ? text : h("span", { class: `json-${kind}` }, text)));
+  return tokens.map(({ kind, text }) =>
+    kind === "plain" ? text : h("span", { class: `json-${kind}` }, text),
+  );
 }
 
 /**
@@ -62,14 +64,27 @@ function fieldBlock(title, field, format) {
   const { bytes, truncated, text } = decodeField(field);
   const asJson = (format === "json" || format === "auto") && text !== null && isJson(text);
   const asHex = format === "hex" || (format === "auto" && text === null);
-  const block = h("pre", { tabindex: 0, class: asHex && "hex" }, asJson ? coloredJson(text) : asHex ? hexDump(bytes) : printable(bytes));
-  const remarks = [size(field.size), truncated && `the first ${size(bytes.length)} are shown`, format === "json" && !asJson && "not JSON"];
+  const block = h(
+    "pre",
+    { tabindex: 0, class: asHex && "hex" },
+    asJson ? coloredJson(text) : asHex ? hexDump(bytes) : printable(bytes),
+  );
+  const remarks = [
+    size(field.size),
+    truncated && `the first ${size(bytes.length)} are shown`,
+    format === "json" && !asJson && "not JSON",
+  ];
   const copy = async () => {
     await navigator.clipboard.writeText(block.textContent ?? "");
     toast(`Copied the ${title.toLowerCase()}`);
   };
   const heading = h("h3", {}, title, " ", muted(remarks.filter(Boolean).join(", ")));
-  return h("section", {}, h("header", {}, heading, isSecureContext && button("Copy", copy, "small")), block);
+  return h(
+    "section",
+    {},
+    h("header", {}, heading, isSecureContext && button("Copy", copy, "small")),
+    block,
+  );
 }
 
 /** @param {KafkaRecord} record */
@@ -85,8 +100,12 @@ function headersBlock({ headers, header_count }) {
     "section",
     {},
     h("header", {}, h("h3", {}, "Headers")),
-    table(headers, [["Name", ({ key }) => cell(key), "name"], ["Value", ({ value }) => cell(value), "name"]]),
-    headers.length < header_count && notice(`${plural(header_count - headers.length, "more header")} are not shown.`),
+    table(headers, [
+      ["Name", ({ key }) => cell(key), "name"],
+      ["Value", ({ value }) => cell(value), "name"],
+    ]),
+    headers.length < header_count &&
+      notice(`${plural(header_count - headers.length, "more header")} are not shown.`),
   );
 }
 
@@ -106,18 +125,33 @@ export async function recordDialog(view, topic, position, produced) {
   /** @type {KafkaRecord | undefined} */
   let found;
   try {
-    const query = { topic, partition, from: "offset", at, whole: true, uncommitted: view.get("uncommitted") };
+    const query = {
+      topic,
+      partition,
+      from: "offset",
+      at,
+      whole: true,
+      uncommitted: view.get("uncommitted"),
+    };
     [found] = (await call("messages", query)).rows;
   } catch (error) {
     return fill(body, errorBox(error));
   }
   const record = found;
   if (!record || String(record.offset) !== at) {
-    return fill(body, emptyState("No record has this offset", "Retention or compaction may have deleted it."));
+    return fill(
+      body,
+      emptyState("No record has this offset", "Retention or compaction may have deleted it."),
+    );
   }
   const format = select(FORMATS, view.get("format"));
   const fields = h("div", { class: "stack" });
-  const showFields = () => fill(fields, fieldBlock("Key", record.key, format.value), fieldBlock("Value", record.value, format.value));
+  const showFields = () =>
+    fill(
+      fields,
+      fieldBlock("Key", record.key, format.value),
+      fieldBlock("Value", record.value, format.value),
+    );
   format.onchange = showFields;
   showFields();
   const facts = [
@@ -130,6 +164,12 @@ export async function recordDialog(view, topic, position, produced) {
     dialog.close();
     produceDialog(topic, produced, record);
   };
-  const controls = h("div", { class: "toolbar" }, field("View as", format), muted(facts.filter(Boolean).join(" · ")), view.canWrite && button("Produce a copy", again, "end"));
+  const controls = h(
+    "div",
+    { class: "toolbar" },
+    field("View as", format),
+    muted(facts.filter(Boolean).join(" · ")),
+    view.canWrite && button("Produce a copy", again, "end"),
+  );
   fill(body, controls, fields, headersBlock(record));
 }

@@ -1,11 +1,26 @@
 import { settingsTable } from "../lib/config_table.js";
 import { h, patch } from "../lib/dom.js";
 import { count } from "../lib/format.js";
-import { assignmentList, deleteGroupDialog, groupTabs, offsetLink, resetDialog } from "../lib/group_parts.js";
+import {
+  assignmentList,
+  deleteGroupDialog,
+  groupTabs,
+  offsetLink,
+  resetDialog,
+} from "../lib/group_parts.js";
 import { LAG_POLL_MS, lagChart } from "../lib/lag_chart.js";
 import { pagedList, table } from "../lib/table.js";
 import { href } from "../lib/view.js";
-import { badge, button, emptyState, link, notice, pageHeader, stateBadge, stats } from "../lib/widgets.js";
+import {
+  badge,
+  button,
+  emptyState,
+  link,
+  notice,
+  pageHeader,
+  stateBadge,
+  stats,
+} from "../lib/widgets.js";
 
 /** @import {Page} from "../lib/api.js" */
 /** @import {Setting} from "../lib/config_table.js" */
@@ -50,7 +65,12 @@ function shareSettings(rows) {
   const where = topic
     ? ["Rejected and exhausted records go to ", link(href(["topics", topic]), topic), "."]
     : "The group has no dead letter topic, so it skips rejected and exhausted records.";
-  return h("div", { class: "stack" }, notice(where, "plain"), settingsTable(rows.toSorted((a, b) => rank(a) - rank(b))));
+  return h(
+    "div",
+    { class: "stack" },
+    notice(where, "plain"),
+    settingsTable(rows.toSorted((a, b) => rank(a) - rank(b))),
+  );
 }
 
 /** @param {ShareGroup} group */
@@ -62,9 +82,17 @@ function summaryOf(group) {
       ["Lag", count(group.lag)],
       ["In flight", count(group.in_flight)],
       ["Awaiting retry", count(group.waiting)],
-      ["Dead letters pending", count(group.dead_letters_pending), group.dead_letter_error ? "bad" : "plain"],
+      [
+        "Dead letters pending",
+        count(group.dead_letters_pending),
+        group.dead_letter_error ? "bad" : "plain",
+      ],
     ]),
-    group.dead_letter_error && notice(`Dead letters cannot be written, so their records are kept: ${group.dead_letter_error}`, "bad"),
+    group.dead_letter_error &&
+      notice(
+        `Dead letters cannot be written, so their records are kept: ${group.dead_letter_error}`,
+        "bad",
+      ),
   ];
 }
 
@@ -86,10 +114,16 @@ export function shareGroupPage(view) {
       lag.add(data.lag);
       waiting.add(data.waiting);
     },
-    table: ({ rows }) => (tab.current === "members" ? membersTable : tab.current === "settings" ? shareSettings : offsetsTable)(rows),
+    table: ({ rows }) =>
+      (tab.current === "members"
+        ? membersTable
+        : tab.current === "settings"
+          ? shareSettings
+          : offsetsTable)(rows),
     empty: () => emptyState(`The group has no ${tab.current}`),
   });
-  const reset = () => resetDialog(view, { name: "share reset", group, members, done: list.refresh });
+  const reset = () =>
+    resetDialog(view, { name: "share reset", group, members, done: list.refresh });
   const actions = [
     view.canWrite && button("Delete group", () => deleteGroupDialog(view, group), "danger"),
     button(view.canWrite ? "Reset offsets" : "Preview a reset", reset),

@@ -15,7 +15,13 @@ export function shareGroupsPage(view) {
     table: (/** @type {Page<ShareGroup>} */ { rows }) =>
       table(rows, [
         ["Group", ({ group }) => link(href(["share-groups", group]), group), "name"],
-        ["State", (row) => [stateBadge(row.state), row.dead_letter_error && badge("dead letters blocked", "bad")]],
+        [
+          "State",
+          (row) => [
+            stateBadge(row.state),
+            row.dead_letter_error && badge("dead letters blocked", "bad"),
+          ],
+        ],
         ["Coordinator", ({ coordinator }) => `Broker ${coordinator}`],
         ["Members", ({ members }) => count(members), "number"],
         ["Partitions", ({ partitions }) => count(partitions), "number"],
@@ -23,7 +29,12 @@ export function shareGroupsPage(view) {
         ["In flight", ({ in_flight }) => count(in_flight), "number"],
         ["Awaiting retry", ({ waiting }) => count(waiting), "number"],
       ]),
-    empty: () => emptyState("No share groups", "A share group appears when its first share consumer joins."),
+    empty: () =>
+      emptyState("No share groups", "A share group appears when its first share consumer joins."),
   });
-  return [pageHeader("Share groups"), toolbar(filterBox(view, "Filter share groups", list.refresh)), list.node];
+  return [
+    pageHeader("Share groups"),
+    toolbar(filterBox(view, "Filter share groups", list.refresh)),
+    list.node,
+  ];
 }

@@ -25,9 +25,16 @@ function configTab(view, topic) {
     formDialog({
       title: setting.key,
       submit: "Save",
-      content: [h("p", {}, setting.documentation), field("Value", value, `Allowed: ${setting.allowed}`)],
+      content: [
+        h("p", {}, setting.documentation),
+        field("Value", value, `Allowed: ${setting.allowed}`),
+      ],
       async run() {
-        await change("topic alter", { topics: topic, "--config": `${setting.key}=${value.value}` }, `Changed ${setting.key}`);
+        await change(
+          "topic alter",
+          { topics: topic, "--config": `${setting.key}=${value.value}` },
+          `Changed ${setting.key}`,
+        );
         list.refresh();
       },
     });
@@ -75,7 +82,14 @@ export function topicPage(view) {
   const summary = view.live(
     () => view.call("topic", { topic }),
     (/** @type {Topic} */ about) =>
-      h("p", { class: "spaced" }, topicHealth(about), muted(`${plural(about.partitions, "partition")}, replication factor ${about.replication_factor}`)),
+      h(
+        "p",
+        { class: "spaced" },
+        topicHealth(about),
+        muted(
+          `${plural(about.partitions, "partition")}, replication factor ${about.replication_factor}`,
+        ),
+      ),
   );
   let produced = () => {};
   const content = () => {

@@ -24,14 +24,20 @@ const TOPICS_POLL_MS = 5000;
 /** @param {Topic} topic */
 export function topicHealth({ leaderless, under_replicated }) {
   if (leaderless > 0) return badge(`${count(leaderless)} without a leader`, "bad");
-  return under_replicated > 0 ? badge(`${count(under_replicated)} under-replicated`, "warn") : badge("in sync", "good");
+  return under_replicated > 0
+    ? badge(`${count(under_replicated)} under-replicated`, "warn")
+    : badge("in sync", "good");
 }
 
 function createTopicDialog() {
   const name = input({ required: true, maxlength: 249 });
   const partitions = input({ type: "number", min: 1, placeholder: "Cluster default" });
   const replicas = input({ type: "number", min: 1, placeholder: "Cluster default" });
-  const configs = h("textarea", { rows: 3, spellcheck: "false", placeholder: "retention.ms=86400000\ncleanup.policy=compact" });
+  const configs = h("textarea", {
+    rows: 3,
+    spellcheck: "false",
+    placeholder: "retention.ms=86400000\ncleanup.policy=compact",
+  });
   formDialog({
     title: "Create topic",
     submit: "Create",
@@ -45,7 +51,10 @@ function createTopicDialog() {
         names: name.value,
         "--partitions": partitions.value || null,
         "--replicas": replicas.value || null,
-        "--config": configs.value.split("\n").map((line) => line.trim()).filter(Boolean),
+        "--config": configs.value
+          .split("\n")
+          .map((line) => line.trim())
+          .filter(Boolean),
       };
       await change("topic create", options, `Created topic ${name.value}`);
       location.hash = href(["topics", name.value, "partitions"]);
@@ -61,7 +70,17 @@ export function topicsPage(view) {
     interval: TOPICS_POLL_MS,
     table: (/** @type {Page<Topic>} */ { rows }) =>
       table(rows, [
-        ["Name", ({ name, internal }) => h("span", { class: "spaced" }, link(href(["topics", name]), name), internal && badge("internal")), "name"],
+        [
+          "Name",
+          ({ name, internal }) =>
+            h(
+              "span",
+              { class: "spaced" },
+              link(href(["topics", name]), name),
+              internal && badge("internal"),
+            ),
+          "name",
+        ],
         ["Health", topicHealth],
         ["Partitions", ({ partitions }) => count(partitions), "number"],
         ["Replicas", (topic) => topic.replication_factor, "number"],
@@ -74,7 +93,9 @@ export function topicsPage(view) {
         : emptyState("No topics", "Topics that you may describe appear here."),
   });
   return [
-    pageHeader("Topics", { actions: view.canWrite && button("Create topic", createTopicDialog, "primary") }),
+    pageHeader("Topics", {
+      actions: view.canWrite && button("Create topic", createTopicDialog, "primary"),
+    }),
     toolbar(
       filterBox(view, "Filter topics", list.refresh),
       queryToggle(view, ["internal", "true"], "Show internal", list.refresh),

@@ -4,7 +4,15 @@ import { fill, h } from "../lib/dom.js";
 import { count, dateTime, duration, plural } from "../lib/format.js";
 import { assignmentList, offsetLink } from "../lib/group_parts.js";
 import { filterBox, pagedList, queryToggle, table, toolbar } from "../lib/table.js";
-import { button, emptyState, errorBox, pageHeader, rowButton, stateBadge, toast } from "../lib/widgets.js";
+import {
+  button,
+  emptyState,
+  errorBox,
+  pageHeader,
+  rowButton,
+  stateBadge,
+  toast,
+} from "../lib/widgets.js";
 
 /** @import {Page, Params} from "../lib/api.js" */
 /** @import {Content} from "../lib/dom.js" */
@@ -64,13 +72,18 @@ function hangingDialog(view) {
   const search = async () => {
     /** @type {{partitions: number, transactions: Hanging[]}} */
     const { partitions, transactions } = (await command("txn find-hanging")).result;
-    if (transactions.length === 0) return emptyState("No transaction hangs", `Checked ${plural(partitions, "partition")}.`);
+    if (transactions.length === 0)
+      return emptyState("No transaction hangs", `Checked ${plural(partitions, "partition")}.`);
     return table(transactions, [
       ["Partition", ({ topic, partition }) => `${topic}-${partition}`, "name"],
       ["Start offset", (row) => offsetLink(row, row.start_offset), "number"],
       ["Producer id", ({ producer_id }) => producer_id, "number"],
       ["Last write", ({ last_timestamp_ms }) => dateTime(last_timestamp_ms ?? -1)],
-      view.canWrite && ["", (row) => rowButton("Abort", `${row.topic}-${row.partition}`, () => abort(row)), "row-actions"],
+      view.canWrite && [
+        "",
+        (row) => rowButton("Abort", `${row.topic}-${row.partition}`, () => abort(row)),
+        "row-actions",
+      ],
     ]);
   };
   openDialog("Hanging transactions", body, "wide");
@@ -82,8 +95,15 @@ export function transactionsPage(view) {
   /** @param {Transaction} transaction */
   const actions = ({ id, state, partitions }) => [
     partitions > 0 && rowButton("Partitions", `of ${id}`, () => partitionsDialog(id)),
-    view.canWrite && state === "Ongoing" &&
-      rowButton("Abort", id, () => abortDialog(`This fences the producer of ${id} and discards its uncommitted records.`, { id }, list.refresh)),
+    view.canWrite &&
+      state === "Ongoing" &&
+      rowButton("Abort", id, () =>
+        abortDialog(
+          `This fences the producer of ${id} and discards its uncommitted records.`,
+          { id },
+          list.refresh,
+        ),
+      ),
   ];
   const list = pagedList(view, {
     call: "transactions",
@@ -99,11 +119,16 @@ export function transactionsPage(view) {
         ["", actions, "row-actions"],
       ]),
     empty: () =>
-      view.get("open") ? emptyState("No transaction is open") : emptyState("No transactions", "A transactional id appears when its producer starts."),
+      view.get("open")
+        ? emptyState("No transaction is open")
+        : emptyState("No transactions", "A transactional id appears when its producer starts."),
   });
   return [
     pageHeader("Transactions", { actions: button("Find hanging", () => hangingDialog(view)) }),
-    toolbar(filterBox(view, "Filter transactional ids", list.refresh), queryToggle(view, ["open", "true"], "Only open", list.refresh)),
+    toolbar(
+      filterBox(view, "Filter transactional ids", list.refresh),
+      queryToggle(view, ["open", "true"], "Only open", list.refresh),
+    ),
     list.node,
   ];
 }

@@ -15,15 +15,25 @@ const MECHANISMS = ["unknown", "SCRAM-SHA-256", "SCRAM-SHA-512"];
  */
 function passwordDialog(existing, done) {
   const name = input({ required: true, value: existing ?? "" });
-  const [password, repeated] = [0, 1].map(() => input({ required: true, type: "password", autocomplete: "new-password" }));
+  const [password, repeated] = [0, 1].map(() =>
+    input({ required: true, type: "password", autocomplete: "new-password" }),
+  );
   formDialog({
     title: existing === null ? "Add user" : `Change the password of ${existing}`,
     submit: existing === null ? "Add" : "Change",
-    content: [existing === null && field("User name", name), field("Password", password), field("Repeat the password", repeated)],
+    content: [
+      existing === null && field("User name", name),
+      field("Password", password),
+      field("Repeat the password", repeated),
+    ],
     async run() {
       if (password.value !== repeated.value) throw invalid("the passwords differ");
       const options = { name: existing ?? name.value, "--password": password.value };
-      await change(existing === null ? "user add" : "user passwd", options, `Saved user ${options.name}`);
+      await change(
+        existing === null ? "user add" : "user passwd",
+        options,
+        `Saved user ${options.name}`,
+      );
       done();
     },
   });
@@ -52,14 +62,28 @@ export function usersPage(view) {
     table: (/** @type {Page<User>} */ { rows }) =>
       table(rows, [
         ["User", ({ name }) => name, "name"],
-        ["Credentials", ({ credentials }) => h("span", { class: "spaced tight" }, credentials.map(({ mechanism }) => badge(MECHANISMS[mechanism])))],
-        ["Permissions", ({ name }) => link(href(["acls"], { filter: `User:${name}` }), "Show ACLs")],
+        [
+          "Credentials",
+          ({ credentials }) =>
+            h(
+              "span",
+              { class: "spaced tight" },
+              credentials.map(({ mechanism }) => badge(MECHANISMS[mechanism])),
+            ),
+        ],
+        [
+          "Permissions",
+          ({ name }) => link(href(["acls"], { filter: `User:${name}` }), "Show ACLs"),
+        ],
         view.canWrite && ["", actions, "row-actions"],
       ]),
     empty: () => emptyState("No users", "Users log in to SASL listeners with a password."),
   });
   return [
-    pageHeader("Users", { actions: view.canWrite && button("Add user", () => passwordDialog(null, list.refresh), "primary") }),
+    pageHeader("Users", {
+      actions:
+        view.canWrite && button("Add user", () => passwordDialog(null, list.refresh), "primary"),
+    }),
     toolbar(filterBox(view, "Filter users", list.refresh)),
     list.node,
   ];
