@@ -181,7 +181,8 @@ http::Response ApiService::call(Handler& handler, const http::Request& request, 
   // New connections for each call: the metadata is current, and so is the check of the password.
   client::WireCluster brokers = connect_brokers(session, *lease.client);
   const int64_t now_ms = system_clock().wall().time_since_epoch().count();
-  Call call{params.value(), *lease.client, brokers, options_.timeout, now_ms, options_.read_only};
+  Call call{params.value(),   *lease.client, brokers,           session.settings(),
+            options_.timeout, now_ms,        options_.read_only};
   client::Result<std::string> result = handler(call);
   LOG_IF(INFO, !call.change.empty())
       << (session.user().empty() ? "a user" : escape_text(session.user())) << " from "

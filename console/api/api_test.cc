@@ -80,9 +80,10 @@ class Commands : public testing::Test {
     client::AdminClient controllers(
         {"controller:1"}, [&](const std::string&) { return std::make_unique<Recorder>(requests_); },
         client::real_patience(), "", timeout);
-    client::WireCluster brokers({}, {});
+    const client::ConnectionSettings connection;
+    client::WireCluster brokers(connection, {});
     Params params = Params::parse(body).value();
-    Call call{params, controllers, brokers, timeout, 0, read_only};
+    Call call{params, controllers, brokers, connection, timeout, 0, read_only};
     const auto result = run_command(call);
     return result.ok() ? result.value() : result.problem().came_back;
   }

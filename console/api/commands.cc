@@ -38,16 +38,19 @@ struct AllowedCommand {
 
 constexpr AllowedCommand kAllowedCommands[] = {
     {"status", cli::define_status, Effect::kReads, ""},
-    {"config describe", cli::define_config_describe, Effect::kReads, "--topic --node"},
+    {"config describe", cli::define_config_describe, Effect::kReads, "--topic --group --node"},
+    {"config set", cli::define_config_set, Effect::kChanges, "--topic --group changes --unset"},
     {"topic create", cli::define_topic_create, Effect::kChanges,
      "names --partitions --replicas --config"},
-    {"topic alter", cli::define_topic_alter, Effect::kChanges, "topics --config --unset"},
     {"topic add-partitions", cli::define_topic_add_partitions, Effect::kChanges,
      "topic --partitions"},
     {"topic delete", cli::define_topic_delete, Effect::kChanges, "topics"},
     {"group seek", cli::define_group_seek, Effect::kChangesWithExecute,
      "group --topic --to --execute"},
     {"group delete", cli::define_group_delete, Effect::kChanges, "groups"},
+    {"share reset", cli::define_share_reset, Effect::kChangesWithExecute,
+     "group --topic --to --execute"},
+    {"share delete", cli::define_share_delete, Effect::kChanges, "group"},
     {"txn describe", cli::define_txn_describe, Effect::kReads, "ids"},
     {"txn find-hanging", cli::define_txn_find_hanging, Effect::kReads, ""},
     {"txn abort", cli::define_txn_abort, Effect::kChanges, "id --topic --start-offset"},
@@ -190,6 +193,7 @@ client::Result<std::string> run_command(Call& call) {
   cli::CommonOptions common;
   common.format = cli::Format::kJson;
   common.timeout = call.timeout;
+  common.connection = call.connection;
   const std::vector<std::string> no_words;
   for (const cli::Command::Validator& validate : command.validators()) {
     if (auto problem = validate({common, no_words, call.now_ms})) {

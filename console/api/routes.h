@@ -18,6 +18,7 @@ struct Call {
   Params& params;
   client::AdminClient& controllers;
   client::WireCluster& brokers;
+  const client::ConnectionSettings& connection;  // for commands that open their own clients
   client::Milliseconds timeout;
   int64_t now_ms = 0;  // since 1970
   bool read_only = false;

@@ -1,4 +1,4 @@
-// Share groups: the list, and one group with its offsets, members or settings.
+// Share groups: the list, and one group with its offsets or members.
 
 #include <algorithm>
 
@@ -13,8 +13,6 @@ namespace {
 
 using client::SharePartitionView;
 
-constexpr int8_t kSetOnGroup = 8;  // a source of DescribeConfigs
-
 void add_share_totals(const client::ShareGroupView& view, const client::ShareOffsets& offsets,
                       cli::JsonObject& object) {
   const auto add_sum = [&](const char* name, int64_t SharePartitionView::* field) {
@@ -26,7 +24,6 @@ void add_share_totals(const client::ShareGroupView& view, const client::ShareOff
   };
   object.add("members", view.members.size()).add("partitions", offsets.size());
   add_sum("lag", &SharePartitionView::lag);
-  add_sum("in_flight", &SharePartitionView::in_flight);
   add_sum("waiting", &SharePartitionView::waiting);
   add_sum("dead_letters_pending", &SharePartitionView::dead_letters_pending);
   const auto blocked = std::ranges::find_if(
@@ -45,7 +42,6 @@ std::vector<std::string> share_offset_rows(const client::ShareOffsets& offsets, 
     object.add("topic", partition.topic).add("partition", partition.partition);
     cli::add_number(object, "start_offset", state.start_offset);
     cli::add_number(object, "lag", state.lag);
-    cli::add_number(object, "in_flight", state.in_flight);
     cli::add_number(object, "waiting", state.waiting);
     cli::add_number(object, "dead_letters_pending", state.dead_letters_pending);
     rows.push_back(object.add("error", error_text(state.code)).text());
@@ -58,13 +54,6 @@ std::string share_member_row(const client::ShareMemberView& member) {
   object.add("id", member.id).add("epoch", member.epoch);
   object.add("client", member.client_id).add("host", member.host);
   return object.add_json("assigned", assignment_json(member.assigned)).text();
-}
-
-std::string share_setting_row(const client::ConfigValue& setting) {
-  cli::JsonObject object;
-  object.add("key", setting.key).add("value", setting.value.value_or(""));
-  object.add("source", setting.source == kSetOnGroup ? "group" : "default");
-  return object.add("documentation", setting.documentation).text();
 }
 
 }  // namespace
@@ -97,10 +86,9 @@ client::Result<std::string> list_share_groups(Call& call) {
 }
 
 client::Result<std::string> describe_share_group(Call& call) {
-  enum List : size_t { kOffsets, kMembers, kSettings };
   Paging paging(call.params);
   const std::string name = call.params.required_text("group");
-  const size_t list = call.params.choice("list", {"offsets", "members", "settings"});
+  const bool list_members = call.params.choice("list", {"offsets", "members"}) == 1;
   if (call.params.problem()) return *call.params.problem();
   client::ShareAdmin admin(call.brokers);
   auto views = admin.describe({name});
@@ -112,18 +100,10 @@ client::Result<std::string> describe_share_group(Call& call) {
   auto offsets = admin.offsets({name});
   if (!offsets.ok()) return offsets.problem();
   std::vector<std::string> rows;
-  if (list == kOffsets) rows = share_offset_rows(offsets.value()[name], paging);
-  if (list == kMembers) {
+  if (list_members) {
     for (const auto& member : paging.select(view.members)) rows.push_back(share_member_row(member));
-  }
-  if (list == kSettings) {
-    auto settings = admin.settings(name);
-    if (!settings.ok()) return settings.problem();
-    std::erase_if(settings.value(),
-                  [](const auto& one) { return one.key.starts_with("consumer."); });
-    for (const auto& setting : paging.select(settings.value())) {
-      rows.push_back(share_setting_row(setting));
-    }
+  } else {
+    rows = share_offset_rows(offsets.value()[name], paging);
   }
   cli::JsonObject object = paging.json(rows);
   object.add("group", name).add("state", view.state).add("epoch", view.epoch);

@@ -32,8 +32,11 @@ Result<std::vector<Values>> ask(AdminClient& client,
   if (!answer.ok()) return answer.problem();
   std::vector<Values> out;
   for (const proto::DescribedResource& resource : answer.value().describe_configs().resources()) {
-    // Controllers know the nodes' files only after the upgrade is finalized.
-    if (resource.type() == kFiles && resource.error().code() != 0) {
+    // The resources after the first one only supply its defaults.
+    if (!out.empty() && exit_of(resource.error().code()) == ExitCode::kUnauthorised) {
+      note = "the cluster's own defaults are not shown: that needs DescribeConfigs on the cluster";
+    } else if (resource.type() == kFiles && resource.error().code() != 0) {
+      // Controllers know the nodes' files only after the upgrade is finalized.
       note =
           "values in the brokers' files are not shown until `barnabas upgrade finalize`; "
           "`barnabas config get --node ID` shows those of one broker";
