@@ -13,6 +13,8 @@ import harness
 import report
 from checks.findings import ANOMALIES
 from history import (
+    ACCEPT_CONFIRMED,
+    ACCEPT_SENT,
     ACK,
     ASSIGN,
     BATCH,
@@ -20,6 +22,9 @@ from history import (
     COMMIT_READ,
     COMMIT_SENT,
     CORRUPT,
+    DEAD_LETTER,
+    DELIVERED,
+    DRAINED,
     END,
     FAIL,
     READ,
@@ -361,6 +366,31 @@ class Transactions(HistoryTest):
         self.add("settler", STABLE, 9, 1)
         self.finish([0])
         self.expect({"stuck last stable offset": 1})
+
+
+class Shares(HistoryTest):
+    def verdict(self, *steps):
+        """The anomalies after these operations on one record."""
+        self.begin(shared=True)
+        self.send(5, offset=0)
+        for kind in steps:
+            self.add("member", kind, 5, 0)
+        self.finish([5])
+        self.add("member", ACCEPT_CONFIRMED, LAST, LAST)
+        self.add("settler", DRAINED, offset=1)
+        return dict(self.check().counts)
+
+    def test_legal_endings_are_clean(self):
+        for steps in ([ACCEPT_SENT, ACCEPT_CONFIRMED], [ACCEPT_SENT], [DEAD_LETTER, DEAD_LETTER],
+                      [ACCEPT_SENT, DELIVERED, DEAD_LETTER], [ACCEPT_SENT, DELIVERED, ACCEPT_SENT, ACCEPT_CONFIRMED]):
+            self.assertEqual(self.verdict(DELIVERED, *steps), {}, steps)
+
+    def test_a_record_must_be_accepted_or_a_dead_letter(self):
+        self.assertEqual([self.verdict(), self.verdict(DELIVERED)], [{"unfinished record": 1}] * 2)
+
+    def test_a_confirmed_accept_is_final(self):
+        for kind in (DELIVERED, DEAD_LETTER, ACCEPT_CONFIRMED):
+            self.assertEqual(self.verdict(DELIVERED, ACCEPT_SENT, ACCEPT_CONFIRMED, kind), {"returned after accept": 1})
 
 
 class Cluster(HistoryTest):

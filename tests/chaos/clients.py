@@ -59,6 +59,7 @@ class Clients:
         self.follow_history()
         for topic, guarantee in self.bed.topics.items():
             kinds = [history.ACK, history.READ, history.COMMIT_ACKED][:1 if writes_only else 2 + guarantee.group]
+            kinds += [history.ACCEPT_CONFIRMED] if guarantee.shared and not writes_only else []
             if topic in self.running and any(self.latest.get((topic, kind, partition), 0) <= since
                                              for kind in kinds for partition in range(guarantee.partitions)):
                 return False

@@ -37,6 +37,11 @@ TXN_BEGIN = 12  # value: the transaction's first record. detail: the number of i
 TXN_COMMIT_SENT = 13  # the client's current transaction may commit from now on. Its records get ACK once it has
 TXN_OFFSET = 14  # offset: the group's stable offset after the client's last transaction ended; -1 if there is none
 STABLE = 15  # at the end of the run. value: the high watermark. offset: the last stable offset
+DELIVERED = 16  # to a share group. time: the earliest at which its fetch can have begun. detail: the delivery count
+ACCEPT_SENT = 17
+ACCEPT_CONFIRMED = 18
+DEAD_LETTER = 19  # partition and offset: those of the original
+DRAINED = 20  # at the end of the run. offset: the share group was given time to finish all records before it
 
 CORRUPT = -2
 # Client names with a special meaning. A probe reads only a part of a partition.
@@ -63,6 +68,7 @@ class Guarantee:
     compacted: bool = False  # a record may disappear once a later one has its key
     group: bool = False  # a consumer group commits offsets
     transactional: bool = False  # the records and the offset of a transaction are committed together, or not at all
+    shared: bool = False  # a share group accepts or dead-letters each record, and a confirmed accept is final
 
 
 class Writer:

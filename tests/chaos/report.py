@@ -153,7 +153,7 @@ def write_gaps(history: History, timeline: Timeline) -> str:
 
 def promises(guarantee: Guarantee) -> str:
     names = {"no loss": guarantee.durable, "no duplicates": guarantee.unique, "order": guarantee.ordered,
-             "commits": guarantee.group, "atomicity": guarantee.transactional}
+             "commits": guarantee.group, "atomicity": guarantee.transactional, "final accepts": guarantee.shared}
     return ", ".join(name for name, promised in names.items() if promised)
 
 

@@ -128,6 +128,9 @@ class Runner:
                                    check=False)
                 if ran.returncode != 0:
                     raise CannotRun(ran.stderr.strip())
+            for words in workload.setup:
+                if (ran := bed.barnabas(*words, check=False)).returncode != 0:
+                    raise CannotRun(ran.stderr.strip())
             self.clients.start(workload, self.plan.rate)
         self.say("starting the workloads: " + ", ".join(workload.name for workload in self.workloads))
         if not bed.poll_until(lambda: self.clients.progressed(0), RECOVERY_SECONDS, every=0.2):

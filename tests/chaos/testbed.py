@@ -77,6 +77,7 @@ class Testbed(harness.Barnabas):
         self.history = directory / "history"
         self.settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,
                          "auto.create.topics.enable": "false", "offsets.topic.num.partitions": 6,
+                         "share.coordinator.state.topic.num.partitions": 6,
                          "group.initial.rebalance.delay.ms": 0, "log.cleaner.backoff.ms": 1000}
         self.controller_settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,
                                     "metadata.log.max.record.bytes.between.snapshots": 65536}
@@ -316,7 +317,7 @@ class Testbed(harness.Barnabas):
         """Notes the leaders, the coordinators and the active controller, while the cluster can still tell."""
         for topic in self.query("topic", "describe", *self.topics).get("topics", []) if self.topics else []:
             self.leaders |= {(topic["name"], part["index"]): part["leader"] for part in topic["partitions"]}
-        groups = [topic for topic, guarantee in self.topics.items() if guarantee.group]
+        groups = [topic for topic, guarantee in self.topics.items() if guarantee.group or guarantee.shared]
         ids = [f"{topic}-1" for topic, guarantee in self.topics.items() if guarantee.transactional]
         transactions = self.query("txn", "describe", *ids).get("transactions", []) if ids else []
         numbers = {"leader": self.leaders.values() or [node.number for node in self.of("broker")],

@@ -2,7 +2,7 @@
 
 from history import History
 
-from checks import cluster, commits, records, replicas, transactions, witness
+from checks import cluster, commits, records, replicas, shares, transactions, witness
 from checks.findings import Findings
 
 
@@ -12,6 +12,7 @@ def check(history: History) -> Findings:
         ends = records.check(history, topic, findings)
         commits.check(history, topic, findings)
         transactions.check(history, topic, ends, findings)
+        shares.check(history, topic, findings)
         replicas.check(history, topic, ends, findings)
         cluster.check_progress(history, topic, ends, findings)
     cluster.check_metadata(history, findings)

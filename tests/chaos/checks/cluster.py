@@ -3,7 +3,7 @@
 import json
 from typing import Any
 
-from history import ACK, COMMIT_ACKED, FINAL, READ, History, operations
+from history import ACCEPT_CONFIRMED, ACK, COMMIT_ACKED, FINAL, READ, History, operations
 
 from checks.findings import Example, Findings
 
@@ -14,6 +14,8 @@ def check_progress(history: History, topic: str, ends: dict[int, int], findings:
     wanted = {ACK: "no record was acknowledged", READ: "no record was consumed"}
     if guarantee.group:
         wanted[COMMIT_ACKED] = "no offset was committed"
+    if guarantee.shared:
+        wanted[ACCEPT_CONFIRMED] = "no accept was confirmed"
     seen = {(kind, partition) for client, path in history.clients(topic).items() if client != FINAL
             for kind, partition, _, at, _, _ in operations(path) if at > healed}
     for partition in range(guarantee.partitions):

@@ -17,6 +17,8 @@ ANOMALIES = {
     "partial commit": "The final log has only some of a transaction's records.",
     "offset apart from output": "A transaction's offset was committed without its records, or the reverse.",
     "stuck last stable offset": "A transaction stayed open long after its timeout.",
+    "unfinished record": "A share group neither accepted a record nor wrote its dead letter.",
+    "returned after accept": "A record was delivered again or dead-lettered after its accept was confirmed.",
     "diverged replicas": "Two replicas differ below the high watermark.",
     "lost metadata change": "A topic is not in the state of its last acknowledged change.",
     "unexpected exit": "A node or client exited without a fault that explains it.",

@@ -1,6 +1,6 @@
 """Completes each example with the operations on its records and the faults around them."""
 
-from history import ACK, FAIL, READ, SEND, UNKNOWN, History, operations, value_name
+from history import ACCEPT_CONFIRMED, ACK, DELIVERED, FAIL, READ, SEND, UNKNOWN, History, operations, value_name
 
 from checks.findings import Findings
 
@@ -13,6 +13,8 @@ PHRASES = {
     FAIL: "got error {detail} for {record}: not written",
     UNKNOWN: "got error {detail} for {record}: outcome unknown",
     READ: "read {record} at offset {offset}",
+    DELIVERED: "began to wait for delivery {detail} of {record}",
+    ACCEPT_CONFIRMED: "got the confirmation of its accept of {record}",
 }
 
 
