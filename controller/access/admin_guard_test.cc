@@ -95,6 +95,29 @@ TEST(AdminMatrix, EveryOperationHasARowAndNeedsExactlyItsPermission) {
   }
 }
 
+TEST(AdminMatrix, NamingADeadLetterTopicNeedsTheGroupAndWriteOnTheTopic) {
+  acl::Authorizer authorizer({true, {}, false}, no_audit_log());
+  const AdminGuard guard(&authorizer, no_audit_log());
+  const auto outcome = [&](const std::vector<acl::Acl>& acls) {
+    auto set = std::make_shared<acl::AclSet>();
+    for (const acl::Acl& acl : acls) set->insert(acl);
+    authorizer.publish(std::move(set));
+    std::string said;
+    guard.call(
+        parsed("principal: 'User:alice' alter_configs {resources {type: 32 name: 'g' changes {"
+               "key: 'errors.deadletterqueue.topic.name' value: ' dlq.g'}}}"),
+        {}, [&](const AdminAnswer& answer) { said += answer.ShortDebugString(); },
+        [&](const AdminRequest&, AdminGuard::Answered) { said += "executed"; });
+    return said;
+  };
+  acl::Acl on_group = alice(Op::kAlterConfigs, Resource::kGroup);
+  on_group.name = "g";
+  const acl::Acl on_topic = alice(Op::kWrite, Resource::kTopic, acl::Effect::kAllow, "dlq.g");
+  EXPECT_THAT(outcome({on_topic, alice(Op::kAll, Resource::kCluster)}), HasSubstr("code: 30"));
+  EXPECT_THAT(outcome({on_group}), HasSubstr("code: 29"));
+  EXPECT_EQ(outcome({on_group, on_topic}), "executed");
+}
+
 TEST(AuditJson, LeavesOutKeysAndValuesThatMayBeSecret) {
   const std::string users =
       audit_json(parsed("alter_users {users {name: 'bob' set {salt: 'S3CRET' stored_key: 'S3CRET' "

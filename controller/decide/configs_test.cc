@@ -4,6 +4,8 @@
 
 #include "controller/decide/partition_sweep.h"
 #include "controller/decide/testing/cluster.h"
+#include "metadata/feature_levels.h"
+#include "metadata/group_settings.h"
 
 namespace barnabas::controller {
 namespace {
@@ -61,6 +63,37 @@ TEST_F(ConfigsTest, KeysAreSetAndDeletedOneByOne) {
   change(resource(2, "board"), "retention.ms", "", proto::ConfigChange::DELETE);
   EXPECT_EQ(code(), 0);
   EXPECT_EQ(of_topic().count("retention.ms"), 0u);
+}
+
+TEST_F(ConfigsTest, GroupSettingsNeedTheirLevelAndRespectBoundsAndALimit) {
+  const auto set = [&](int type, const std::string& name, const char* key, const char* value) {
+    change(resource(type, name), key, value);
+    return code();
+  };
+  EXPECT_EQ(set(32, "g", "share.delivery.count.limit", "3"), 42);
+  EXPECT_EQ(set(4, "", "group.share.max.size", "3"), 40);
+  EXPECT_EQ(set(2, "board", metadata::kDeadLetterEnableKey, "true"), 40);
+  proto::Decision finalize;
+  proto::FeatureLevel& level = *finalize.add_records()->mutable_feature_level();
+  level.set_name(metadata::kMetadataVersion);
+  level.set_level(static_cast<int32_t>(metadata::Level::kConsumerGroups));
+  cluster_.commit(finalize);
+  EXPECT_EQ(set(32, "", "share.delivery.count.limit", "3"), 42);
+  EXPECT_EQ(set(32, "g", "retention.ms", "3"), 40);
+  EXPECT_EQ(set(32, "g", "share.delivery.count.limit", "20"), 40);
+  EXPECT_EQ(set(100, "1", "group.share.max.delivery.count.limit", "25"), 0);
+  EXPECT_EQ(set(32, "g", "share.delivery.count.limit", "20"), 0);
+  EXPECT_EQ(
+      metadata::share_group_settings(cluster_.image(), "g", BrokerId{2}, {}).delivery_count_limit,
+      10);
+
+  for (size_t i = 0; i < metadata::kMaxConfiguredGroups; ++i) {
+    change(resource(32, std::to_string(i)), "share.retry.backoff.ms", "1");
+  }
+  const proto::AlterConfigsAnswer answer = alter();
+  EXPECT_EQ(static_cast<size_t>(records_), metadata::kMaxConfiguredGroups - 1);
+  EXPECT_EQ(answer.resources().rbegin()->error().code(), 44);
+  EXPECT_EQ(set(32, "g", "share.delivery.count.limit", "4"), 0);
 }
 
 TEST_F(ConfigsTest, WhatClientsAreToldOfABrokerIsThatBrokersOwn) {

@@ -19,7 +19,8 @@
 namespace barnabas::group {
 
 inline constexpr size_t kMaxShareGroupsPerShard = 10'000;
-inline constexpr size_t kMaxShareIdBytes = 1024;           // of a group or a member
+inline constexpr size_t kMaxShareMemberIdBytes = 255;
+inline constexpr size_t kMaxShareIdBytes = 1024;           // of a group
 inline constexpr size_t kMaxShareMemberBytes = 256 << 10;  // its subscription, client id and rack
 inline constexpr int64_t kMaxShareGroupPartitions = 50'000;
 

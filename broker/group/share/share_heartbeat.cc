@@ -23,8 +23,8 @@ std::string malformed_share_heartbeat(const ShareHeartbeatCommand& command) {
       (!command.topics.has_value() || command.topics->empty())) {
     return "SubscribedTopicNames must be set in first request.";
   }
-  if (command.member_id.size() > kMaxShareIdBytes) {
-    return absl::StrCat("MemberId has more than ", kMaxShareIdBytes, " bytes.");
+  if (command.member_id.size() > kMaxShareMemberIdBytes) {
+    return absl::StrCat("MemberId has more than ", kMaxShareMemberIdBytes, " bytes.");
   }
   const auto too_long = [](const std::string& text) { return text.size() > kMaxStoredText; };
   if ((command.rack.has_value() && too_long(*command.rack)) || too_long(command.client_id) ||

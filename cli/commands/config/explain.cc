@@ -174,18 +174,18 @@ int print_key(const Output& output, const ConfigKey& key) {
                          : of_controller ? "controller"
                                          : "broker";
   if (output.data()) {
-    output.print_data(JsonObject()
-                          .add("key", string_of(key.name))
-                          .add("of", of)
-                          .add("type", string_of(metadata::type_name(key.type)))
-                          .add("default", string_of(key.default_value))
-                          .add("allowed", metadata::allowed_values(key))
-                          .add("for_all_topics", of_group ? "" : string_of(key.broker_key))
-                          .add("for_all_groups", of_group ? string_of(key.broker_key) : "")
-                          .add("has_effect", key.has_effect)
-                          .add("change", how(key, of_topic))
-                          .add("documentation", string_of(key.documentation))
-                          .text());
+    output.print_data(
+        JsonObject()
+            .add("key", string_of(key.name))
+            .add("of", of)
+            .add("type", string_of(metadata::type_name(key.type)))
+            .add("default", string_of(key.default_value))
+            .add("allowed", metadata::allowed_values(key))
+            .add(of_group ? "for_all_groups" : "for_all_topics", string_of(key.broker_key))
+            .add("has_effect", key.has_effect)
+            .add("change", how(key, of_topic))
+            .add("documentation", string_of(key.documentation))
+            .text());
     return 0;
   }
   output.out << string_of(key.name) << "   (" << of << ")\n  " << string_of(key.documentation)
