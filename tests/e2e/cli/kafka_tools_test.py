@@ -371,7 +371,7 @@ class LiveCluster(Tools):
                   rf"\(\n(?:{api},\n)+{api}\n\)\n")
         self.assertRegex(apis, rf"\A(?:{broker}){{3}}\Z")
         for line in (r"Fetch\(1\): 4 to \d+ \[usable: \d+\]", r"OffsetDelete\(47\): 0 \[usable: 0\]",
-                     r"ShareFetch\(78\): UNSUPPORTED"):
+                     r"StreamsGroupHeartbeat\(88\): UNSUPPORTED"):
             self.assertEqual(len(re.findall(rf"\n\t{line},\n", apis)), 3, line)
 
     def test_directories_are_those_of_the_brokers(self):

@@ -20,7 +20,7 @@ from pages import read, typed
 TYPED = ["docs/guide/grow-and-shrink.md",
          "docs/guide/authentication.md",
          "docs/guide/acls.md", "docs/guide/quotas.md",
-         "docs/guide/transactions.md",
+         "docs/guide/transactions.md", "docs/guide/queues.md",
          "docs/guide/cli.md", "docs/guide/coming-from-kafka.md", "docs/guide/troubleshooting.md"]
 UNTIL_INTERRUPTED = re.compile(r"--watch|barnabas start|barnabas dev(?!.*--exec)")
 
@@ -179,6 +179,18 @@ class GrowAndShrink(Page):
         self.cluster.restart(self.cluster.add("broker"))
         self.cluster.wait_writable()
         self.type_page("docs/guide/grow-and-shrink.md")
+
+
+class Queues(Page):
+    controllers, brokers = 1, 1
+    settings = {"offsets.topic.num.partitions": 2, "share.coordinator.state.topic.num.partitions": 2}
+
+    def before(self, command):
+        if command == "barnabas share list":  # the rejected record is retired after its dead letter is written
+            wait_until("the lag has settled", lambda: self.cluster.asked("share", "describe", "workers")["lag"] == 2)
+
+    def test_page(self):
+        self.type_page("docs/guide/queues.md")
 
 
 class Quotas(Page):
