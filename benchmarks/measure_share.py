@@ -36,8 +36,9 @@ class Client:
         source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "ShareLoad.java")
         self.log = log
         with open(log, "w", encoding="utf-8") as errors:
-            self.process = subprocess.Popen(["java", "-Xms1g", "-Xmx1g", "-XX:+UseSerialGC", "-cp", ":".join(jars), source],
-                                            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True)
+            self.process = subprocess.Popen(
+                ["java", "-Xms1g", "-Xmx1g", "-XX:+UseSerialGC", "-cp", ":".join(jars), source],
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True)
 
     def send(self, *words: object) -> None:
         assert self.process.stdin

@@ -19,7 +19,8 @@ class Admin(ShareTest):
         self.drop_in("kafka-configs", "--alter", "--group", "tuned", "--add-config", "share.retry.backoff.ms=50")
         shown = {each["key"]: (each["value"], each["source"])
                  for each in self.asked("config", "get", "--group", "tuned")["configs"]}
-        self.assertEqual([shown[f"share.{key}.ms"] for key in ("retry.backoff", "heartbeat.interval", "session.timeout")],
+        keys = ("retry.backoff", "heartbeat.interval", "session.timeout")
+        self.assertEqual([shown[f"share.{key}.ms"] for key in keys],
                          [("50", "group"), ("300", "file"), ("45000", "default")])
         self.assertIn("Dynamic configs for group tuned are:\n  share.record.lock.duration.ms=20000 sensitive=false "
                       "synonyms={DYNAMIC_GROUP_CONFIG:share.record.lock.duration.ms=20000, "
@@ -108,8 +109,8 @@ class Admin(ShareTest):
             return self.drop_in("kafka-share-groups", *words, **options)
 
         def consume(*words):
-            return self.drop_in("kafka-console-share-consumer", "--topic", "tools", "--group", "tools", "--max-messages",
-                                1, "--formatter-property", "print.delivery=true", *words)
+            return self.drop_in("kafka-console-share-consumer", "--topic", "tools", "--group", "tools",
+                                "--max-messages", 1, "--formatter-property", "print.delivery=true", *words)
 
         self.queue("tools", ["a", "b"])
         self.assertEqual([consume("--release"), consume()], ["Delivery:1\ta\n", "Delivery:2\ta\n"])
