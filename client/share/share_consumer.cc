@@ -43,7 +43,7 @@ absl::Status take_acquired(const kafka::ShareFetchResponse::PartitionData& fetch
                            const TopicPartition& partition,
                            std::map<int64_t, Acknowledgement>& outcomes,
                            std::vector<ShareRecord>& out) {
-  auto decoded = decode_batches(fetched.records.has_value() ? fetched.records->view() : "");
+  auto decoded = decode_batches(fetched.records.view());
   if (!decoded.ok()) return decoded.status();
   std::map<int64_t, int16_t> delivery_counts;
   for (const auto& range : fetched.acquired_records) {
