@@ -1,0 +1,43 @@
+"""Reads the outcomes of cases from the output of test programs. A case that began and did not end has failed."""
+
+import re
+
+from model import FAILED, PASSED, SKIPPED
+
+_COLOURS = re.compile(r"\x1b\[[0-9;]*m")
+_WORDS = {"PASS": PASSED, "FAIL": FAILED, "SKIP": SKIPPED,
+          "PASSED": PASSED, "FAILED": FAILED, "SKIPPED": SKIPPED, "ERROR": FAILED, "XFAIL": SKIPPED, "XPASS": PASSED}
+
+
+def go_test(output):
+    """Output of `go test -v`, which the Java and JavaScript scenarios print too.
+
+    Only the innermost tests count. An outer one counts if it failed and none of its subtests did.
+    """
+    cases = dict.fromkeys(re.findall(r"=== RUN +(\S+)", output), FAILED)
+    cases.update((name, _WORDS[word]) for word, name in re.findall(r"--- (PASS|FAIL|SKIP): (\S+)", output))
+
+    def counts(name):
+        inner = [outcome for other, outcome in cases.items() if other.startswith(name + "/")]
+        return not inner or (cases[name] == FAILED and FAILED not in inner)
+
+    return {name: outcome for name, outcome in cases.items() if counts(name)}
+
+
+def pytest(output):
+    """Output of `pytest -v`. A test whose teardown failed has two lines, and the second counts."""
+    lines = re.findall(r"^\S+\.py::(\S+) ?(PASSED|FAILED|SKIPPED|ERROR|XFAIL|XPASS)?", output, re.M)
+    return {name: _WORDS.get(word, FAILED) for name, word in lines}
+
+
+def librdkafka(output, tests, subtest=None):
+    """Output of librdkafka's test-runner for these tests, or for one subtest of a single test."""
+    output = _COLOURS.sub("", output)
+    summary = dict(re.findall(r"^\| (\w+) +\| +(\w+) \|", output, re.M))
+    cases = {test: _WORDS.get(summary.get(test), FAILED) for test in tests}
+    if subtest is None:
+        return cases
+    outcome = cases[tests[0]]
+    if outcome == PASSED and not re.search(rf"\[ {subtest}:\d+.*: PASS \(", output):
+        outcome = SKIPPED
+    return {f"{tests[0]}/{subtest}": outcome}
