@@ -26,9 +26,12 @@ class GoSuite(Suite):
     def build(self, folder):
         source = fetch.go_module(self.module, f"v{self.version}", self.checksum, folder)
         (folder / "source").symlink_to(source)
+        # The module cache is read-only, and Go wants to update the `go` line of older modules.
+        for name in ("go.mod", "go.sum"):
+            (folder / name).write_text(Path(source, name).read_text())
         for package in self.packages:
             fetch.run("go", "test", "-c", "-vet=off", "-gcflags=-N -l", "-ldflags=-s -w", *self.build_options,
-                      "-o", self.program(package), package, directory=source)
+                      "-mod=mod", f"-modfile={folder}/go.mod", "-o", self.program(package), package, directory=source)
 
     def program(self, package):
         return CACHE / self.name / f"{Path(package).name or 'root'}.test"

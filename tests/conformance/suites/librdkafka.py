@@ -17,8 +17,9 @@ from model import CACHE, KAFKA_VERSION, CannotRun, Job, Suite
 
 # Replaces the output of ./configure.
 CONFIG = "".join(f"#define {name} 1\n" for name in (
-    "WITH_SOCKEM", "WITH_ZLIB", "WITH_ZSTD", "WITH_SNAPPY", "HAVE_ATOMICS_32", "HAVE_ATOMICS_64", "HAVE_STRNDUP",
-    "HAVE_STRERROR_R", "HAVE_STRCASESTR", "HAVE_GETRUSAGE")) + (
+    "WITH_SOCKEM", "WITH_ZLIB", "WITH_ZSTD", "WITH_SNAPPY", "HAVE_ATOMICS_32", "HAVE_ATOMICS_32_ATOMIC",
+    "HAVE_ATOMICS_64", "HAVE_ATOMICS_64_ATOMIC", "HAVE_STRNDUP", "HAVE_STRERROR_R", "HAVE_STRCASESTR",
+    "HAVE_GETRUSAGE")) + (
     "#define ATOMIC_OP32(OP1, OP2, PTR, VAL) __atomic_##OP1##_##OP2(PTR, VAL, __ATOMIC_SEQ_CST)\n"
     "#define ATOMIC_OP64 ATOMIC_OP32\n#define ATOMIC_OP ATOMIC_OP32\n")
 SUPPORT = ["tests/test.c", "tests/testcpp.cpp", "tests/rusage.c", "tests/sockem.c", "tests/sockem_ctrl.c",
