@@ -13,7 +13,7 @@ import harness
 import layouts
 import wire
 from cluster import Cluster
-from confluent_kafka import admin
+from confluent_kafka import Consumer, Producer, TopicPartition, admin
 from model import HERE, CannotRun
 
 CONTROLLER_PORT = 9000
@@ -48,7 +48,7 @@ def broker_settings(layout, broker):
         "listener.security.protocol.map":
             "PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,PROXIED:PLAINTEXT,CONTROLLER:PLAINTEXT",
         "inter.broker.listener.name": "PLAINTEXT",
-        "broker.rack": broker,
+        **({"broker.rack": broker} if layout.brokers > 1 else {}),
         "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
         "listener.name.sasl_plaintext.plain.sasl.jaas.config":
             f'{_LOGIN_MODULES}.plain.PlainLoginModule required user_{user}="{password}";',
@@ -136,14 +136,20 @@ def start_proxies(layout, folder):
                      env={"LOG_LEVEL": "fatal"}, stdout=subprocess.DEVNULL)
 
 
-def add_users(layout):
+def set_up(layout):
+    """Adds the users and creates the internal topics, so that the first tests do not wait for them."""
     users = ((layouts.SCRAM_256_USER, admin.ScramMechanism.SCRAM_SHA_256),
              (layouts.SCRAM_512_USER, admin.ScramMechanism.SCRAM_SHA_512))
-    client = admin.AdminClient({"bootstrap.servers": layout.bootstrap, "broker.address.family": "v4"})
+    settings = {"bootstrap.servers": layout.bootstrap, "log_level": 0}
+    client = admin.AdminClient(settings)
     changes = [admin.UserScramCredentialUpsertion(user, admin.ScramCredentialInfo(mechanism, 4096), password.encode())
                for (user, password), mechanism in users]
     for done in client.alter_user_scram_credentials(changes).values():
         done.result(60)
+    consumer = Consumer({**settings, "group.id": "set-up"})
+    consumer.committed([TopicPartition("set-up", 0)], 120)
+    consumer.close()
+    Producer({**settings, "transactional.id": "set-up"}).init_transactions(120)
 
 
 def api_versions(layout):
@@ -159,7 +165,7 @@ def start(system, layout, folder):
         if layout.proxied:
             start_proxies(layout, folder)
         cluster = (Kafka if system == "kafka" else Barnabas)(layout, folder)
-        add_users(layout)
+        set_up(layout)
     except Exception as error:
-        raise CannotRun(f"cannot start the cluster {layout.name} on {system}: {error}") from error
+        raise CannotRun(f"cannot start the cluster {layout.name} on {system}: {str(error) or repr(error)}") from error
     return cluster

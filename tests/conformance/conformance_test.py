@@ -42,8 +42,9 @@ class Outputs(unittest.TestCase):
         summary = "|\x1b[32m 0001_a      |     PASSED |   1.0s \x1b[0m|\n"
         self.assertEqual(outputs.librdkafka(summary, ["0001_a", "0001_b"]), {"0001_a": PASSED, "0001_b": FAILED})
         self.assertEqual(outputs.librdkafka(summary, ["0001_a"], "f"), {"0001_a/f": SKIPPED})
-        self.assertEqual(outputs.librdkafka("[ f:12: x: PASS (1.00s) ]\n" + summary, ["0001_a"], "f"),
-                         {"0001_a/f": PASSED})
+        for lines, outcome in (("[ f:12 ]\n[ f:12: PASS (1.00s) ]\n", PASSED), ("[ f:12 ]\n", PASSED),
+                               ("[ f:12 ]\n[ f:12: SKIP: why ]\n", SKIPPED), ("[ ff:12 ]\n", SKIPPED)):
+            self.assertEqual(outputs.librdkafka(lines + summary, ["0001_a"], "f"), {"0001_a/f": outcome})
 
 
 class Jobs(unittest.TestCase):

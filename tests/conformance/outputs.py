@@ -38,6 +38,7 @@ def librdkafka(output, tests, subtest=None):
     if subtest is None:
         return cases
     outcome = cases[tests[0]]
-    if outcome == PASSED and not re.search(rf"\[ {subtest}:\d+.*: PASS \(", output):
+    lines = re.findall(rf"\[ {subtest}:\d+.*", output)  # one at the start of each call, and usually one at its end
+    if outcome == PASSED and len(lines) <= 2 * sum(": SKIP: " in line for line in lines):
         outcome = SKIPPED
     return {f"{tests[0]}/{subtest}": outcome}

@@ -27,7 +27,7 @@ versions into `~/.cache/barnabas-conformance`, where it also keeps results and l
 to test. It exits with 1 if a difference has no reason in `tests/conformance/differences.toml`.
 
 Each cluster has one controller, and a network namespace with only loopback. Kafka's nodes share one JVM. Both systems
-get these settings, a rack for each broker, a SASL listener, and five partitions for each internal topic:
+get these settings, a rack for each of several brokers, a SASL listener, and five partitions for each internal topic:
 """
 
 

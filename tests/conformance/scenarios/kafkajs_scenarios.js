@@ -208,7 +208,11 @@ const scenarios = {
   async deleteRecords() {
     const topic = await newTopic();
     await send({topic, messages: messages(...'abc')});
-    await admin.deleteTopicRecords({topic, partitions: [{partition: 0, offset: '2'}]});
+    // A client of its own, which has the topic's metadata: this call does not fetch it.
+    await using(kafka.admin(), async (own) => {
+      await own.fetchTopicOffsets(topic);
+      await own.deleteTopicRecords({topic, partitions: [{partition: 0, offset: '2'}]});
+    });
     assert.deepEqual(
         await admin.fetchTopicOffsets(topic), [{partition: 0, offset: '3', high: '3', low: '2'}]);
   },

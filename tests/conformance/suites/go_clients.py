@@ -16,6 +16,7 @@ class GoSuite(Suite):
     checksum: str
     packages = (".",)
     build_options = ()
+    run_options = ()
     environment = {}
     files = "*_test.go"
     uses_broker = ""  # matches the text of a test function that connects to a broker
@@ -46,7 +47,7 @@ class GoSuite(Suite):
         def command(only):
             names = {case.partition("/")[0] for case in only} or tests
             return [self.program(package), "-test.v", "-test.parallel=8", f"-test.timeout={seconds - 10}s",
-                    f"-test.run=^({'|'.join(sorted(names))})$"]
+                    f"-test.run=^({'|'.join(sorted(names))})$", *self.run_options]
 
         # The empty PATH keeps the tests from starting docker.
         return Job(name, command, outputs.go_test, {"PATH": "/nonexistent", **self.environment},
@@ -97,9 +98,11 @@ class KafkaGo(GoSuite):
     checksum = "h1:JgDPPG75tC1rWIS2Me6MwcvXJ6f49UQ4HjAOef71Hno="
     layout = layouts.SINGLE
     packages = (".", "./sasl")
-    uses_broker = r"newLocalClient|makeTopic|Dial\w*\(.*:909[23]|testConnect|testWriter"
+    uses_broker = r"newLocalClient|makeTopic|Dial\w*\(.*:909[23]|testConnect|testDialer|testWriter"
+    run_options = ("-test.skip=TestReaderConsumerGroup/(verify_offset_committed|commits_on_close)",)
     environment = {"KAFKA_VERSION": KAFKA_VERSION, "KAFKA_SKIP_NETTEST": 1}
-    left_out = {"unit tests": "use no broker",
+    left_out = {"unit tests, TestErrorCannotConnect, TestErrorCannotConnectGroupSubscription": "use no broker",
+                "three subtests of TestReaderConsumerGroup": "their helper calls a nil function, with any broker",
                 "nettest in TestConn": "kafka-go's own CI skips it on Kafka 2.8 and later"}
 
 

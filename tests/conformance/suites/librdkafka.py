@@ -17,7 +17,7 @@ from model import CACHE, KAFKA_VERSION, CannotRun, Job, Suite
 
 # Replaces the output of ./configure.
 CONFIG = "".join(f"#define {name} 1\n" for name in (
-    "WITH_SOCKEM", "WITH_ZLIB", "WITH_ZSTD", "WITH_SNAPPY", "HAVE_ATOMICS_32", "HAVE_ATOMICS_32_ATOMIC",
+    "WITH_SOCKEM", "WITH_SSL", "WITH_ZLIB", "WITH_ZSTD", "WITH_SNAPPY", "HAVE_ATOMICS_32", "HAVE_ATOMICS_32_ATOMIC",
     "HAVE_ATOMICS_64", "HAVE_ATOMICS_64_ATOMIC", "HAVE_STRNDUP", "HAVE_STRERROR_R", "HAVE_STRCASESTR",
     "HAVE_GETRUSAGE")) + (
     "#define ATOMIC_OP32(OP1, OP2, PTR, VAL) __atomic_##OP1##_##OP2(PTR, VAL, __ATOMIC_SEQ_CST)\n"
@@ -96,7 +96,7 @@ class Release:
         def compiled(source):
             output = folder / f"{source.name}.o"
             fetch.run("gcc", "-O0", "-w", f"-I{self.source}/src", f"-I{self.source}/src-cpp",
-                      "-c", source, "-o", output)
+                      "-c", source.name, "-o", output, directory=source.parent)  # topic names contain __FILE__
             return output
 
         with concurrent.futures.ThreadPoolExecutor(max(1, len(os.sched_getaffinity(0)) // 2)) as pool:
@@ -162,8 +162,9 @@ class Librdkafka(Suite):
             if not SPLIT.match(tests[0]):
                 jobs.append(self.job(tests[0], tests))
                 continue
-            for subtest in subtests_of(f"main_{tests[0]}", functions_of(file.read_text())):
-                if not is_left_out(f"{tests[0]}/{subtest}"):
+            functions = functions_of(file.read_text())
+            for subtest in subtests_of(f"main_{tests[0]}", functions):
+                if not is_left_out(f"{tests[0]}/{subtest}") and self.includes(tests[0], functions[subtest]):
                     jobs.append(self.job(f"{tests[0]}/{subtest}", tests, subtest))
         return jobs
 

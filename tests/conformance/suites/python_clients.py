@@ -46,7 +46,8 @@ class KafkaPython(Suite):
             "ExternalService = lambda host, port: None\nSpawnedService = None\n")
 
     def jobs(self):
-        environment = {"KAFKA_URI": f"kafka://{self.layout.bootstrap}", "KAFKA_VERSION": KAFKA_VERSION}
+        environment = {"KAFKA_URI": f"kafka://{self.layout.bootstrap}", "KAFKA_VERSION": KAFKA_VERSION,
+                       "KAFKA_ROOT": self.source}  # any folder that exists
         return [pytest_job(part, f"test/integration/test_{part}_integration.py", environment, self.source)
                 for part in ("admin", "consumer", "producer")]
 
