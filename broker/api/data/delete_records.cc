@@ -23,6 +23,10 @@ using kafka::DeleteRecordsResponse;
 using kafka::ErrorCode;
 using partition::DeleteRecordsAnswer;
 
+// Kafka responds to a timeout of 0 with success if no follower has to confirm. Here the new log
+// start is synced first, which needs some time.
+constexpr Duration kMinDeleteRecordsTimeout = std::chrono::seconds(1);
+
 class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall> {
  public:
   DeleteRecordsCall(Services& services, const Request& request, Responder responder)
@@ -41,9 +45,9 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
         }
       }
     });
-    const Duration timeout =
-        std::clamp<Duration>(std::chrono::milliseconds(message.timeout_ms), Duration::zero(),
-                             services_.options.request_timeout_max);
+    const Duration timeout = std::min(
+        std::max<Duration>(std::chrono::milliseconds(message.timeout_ms), kMinDeleteRecordsTimeout),
+        services_.options.request_timeout_max);
     response_.topics.resize(message.topics.size());
     for (size_t t = 0; t < message.topics.size(); ++t) {
       const auto& topic = message.topics[t];

@@ -63,6 +63,13 @@ TEST_F(DeleteRecords, AllVersionsDeleteAndTellTheNewLowWatermark) {
   }
 }
 
+TEST_F(DeleteRecords, ATimeoutOfZeroLeavesTimeForTheSync) {
+  append(port.add_topic("board"), 0, batch_of(10));
+  const auto answer = call(request("board", {{0, 4}}, 0));
+  EXPECT_EQ(error_of(answer), ErrorCode::kNone);
+  EXPECT_EQ(answer.body.topics[0].partitions[0].low_watermark, 4);
+}
+
 TEST_F(DeleteRecords, EachPartitionHasItsOwnAnswer) {
   const Uuid id = port.add_topic("board", 2);
   append(id, 0, batch_of(2));
@@ -91,9 +98,9 @@ TEST_F(DeleteRecords, AnInSyncReplicaThatDoesNotFollowMakesItTimeOut) {
   port.add_topic("board", 1, {1, 2});
   // Nothing to delete, but the other replica has not said where its log starts.
   const Instant before = port.simulation.now();
-  const auto answer = call(request("board", {{0, -1}}, 700));
+  const auto answer = call(request("board", {{0, -1}}, 1700));
   EXPECT_EQ(error_of(answer), ErrorCode::kRequestTimedOut);
-  EXPECT_GE(port.simulation.now() - before, milliseconds(700));
+  EXPECT_GE(port.simulation.now() - before, milliseconds(1700));
 }
 
 TEST_F(DeleteRecords, AConsumerBelowTheNewStartIsTold) {
