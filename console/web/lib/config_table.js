@@ -1,74 +1,120 @@
 // The settings of a topic, a broker or a share group.
 
 import { command } from "./api.js";
+import { change, confirmDialog, field, formDialog, input } from "./dialog.js";
 import { h } from "./dom.js";
-import { duration, size } from "./format.js";
+import { capitalize, duration, size } from "./format.js";
 import { filterBox, queryToggle, table, toolbar } from "./table.js";
-import { badge, emptyState, muted, notice } from "./widgets.js";
+import { badge, emptyState, muted, notice, rowButton } from "./widgets.js";
 
 /** @import {Params} from "./api.js" */
 /** @import {Content} from "./dom.js" */
 /** @import {View} from "./view.js" */
-/** @typedef {{key: string, value: string, source: string, documentation?: string, allowed?: string, default?: string}} Setting */
-/** @typedef {(setting: Setting) => Content} SettingActions */
+/** @typedef {{key: string, value: string, source: string, documentation?: string, allowed?: string}} Setting */
 
 const CONFIG_POLL_MS = 15000;
 
 /**
- * "7 days" for retention.ms=604800000. Empty where the number is readable as it is.
+ * Adds "7 days" to retention.ms=604800000.
  * @param {Setting} setting
  */
-function readable({ key, value }) {
-  if (!/^\d{4,15}$/.test(value)) return "";
-  return key.endsWith(".ms") ? duration(value) : key.endsWith(".bytes") ? size(value) : "";
+function valueCell({ key, value }) {
+  if (value === "") return muted("empty");
+  const readable = key.endsWith(".ms") ? duration : key.endsWith(".bytes") ? size : null;
+  return [h("code", {}, value), /^\d{4,15}$/.test(value) && h("small", {}, readable?.(value))];
 }
 
 /**
- * @param {Setting[]} settings
- * @param {SettingActions} [actions]
+ * @param {Params} target
+ * @param {Setting} setting
+ * @param {() => void} done
  */
-export function settingsTable(settings, actions) {
-  return table(settings, [
-    ["Setting", (one) => [h("code", {}, one.key), h("small", {}, one.documentation)], "name"],
-    [
-      "Value",
-      (one) => [
-        one.value === "" ? muted("empty") : h("code", {}, one.value),
-        h("small", {}, readable(one)),
-      ],
-      "name",
+function editDialog(target, setting, done) {
+  const value = input({ value: setting.value });
+  formDialog({
+    title: setting.key,
+    submit: "Save",
+    content: [
+      h("p", {}, setting.documentation),
+      field("Value", value, `Allowed: ${setting.allowed}`),
     ],
-    ["Source", (one) => (one.source === "default" ? muted("default") : badge(one.source, "good"))],
-    actions !== undefined && ["", actions, "row-actions"],
-  ]);
+    async run() {
+      await change(
+        "config set",
+        { ...target, changes: `${setting.key}=${value.value}` },
+        `Changed ${setting.key}`,
+      );
+      done();
+    },
+  });
+  value.select();
 }
 
 /**
- * @param {View} view
- * @param {Params} target the options of `config describe`
- * @param {SettingActions} [actions]
+ * @param {Params} target
+ * @param {Setting} setting
+ * @param {() => void} done
  */
-export function configList(view, target, actions) {
+function unsetDialog(target, { key }, done) {
+  confirmDialog({
+    title: `Reset ${key}`,
+    text: `The cluster's default then applies.${key.includes("retention") ? " A shorter retention deletes records." : ""}`,
+    submit: "Reset",
+    async run() {
+      await change("config set", { ...target, "--unset": key }, `Reset ${key}`);
+      done();
+    },
+  });
+}
+
+/**
+ * Lists changed settings first. Those of topics and groups can be edited.
+ * @param {View} view
+ * @param {"topic" | "group" | "node"} kind
+ * @param {string} name
+ * @param {{select?: (all: Setting[]) => Setting[], above?: (all: Setting[]) => Node}} options
+ */
+export function configList(view, kind, name, { select = (all) => all, above } = {}) {
+  const target = { [`--${kind}`]: name };
+  /** @type {(setting: Setting) => Content} */
+  const actions = (setting) => [
+    setting.source === kind &&
+      rowButton("Reset", setting.key, () => unsetDialog(target, setting, list.refresh)),
+    rowButton("Edit", setting.key, () => editDialog(target, setting, list.refresh)),
+  ];
+  /** @param {{result: {configs: Setting[]}, notes: string[]}} response */
+  const render = ({ result, notes }) => {
+    const filter = (view.get("filter") ?? "").toLowerCase();
+    const shown = select(result.configs)
+      .filter(
+        ({ key, source }) => key.includes(filter) && (source !== "default" || !view.get("changed")),
+      )
+      .sort((a, b) => Number(a.source === "default") - Number(b.source === "default"));
+    const rows = table(shown, [
+      ["Setting", (one) => [h("code", {}, one.key), h("small", {}, one.documentation)], "name"],
+      ["Value", valueCell, "name value"],
+      [
+        "Source",
+        (one) => (one.source === "default" ? muted("default") : badge(one.source, "good")),
+      ],
+      view.canWrite && kind !== "node" && ["", actions, "row-actions"],
+    ]);
+    return [
+      above?.(result.configs),
+      notes.map((note) => notice(capitalize(note), "plain")),
+      shown.length > 0 ? rows : emptyState("No setting matches"),
+    ];
+  };
   const list = view.live(
     () => command("config describe", target, view.signal),
-    ({ result, notes }) => {
-      const filter = (view.get("filter") ?? "").toLowerCase();
-      const shown = /** @type {Setting[]} */ (result.configs)
-        .filter(
-          ({ key, source }) =>
-            key.includes(filter) && (source !== "default" || !view.get("changed")),
-        )
-        .sort((a, b) => Number(a.source === "default") - Number(b.source === "default"));
-      return [
-        notes.map((note) => notice(note, "plain")),
-        shown.length > 0 ? settingsTable(shown, actions) : emptyState("No setting matches"),
-      ];
-    },
+    render,
     CONFIG_POLL_MS,
   );
-  const controls = toolbar(
-    filterBox(view, "Filter settings", list.refresh),
-    queryToggle(view, ["changed", "true"], "Hide defaults", list.refresh),
-  );
-  return { nodes: [controls, list.node], refresh: list.refresh };
+  return [
+    toolbar(
+      filterBox(view, "Filter settings", list.refresh),
+      queryToggle(view, ["changed", "true"], "Hide defaults", list.refresh),
+    ),
+    list.node,
+  ];
 }

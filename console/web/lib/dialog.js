@@ -14,7 +14,8 @@ import { button, errorBox, toast } from "./widgets.js";
  * @param {string} kind CSS classes
  */
 export function openDialog(title, content, kind = "") {
-  const dialog = h("dialog", { class: kind, "aria-label": title, onclose: () => dialog.remove() });
+  const dialog = h("dialog", { class: kind, "aria-label": title });
+  dialog.onclose = () => dialog.remove();
   const close = h(
     "button",
     { type: "button", class: "close", "aria-label": "Close", onclick: () => dialog.close() },

@@ -20,7 +20,7 @@ import { badge, link, muted, notice, tabs } from "./widgets.js";
 /** @import {Int64} from "./json.js" */
 /** @import {View} from "./view.js" */
 /** @typedef {{count: number, partitions: {topic: string, partition: number}[]}} Assignment */
-/** @typedef {{topic: string, partition: number, from: Int64 | null, to: Int64 | null, end: Int64 | null, error_code: number}} PlannedOffset */
+/** @typedef {{topic: string, partition: number, from: Int64 | null, to: Int64 | null, end?: Int64 | null, error_code: number}} PlannedOffset */
 
 const PREVIEW_PAGE_SIZE = 10;
 
@@ -73,17 +73,20 @@ export function groupTabs(view, labels) {
 }
 
 /**
- * @param {View} view
+ * @param {"groups" | "share-groups"} section
  * @param {string} group
  */
-export function deleteGroupDialog(view, group) {
+export function deleteGroupDialog(section, group) {
   confirmDialog({
     title: "Delete group",
     text: `This deletes ${group} and all its offsets. The group must have no members.`,
     submit: "Delete group",
     async run() {
-      await change("group delete", { groups: group }, `Deleted group ${group}`);
-      location.hash = href([view.path[0]]);
+      const done = `Deleted group ${group}`;
+      await (section === "groups"
+        ? change("group delete", { groups: group }, done)
+        : change("share delete", { group }, done));
+      location.hash = href([section]);
     },
   });
 }
@@ -112,7 +115,11 @@ function showPlan(into, plan, page = 1) {
             : h("strong", {}, offset(row.to)),
         "number",
       ],
-      ["New lag", (row) => count(distance(row.to, row.end)), "number"],
+      plan[0]?.end !== undefined && [
+        "New lag",
+        (row) => count(distance(row.to, row.end ?? null)),
+        "number",
+      ],
     ]),
     pager({ total: plan.length, page, page_size: PREVIEW_PAGE_SIZE, rows }, (next) =>
       showPlan(into, plan, next),
@@ -178,6 +185,7 @@ export function resetDialog(view, { name, group, members, done }) {
         ),
       fieldRow(field("Topic", topic), field("Partitions", partitions)),
       position.node,
+      name === "share reset" && muted("A reset discards delivery counts and pending dead letters."),
       preview,
     ],
     async run() {

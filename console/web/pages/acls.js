@@ -213,6 +213,7 @@ export function aclsPage(view) {
   const remove = (acl) =>
     Object.hasOwn(RESOURCES, acl.resource_type) &&
     rowButton("Remove", describe(acl), () => removeAclDialog(acl, list.refresh));
+  /** @type {import("../lib/view.js").Live} */
   const list = pagedList(view, {
     call: "acls",
     above: (/** @type {Page<Acl> & Authorizer} */ data) => authorizerNotice(data),

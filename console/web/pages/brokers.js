@@ -67,6 +67,6 @@ export function brokerPage(view) {
   return [
     pageHeader(`Broker ${id}`, { parent: link(href(["brokers"]), "Brokers") }),
     summary.node,
-    section("Configuration", configList(view, { "--node": id }).nodes),
+    section("Configuration", configList(view, "node", id)),
   ];
 }

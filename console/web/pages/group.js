@@ -130,7 +130,7 @@ export function groupPage(view) {
   });
   const reset = () => resetDialog(view, { name: "group seek", group, members, done: list.refresh });
   const actions = [
-    view.canWrite && button("Delete group", () => deleteGroupDialog(view, group), "danger"),
+    view.canWrite && button("Delete group", () => deleteGroupDialog("groups", group), "danger"),
     button(view.canWrite ? "Reset offsets" : "Preview a reset", reset),
   ];
   return [

@@ -135,14 +135,14 @@ export function movesPage(view) {
   /** @param {Move} move */
   const cancel = ({ topic, partition, from }) =>
     confirmDialog({
-      title: "Cancel the move",
+      title: "Undo the move",
       text: `${topic}-${partition} returns to brokers ${from.join(", ")}. The copied data is discarded.`,
-      submit: "Cancel the move",
+      submit: "Undo the move",
       async run() {
         await change(
           "partition move",
           { topic: `${topic}:${partition}`, "--cancel": true },
-          "Cancelled the move",
+          "Undid the move",
         );
         list.refresh();
       },
@@ -192,7 +192,7 @@ export function movesPage(view) {
         ],
         view.canWrite && [
           "",
-          (move) => rowButton("Cancel", `${move.topic}-${move.partition}`, () => cancel(move)),
+          (move) => rowButton("Undo", `${move.topic}-${move.partition}`, () => cancel(move)),
           "row-actions",
         ],
       ]),

@@ -1,4 +1,4 @@
-import { settingsTable } from "../lib/config_table.js";
+import { configList } from "../lib/config_table.js";
 import { h, patch } from "../lib/dom.js";
 import { count } from "../lib/format.js";
 import {
@@ -37,7 +37,6 @@ function offsetsTable(rows) {
     ["Partition", ({ partition }) => partition, "number"],
     ["Start offset", (row) => offsetLink(row, row.start_offset), "number"],
     ["Lag", ({ lag, error }) => (error ? badge(error, "bad") : count(lag)), "number"],
-    ["In flight", ({ in_flight }) => count(in_flight), "number"],
     ["Awaiting retry", ({ waiting }) => count(waiting), "number"],
     ["Dead letters pending", (row) => count(row.dead_letters_pending), "number"],
   ]);
@@ -55,22 +54,22 @@ function membersTable(rows) {
 }
 
 /**
- * Puts the settings of retries and dead letters first.
- * @param {Setting[]} rows
+ * The settings of retries and dead letters come first.
+ * @param {Setting[]} all
  */
-function shareSettings(rows) {
+function shareSettings(all) {
   /** @param {Setting} setting */
   const rank = ({ key }) => (/retry|delivery|deadletter/.test(key) ? 0 : 1);
-  const topic = rows.find(({ key }) => key === "errors.deadletterqueue.topic.name")?.value;
-  const where = topic
+  return all.filter(({ key }) => !key.startsWith("consumer.")).sort((a, b) => rank(a) - rank(b));
+}
+
+/** @param {Setting[]} all */
+function deadLetterNotice(all) {
+  const topic = all.find(({ key }) => key === "errors.deadletterqueue.topic.name")?.value;
+  const text = topic
     ? ["Rejected and exhausted records go to ", link(href(["topics", topic]), topic), "."]
     : "The group has no dead letter topic, so it skips rejected and exhausted records.";
-  return h(
-    "div",
-    { class: "stack" },
-    notice(where, "plain"),
-    settingsTable(rows.toSorted((a, b) => rank(a) - rank(b))),
-  );
+  return notice(text, "plain");
 }
 
 /** @param {ShareGroup} group */
@@ -80,7 +79,6 @@ function summaryOf(group) {
       ["State", stateBadge(group.state)],
       ["Members", count(group.members)],
       ["Lag", count(group.lag)],
-      ["In flight", count(group.in_flight)],
       ["Awaiting retry", count(group.waiting)],
       [
         "Dead letters pending",
@@ -106,26 +104,22 @@ export function shareGroupPage(view) {
   let members = 0;
   const list = pagedList(view, {
     call: "share-group",
-    params: { group, list: tab.current },
+    params: { group, list: tab.current === "members" ? "members" : "offsets" },
     interval: LAG_POLL_MS,
-    loaded(/** @type {Page<Offset & Member & Setting> & ShareGroup} */ data) {
+    loaded(/** @type {Page<Offset & Member> & ShareGroup} */ data) {
       members = data.members;
       patch(summary, summaryOf(data));
       lag.add(data.lag);
       waiting.add(data.waiting);
     },
-    table: ({ rows }) =>
-      (tab.current === "members"
-        ? membersTable
-        : tab.current === "settings"
-          ? shareSettings
-          : offsetsTable)(rows),
+    table: ({ rows }) => (tab.current === "members" ? membersTable(rows) : offsetsTable(rows)),
     empty: () => emptyState(`The group has no ${tab.current}`),
   });
   const reset = () =>
     resetDialog(view, { name: "share reset", group, members, done: list.refresh });
   const actions = [
-    view.canWrite && button("Delete group", () => deleteGroupDialog(view, group), "danger"),
+    view.canWrite &&
+      button("Delete group", () => deleteGroupDialog("share-groups", group), "danger"),
     button(view.canWrite ? "Reset offsets" : "Preview a reset", reset),
   ];
   return [
@@ -133,6 +127,8 @@ export function shareGroupPage(view) {
     summary,
     h("div", { class: "charts" }, lag.node, waiting.node),
     tab.node,
-    list.node,
+    tab.current === "settings"
+      ? configList(view, "group", group, { select: shareSettings, above: deadLetterNotice })
+      : list.node,
   ];
 }

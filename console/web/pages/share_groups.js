@@ -5,7 +5,7 @@ import { badge, emptyState, link, pageHeader, stateBadge } from "../lib/widgets.
 
 /** @import {Page} from "../lib/api.js" */
 /** @import {Amount} from "../lib/format.js" */
-/** @typedef {{lag: Amount, in_flight: Amount, waiting: Amount, dead_letters_pending: Amount}} Progress */
+/** @typedef {{lag: Amount, waiting: Amount, dead_letters_pending: Amount}} Progress */
 /** @typedef {Progress & {group: string, state: string, coordinator: number, members: number, partitions: number, dead_letter_error: string}} ShareGroup */
 
 /** @param {import("../lib/view.js").View} view */
@@ -26,7 +26,6 @@ export function shareGroupsPage(view) {
         ["Members", ({ members }) => count(members), "number"],
         ["Partitions", ({ partitions }) => count(partitions), "number"],
         ["Lag", ({ lag }) => count(lag), "number"],
-        ["In flight", ({ in_flight }) => count(in_flight), "number"],
         ["Awaiting retry", ({ waiting }) => count(waiting), "number"],
       ]),
     empty: () =>

@@ -105,6 +105,7 @@ export function transactionsPage(view) {
         ),
       ),
   ];
+  /** @type {import("../lib/view.js").Live} */
   const list = pagedList(view, {
     call: "transactions",
     table: (/** @type {Page<Transaction>} */ { rows }) =>

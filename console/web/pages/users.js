@@ -57,6 +57,7 @@ export function usersPage(view) {
     rowButton("Change password", `of ${name}`, () => passwordDialog(name, list.refresh)),
     rowButton("Delete", name, () => remove(name)),
   ];
+  /** @type {import("../lib/view.js").Live} */
   const list = pagedList(view, {
     call: "users",
     table: (/** @type {Page<User>} */ { rows }) =>

@@ -1,0 +1,250 @@
+"""The console's API on a real cluster, without a browser."""
+
+import os
+import ssl
+import subprocess
+import tempfile
+import unittest
+
+import confluent_kafka
+import harness
+from consolecase import BIG, Api, ConsoleTest, clean_environment, encode, start_console, start_secure_dev, values
+from harness import wait_until
+
+
+class Views(ConsoleTest):
+    def read_all(self, **query):
+        found, cursor = [], None
+        while True:
+            page = self.api.call("messages", cursor=cursor, **query)
+            found, cursor = found + values(page), page["cursor"]
+            if not page["more"]:
+                return found
+
+    def test_topics_are_created_paged_configured_and_deleted(self):
+        self.api.run("topic create", {"names": [f"paged-{i}" for i in range(5)], "--partitions": 7})
+        page = self.api.call("topics", filter="PAGED", page=2, page_size=2)
+        self.assertEqual((page["total"], [row["name"] for row in page["rows"]]), (5, ["paged-2", "paged-3"]))
+        page = self.api.call("partitions", topic="paged-0", page=2, page_size=5)
+        self.assertEqual((page["total"], [row["state"]["index"] for row in page["rows"]]), (7, [5, 6]))
+        self.api.call("topics", 400, page_size=201)
+        self.api.run("config set", {"--topic": "paged-0", "changes": "retention.ms=60000"})
+        configs = self.api.run("config describe", {"--topic": "paged-0"})["configs"]
+        self.assertEqual([one["value"] for one in configs if one["source"] == "topic"], ["60000"])
+        self.assertIn("TOPIC_ALREADY_EXISTS", self.api.run("topic create", {"names": "paged-0"}, 409)["came_back"])
+        self.api.run("topic delete", {"topics": "paged-0"})
+        self.api.call("topic", 404, topic="paged-0")
+
+    def test_messages_are_found_by_position_and_by_content(self):
+        self.create("seek", 3)
+        sent = [f"value {i}".encode() for i in range(120)]
+        self.send("seek", [{"value": value, "partition": i % 3, "timestamp": 1_000_000_000_000 + i,
+                            "headers": {"parity": "odd" if i % 2 else "even"}} for i, value in enumerate(sent)],
+                  confluent_kafka.Producer(self.client_config(compression_type="zstd")))
+        self.assertEqual(self.read_all(topic="seek"), sent[::-1])
+        self.assertEqual(self.read_all(topic="seek", **{"from": "oldest"}), sent)
+        self.assertEqual(self.read_all(topic="seek", partition=1, at="38", **{"from": "offset"}), sent[115::3])
+        self.assertEqual(self.read_all(topic="seek", at=1_000_000_000_117, **{"from": "time"}), sent[117:])
+        self.assertEqual(self.read_all(topic="seek", filter="ODD", field="headers"), sent[::-2])
+        self.assertEqual(self.read_all(topic="seek", filter=r"e 1.7$", regex=True), [b"value 117", b"value 107"])
+        self.api.call("messages", 400, topic="seek", filter="(", regex=True)
+        self.api.call("messages", 404, topic="seek", partition=3)
+        self.assertEqual(self.api.call("topics", filter="seek", sizes=True)["rows"][0]["records"], 120)
+
+    def test_a_produced_record_reaches_another_client_and_the_tail(self):
+        self.create("made", 5)
+        self.send("made", [{"key": b"order-7", "value": b"first"}],
+                  confluent_kafka.Producer(self.client_config(partitioner="murmur2_random")))
+        before = self.api.call("messages", topic="made")
+        value = bytes(range(256)) * 2000
+        written = self.api.call("produce", topic="made", key=encode(b"order-7"), value=encode(value),
+                                header_names=["h"], header_values=[encode(b"\xff")])
+        self.assertEqual(written, {"partition": before["rows"][0]["partition"], "offset": 1})
+        consumer = confluent_kafka.Consumer(self.client_config(group_id="made"))
+        self.addCleanup(consumer.close)
+        consumer.assign([confluent_kafka.TopicPartition("made", written["partition"], 1)])
+        record = consumer.poll(60)
+        self.assertEqual((record.key(), record.value(), record.headers()), (b"order-7", value, [("h", b"\xff")]))
+        tail = {"topic": "made", "from": "oldest", "cursor": before["tail_cursor"]}
+        self.assertEqual(values(self.api.call("messages", **tail)), [value[:4096]])
+        self.assertEqual(values(self.api.call("messages", whole=True, **tail)), [value])
+        self.api.call("produce", 404, topic="missing", value="")
+        self.api.call("topic", 404, topic="missing")
+
+    def test_an_open_transaction_is_listed_hidden_and_aborted(self):
+        self.create("txn")
+        producer = self.open_transaction("writer", "txn", b"uncommitted")
+        row = self.api.call("transactions", open=True)["rows"][0]
+        self.assertEqual((row["id"], row["state"], row["partitions"]), ("writer", "Ongoing", 1))
+        self.assertEqual(self.read_all(topic="txn"), [])
+        self.assertEqual(self.read_all(topic="txn", uncommitted=True), [b"uncommitted"])
+        self.assertTrue(self.api.run("txn abort", {"id": "writer"})["aborted"])
+        self.assertRaises(confluent_kafka.KafkaException, producer.commit_transaction, 60)
+        self.send("txn", [{"value": b"plain"}])
+        wait_until("only the plain record is shown", lambda: self.read_all(topic="txn") == [b"plain"])
+
+    def test_a_group_shows_its_lag_and_is_reset_after_a_preview(self):
+        self.create("lagging", 2)
+        self.send("lagging", [{"value": b"x", "partition": 0, "timestamp": 1_000_000_000_000}] * 10)
+        self.commit("slow", "lagging", [4, BIG])
+        group = self.api.call("group", group="slow")
+        self.assertEqual((group["lag"], [row["committed"] for row in group["rows"]]), (6, [4, BIG]))
+        self.assertGreater(group["lag_ms"], 86_400_000)
+        readers = self.api.call("groups", topic="lagging", lag=True)["rows"]
+        self.assertEqual([(row["group"], row["lag"]) for row in readers], [("slow", 6)])
+        reset = {"group": "slow", "--topic": "lagging:0", "--to": "start"}
+        self.assertEqual(self.api.run("group seek", reset)["offsets"][0]["to"], 0)
+        self.assertEqual(self.api.call("group", group="slow")["lag"], 6)
+        self.api.run("group seek", {**reset, "--execute": True})
+        self.assertEqual(self.api.call("group", group="slow")["lag"], 10)
+
+    def test_each_kind_of_group_is_in_its_own_list(self):
+        self.create("kinds", 2)
+        for protocol in ("classic", "consumer"):
+            self.join("kind-" + protocol, "kinds", protocol)
+            member = self.api.call("group", group="kind-" + protocol, list="members")["rows"][0]
+            self.assertEqual((member["assigned"]["count"], "epoch" in member), (2, protocol == "consumer"))
+        self.send("kinds", [{"value": b"x", "partition": 0}] * 3)
+        self.create_share_group("kind-share", "kinds")
+        self.assertEqual([row["type"] for row in self.api.call("groups", filter="kind-")["rows"]],
+                         ["classic", "consumer"])
+        self.assertEqual([(row["group"], row["lag"]) for row in self.api.call("share-groups")["rows"]],
+                         [("kind-share", 3)])
+        self.api.run("share reset", {"group": "kind-share", "--to": "end", "--execute": True})
+        self.assertEqual([row["start_offset"] for row in self.api.call("share-group", group="kind-share")["rows"]],
+                         [3, 0])
+
+    def test_many_similar_events_are_counted(self):
+        cursor = self.api.call("events")["cursor"]
+        self.api.run("topic create", {"names": "wide", "--partitions": 12})
+        rows = [row for row in self.api.call("events", cursor=cursor)["rows"] if row["event"]["topic"] == "wide"]
+        self.assertEqual([(row["event"]["type"], row["similar"]) for row in rows][:2],
+                         [("topic_created", 0), ("partition_created", 11)])
+        self.assertIn(rows[0], self.api.call("events")["rows"])
+
+    def test_a_read_only_console_changes_nothing(self):
+        self.create("kept")
+        self.commit("kept", "kept", [0])
+        api = Api(start_console(self.addCleanup, self.cluster.controllers, "--read-only").url)
+        acl = {"principal": "a", "--op": "read", "--topic": "kept"}
+        reset = {"group": "kept", "--to": "end"}
+        for command, options in {
+                "topic create": {"names": "new"}, "topic delete": {"topics": "kept"},
+                "topic add-partitions": {"topic": "kept", "--partitions": 2},
+                "config set": {"--topic": "kept", "changes": "retention.ms=1"},
+                "group seek": {**reset, "--execute": True}, "group delete": {"groups": "kept"},
+                "share reset": {**reset, "--execute": True}, "share delete": {"group": "kept"},
+                "txn abort": {"id": "a"}, "partition move": {"topic": "kept", "--to": "1"}, "balance": {},
+                "user add": {"name": "a", "--password": "b"}, "user passwd": {"name": "a", "--password": "b"},
+                "user delete": {"name": "a"}, "acl add": acl, "acl remove": acl}.items():
+            self.assertEqual(api.run(command, options, 403)["came_back"], "this console is read-only")
+        api.call("produce", 403, topic="kept", value="")
+        self.assertEqual(api.call("messages", topic="kept")["rows"], [])
+        self.assertFalse(api.run("group seek", reset)["executed"])
+
+    def test_requests_of_other_sites_are_refused(self):
+        def status(headers, method="POST", path="/api/topics"):
+            return self.api.request(method, path, "{}" if method == "POST" else None, headers).status
+
+        self.assertEqual(status({"Origin": "http://" + self.api.address}), 200)
+        self.assertEqual(status({"Origin": "http://localhost:1"}), 403)
+        self.assertEqual(status({"Host": "other.example"}), 403)
+        self.assertEqual(status({"Host": "other.example"}, "GET", "/"), 403)
+        self.assertEqual(status({"Content-Type": "text/plain"}), 415)
+        self.assertEqual(status({}, "GET"), 405)
+        self.assertEqual(status({}, "GET", "/../BUILD.bazel"), 404)
+        self.assertEqual(status({"Content-Length": str(2 << 20)}), 413)
+        page = self.api.request("GET", "/vendor/chart.min.js")
+        self.assertIn("Chart.js", page.text[:100])
+        self.assertIn("default-src 'none'", page.headers["Content-Security-Policy"])
+        self.assertEqual(status({"If-None-Match": page.headers["ETag"]}, "GET", "/vendor/chart.min.js"), 304)
+
+
+class Secured(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.dev, cls.password = start_secure_dev(cls.addClassCleanup)
+        cls.admin = Api(cls.dev.url)
+        cls.admin.call("login", user="admin", password=cls.password)
+
+    def test_a_user_acts_under_her_own_acls_although_the_operator_is_a_super_user(self):
+        self.admin.run("topic create", {"names": ["hers", "secret"]})
+        self.admin.run("user add", {"name": "alice", "--password": "pass word"})
+        self.admin.run("acl add", {"principal": "alice", "--topic": "hers", "--op": ["read", "describe-configs"]})
+        api = Api(start_console(self.addCleanup, self.dev.about["controllers"],
+                                BARNABAS_CONFIG=self.dev.about["barnabas_config"]).url)
+        api.call("topics", 401)
+        api.call("login", 401, user="alice", password="wrong")
+        self.assertEqual(api.call("login", user="alice", password="pass word")["user"], "alice")
+        self.assertEqual([row["name"] for row in api.call("topics")["rows"]], ["hers"])
+        wait_until("the broker has the ACL", lambda: api.call("messages", topic="hers"))
+        self.assertTrue(api.run("config describe", {"--topic": "hers"})["configs"])
+        api.call("messages", 403, topic="secret")
+        api.call("produce", 403, topic="hers", value="")
+        api.call("users", 403)
+        api.run("topic delete", {"topics": "hers"}, 403)
+        api.run("acl add", {"principal": "alice", "--cluster": True, "--op": "all"}, 403)
+        self.admin.run("user delete", {"name": "alice"})
+        api.call("topics", 401)
+        self.assertEqual(api.call("session")["user"], "")
+
+    def test_a_logout_ends_the_session_on_the_server(self):
+        api = Api(self.dev.url)
+        response = api.request("POST", "/api/login", f'{{"user": "admin", "password": "{self.password}"}}')
+        self.assertIn("HttpOnly; SameSite=Strict", response.headers["Set-Cookie"])
+        cookie = api.cookie
+        api.call("logout")
+        api.cookie = cookie
+        api.call("topics", 401)
+
+    def test_failed_logins_are_limited(self):
+        api = Api(self.dev.url)
+        for expected in [401] * 5 + [429]:
+            api.call("login", expected, user="mallory", password="guess")
+
+
+class Starting(unittest.TestCase):
+    def setUp(self):
+        self.directory = tempfile.mkdtemp(dir=harness.temporary())
+        self.controllers = f"127.0.0.1:{harness.free_ports(1)}"
+        self.certificate, self.key = (os.path.join(self.directory, name) for name in ("cert.pem", "key.pem"))
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost",
+                        "-out", self.certificate, "-keyout", self.key], check=True, capture_output=True)
+        self.tls = ["--tls-cert", self.certificate, "--tls-key", self.key]
+
+    def test_another_address_than_loopback_needs_https_and_logins(self):
+        for words, reason in (([], "has no certificate"), (self.tls, "has no login")):
+            ran = subprocess.run([os.path.join(harness.binaries(), "barnabas"), "console", "--listen", "0.0.0.0:0",
+                                  *words], capture_output=True, text=True, timeout=60, env=clean_environment())
+            self.assertEqual(ran.returncode, 2)
+            self.assertIn(reason, ran.stderr)
+
+    def test_it_serves_https_while_the_cluster_is_down(self):
+        console = start_console(self.addCleanup, self.controllers, *self.tls, "--allow-host", "console.example")
+        api = Api(console.url, ssl.create_default_context(cafile=self.certificate))
+        self.assertEqual(api.request("GET", "/", headers={"Host": "console.example"}).status, 200)
+        self.assertEqual(api.run("status")["verdict"], "down")
+        self.assertIn("no controller", api.call("topics", 503)["error"]["came_back"])
+        self.assertEqual(console.stop(), 0)
+
+
+class ControllersWithoutAuthorizer(harness.ClusterTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = harness.Barnabas(1, 1, {}, {"authorizer.class.name": ""})
+        cls.cluster.secure = True
+        cls.addClassCleanup(cls._end)
+        cls.cluster.up()
+
+    def test_refuse_a_login_that_the_brokers_would_restrict(self):
+        self.cluster.barnabas("user", "add", "bob", stdin="secret")
+        api = Api(start_console(self.addCleanup, self.cluster.controllers,
+                                BARNABAS_CONFIG=self.cluster.security.client_files()["BARNABAS_CONFIG"]).url)
+        error = wait_until("the broker knows bob", lambda: api.call("login", 409, user="bob", password="secret"))
+        self.assertIn("the controllers do not", error["error"]["came_back"])
+        api.call("topics", 401)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,212 @@
+"""The console's pages in Chromium. Any script error or violation of the content security policy fails a test."""
+
+import os
+import re
+import shutil
+
+import harness
+from consolecase import BIG, ConsoleTest, start_console, start_secure_dev, values
+from harness import wait_until
+from playwright.sync_api import expect, sync_playwright
+
+MARKUP = '<img src=x onerror="document.title=1">'
+QUIET = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
+         "--disable-component-update", "--disable-sync"]
+
+
+class Pages(ConsoleTest):
+    """The cases run in the order of their names."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        chromium = shutil.which("chromium")
+        assert chromium, "there is no chromium on PATH; run deploy/install_deps.sh"
+        playwright = sync_playwright().start()
+        cls.addClassCleanup(playwright.stop)
+        # Chromium's socket goes into TMPDIR, and its path must be short.
+        cls.browser = playwright.chromium.launch(executable_path=chromium, args=QUIET,
+                                                 env={**os.environ, "TMPDIR": "/tmp"})
+        cls.addClassCleanup(cls.browser.close)
+        expect.set_options(timeout=30_000)
+
+    def setUp(self):
+        self.page = self.browser.new_page()
+        self.addCleanup(self.page.context.close)
+        errors = []
+        self.page.on("pageerror", lambda error: errors.append(str(error)))
+        self.page.on("console", lambda line: line.type == "error" and not line.text.startswith("Failed to load")
+                     and errors.append(line.text))
+        self.addCleanup(self.assertEqual, errors, [])
+        self.main, self.dialog = self.page.locator("main"), self.page.get_by_role("dialog")
+        self.rows = self.main.locator("tbody tr")
+
+    def open(self, path, url=None):
+        self.page.goto(f"{url or self.console.url}#/{path}")
+
+    def click(self, name, within=None):
+        (within or self.main).get_by_role("button", name=name, exact=True).click()
+
+    def submit(self, name, **fields):
+        for label, value in fields.items():
+            self.dialog.get_by_label(label.replace("_", " "), exact=True).fill(value)
+        self.click(name, self.dialog)
+
+    def test_1_an_empty_cluster_explains_each_page(self):
+        for path, text in {"": "The cluster is healthy", "brokers": "Broker 3", "brokers/1": "log.dirs",
+                           "quorum": "Controller 1", "events": "Broker registered", "moves": "No replicas are moving",
+                           "topics": "No topics", "groups": "No consumer groups", "share-groups": "No share groups",
+                           "transactions": "No transactions", "users": "No users", "acls": "No ACLs",
+                           "topics/none": "Could not describe topic none", "%": "no such page"}.items():
+            self.open(path)
+            expect(self.main).to_contain_text(text)
+
+    def test_2_a_topic_is_created_configured_and_deleted(self):
+        self.open("topics")
+        self.click("Create topic")
+        self.submit("Create", Name="no spaces", Partitions="60", Replication_factor="1")
+        expect(self.dialog.get_by_role("alert")).to_contain_text("INVALID_TOPIC")
+        self.submit("Create", Name="orders")
+        expect(self.rows).to_have_count(50)
+        self.click("Next")
+        expect(self.rows).to_have_count(10)
+        self.page.reload()
+        expect(self.main).to_contain_text("51–60 of 60")
+        self.main.get_by_role("link", name="Configuration").click()
+        self.click("Edit retention.ms")
+        self.submit("Save", Value="172800000")
+        expect(self.rows.first).to_contain_text("2 days")
+        self.click("Delete topic")
+        expect(self.dialog.get_by_role("button", name="Delete topic")).to_be_disabled()
+        self.submit("Delete topic", Type_orders_to_confirm="orders")
+        expect(self.main).to_contain_text("No topics")
+
+    def test_3_records_stay_text_and_keep_their_digits(self):
+        self.create("records")
+        document = f'{{"id":{BIG},"tags":[]}}'
+        self.send("records", [{"key": MARKUP, "value": document, "headers": {MARKUP: MARKUP}}, {"value": b"\0\xff"}])
+        self.open("topics/records")
+        expect(self.rows).to_contain_text(["00 ff", MARKUP])
+        self.click("Open partition 0 offset 0")
+        self.page.reload()
+        expect(self.dialog.locator("pre").last).to_have_text(f'{{\n  "id": {BIG},\n  "tags": []\n}}')
+        expect(self.dialog.locator("td")).to_have_text([MARKUP, MARKUP])
+        expect(self.main.locator("img").or_(self.dialog.locator("img"))).to_have_count(0)
+        self.dialog.get_by_label("View as").select_option("hex")
+        expect(self.dialog.locator("pre").last).to_contain_text("7b 22 69 64")
+        self.click("Produce a copy", self.dialog)
+        self.submit("Produce")
+        expect(self.rows).to_have_count(3)
+        self.assertEqual(values(self.api.call("messages", topic="records"))[0], document.encode())
+        self.main.get_by_label("Live tail").check()
+        expect(self.main).to_contain_text("Following · 3 records")
+        self.send("records", [{"value": b"arrives later"}])
+        expect(self.rows.first).to_contain_text("arrives later")
+        self.main.get_by_label("Filter").fill("LATER")
+        self.click("Search")
+        expect(self.rows).to_have_count(1)
+
+    def test_4_a_group_is_found_by_keyboard_and_reset_after_a_preview(self):
+        group = "a/b?" + MARKUP
+        self.create("lagging", 2)
+        self.send("lagging", [{"value": b"x", "partition": 0}] * 9)
+        self.commit(group, "lagging", [4, BIG])
+        self.open("groups")
+        expect(self.rows).to_contain_text([group])
+        self.page.keyboard.press("Control+k")
+        self.page.keyboard.type("a/b")
+        expect(self.dialog).to_contain_text(group)
+        self.page.keyboard.press("Enter")
+        expect(self.main.locator("h1")).to_have_text(group)
+        expect(self.rows.last).to_contain_text(str(BIG))
+        wait_until("the chart has the lag", lambda: self.page.evaluate(
+            "Chart.getChart(document.querySelector('canvas')).data.datasets[0].data.at(-1).y") == 5)
+        self.click("Reset offsets")
+        self.submit("Preview")
+        expect(self.dialog.locator("tbody tr").first.locator("td")).to_have_text(["lagging", "0", "4", "0", "9"])
+        self.assertEqual(self.api.call("group", group=group)["lag"], 5)
+        self.submit("Reset offsets")
+        expect(self.dialog).to_have_count(0)
+        self.assertEqual(self.api.call("group", group=group)["lag"], 9)
+
+    def test_5_a_share_group_shows_offsets_and_settings(self):
+        self.create("jobs")
+        self.send("jobs", [{"value": b"x"}] * 7)
+        self.create_share_group("workers", "jobs")
+        self.open("share-groups/workers")
+        expect(self.rows.first.locator("td")).to_contain_text(["jobs", "0", "0", "7"])
+        self.main.get_by_role("link", name="Settings").click()
+        expect(self.main).to_contain_text("no dead letter topic")
+        self.click("Edit share.retry.backoff.ms")
+        self.submit("Save", Value="1500")
+        expect(self.rows.first).to_contain_text("1.5 s")
+
+    def test_6_a_transaction_is_aborted_and_a_move_cancelled(self):
+        self.cluster.create("moving", replicas=1)
+        producer = self.open_transaction("writer", "moving", os.urandom(900_000))
+        self.send("moving", [{"value": os.urandom(900_000)}] * 3, producer)
+        self.open("transactions")
+        self.click("Abort writer")
+        self.submit("Abort transaction")
+        expect(self.rows).not_to_contain_text(["Ongoing"])
+        self.open("moves")
+        self.click("Move replicas")
+        self.submit("Start the move", Topic="moving", Brokers=str(self.cluster.leader("moving") % 3 + 1),
+                    Throttle="1kB")
+        self.click("Undo moving-0")
+        self.submit("Undo the move")
+        expect(self.main).to_contain_text("No replicas are moving")
+
+    def test_7_a_login_opens_the_linked_page_with_the_users_permissions(self):
+        dev, password = start_secure_dev(self.addCleanup)
+
+        def log_in(user, secret):
+            self.main.get_by_label("User name").fill(user)
+            self.main.get_by_label("Password").fill(secret)
+            self.page.keyboard.press("Enter")
+
+        self.open("users", dev.url)
+        log_in("admin", "wrong")
+        expect(self.main.get_by_role("alert")).to_contain_text("password is wrong")
+        log_in("admin", password)
+        self.click("Add user")
+        self.submit("Add", User_name="alice", Password="secret", Repeat_the_password="secret")
+        self.rows.filter(has_text="alice").get_by_role("link").click()
+        self.click("Add ACLs")
+        self.dialog.get_by_label("read").check()
+        self.submit("Add", Principal="alice", Resource_name="orders")
+        self.click("Remove allow User:alice read on topic orders")
+        self.submit("Remove ACL")
+        expect(self.rows).to_have_count(0)
+        self.click("Log out", self.page)
+        log_in("alice", "secret")
+        expect(self.main.get_by_role("alert")).to_contain_text("CLUSTER_AUTHORIZATION_FAILED")
+
+    def test_8_a_read_only_console_offers_no_changes(self):
+        self.create("shown")
+        self.open("topics/shown/partitions",
+                  start_console(self.addCleanup, self.cluster.controllers, "--read-only").url)
+        expect(self.rows).to_have_count(1)
+        expect(self.main.get_by_role("button")).to_have_count(0)
+
+    def test_9_a_leader_kill_and_an_outage_can_be_watched(self):
+        self.create("watched")
+        leader = self.cluster.leader_node("watched")
+        self.open("")
+        expect(self.main).to_contain_text("The cluster is healthy")
+        self.cluster.kill(leader)
+        expect(self.main).to_contain_text(f"Broker {leader.number} is fenced")
+        self.open("events?filter=leader+changed")
+        expect(self.rows.first).to_contain_text(re.compile(r"Leader changed.*→ broker"))
+        self.cluster.kill(self.cluster.node("controller", 1))
+        self.open("")
+        expect(self.main).to_contain_text("The cluster is down")
+        self.open("topics")
+        expect(self.main.get_by_role("alert")).to_contain_text("Could not list topics")
+        self.cluster.up()
+        expect(self.main.get_by_role("link", name="watched")).to_be_visible()
+        expect(self.main.get_by_role("alert")).to_have_count(0)
+
+
+if __name__ == "__main__":
+    harness.main()
