@@ -210,7 +210,7 @@ class DevVerb(unittest.TestCase):
             re.sub(r":\d+", ":PORT", json.dumps(said)),
             '{"ready_ms": 0, "nodes": 1, "cluster_id": "ID", "brokers": "127.0.0.1:PORT", '
             '"controllers": "127.0.0.1:PORT", "data": "barnabas-data", '
-            '"metrics": "http://localhost:PORT/metrics"}')
+            '"metrics": "http://localhost:PORT/metrics", "console": "http://localhost:PORT/"}')
         self.assertEqual(dev.stop(), 0)
 
     # ---- data

@@ -22,7 +22,7 @@ TYPED = ["docs/guide/grow-and-shrink.md",
          "docs/guide/acls.md", "docs/guide/quotas.md",
          "docs/guide/transactions.md", "docs/guide/queues.md",
          "docs/guide/cli.md", "docs/guide/coming-from-kafka.md", "docs/guide/troubleshooting.md"]
-UNTIL_INTERRUPTED = re.compile(r"--watch|barnabas start|barnabas dev(?!.*--exec)")
+UNTIL_INTERRUPTED = re.compile(r"--watch|barnabas console|barnabas start|barnabas dev(?!.*--exec)")
 
 # What differs from run to run. The number of an error stays, and so does the code of an exit.
 VARIES = [(re.compile(pattern), instead) for pattern, instead in (
