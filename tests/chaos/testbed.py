@@ -78,7 +78,8 @@ class Testbed(harness.Barnabas):
         self.settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,
                          "auto.create.topics.enable": "false", "offsets.topic.num.partitions": 6,
                          "share.coordinator.state.topic.num.partitions": 6,
-                         "group.initial.rebalance.delay.ms": 0, "log.cleaner.backoff.ms": 1000}
+                         "group.initial.rebalance.delay.ms": 0, "log.cleaner.backoff.ms": 1000,
+                         "group.consumer.session.timeout.ms": 6000, "group.consumer.heartbeat.interval.ms": 500}
         self.controller_settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,
                                     "metadata.log.max.record.bytes.between.snapshots": 65536}
         self.network: Network | None = None

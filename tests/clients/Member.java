@@ -1,7 +1,7 @@
 // One member of a consumer group with Apache Kafka's client, as tests/harness/member.py is one with
 // others:
 //
-//   java Member BOOTSTRAP GROUP TOPIC SESSION_MS range|cooperative
+//   java Member BOOTSTRAP GROUP TOPIC SESSION_MS range|cooperative|consumer
 //
 // `record PARTITION OFFSET` is printed before the record is committed. SIGTERM makes it leave.
 
@@ -49,6 +49,11 @@ public final class Member {
                                        : RangeAssignor.class.getName());
     config.put("key.deserializer", ByteArrayDeserializer.class.getName());
     config.put("value.deserializer", ByteArrayDeserializer.class.getName());
+    if (words[4].equals("consumer")) {
+      config.put("group.protocol", "consumer");
+      config.keySet().removeAll(
+          List.of("session.timeout.ms", "heartbeat.interval.ms", "partition.assignment.strategy"));
+    }
     // A shutdown hook would end with 143.
     sun.misc.Signal.handle(new sun.misc.Signal("TERM"), signal -> stopping = true);
 

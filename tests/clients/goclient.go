@@ -4,13 +4,14 @@
 //	goclient CLIENT consume BOOTSTRAP TOPIC COUNT
 //	goclient CLIENT group   BOOTSTRAP TOPIC COUNT GROUP
 //	goclient franz-go copy  BOOTSTRAP INPUT OUTPUT TRANSACTIONAL_ID
+//	goclient franz-go member BOOTSTRAP TOPIC GROUP
 //	goclient franz-go share BOOTSTRAP TOPIC GROUP
 //	goclient franz-go tls   BOOTSTRAP TOPIC CA_FILE [KEYSTORE_FILE]
 //	goclient franz-go sasl  BOOTSTRAP TOPIC CA_FILE MECHANISM USER SECRET
 //
 // CLIENT is kafka-go, sarama or, for produce only, kafka-go-conn (kafka-go's low-level API, which
 // has its own batch encoder). consume and group print "OFFSET KEY TIMESTAMP_MS" for each record.
-// group commits what it has printed. copy and share run until they are killed.
+// group commits what it has printed. copy, member and share run until they are killed.
 package main
 
 import (
@@ -152,6 +153,9 @@ func main() {
 	case "franz-go copy":
 		deadline.Stop()
 		franzCopy(brokers, topic, rest[0], rest[1])
+	case "franz-go member":
+		deadline.Stop()
+		franzMember(brokers, topic, rest[0])
 	case "franz-go share":
 		deadline.Stop()
 		franzShare(brokers, topic, rest[0])

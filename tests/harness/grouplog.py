@@ -81,7 +81,7 @@ def read(cluster, group, topic):
                         continue
                     if kind == 2:
                         found.append(("group", record.value and _metadata(record.value, topic)))
-                    elif key.text() == topic:
+                    elif kind < 2 and key.text() == topic:
                         offset = None
                         if record.value:
                             value = _Reader(record.value)

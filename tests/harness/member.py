@@ -1,7 +1,7 @@
 """One member of a consumer group as a process of its own, so that it can be killed and paused.
 
     member.py CLIENT BOOTSTRAP GROUP TOPIC [--assignor range|cooperative] [--instance ID]
-              [--session-ms N]
+              [--session-ms N] [--protocol classic|consumer]
 
 It prints what happens to it, a line each: `record PARTITION OFFSET` once it has processed a record,
 `assigned P...`, `revoked P...`, `committed`. Records are printed before they are committed, so what
@@ -38,6 +38,10 @@ def run_confluent(args):
         "fetch.wait.max.ms": 100, "topic.metadata.refresh.interval.ms": 2000,
         "reconnect.backoff.max.ms": 500,
     }
+    if args.protocol == "consumer":  # the broker decides these
+        for key in ("session.timeout.ms", "heartbeat.interval.ms", "partition.assignment.strategy"):
+            del config[key]
+        config["group.protocol"] = "consumer"
     if args.instance:
         config["group.instance.id"] = args.instance
     consumer = ck.Consumer(config)
@@ -152,6 +156,7 @@ def main():
     for word in ("client", "bootstrap", "group", "topic"):
         parser.add_argument(word)
     parser.add_argument("--assignor", default="range")
+    parser.add_argument("--protocol", default="classic")
     parser.add_argument("--instance")
     parser.add_argument("--session-ms", type=int, default=6000)
     args = parser.parse_args()

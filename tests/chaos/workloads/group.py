@@ -11,6 +11,7 @@ from workloads import Workload
 
 COMMIT_SECONDS = 0.2
 MEMBERSHIP_SECONDS = 15
+CLASSIC: dict[str, str | int] = {"session.timeout.ms": 6000, "heartbeat.interval.ms": 500}
 
 
 def commit(context: Context, writer: history.Writer, consumer: Consumer, offsets: dict[int, int]) -> None:
@@ -29,9 +30,8 @@ def commit(context: Context, writer: history.Writer, consumer: Consumer, offsets
     writer.flush()
 
 
-def consume(context: Context, writer: history.Writer, seconds: float) -> None:
-    consumer = context.consumer(**{"group.id": context.topic, "session.timeout.ms": 6000,
-                                   "heartbeat.interval.ms": 500})
+def consume(context: Context, writer: history.Writer, seconds: float, settings: dict[str, str | int]) -> None:
+    consumer = context.consumer(**{"group.id": context.topic, **settings})
     offsets: dict[int, int] = {}
 
     def rebalanced(_: Consumer, partitions: list[TopicPartition]) -> None:
@@ -58,7 +58,7 @@ def consume(context: Context, writer: history.Writer, seconds: float) -> None:
 def member(context: Context, name: str, seconds: float) -> None:
     with context.writer(name) as writer:
         while not context.stopping.is_set():
-            consume(context, writer, seconds)
+            consume(context, writer, seconds, CLASSIC)
 
 
 def observe(context: Context) -> None:
