@@ -110,6 +110,26 @@ groups:
             It consumes more slowly than is produced, or not at all. barnabas group describe shows
             its members; barnabas_group_lag_seconds how old what it reads is.
 
+      - alert: GroupRebalanceStuck
+        expr: max by (group) (barnabas_group_state{state!~"Stable|Empty|Dead"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "group {{ $labels.group }} has been rebalancing for 10 minutes"
+          description: >-
+            Some of its partitions may have no consumer. barnabas doctor names a member that holds it up,
+            and barnabas group describe shows the reason of the last rebalance.
+
+      - alert: GroupMembersTooSlow
+        expr: increase(barnabas_group_rebalances_total{reason="revocation_timed_out"}[15m]) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} removed a consumer that kept its revoked partitions"
+          description: >-
+            The consumer did not respond within its max.poll.interval.ms. The broker's log names the group
+            and the member. Lower its max.poll.records, or raise the interval.
+
       - alert: LastStableOffsetBlocked
         expr: barnabas_log_last_stable_lag_max > 0 and barnabas_log_open_transaction_max_seconds > 120
         for: 1m

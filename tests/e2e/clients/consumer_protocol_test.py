@@ -98,7 +98,7 @@ class Clients(ConsumerProtocolTest):
         self.wait_assigned(consumer, PARTITIONS)
         self.cluster.create(self.topic + "-more", partitions=2)
         self.wait_assigned(consumer, PARTITIONS + 2)
-        self.cluster.barnabas("topic", "add-partitions", self.topic + "-more", "--to", 3)
+        self.cluster.barnabas("topic", "add-partitions", self.topic + "-more", "-p", 3)
         self.wait_assigned(consumer, PARTITIONS + 3)
 
     def test_a_transaction_commits_offsets_only_for_a_member(self):

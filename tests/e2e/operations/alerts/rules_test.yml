@@ -216,6 +216,41 @@ tests:
                 It consumes more slowly than is produced, or not at all. barnabas group describe shows
                 its members; barnabas_group_lag_seconds how old what it reads is.
 
+  - name: one group keeps rebalancing, another finishes, and a slow consumer is removed
+    interval: 1m
+    input_series:
+      - series: barnabas_group_state{group="stuck", state="Reconciling"}
+        values: 1x30
+      - series: barnabas_group_state{group="fine", state="Reconciling"}
+        values: 1 1 stale
+      - series: barnabas_group_state{group="fine", state="Stable"}
+        values: _ _ 1x28
+      - series: barnabas_group_rebalances_total{instance="one", reason="revocation_timed_out"}
+        values: 0x9 1x20
+      - series: barnabas_group_rebalances_total{instance="one", reason="member_joined"}
+        values: 0+1x30
+    alert_rule_test:
+      - { eval_time: 5m, alertname: GroupRebalanceStuck, exp_alerts: [] }
+      - { eval_time: 5m, alertname: GroupMembersTooSlow, exp_alerts: [] }
+      - eval_time: 15m
+        alertname: GroupRebalanceStuck
+        exp_alerts:
+          - exp_labels: { severity: warning, group: stuck }
+            exp_annotations:
+              summary: "group stuck has been rebalancing for 10 minutes"
+              description: >-
+                Some of its partitions may have no consumer. barnabas doctor names a member that holds it up,
+                and barnabas group describe shows the reason of the last rebalance.
+      - eval_time: 15m
+        alertname: GroupMembersTooSlow
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: one, reason: revocation_timed_out }
+            exp_annotations:
+              summary: "one removed a consumer that kept its revoked partitions"
+              description: >-
+                The consumer did not respond within its max.poll.interval.ms. The broker's log names the group
+                and the member. Lower its max.poll.records, or raise the interval.
+
   - name: one broker keeps closing slow clients, another closed a few once
     interval: 1m
     input_series:
