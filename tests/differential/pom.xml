@@ -4,7 +4,7 @@
   <artifactId>apache-kafka</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
-  <!-- The Apache Kafka server, its tools, Streams and Connect with their dependencies, and a logging backend. -->
+  <!-- The Apache Kafka server, its tools, Streams, Connect and MirrorMaker with their dependencies, and a logging backend. -->
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>
@@ -29,6 +29,11 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-file</artifactId>
+      <version>4.3.1</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>connect-mirror</artifactId>
       <version>4.3.1</version>
     </dependency>
     <dependency>
