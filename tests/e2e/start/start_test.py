@@ -207,7 +207,7 @@ class Secured(ServerTest):
         admin, ann = (["--bootstrap-server", "127.0.0.1:9092", "--command-config", self.login(user)]
                       for user in ("admin", "ann"))
         create = ["--create", "--topic", "events", "--replication-factor", "2", "--config", "min.insync.replicas=2"]
-        self.assertIn("not authorized", self.run_program("kafka-topics", *ann, *create, code=1).lower())
+        self.assertIn("User:ann is not allowed", self.run_program("kafka-topics", *ann, *create, code=1))
         self.run_program("kafka-topics", *admin, *create)
         self.run_program("kafka-acls", *admin, "--add", "--allow-principal", "User:ann", "--topic", "events",
                          "--operation", "Read", "--operation", "Write")
