@@ -136,7 +136,8 @@ absl::StatusOr<std::string> formatted(std::optional<std::string_view> key,
 }  // namespace
 
 absl::StatusOr<RecordFormatter> find_record_formatter(std::string_view name) {
-  const std::string_view last = name.substr(name.rfind('.') + 1);
+  // Before Kafka 3.9 these were nested classes, as in GroupMetadataManager$OffsetsMessageFormatter.
+  const std::string_view last = name.substr(name.find_last_of(".$") + 1);
   if (last == kDefaultFormatter) return nullptr;
   if (last == "OffsetsMessageFormatter") {
     return formatted<kafka::OffsetCommitKey, kafka::OffsetCommitValue>;

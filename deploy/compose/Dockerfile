@@ -17,6 +17,10 @@ RUN set -e; cd /tmp/context; apt-get update; \
     rm -rf /tmp/context /var/lib/apt/lists/*
 # Health checks call Kafka's tools by the paths of the Apache image, or without .sh.
 RUN mkdir /opt/kafka && ln -s /usr/bin /opt/kafka/bin
+# Testcontainers replaces the command, and then calls the start script of the Apache or Confluent image.
+RUN for image in kafka confluent; do \
+      run=/etc/$image/docker/run; mkdir -p "${run%/*}" && printf '#!/bin/sh\nexec barnabas start\n' >"$run" && chmod 755 "$run" || exit 1; \
+    done
 ENV PATH=/usr/sbin:/usr/bin:/usr/lib/barnabas/bin
 USER barnabas
 # The log goes to its files, and to `docker logs`.
