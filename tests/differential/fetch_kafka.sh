@@ -1,5 +1,5 @@
 #!/bin/bash
-# Fetches the jars of Apache Kafka (server, tools, Streams, Connect, MirrorMaker) from Maven Central and checks their hashes.
+# Fetches Apache Kafka's jars (server, tools, Streams, Connect, MirrorMaker) from Maven Central and checks their hashes.
 #
 #   tests/differential/fetch_kafka.sh DIR
 set -euo pipefail
