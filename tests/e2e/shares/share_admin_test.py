@@ -83,7 +83,7 @@ class Admin(ShareTest):
         self.create("other", replicas=1)
         self.take("gone", 1, "--ack", "reject")
         self.wait_lag("gone", 0)
-        self.run_cli("topic", "trim", "gone", "--before", "end", "--yes")
+        self.run_cli("topic", "trim", "gone", "--before", "end")
         headers = [word for each in ("group=gone", "topic=other", "partition=0", "offset=0")
                    for word in ("-H", f"__dlq.errors.{each}")]
         self.run_cli("produce", "dlq.gone", *headers, stdin="not from this group\n")
