@@ -41,10 +41,10 @@ class Outputs(unittest.TestCase):
     def test_librdkafka_passes_a_subtest_only_if_it_ran(self):
         summary = "|\x1b[32m 0001_a      |     PASSED |   1.0s \x1b[0m|\n"
         self.assertEqual(outputs.librdkafka(summary, ["0001_a", "0001_b"]), {"0001_a": PASSED, "0001_b": FAILED})
-        self.assertEqual(outputs.librdkafka(summary, ["0001_a"], "f"), {"0001_a/f": SKIPPED})
+        self.assertEqual(outputs.librdkafka(summary, ["0001_a"], "f"), {"0001_a": SKIPPED})
         for lines, outcome in (("[ f:12 ]\n[ f:12: PASS (1.00s) ]\n", PASSED), ("[ f:12 ]\n", PASSED),
                                ("[ f:12 ]\n[ f:12: SKIP: why ]\n", SKIPPED), ("[ ff:12 ]\n", SKIPPED)):
-            self.assertEqual(outputs.librdkafka(lines + summary, ["0001_a"], "f"), {"0001_a/f": outcome})
+            self.assertEqual(outputs.librdkafka(lines + summary, ["0001_a"], "f"), {"0001_a": outcome})
 
 
 class Jobs(unittest.TestCase):

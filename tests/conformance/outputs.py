@@ -41,4 +41,4 @@ def librdkafka(output, tests, subtest=None):
     lines = re.findall(rf"\[ {subtest}:\d+.*", output)  # one at the start of each call, and usually one at its end
     if outcome == PASSED and len(lines) <= 2 * sum(": SKIP: " in line for line in lines):
         outcome = SKIPPED
-    return {f"{tests[0]}/{subtest}": outcome}
+    return {tests[0]: outcome}

@@ -26,6 +26,8 @@ SUPPORT = ["tests/test.c", "tests/testcpp.cpp", "tests/rusage.c", "tests/sockem.
            "src/tinycthread.c", "src/tinycthread_extra.c", "src/rdlist.c"]
 # These run one process for each subtest: they are long, and a failure would hide the subtests after it.
 SPLIT = re.compile(r"0081|0089|0102|0103|0113|01[78]")
+# This subtest takes five minutes, so each of its variations is a job.
+VARIATIONS = {"u_multiple_subscription_changes": [f"subscription_variation: {number}" for number in range(3)]}
 # By the beginning of a test's name, or by a part of a subtest's name after `/`.
 NOT_RUN = {
     "0016": "needs JMX",
@@ -143,13 +145,16 @@ class Librdkafka(Suite):
         self.release.prepare()
         self.settings.write_text(f"bootstrap.servers={self.layout.bootstrap}\ntest.timeout.multiplier=2\n")
 
-    def job(self, name, tests, subtest=None):
+    def job(self, name, tests, subtest=None, selector=None):
+        def parse(output):
+            cases = outputs.librdkafka(output, tests, subtest)
+            return {name: cases[tests[0]]} if subtest else cases
+
         environment = {"TESTS": tests[0][:4], "RDKAFKA_TEST_CONF": self.settings, "TEST_SCENARIO": self.scenario,
                        "TEST_KAFKA_VERSION": KAFKA_VERSION, "TEST_CONSUMER_GROUP_PROTOCOL": self.protocol,
                        "KAFKA_PATH": self.release.runner.parent, "BROKERS": self.layout.bootstrap,
-                       **({"SUBTESTS": f"{subtest}:"} if subtest else {})}
-        return Job(name, lambda _: [self.release.runner, "-L"], lambda text: outputs.librdkafka(text, tests, subtest),
-                   environment, seconds=420)
+                       **({"SUBTESTS": selector or f"{subtest}:"} if subtest else {})}
+        return Job(name, lambda _: [self.release.runner, "-L"], parse, environment, seconds=420)
 
     def jobs(self):
         by_file = {}
@@ -164,8 +169,11 @@ class Librdkafka(Suite):
                 continue
             functions = functions_of(file.read_text())
             for subtest in subtests_of(f"main_{tests[0]}", functions):
-                if not is_left_out(f"{tests[0]}/{subtest}") and self.includes(tests[0], functions[subtest]):
-                    jobs.append(self.job(f"{tests[0]}/{subtest}", tests, subtest))
+                name = f"{tests[0]}/{subtest}"
+                if not is_left_out(name) and self.includes(tests[0], functions[subtest]):
+                    jobs += [self.job(f"{name}/{number}", tests, subtest, selector)
+                             for number, selector in enumerate(VARIATIONS.get(subtest, []))
+                             ] or [self.job(name, tests, subtest)]
         return jobs
 
 

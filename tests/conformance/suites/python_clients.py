@@ -15,10 +15,11 @@ def install_pytest():
     fetch.cached("pytest", PYTEST, lambda folder: fetch.pip("install", "--target", folder, *PYTEST))
 
 
-def pytest_job(name, file, environment, directory):
+def pytest_job(name, file, environment, directory, *options):
     def command(only):
         return [sys.executable, "-B", "-m", "pytest", "-v", "--timeout=120", "--timeout-method=signal",
                 "--disable-warnings", "-p", "no:cacheprovider", "-o", "log_level=WARNING", "--rootdir", directory,
+                *options,
                 *([f"{file}::{case}" for case in only] or [file])]
 
     return Job(name, command, outputs.pytest, {"PYTHONPATH": CACHE / "pytest", **environment}, directory, seconds=600)
@@ -29,7 +30,8 @@ class KafkaPython(Suite):
     version = "3.0.12"
     tests = "its own"
     layout = layouts.SINGLE
-    left_out = {"unit tests": "use no broker", "SSL and SASL tests": "start brokers from a Kafka installation"}
+    left_out = {"unit tests": "use no broker", "SSL and SASL tests": "start brokers from a Kafka installation",
+                "test_create_partitions": "needs a broker with the id 0"}
     source = CACHE / name / f"kafka_python-{version}"
 
     def prepare(self):
@@ -48,7 +50,8 @@ class KafkaPython(Suite):
     def jobs(self):
         environment = {"KAFKA_URI": f"kafka://{self.layout.bootstrap}", "KAFKA_VERSION": KAFKA_VERSION,
                        "KAFKA_ROOT": self.source}  # any folder that exists
-        return [pytest_job(part, f"test/integration/test_{part}_integration.py", environment, self.source)
+        return [pytest_job(part, f"test/integration/test_{part}_integration.py", environment, self.source,
+                           "-k", "not test_create_partitions")
                 for part in ("admin", "consumer", "producer")]
 
 
