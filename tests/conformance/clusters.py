@@ -66,10 +66,13 @@ class Kafka:
     """Node 1 is also the controller."""
 
     def __init__(self, layout, folder):
+        # Kafka syncs several files for each new partition, and tests give it only seconds to create their topics.
+        (folder / "data").mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "tmpfs", folder / "data"], check=True)
         files = [folder / f"kafka-{broker}.properties" for broker in range(1, layout.brokers + 1)]
         for broker, file in enumerate(files, 1):
             settings = {**broker_settings(layout, broker), **self.own_settings(layout),
-                        "node.id": broker, "log.dirs": folder / f"broker-{broker}"}
+                        "node.id": broker, "log.dirs": folder / f"data/{broker}"}
             if broker == 1:
                 settings["process.roles"] += ",controller"
                 settings["listeners"] += f",CONTROLLER://127.0.0.1:{CONTROLLER_PORT}"
@@ -78,7 +81,7 @@ class Kafka:
         with self.output.open("w") as output:
             self.process = subprocess.Popen(
                 [*fetch.JAVA, "-Xms1g", "-Xmx3g", f"-Djava.io.tmpdir={folder}", "-cp", kafka_class_path(), "KafkaNodes",
-                 "Y29uZm9ybWFuY2UtdGVzdA", *files], stdout=output, stderr=output)
+                 "Y29uZm9ybWFuY2UtdGVzdA", *files], stdout=output, stderr=output, start_new_session=True)
         harness.wait_until("Apache Kafka has started", self.started, 300, every=0.2)
 
     @staticmethod
@@ -92,6 +95,8 @@ class Kafka:
             "share.coordinator.state.topic.replication.factor": replicas,
             "share.coordinator.state.topic.min.isr": min(replicas, 2),
             "log.initial.task.delay.ms": 0,
+            "num.network.threads": 1,
+            "num.io.threads": 4,
             **{f"listener.name.sasl_plaintext.scram-sha-{bits}.sasl.jaas.config":
                f"{_LOGIN_MODULES}.scram.ScramLoginModule required;" for bits in (256, 512)},
         }
@@ -147,7 +152,8 @@ def set_up(layout):
     for done in client.alter_user_scram_credentials(changes).values():
         done.result(60)
     consumer = Consumer({**settings, "group.id": "set-up"})
-    consumer.committed([TopicPartition("set-up", 0)], 120)
+    harness.wait_until("the group coordinator serves", lambda: consumer.committed([TopicPartition("set-up", 0)], 10),
+                       120, every=0.5)
     consumer.close()
     Producer({**settings, "transactional.id": "set-up"}).init_transactions(120)
 

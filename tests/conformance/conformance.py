@@ -27,7 +27,7 @@ def parse_arguments():
     parser.add_argument("--suite", metavar="NAME,...", help="run only these suites")
     parser.add_argument("--job", metavar="REGEX", default="", help="run only the jobs whose names match")
     parser.add_argument("--failed", action="store_true", help="run only the jobs with a stored failure")
-    parser.add_argument("--parallel", metavar="N", type=int, default=24, help="jobs at a time on each cluster (24)")
+    parser.add_argument("--parallel", metavar="N", type=int, default=16, help="jobs at a time on each cluster (16)")
     parser.add_argument("--results", metavar="DIR", type=Path, default=CACHE / "results",
                         help="where results and logs are kept (%(default)s)")
     parser.add_argument("--list", action="store_true", help="list the suites and exit")

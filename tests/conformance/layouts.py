@@ -7,14 +7,13 @@ _ACLS = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.Standard
 _RACKS = {"replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector"}
 _SHORT_LOCKS = {"group.share.min.record.lock.duration.ms": 1000}
 
-DEFAULT = Layout("default", 3, {"num.partitions": 4, "default.replication.factor": 2,
+DEFAULT = Layout("default", 3, {"num.partitions": 4, "group.min.session.timeout.ms": 1000,
                                 **_ACLS, **_RACKS, **_SHORT_LOCKS})
 JAVA = Layout("java", 3, {"default.replication.factor": 3, "group.initial.rebalance.delay.ms": 0,
                           "group.consumer.min.heartbeat.interval.ms": 500, "group.consumer.heartbeat.interval.ms": 500,
                           "group.share.min.heartbeat.interval.ms": 500, "group.share.heartbeat.interval.ms": 500,
                           "log.cleaner.backoff.ms": 500, **_ACLS, **_RACKS, **_SHORT_LOCKS})
-SINGLE = Layout("single", 1, {"num.partitions": 4, "message.max.bytes": 100_000_000,
-                              "group.min.session.timeout.ms": 1000, **_ACLS}, host="localhost")
+SINGLE = Layout("single", 1, {"message.max.bytes": 100_000_000, **_ACLS}, host="localhost")
 PROXIED = Layout("proxied", 5, {"default.replication.factor": 2, "auto.create.topics.enable": "false",
                                 "group.initial.rebalance.delay.ms": 0, **_RACKS}, proxied=True)
 

@@ -26,8 +26,9 @@ The script needs Go, a JDK, Maven, Node.js, and root or user namespaces. It down
 versions into `~/.cache/barnabas-conformance`, where it also keeps results and logs. `BARNABAS_BIN` names other binaries
 to test. It exits with 1 if a difference has no reason in `tests/conformance/differences.toml`.
 
-Each cluster has one controller, and a network namespace with only loopback. Kafka's nodes share one JVM. Both systems
-get these settings, a rack for each of several brokers, a SASL listener, and five partitions for each internal topic:
+Each cluster has one controller, and a network namespace with only loopback. Kafka's nodes share one JVM and keep
+their data in memory. Both systems get these settings, a rack for each of several brokers, a SASL listener, and
+five partitions for each internal topic:
 """
 
 

@@ -29,7 +29,7 @@ class KafkaPython(Suite):
     name = client = "kafka-python"
     version = "3.0.12"
     tests = "its own"
-    layout = layouts.SINGLE
+    layout = layouts.DEFAULT
     left_out = {"unit tests": "use no broker", "SSL and SASL tests": "start brokers from a Kafka installation",
                 "test_create_partitions": "needs a broker with the id 0"}
     source = CACHE / name / f"kafka_python-{version}"
@@ -48,8 +48,8 @@ class KafkaPython(Suite):
             "ExternalService = lambda host, port: None\nSpawnedService = None\n")
 
     def jobs(self):
-        environment = {"KAFKA_URI": f"kafka://{self.layout.bootstrap}", "KAFKA_VERSION": KAFKA_VERSION,
-                       "KAFKA_ROOT": self.source}  # any folder that exists
+        environment = {"KAFKA_URI": f"kafka://{self.layout.host}:{self.layout.port(1)}",
+                       "KAFKA_VERSION": KAFKA_VERSION, "KAFKA_ROOT": self.source}  # any folder that exists
         return [pytest_job(part, f"test/integration/test_{part}_integration.py", environment, self.source,
                            "-k", "not test_create_partitions")
                 for part in ("admin", "consumer", "producer")]

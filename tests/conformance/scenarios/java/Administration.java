@@ -74,7 +74,7 @@ final class Administration extends Fixture {
   }
 
   public static void brokerThreadCounts() throws Exception {
-    set(BROKER, "3", "num.io.threads", "9");
+    set(BROKER, "3", "num.io.threads", "5");
   }
 
   public static void brokerLoggers() throws Exception {
