@@ -126,6 +126,23 @@ TEST_F(ShareStateTest, DeadLetterIsKeptUntilItsTopicTakesIt) {
   EXPECT_EQ(port.summary().start_offset, Offset{3});
 }
 
+TEST_F(ShareStateTest, DeadLetterIsKeptWhileItsWriteFails) {
+  port.add_topic("dlq.jobs");
+  port.configure(metadata::ResourceType::kTopic, "dlq.jobs", metadata::kDeadLetterEnableKey,
+                 "true");
+  port.set(metadata::kDeadLetterTopicKey, "dlq.jobs");
+  port.produce(1);
+  port.disk_state.full = true;
+  ASSERT_EQ(one.fetch(), "0-0#1");
+  ASSERT_EQ(one.acknowledge({{0, 0, {3}}}), "NONE");
+  wait_a_while();
+  EXPECT_EQ(port.summary().start_offset, Offset{0});
+  EXPECT_NE(port.summary().status.dead_letter_error.find("nearly full"), std::string::npos);
+  const Planted bug("share: a failed dead letter counts as written");
+  wait_a_while();
+  EXPECT_EQ(port.summary().start_offset, Offset{1});
+}
+
 TEST_F(ShareStateTest, NewLeaderWritesPendingDeadLettersWithoutAFetch) {
   port.set(metadata::kDeadLetterTopicKey, "dlq.jobs");
   port.produce(1);

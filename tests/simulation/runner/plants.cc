@@ -96,7 +96,6 @@ const std::vector<Plant> kPlants = {
     {"partition: trusts a proposed in-sync set", kCuts},
     {"raft: applies what is not on its own disk", kSlowControllers},
     {"raft: decides before its own term is applied", kControllers},
-    {"share: a failed dead letter counts as written", kShares},
     {"share: a new leader loads only the start offset", kShares},
     {"share: an acknowledgement is confirmed before it is stored", kShares},
     {"share: the coordinator responds before the commit", kShares},
