@@ -27,8 +27,11 @@ class EventRows {
       counts_.clear();
       while (rows_.size() > kMaxEventRows) rows_.pop_front();
     }
-    Count& count = counts_[event.type()];
-    if (++count.events > (event.type() == "partition_created" ? 1 : kMaxSimilarEvents)) {
+    // Internal topics are counted apart, so that they do not take the rows of users' topics.
+    const bool internal = event.topic().starts_with("__");
+    Count& count = counts_[{event.type(), internal}];
+    if (++count.events >
+        (internal || event.type() == "partition_created" ? 1 : kMaxSimilarEvents)) {
       ++rows_[count.last_row].similar;
       return;
     }
@@ -58,7 +61,7 @@ class EventRows {
   };
   std::deque<Row> rows_;
   int64_t index_ = -1;
-  std::map<std::string, Count> counts_;  // by type, in the entry `index_`
+  std::map<std::pair<std::string, bool>, Count> counts_;  // of the entry `index_`
 };
 
 // ListEvents pages only forward. Its token is "RAFT_INDEX.POSITION" (controller/events).

@@ -92,7 +92,7 @@ export function configList(view, kind, name, { select = (all) => all, above } = 
       .sort((a, b) => Number(a.source === "default") - Number(b.source === "default"));
     const rows = table(shown, [
       ["Setting", (one) => [h("code", {}, one.key), h("small", {}, one.documentation)], "name"],
-      ["Value", valueCell, "name value"],
+      ["Value", valueCell, "name"],
       [
         "Source",
         (one) => (one.source === "default" ? muted("default") : badge(one.source, "good")),

@@ -82,7 +82,7 @@ export function invalid(message) {
  * Calls `run` on submit, one call at a time, and shows its error in `errors`.
  * @param {HTMLFormElement} form
  * @param {HTMLElement} errors
- * @param {() => Promise<unknown>} run
+ * @param {(event: SubmitEvent) => Promise<unknown>} run
  */
 export function onSubmit(form, errors, run) {
   form.onsubmit = async (event) => {
@@ -91,7 +91,7 @@ export function onSubmit(form, errors, run) {
     form.ariaBusy = "true";
     fill(errors);
     try {
-      await run();
+      await run(event);
     } catch (error) {
       fill(errors, errorBox(error));
     }
@@ -104,7 +104,7 @@ export function onSubmit(form, errors, run) {
  * @property {string} title
  * @property {Content} content
  * @property {string} submit the label of the button
- * @property {() => Promise<unknown>} run closes the dialog, unless it throws or returns false
+ * @property {(event: SubmitEvent) => Promise<unknown>} run closes the dialog, unless it throws or returns false
  * @property {boolean} [danger]
  * @property {boolean} [wide]
  */
@@ -120,8 +120,8 @@ export function formDialog({ title, content, submit, run, danger = false, wide =
     submitButton,
   );
   const form = h("form", { class: "stack" }, content, errors, footer);
-  onSubmit(form, errors, async () => {
-    if ((await run()) !== false) dialog.close();
+  onSubmit(form, errors, async (event) => {
+    if ((await run(event)) !== false) dialog.close();
   });
   const dialog = openDialog(title, form, wide ? "wide" : "");
   return { form, submitButton };

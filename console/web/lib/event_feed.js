@@ -46,7 +46,12 @@ export function eventBadge({ type }) {
       : type === "broker_unfenced"
         ? "good"
         : "plain";
-  return badge(capitalize(type.replaceAll("_", " ").replace("isr", "ISR")), tone);
+  return badge(
+    capitalize(
+      type.replaceAll("_", " ").replace(/\b(isr|acl|scram)\b/, (word) => word.toUpperCase()),
+    ),
+    tone,
+  );
 }
 
 /** @param {EventRow} row */

@@ -150,11 +150,11 @@ function positionFields() {
     if (kind.value === "time") return `@${new Date(value.value).getTime()}`;
     return kind.value === "shift" && /^\d/.test(value.value) ? `+${value.value}` : value.value;
   };
-  return { node: fieldRow(field("Reset to", kind), field("Value", value)), text };
+  return { fields: [field("Reset to", kind), field("Value", value)], text };
 }
 
 /**
- * The button first shows a preview. Only a second click, with the same input, changes offsets.
+ * Offsets can be changed only after a preview of the same input.
  * @param {View} view
  * @param {{name: string, group: string, members: number, done: () => void}} options `name` is the command's
  */
@@ -167,16 +167,17 @@ export function resetDialog(view, { name, group, members, done }) {
   });
   const position = positionFields();
   const preview = h("div", { class: "stack" });
-  let previewed = "";
-  /** @param {string} input the request that the preview shows, or "" */
-  const setPreviewed = (input) => {
-    previewed = input;
-    submitButton.textContent = input ? "Reset offsets" : "Preview";
-    submitButton.className = input ? "danger filled" : "primary";
+  const previewButton = h("button", { class: "primary" }, "Preview");
+  const options = () => {
+    if (partitions.value && !topic.value) throw invalid("partitions need a topic");
+    const chosen = partitions.value ? `${topic.value}:${partitions.value}` : topic.value || null;
+    return { group, "--topic": chosen, "--to": position.text() };
   };
+  let edits = 0;
   const { form, submitButton } = formDialog({
     title: `Reset offsets of ${group}`,
-    submit: "Preview",
+    submit: "Reset offsets",
+    danger: true,
     wide: true,
     content: [
       members > 0 &&
@@ -184,25 +185,28 @@ export function resetDialog(view, { name, group, members, done }) {
           `The group has ${plural(members, "member")}. Stop them before you reset its offsets.`,
         ),
       fieldRow(field("Topic", topic), field("Partitions", partitions)),
-      position.node,
+      fieldRow(position.fields, previewButton),
       name === "share reset" && muted("A reset discards delivery counts and pending dead letters."),
       preview,
     ],
-    async run() {
-      if (partitions.value && !topic.value) throw invalid("partitions need a topic");
-      const chosen = partitions.value ? `${topic.value}:${partitions.value}` : topic.value || null;
-      const options = { group, "--topic": chosen, "--to": position.text() };
-      if (previewed === JSON.stringify(options)) {
-        await change(name, { ...options, "--execute": true }, `Reset the offsets of ${group}`);
+    async run({ submitter }) {
+      if (submitter === submitButton) {
+        await change(name, { ...options(), "--execute": true }, `Reset the offsets of ${group}`);
         return done();
       }
-      showPlan(preview, (await command(name, options)).result.offsets);
-      if (view.canWrite) setPreviewed(JSON.stringify(options));
+      const editsBefore = edits;
+      const { result } = await command(name, options());
+      if (edits === editsBefore) {
+        showPlan(preview, result.offsets);
+        submitButton.disabled = !view.canWrite;
+      }
       return false;
     },
   });
+  submitButton.disabled = true;
   form.oninput = () => {
+    edits++;
     fill(preview);
-    setPreviewed("");
+    submitButton.disabled = true;
   };
 }

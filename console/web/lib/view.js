@@ -7,7 +7,7 @@ import { errorBox } from "./widgets.js";
 
 /** @import {Params, Session} from "./api.js" */
 /** @import {Content} from "./dom.js" */
-/** @typedef {{node: HTMLElement, refresh: () => void}} Live */
+/** @typedef {{node: HTMLElement, errors: HTMLElement, refresh: () => void}} Live `errors` is a part of `node` that a page may place elsewhere. */
 
 export const DEFAULT_POLL_MS = 3000;
 // A slow request is repeated less often, which limits the load on a large cluster.
@@ -140,6 +140,6 @@ export class View {
       }
     };
     refresh();
-    return { node, refresh };
+    return { node, errors, refresh };
   }
 }

@@ -135,6 +135,7 @@ export function groupPage(view) {
   ];
   return [
     pageHeader(group, { parent: link(href(["groups"]), "Consumer groups"), actions }),
+    list.errors,
     summary,
     h("div", { class: "charts" }, records.node, seconds.node),
     tab.node,

@@ -4,7 +4,7 @@ import { h, patch } from "../lib/dom.js";
 import { count, dateTime, plural } from "../lib/format.js";
 import { table } from "../lib/table.js";
 import { isPermanent, pause } from "../lib/view.js";
-import { button, emptyState, errorBox, muted, notice, rowButton } from "../lib/widgets.js";
+import { button, emptyState, errorBox, notice, rowButton } from "../lib/widgets.js";
 import { messageForm } from "./message_form.js";
 import { fieldSummary, recordDialog } from "./record.js";
 
@@ -193,15 +193,10 @@ export function messagesTab(view, topic) {
     const format = view.get("format");
     const rows = table(search.rows, [
       ["Time", (record) => dateTime(record.timestamp_ms), "time muted"],
-      ["Partition", (record) => record.partition, "number partition"],
+      ["Partition", (record) => record.partition, "number"],
       ["Offset", (record) => record.offset, "number"],
       ["Key", (record) => fieldSummary(record.key, format), "clip key"],
       ["Value", (record) => fieldSummary(record.value, format), "clip"],
-      [
-        "Headers",
-        (record) => (record.header_count > 0 ? record.header_count : muted("–")),
-        "number",
-      ],
       ["", openButton, "row-actions"],
     ]);
     results.ariaBusy = search.busy ? "true" : null;

@@ -183,7 +183,7 @@ export function movesPage(view) {
             h("small", {}, blocked),
           ],
         ],
-        ["Brokers", ({ from, to }) => `${from.join(", ")} → ${to.join(", ")}`],
+        ["Brokers", ({ from, to }) => `${from.join(", ")} → ${to.join(", ")}`, "fit"],
         ["Copied", progressOf],
         [
           "Throttle",

@@ -27,8 +27,8 @@ function replicaBadges({ state, replicas }) {
     const lag = replicas.find((replica) => replica.node === node)?.lag;
     const behind = Number(lag) > 0 ? `, ${plural(lag ?? 0, "record")} behind` : "";
     return state.adding.includes(node)
-      ? badge(`${node} copying`, "warn")
-      : badge(`${node} out of sync${behind}`, "bad");
+      ? badge(`${node} · copying`, "warn")
+      : badge(`${node} · out of sync${behind}`, "bad");
   });
   return h("span", { class: "spaced tight" }, badges);
 }

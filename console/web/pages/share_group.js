@@ -124,6 +124,7 @@ export function shareGroupPage(view) {
   ];
   return [
     pageHeader(group, { parent: link(href(["share-groups"]), "Share groups"), actions }),
+    list.errors,
     summary,
     h("div", { class: "charts" }, lag.node, waiting.node),
     tab.node,

@@ -122,6 +122,7 @@ class Pages(ConsoleTest):
         wait_until("the chart has the lag", lambda: self.page.evaluate(
             "Chart.getChart(document.querySelector('canvas')).data.datasets[0].data.at(-1).y") == 5)
         self.click("Reset offsets")
+        expect(self.dialog.get_by_role("button", name="Reset offsets")).to_be_disabled()
         self.submit("Preview")
         expect(self.dialog.locator("tbody tr").first.locator("td")).to_have_text(["lagging", "0", "4", "0", "9"])
         self.assertEqual(self.api.call("group", group=group)["lag"], 5)
