@@ -60,6 +60,8 @@ bool changes_something(const std::string& key) {
                        "LogAppendTime",
                        "relaxed",
                        "replicated",
+                       "range",
+                       "disabled",
                        "RackAwareReplicaSelector",
                        "StandardAuthorizer",
                        "127.0.0.1:1",
