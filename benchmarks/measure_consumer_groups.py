@@ -62,7 +62,7 @@ def compact(text: str) -> bytes:
 
 
 def frame(api: int, version: int, body: bytes) -> bytes:
-    request = struct.pack(">hhi", api, version, 0) + string("bench") + body
+    request: bytes = struct.pack(">hhi", api, version, 0) + string("bench") + body
     return struct.pack(">i", len(request)) + request
 
 

@@ -82,7 +82,7 @@ void ConsumerGroup::set_classic(Consumer& member, std::optional<ClassicDetails> 
     member.classic = std::make_unique<ClassicDetails>(*std::move(details));
     ++classic_members_;
   }
-  touch(member, Consumer::kMetadata);
+  touch(member, Consumer::kMetadata | Consumer::kCurrent);
 }
 
 void ConsumerGroup::touch(Consumer& member, uint8_t records) {
@@ -167,10 +167,12 @@ ErrorCode ConsumerGroup::check_commit(const CommitOffsetsCommand& command,
   }
   const ErrorCode stale =
       expects_generation ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
-  if (member->epoch == kStaticLeaveEpoch || command.generation > member->epoch) return stale;
-  if (command.generation == member->epoch || planted("group: skips the member epoch check")) {
+  if (member->epoch == kStaticLeaveEpoch) return stale;
+  if (member->may_have_epoch(command.generation) ||
+      planted("group: skips the member epoch check")) {
     return ErrorCode::kNone;
   }
+  if (command.generation > member->epoch) return stale;
   for (const TopicOffsetsToCommit& offsets : command.topics) {
     const std::optional<TopicInfo> topic = catalog.topic_by_name(offsets.topic);
     if (!topic.has_value()) return stale;
@@ -189,7 +191,7 @@ ErrorCode ConsumerGroup::check_fetch(const FetchOffsetsCommand& command) const {
   if (command.member_id.empty() && command.member_epoch < 0) return ErrorCode::kNone;
   const Consumer* member = find(command.member_id);
   if (member == nullptr) return ErrorCode::kUnknownMemberId;
-  if (command.member_epoch == member->epoch) return ErrorCode::kNone;
+  if (member->may_have_epoch(command.member_epoch)) return ErrorCode::kNone;
   return member->classic != nullptr ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
 }
 

@@ -58,6 +58,8 @@ struct Consumer {
 
   int32_t epoch = kJoinEpoch;
   int32_t previous_epoch = -1;
+  // After a load its true epoch may be up to this one, until its next heartbeat tells.
+  int32_t max_epoch = 0;
   ConsumerState state = ConsumerState::kStable;
   bool reconciled = false;  // stable in the group's assignment epoch
   uint8_t changed = 0;      // a set of Records
@@ -68,6 +70,10 @@ struct Consumer {
   // Free.
   uint32_t session_timer = 0;
   uint32_t rebalance_timer = 0;
+
+  bool may_have_epoch(int32_t claimed) const {
+    return claimed == epoch || (claimed > epoch && claimed <= max_epoch);
+  }
 };
 
 class ConsumerGroup final : public ConsumerMembers {
@@ -146,6 +152,8 @@ class ConsumerGroup final : public ConsumerMembers {
   // Moves the member as far toward its target as is safe. `owned` is what it reports to have; null:
   // unknown. `force`: its target may have changed within the epoch. True if `assigned` changed.
   bool reconcile(Consumer& member, const PartitionSet* owned, bool force);
+  // Takes over an epoch that the member may have.
+  void confirm_epoch(Consumer& member, int32_t claimed);
   // True if every partition of its target is its own or has no owner.
   bool target_is_free(const Consumer& member) const;
   // A static member has stopped, and keeps `assigned` for its successor, who calls resume().

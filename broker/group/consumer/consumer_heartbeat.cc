@@ -76,8 +76,7 @@ ConsumerHeartbeatAnswer check_identity(const ConsumerGroup& group, const Consume
 }
 
 // The previous epoch is valid too, because the response with the new one may have been lost.
-bool has_valid_epoch(const Consumer& member, const ConsumerHeartbeatCommand& command) {
-  if (command.member_epoch == member.epoch) return true;
+bool repeats_previous_epoch(const Consumer& member, const ConsumerHeartbeatCommand& command) {
   return command.member_epoch < member.epoch && command.member_epoch == member.previous_epoch &&
          command.owned.has_value() &&
          std::includes(member.assigned.begin(), member.assigned.end(), command.owned->begin(),
@@ -183,7 +182,11 @@ Consumer* ConsumerProtocol::admit(ConsumerGroup& group, ConsumerHeartbeatCommand
   if (command.member_epoch != kJoinEpoch) {
     refusal = check_identity(group, member, command);
     if (refusal.error != ErrorCode::kNone) return nullptr;
-    if (has_valid_epoch(*member, command)) return member;
+    if (member->may_have_epoch(command.member_epoch)) {
+      group.confirm_epoch(*member, command.member_epoch);
+      return member;
+    }
+    if (repeats_previous_epoch(*member, command)) return member;
     ++table_.counted.fenced_members;
     refusal = {ErrorCode::kFencedMemberEpoch,
                absl::StrCat("The member sent epoch ", command.member_epoch, " and its epoch is ",

@@ -7,7 +7,9 @@
 
 #include <utility>
 
+#include "common/bytes.h"
 #include "common/probe.h"
+#include "kafka/messages/records_group.h"
 
 namespace barnabas::group {
 
@@ -40,7 +42,24 @@ void ConsumerProtocol::add_stored_state(std::string& out) const {
   for (const auto& [id, base] : table_.groups()) {
     const ConsumerGroup* group = ConsumerGroup::of(base.get());
     if (group == nullptr) continue;
+    for (const auto& [member_id, member] : group->members()) {
+      // The epoch of a stable member is not always stored.
+      const bool stable = member->state == ConsumerState::kStable;
+      absl::StrAppend(&out, "consumer ", absl::CHexEscape(member->id), " ",
+                      static_cast<int>(member->state), " ", stable ? 0 : member->epoch);
+      for (const PartitionSet* set : {&member->assigned, &member->revoking}) {
+        out += " |";
+        for (const PartitionId& partition : *set) {
+          absl::StrAppend(&out, " ", partition.topic.text(), "-", partition.index, "@",
+                          group->owned_since(partition));
+        }
+      }
+      out += '\n';
+    }
     for (const LogRecord& record : all_records(*group)) {
+      if (ByteReader(record.key).read_int16() ==
+          kafka::ConsumerGroupCurrentMemberAssignmentKey::kRecordId)
+        continue;
       absl::StrAppend(&out, "consumer ", absl::CHexEscape(record.key), " ",
                       absl::BytesToHexString(record.value.value_or("")), "\n");
     }
@@ -161,7 +180,6 @@ void ConsumerProtocol::bump_epoch(ConsumerGroup& group, RebalanceKind kind, std:
 }
 
 void ConsumerProtocol::append_changes(ConsumerGroup& group, Now now, Effects& effects) {
-  if (group.changes.empty()) return;
   Group& base = group.base;
   base.state = group.state();
   base.state_timestamp_ms = group.assignment_ms;
@@ -169,6 +187,7 @@ void ConsumerProtocol::append_changes(ConsumerGroup& group, Now now, Effects& ef
     const bool was_rebalancing = std::exchange(group.rebalancing, false);
     if (was_rebalancing && base.state == GroupState::kStable) ++table_.counted.completed_rebalances;
   }
+  if (group.changes.empty()) return;
   std::vector<LogRecord> records = changed_records(group);
   group.clear_changes();
   append(base, std::move(records), now, effects);

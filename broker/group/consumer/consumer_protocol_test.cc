@@ -93,6 +93,21 @@ TEST_F(ConsumerProtocolTest, AnIdleHeartbeatWritesNothing) {
   EXPECT_EQ(world.log().size(), records);
 }
 
+TEST_F(ConsumerProtocolTest, ANewEpochWithTheSamePartitionsIsNotWrittenAndSurvivesAFailover) {
+  settle_two();
+  join("c");
+  const size_t records = world.log().size();
+  EXPECT_EQ(beat("a", 3).member_epoch, 4);
+  EXPECT_EQ(world.log().size(), records);
+  join("d");
+  world.restart();
+  EXPECT_EQ(commit("a", 4, 1), ErrorCode::kNone);
+  EXPECT_EQ(beat("a", 6).error, ErrorCode::kFencedMemberEpoch);
+  EXPECT_EQ(beat("a", 4).member_epoch, 5);
+  EXPECT_EQ(beat("a", 3, of_t({1})).error, ErrorCode::kFencedMemberEpoch);
+  EXPECT_EQ(beat("b", 3).member_epoch, 5);
+}
+
 TEST_F(ConsumerProtocolTest, AResponseWaitsForItsRecordsAndFailsWithThem) {
   world.commits_at_once = false;
   const Token token = world.send(ConsumerWorld::joining("a", {"t"}));

@@ -5,6 +5,10 @@
 //   2. A's heartbeat: still epoch 2, assigned {0}, revoking {1}, unrevoked.
 //   3. A reports that it owns {0}: partition 1 has no owner now. A is stable in epoch 3.
 //   4. B's heartbeat: assigned {1}, stable. A has consumed partition 0 throughout.
+//
+// Most members keep their partitions in a rebalance. Their move to the new epoch is not written, so
+// a rebalance costs records only for members that change. The next coordinator therefore accepts
+// from a stable member any epoch from the stored one to the assignment epoch.
 
 #include <glog/logging.h>
 
@@ -112,15 +116,26 @@ void ConsumerGroup::release(const Consumer& member, const PartitionSet& partitio
 
 void ConsumerGroup::set_progress(Consumer& member, int32_t member_epoch,
                                  ConsumerState member_state) {
-  if (member.epoch == member_epoch && member.state == member_state) return;
   CHECK(member_epoch >= member.epoch || member_epoch == kStaticLeaveEpoch)
       << "a member epoch goes back";
+  const bool stays_stable =
+      member.state == ConsumerState::kStable && member_state == ConsumerState::kStable;
+  const bool can_be_inferred =
+      stays_stable && member.classic == nullptr && member.epoch > 0 && member_epoch > 0;
+  if ((member.epoch != member_epoch || member.state != member_state) && !can_be_inferred) {
+    touch(member, Consumer::kCurrent);
+  }
+  member.max_epoch = 0;
   if (member.epoch != member_epoch) {
     member.previous_epoch = std::exchange(member.epoch, member_epoch);
   }
   member.state = member_state;
   update_reconciled(member);
-  touch(member, Consumer::kCurrent);
+}
+
+void ConsumerGroup::confirm_epoch(Consumer& member, int32_t claimed) {
+  CHECK(member.may_have_epoch(claimed)) << "a member claims an epoch that it cannot have";
+  if (claimed != member.epoch) member.previous_epoch = std::exchange(member.epoch, claimed);
 }
 
 void ConsumerGroup::update_reconciled(Consumer& member) {
@@ -168,6 +183,9 @@ void ConsumerGroup::restore_progress(Consumer& member, int32_t member_epoch, int
   }
   member.epoch = member_epoch;
   member.previous_epoch = previous_epoch;
+  if (member_state == ConsumerState::kStable && member.classic == nullptr && member_epoch > 0) {
+    member.max_epoch = assignment_epoch;
+  }
   member.state = member_state;
   update_reconciled(member);
 }
