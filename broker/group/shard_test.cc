@@ -209,7 +209,7 @@ TEST_F(GroupShard, AGroupThatIsLoadedAboveTheLimitGathersAnew) {
 }
 
 TEST_F(GroupShard, RecordsOfUnknownKindsArePassedOver) {
-  EXPECT_TRUE(world.shard().replay(std::string("\0\x08what", 6), std::string_view("x")).ok());
+  EXPECT_TRUE(world.shard().replay(std::string("\0\x63what", 6), std::string_view("x")).ok());
 }
 
 TEST_F(GroupShard, ADamagedRecordIsRefused) {
