@@ -108,7 +108,7 @@ export class View {
     const node = h("div", { class: "stack", "aria-busy": "true" }, errors, content);
     let newest = 0;
     let loaded = false;
-    const refresh = async () => {
+    const poll = async () => {
       const turn = ++newest;
       const isCurrent = () => turn === newest && !this.signal.aborted;
       while (isCurrent()) {
@@ -139,6 +139,8 @@ export class View {
         await pause(wait);
       }
     };
+    // Returns nothing: the promise of poll() lasts as long as the page.
+    const refresh = () => void poll();
     refresh();
     return { node, errors, refresh };
   }

@@ -14,7 +14,7 @@ import harness
 from harness import wait_until
 
 SETTINGS = {"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "2",
-            "transaction.state.log.num.partitions": "2"}
+            "transaction.state.log.num.partitions": "2", "share.coordinator.state.topic.num.partitions": "2"}
 BIG = 2**53 + 1  # a double cannot hold it
 
 
