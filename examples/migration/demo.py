@@ -36,9 +36,10 @@ class Board:
 def demo(example: Example) -> None:
     step("Run the message board on Apache Kafka")
     kafka = ApacheKafka(example, "kafka.properties")
-    create = ("kafka-topics", "--bootstrap-server", kafka.bootstrap, "--create", "--topic")
-    kafka.cli(*create, "board", "--partitions", 3, "--config", "max.message.bytes=65536")
-    kafka.cli(*create, "profiles", "--partitions", 1, "--config", "cleanup.policy=compact")
+    tool = ("kafka-topics", "--bootstrap-server", kafka.bootstrap)
+    kafka.cli(*tool, "--create", "--topic", "board", "--partitions", 3, "--config", "max.message.bytes=65536")
+    kafka.cli(*tool, "--create", "--topic", "profiles", "--partitions", 1, "--config", "cleanup.policy=compact")
+    example.wait("the broker knows the topics", lambda: set(TOPICS) <= set(kafka.cli(*tool, "--list")))
     kafka.cli("produce", "profiles", "-k", ":", lines=["user0:Ada", "user1:Grace"])
     board = Board(example)
     board.post(kafka)
