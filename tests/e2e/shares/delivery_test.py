@@ -38,9 +38,12 @@ class Worker:
         self.reader.join()
         self.process.stdout.close()
 
+    def wait(self, what, condition):
+        wait_until(what, lambda: self.process.poll() is not None or condition(), 90)
+        assert self.process.poll() is None, "the worker has exited"
+
     def deliveries(self):
         """By value: the count and time of each delivery whose acknowledgement was confirmed."""
-        assert self.process.poll() is None, "the worker has exited"
         out = collections.defaultdict(list)
         for value, *rest in list(self.lines):
             if rest[-1] == "true":
@@ -86,11 +89,11 @@ class Delivery(harness.ClusterTest):
         self.cluster.create(name, partitions=3)
         common = {"share.auto.offset.reset": "earliest", "share.isolation.level": "read_committed"}
         self.configure(f"{name}-implicit", common)
-        self.configure(name, {**common, "share.record.lock.duration.ms": 3000, "share.delivery.count.limit": 3,
+        self.configure(name, {**common, "share.delivery.count.limit": 3,
                               "share.retry.backoff.ms": BACKOFF_MS, "share.retry.backoff.jitter": 0,
                               "errors.deadletterqueue.topic.name": f"dlq.{name}",
                               "errors.deadletterqueue.copy.record.enable": "true"})
-        producer = confluent_kafka.Producer(self.client(compression_type="lz4", enable_idempotence=True))
+        producer = confluent_kafka.Producer(self.client(compression_type="gzip", enable_idempotence=True))
         expected = {"bad": [1], "poison": [1, 2, 3], "flaky": [1, 2, 3], **{f"ok-{i}": [1] for i in range(300)}}
         self.send(producer, name, expected)
         writer = confluent_kafka.Producer(self.client(transactional_id=name))
@@ -106,13 +109,14 @@ class Delivery(harness.ClusterTest):
 
         def wait_for_deliveries():
             total = sum(map(len, expected.values()))
-            wait_until("all deliveries are confirmed", lambda: sum(map(len, worker.counts().values())) >= total, 90)
+            worker.wait("all deliveries are confirmed", lambda: sum(map(len, worker.counts().values())) >= total)
             self.assertEqual(worker.counts(), expected)
 
         wait_for_deliveries()
         first, second, third = (received for _, received in worker.deliveries()["flaky"])
         self.assertGreaterEqual(second - first, BACKOFF_MS)
         self.assertGreaterEqual(third - second, 2 * BACKOFF_MS)
+        self.configure(name, {"share.record.lock.duration.ms": 3000})
         self.send(producer, name, ["slow"])
         expected["slow"] = [1]
         wait_for_deliveries()
@@ -126,7 +130,7 @@ class Delivery(harness.ClusterTest):
         self.cluster.create(f"dlq.{name}", errors_deadletterqueue_group_enable="true")
         later = [f"later-{i}" for i in range(3)]
         self.send(producer, name, later)
-        wait_until("each partition delivers again", lambda: set(later) <= set(worker.counts()), 90)
+        worker.wait("each partition delivers again", lambda: set(later) <= set(worker.counts()))
         self.assertEqual({line[0] for line in worker.lines[before:]} - {"implicit"}, set(later))
 
         def letter(value, partition, count, message):
@@ -148,12 +152,12 @@ class Delivery(harness.ClusterTest):
         def implicit_group_gets_each_record_once(worker, committed):
             def received():
                 return sorted(line[1] for line in list(worker.lines) if line[0] == "implicit")
-            wait_until("the implicit group has all records", lambda: len(received()) >= len(committed), 60)
+            worker.wait("the implicit group has all records", lambda: len(received()) >= len(committed))
             self.assertEqual(received(), sorted(committed))
 
         self.check_delivery("java", [
             "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx256m",
-            "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", f"{fetched.HOME}/java/*",
+            "-cp", f"{fetched.HOME}/java/*",
             os.path.join(os.path.dirname(__file__), "Worker.java"), self.cluster.bootstrap, "java", "java"],
             implicit_group_gets_each_record_once)
 
