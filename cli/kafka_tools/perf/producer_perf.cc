@@ -168,8 +168,8 @@ absl::Status run_producer_perf(const Arguments& arguments, Streams streams) {
   ASSIGN_OR_RETURN(const int64_t interval_ms,
                    bounded_number(arguments, "reporting-interval", kDefaultReportingIntervalMs, 1,
                                   kMaxPerfTimeMs));
-  ASSIGN_OR_RETURN(const bench::ProducerLoad load, producer_perf_load(arguments, out, streams.err));
   ASSIGN_OR_RETURN(const bench::Payloads payloads, producer_perf_payloads(arguments, out));
+  ASSIGN_OR_RETURN(const bench::ProducerLoad load, producer_perf_load(arguments, out, streams.err));
   watch_interrupts();
   bench::LoadProducer producer(load);
   if (const auto problem = producer.open()) return perf_failure(*problem);
