@@ -1,5 +1,5 @@
 // A member that uses the consumer protocol (KIP-848). Its epoch is `generation_`. It adopts an
-// assignment on the tick after it arrives, so it commits before it gives partitions up.
+// assignment on the tick after it arrives, or a few ticks later if it has to give partitions up.
 
 #include <algorithm>
 #include <utility>
@@ -10,6 +10,7 @@ namespace barnabas::simulation {
 namespace {
 
 constexpr Duration kConsumerHeartbeatLimit = std::chrono::seconds(1);
+constexpr uint64_t kRevocationTicks = 4;
 
 }  // namespace
 
@@ -97,6 +98,9 @@ void GroupMember::adopt_assignment() {
   }
   Assignment assigned;
   for (const auto& [id, index] : *consumer_.assigned) assigned.emplace(names.at(id), index);
+  const bool revokes =
+      std::ranges::any_of(parts_, [&](const auto& part) { return !assigned.contains(part.first); });
+  if (revokes && ticks_ % kRevocationTicks != 0) return;
   consumer_.assigned.reset();
   consumer_.send_owned = true;
   std::erase_if(parts_, [&](const auto& part) { return !assigned.contains(part.first); });
