@@ -13,14 +13,17 @@ using testing_support::ShareMember;
 
 class ShareStateTest : public ::testing::Test {
  protected:
-  // As a new leader that this broker has not heard of.
-  void read_as_leader(int32_t epoch) {
+  kafka::ErrorCode read_state(testing_support::RawClient& client, int32_t epoch) {
     kafka::ReadShareGroupStateRequest request;
     request.group_id = "workers";
     request.topics.emplace_back().topic_id = port.jobs;
     request.topics[0].partitions.emplace_back().leader_epoch = epoch;
-    const auto answer = port.call<kafka::ReadShareGroupStateResponse>(*port.connect(), request, 0);
-    ASSERT_EQ(answer.body.results.at(0).partitions.at(0).error_code, 0);
+    const auto answer = port.call<kafka::ReadShareGroupStateResponse>(client, request, 0);
+    return static_cast<kafka::ErrorCode>(answer.body.results.at(0).partitions.at(0).error_code);
+  }
+  // As a new leader that this broker has not heard of.
+  void read_as_leader(int32_t epoch) {
+    ASSERT_EQ(read_state(*port.connect(), epoch), kafka::ErrorCode::kNone);
   }
   std::string fetch_from_deposed_leader() {
     EXPECT_EQ(one.fetch(), "");
@@ -62,6 +65,16 @@ TEST_F(ShareStateTest, DeposedLeaderConfirmsNothing) {
   ASSERT_EQ(one.fetch(), "0-0#1");
   read_as_leader(2);
   EXPECT_EQ(one.acknowledge({{0, 0, {1}}}), "NOT_LEADER_OR_FOLLOWER");
+}
+
+TEST_F(ShareStateTest, ClientOnASecuredListenerCannotFenceTheLeader) {
+  const Endpoint secured{"127.0.0.1", 9093};
+  ASSERT_TRUE(port.server.listen("SSL", secured, false, SecurityProtocol::kSsl).ok());
+  testing_support::RawClient client(port.client_transport, port.client, secured);
+  ASSERT_TRUE(port.until([&] { return client.open; }));
+  EXPECT_EQ(read_state(client, 2), kafka::ErrorCode::kClusterAuthorizationFailed);
+  port.produce(1);
+  EXPECT_EQ(one.fetch(), "0-0#1");
 }
 
 TEST_F(ShareStateTest, DeposedLeaderDeliversNothing) {
