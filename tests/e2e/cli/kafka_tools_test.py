@@ -415,7 +415,7 @@ class LiveCluster(Tools):
         self.assertRegex(ask("describe", "--replication", "--human-readable"), r"\t\d+ ms ago +\t")
         refused = self.run_step(Step("", "kafka-metadata-quorum", ["add-controller"]))
         self.assertEqual(refused.returncode, 1)
-        self.assertIn("barnabas quorum add ID", refused.stderr)
+        self.assertIn("--command-config must name the new controller's file", refused.stderr)
 
     def test_features_are_those_that_the_cluster_has_agreed_upon(self):
         ran = self.run_step(Step("", "kafka-features", ["describe"]))

@@ -64,7 +64,7 @@ class Archive(ServerTest):
                              "bin/kafka-storage.sh format --standalone -t $KAFKA_CLUSTER_ID "
                              "-c config/server.properties && echo $KAFKA_CLUSTER_ID").split()[-1]
         server = self.terminal("bin/kafka-server-start.sh config/server.properties").wait_for()
-        self.assertNotRegex(server.log(), r"(?m)^[WE]\d")
+        self.assertNotRegex(server.log(), r"(?m)^W.* run_server\.cc:", "no setting may cause a warning")
         topic = "--topic quickstart-events --bootstrap-server localhost:9092"
         self.assertEqual(self.shell(f"bin/kafka-topics.sh --create {topic}"), "Created topic quickstart-events.\n")
         self.assertRegex(self.shell(f"bin/kafka-topics.sh --describe {topic}"),

@@ -113,9 +113,9 @@ class Storage(ServerTest):
     def format(self, file, *words, cluster="chosen", code=0):
         return self.run_program("kafka-storage", "format", "-t", cluster, "-c", file, *words, code=code)
 
-    def voters(self, port=9191):
+    def members(self, kind="voters", port=9191):
         status = json.loads(self.run_program("quorum", "status", "--controllers", f"127.0.0.1:{port}", "--format=json"))
-        return [voter["id"] for voter in status["voters"]]
+        return [member["id"] for member in status[kind]]
 
     def test_format_and_info(self):
         file = self.write("server.properties", combined(1))
@@ -151,7 +151,7 @@ class Storage(ServerTest):
             nodes.append(self.start(file))
         for node in nodes:
             node.wait_for()
-        self.assertEqual((self.voters(), self.cluster_id("127.0.0.1:9092")), ([1, 2], "chosen"))
+        self.assertEqual((self.members(), self.cluster_id("127.0.0.1:9092")), ([1, 2], "chosen"))
 
     def test_a_standalone_controller_is_joined_and_then_replaced(self):
         first, second = (self.write(f"{number}.properties", combined(
@@ -161,19 +161,18 @@ class Storage(ServerTest):
         nodes = [self.start(second).wait_for("waiting for a quorum to join"), self.start(first)]
         for node in nodes:
             node.wait_for()
-        self.assertEqual(self.voters(), [1])
+        self.assertEqual(self.members(), [1])
         tool = ["kafka-metadata-quorum", "--bootstrap-controller", "127.0.0.1:9191"]
-        wait_until("controller 2 is an observer",
-                   lambda: '"id": 2' in self.run_program(*tool, "describe", "--status").split("Observers")[1])
+        wait_until("controller 2 is an observer", lambda: self.members("observers") == [2], every=0.1)
         self.assertIn("Added controller 2", self.run_program(*tool, "--command-config", second, "add-controller"))
         for node in nodes:
             node.kill()
         for node in [self.start(first), self.start(second)]:
             node.wait_for()
-        self.assertEqual(self.voters(), [1, 2])
+        self.assertEqual(self.members(), [1, 2])
         directory = re.search(r"directory.id=([\w-]+)", self.run_program("kafka-storage", "info", "-c", first))[1]
         self.run_program(*tool, "remove-controller", "--controller-id", "1", "--controller-directory-id", directory)
-        wait_until("controller 2 is the only voter", lambda: self.voters(9192) == [2], every=0.1)
+        wait_until("controller 2 is the only voter", lambda: self.members(port=9192) == [2], every=0.1)
 
 
 class Secured(ServerTest):
