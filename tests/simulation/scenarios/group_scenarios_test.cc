@@ -140,7 +140,7 @@ TEST_F(GroupMistake, ACoordinatorThatKeepsTheGenerationIsSeen) {
 
 TEST_F(GroupMistake, APartitionThatMovesBeforeItsRevocationIsSeen) {
   consumer_percent = 100;
-  expect_caught("group: does not wait for a revocation", {Fault::kKillBroker}, 1);
+  expect_caught("group: does not wait for a revocation", {Fault::kKillBroker}, 4);
 }
 
 TEST_F(GroupMistake, AGroupThatDoesNotConvergeIsSeen) {
