@@ -437,8 +437,8 @@ class LiveCluster(Tools):
             self.assertIn(said, ran.stderr)
 
     def test_storage_prints_a_random_uuid(self):
-        self.assertRegex(self.run_step(Step("", "kafka-storage", ["random-uuid"])).stdout,
-                         r"\A[\w-]{22}\n\Z")
+        printed = subprocess.check_output(self.cluster.tool("barnabas", "kafka-storage", "random-uuid"), text=True)
+        self.assertRegex(printed, r"\A[\w-]{22}\n\Z")
 
     def test_an_address_where_nobody_listens_is_named_at_once(self):
         start = time.monotonic()
