@@ -121,7 +121,8 @@ final class Shares extends Fixture {
     try (var slow = join(group, topic); var other = join(group, topic)) {
       var record = next(slow).iterator().next();
       equal(Optional.of(3000), slow.acquisitionLockTimeoutMs());
-      equal(List.of("0@2"), accept(other, 1));
+      // The slow consumer's own prefetch may take the second delivery.
+      check(accept(other, 1).get(0).matches("0@[23]"), "the record was not delivered again");
       slow.acknowledge(record, ACCEPT);
       var error = slow.commitSync().values().iterator().next().orElse(null);
       check(error instanceof InvalidRecordStateException, "the late accept gave " + error);

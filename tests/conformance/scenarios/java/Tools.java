@@ -161,6 +161,9 @@ final class Tools extends Fixture {
   }
 
   public static void clientCompatibilityTest() throws Exception {
+    // The tool creates this topic, so a second attempt must delete it first.
+    if (admin.listTopics().names().get().contains("newtopic"))
+      admin.deleteTopics(List.of("newtopic")).all().get();
     String supported = " --offsets-for-times-supported true --cluster-id-supported true"
         + " --expect-record-too-large-exception false --create-topics-supported true"
         + " --describe-acls-supported true --describe-configs-supported true"
