@@ -16,9 +16,12 @@ import fetch
 import page
 import results
 import suites
+import worker
 from model import CACHE, FAILED, HERE, ROOT, SYSTEMS, CannotRun
 
 PAGE = ROOT / "docs/reference/compatibility.md"
+# Beyond this each suite gets a new cluster: with a few thousand partitions, Kafka misses the tests' time limits.
+MAX_JOBS_ON_KAFKA = 150
 
 
 def parse_arguments():
@@ -26,7 +29,8 @@ def parse_arguments():
     parser.add_argument("--system", choices=SYSTEMS, help="run only this system, whatever is stored")
     parser.add_argument("--suite", metavar="NAME,...", help="run only these suites")
     parser.add_argument("--job", metavar="REGEX", default="", help="run only the jobs whose names match")
-    parser.add_argument("--failed", action="store_true", help="run only the jobs with a stored failure")
+    parser.add_argument("--failed", action="store_true", help="run only the jobs with a stored failure or no result")
+    parser.add_argument("--once", action="store_true", help="do not repeat unexpected failures on a new cluster")
     parser.add_argument("--parallel", metavar="N", type=int, default=16, help="jobs at a time on each cluster (16)")
     parser.add_argument("--results", metavar="DIR", type=Path, default=CACHE / "results",
                         help="where results and logs are kept (%(default)s)")
@@ -74,24 +78,36 @@ def select_jobs(system, suite, store, arguments):
     return selected
 
 
-def run_system(system, store, arguments):
-    """One worker for each layout. Returns false if a worker failed."""
+def run_workers(system, store, parallel, jobs):
+    """Runs {suite: job names} on new clusters, one for each layout."""
     selections = {}
-    for suite in arguments.suites:
-        if jobs := select_jobs(system, suite, store, arguments):
-            selections.setdefault(suite.layout.name, []).append(f"{suite.name}={','.join(jobs)}")
+    for suite, names in jobs.items():
+        if names:
+            selections.setdefault(suite.layout.name, []).append(f"{suite.name}={','.join(names)}")
     if selections and system == "kafka":
         clusters.kafka_class_path()
-    workers = [subprocess.Popen([*namespace_command(), sys.executable, "-B", HERE / "worker.py", system, store.folder,
-                                 str(arguments.parallel), *selection]) for selection in selections.values()]
+    processes = [subprocess.Popen([*namespace_command(), sys.executable, "-B", HERE / "worker.py", system, store.folder,
+                                   str(parallel), *selection]) for selection in selections.values()]
     try:
-        return not any([worker.wait() for worker in workers])
+        if any([process.wait() for process in processes]):
+            raise CannotRun(f"a cluster of {system} failed")
     finally:
-        for worker in workers:
-            worker.kill()
+        for process in processes:
+            process.kill()
 
 
-def run(store, arguments):
+def run_system(system, store, arguments, reasons):
+    jobs = {suite: select_jobs(system, suite, store, arguments) for suite in arguments.suites}
+    separately = system == "kafka" and sum(map(len, jobs.values())) > MAX_JOBS_ON_KAFKA
+    for part in [{suite: names} for suite, names in jobs.items()] if separately else [jobs]:
+        run_workers(system, store, arguments.parallel, part)
+    failed = {suite: [name for name in names if worker.unexpected_failures(system, suite, name, store, reasons)]
+              for suite, names in jobs.items()}
+    if not arguments.once:
+        run_workers(system, store, (arguments.parallel + 1) // 2, failed)
+
+
+def run(store, arguments, reasons):
     namespace_command()
     build_binaries()
     for suite in arguments.suites:
@@ -99,8 +115,7 @@ def run(store, arguments):
         if suite.layout.proxied:
             clusters.toxiproxy()
     for system in [arguments.system] if arguments.system else SYSTEMS:
-        if not run_system(system, store, arguments):
-            raise CannotRun(f"a cluster of {system} failed")
+        run_system(system, store, arguments, reasons)
 
 
 def judge(store, selected):
@@ -140,7 +155,7 @@ def main():
     store = results.Store(arguments.results.resolve())
     try:
         if not arguments.report:
-            run(store, arguments)
+            run(store, arguments, results.Reasons((HERE / "differences.toml").read_text()))
     except (CannotRun, KeyboardInterrupt) as error:
         print(f"COULD NOT RUN: {str(error) or 'interrupted'}", file=sys.stderr)
         return 2

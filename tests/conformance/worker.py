@@ -50,42 +50,43 @@ def with_second_attempt(first, second, cases):
     return {**first, "cases": merged, "repeated": [case for case in cases if merged.get(case, PASSED) == PASSED]}
 
 
+def unexpected_failures(system, suite, job_name, store, reasons):
+    """The cases that get a second attempt: many tests assert times, which a busy machine misses."""
+    cases = store.jobs(system, suite)[job_name]["cases"]
+    failed = [case for case, outcome in cases.items() if outcome == FAILED]
+    if system == "kafka":
+        return failed
+    kafka = results.cases_of(store.jobs("kafka", suite))
+    return [case for case in failed if kafka.get(case) != FAILED and not reasons.of_case(suite.name, case)]
+
+
 class Worker:
     def __init__(self, system, store):
         self.system, self.store, self.lock = system, store, threading.Lock()
         self.reasons = results.Reasons((HERE / "differences.toml").read_text())
 
-    def record(self, suite, job, result):
+    def attempt(self, suite, job):
+        """A job with a stored result gets its second attempt."""
+        first = self.store.jobs(self.system, suite).get(job.name)
+        if first is None:
+            result = execute(job, [], self.store.log(self.system, suite, job.name))
+        else:
+            failed = unexpected_failures(self.system, suite, job.name, self.store, self.reasons)
+            log = self.store.log(self.system, suite, job.name + ".second")
+            result = with_second_attempt(first, execute(job, [] if job.name in failed else failed, log), failed)
+        outcomes = list(result["cases"].values())
+        counts = ", ".join(f"{outcomes.count(outcome)} {outcome}" for outcome in sorted(set(outcomes)))
         with self.lock:
             self.store.set_jobs(self.system, suite, {**self.store.jobs(self.system, suite), job.name: result})
-            outcomes = list(result["cases"].values())
-            counts = ", ".join(f"{outcomes.count(outcome)} {outcome}" for outcome in sorted(set(outcomes)))
             print(f"{self.system} {suite.name} {job.name}: {counts} ({result['seconds']:.0f} s)", flush=True)
-
-    def first_attempt(self, suite, job):
-        self.record(suite, job, execute(job, [], self.store.log(self.system, suite, job.name)))
-
-    def second_attempt(self, suite, job):
-        """Repeats unexpected failures: many tests assert times, which a busy machine misses."""
-        first = self.store.jobs(self.system, suite)[job.name]
-        failed = [case for case, outcome in first["cases"].items() if outcome == FAILED]
-        if self.system == "barnabas":
-            kafka = results.cases_of(self.store.jobs("kafka", suite))
-            failed = [case for case in failed
-                      if kafka.get(case) != FAILED and not self.reasons.of_case(suite.name, case)]
-        if failed:
-            only = [] if job.name in failed else failed
-            second = execute(job, only, self.store.log(self.system, suite, job.name + ".second"))
-            self.record(suite, job, with_second_attempt(first, second, failed))
 
     def run(self, work, parallel):
         seconds = {(suite.name, name): job["seconds"] for suite in {suite for suite, _ in work}
-                   for system in ("barnabas", "kafka") for name, job in self.store.jobs(system, suite).items()}
+                   for system in ("kafka", "barnabas") for name, job in self.store.jobs(system, suite).items()}
         work.sort(key=lambda item: -seconds.get((item[0].name, item[1].name), item[1].seconds / 10))
-        for attempt in (self.first_attempt, self.second_attempt):
-            with concurrent.futures.ThreadPoolExecutor(parallel) as pool:
-                for done in [pool.submit(attempt, suite, job) for suite, job in work]:
-                    done.result()
+        with concurrent.futures.ThreadPoolExecutor(parallel) as pool:
+            for done in [pool.submit(self.attempt, suite, job) for suite, job in work]:
+                done.result()
 
 
 def main(system, folder, parallel, *selections):
@@ -96,7 +97,7 @@ def main(system, folder, parallel, *selections):
     for name, _, jobs in (selection.partition("=") for selection in selections):
         work += [(suites.BY_NAME[name], job) for job in suites.BY_NAME[name].jobs() if job.name in jobs.split(",")]
     layout, store = work[0][0].layout, results.Store(Path(folder))
-    # It stays until the next run, for its logs.
+    # It stays until the layout is started again, for its logs.
     data = CACHE / "clusters" / f"{system}-{layout.name}"
     shutil.rmtree(data, ignore_errors=True)
     data.mkdir(parents=True)

@@ -42,7 +42,7 @@ def until(condition):
 def new_topic(partitions=1, **configs):
     topic = unique()
     only(ADMIN.create_topics([admin.NewTopic(topic, partitions, config=configs)]))
-    until(lambda: only(ADMIN.list_offsets({TopicPartition(topic, 0): admin.OffsetSpec.latest()})).offset == 0)
+    until(lambda: len(ADMIN.list_topics(topic, 10).topics[topic].partitions) == partitions)
     return topic
 
 
