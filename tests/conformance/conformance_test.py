@@ -46,6 +46,10 @@ class Outputs(unittest.TestCase):
                                ("[ f:12 ]\n[ f:12: SKIP: why ]\n", SKIPPED), ("[ ff:12 ]\n", SKIPPED)):
             self.assertEqual(outputs.librdkafka(lines + summary, ["0001_a"], "f"), {"0001_a": outcome})
 
+    def test_librdkafka_may_abort_before_its_summary(self):
+        output = '== Test 0001_a PASSED ==\n### Test "0001_b (f:12)" failed\n== Test 0001_b PASSED ==\n'
+        self.assertEqual(outputs.librdkafka(output, ["0001_a", "0001_b"]), {"0001_a": PASSED, "0001_b": FAILED})
+
 
 class Jobs(unittest.TestCase):
     def cases_of(self, program, seconds=60):

@@ -33,7 +33,10 @@ def pytest(output):
 def librdkafka(output, tests, subtest=None):
     """Output of librdkafka's test-runner for these tests, or for one subtest of a single test."""
     output = _COLOURS.sub("", output)
-    summary = dict(re.findall(r"^\| (\w+) +\| +(\w+) \|", output, re.M))
+    # After a failure the runner may abort before its summary.
+    summary = dict(re.findall(r"= Test (\w+) (PASSED|SKIPPED) =", output))
+    summary.update((test, "FAILED") for test in re.findall(r'^### Test "(\w+)', output, re.M))
+    summary.update(re.findall(r"^\| (\w+) +\| +(\w+) \|", output, re.M))
     cases = {test: _WORDS.get(summary.get(test), FAILED) for test in tests}
     if subtest is None:
         return cases

@@ -39,6 +39,7 @@ NOT_RUN = {
 LEFT_OUT = {"local and mock tests": "use no broker", **NOT_RUN}
 
 
+@functools.cache
 def functions_of(source):
     pattern = r"^(?:[a-z][\w *]*?[ *])?(\w+)\([^;{]*?\)\s*\{\n.*?^\}"
     return {match[1]: match[0] for match in re.finditer(pattern, source, re.S | re.M)}

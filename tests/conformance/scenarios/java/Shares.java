@@ -122,7 +122,7 @@ final class Shares extends Fixture {
       var record = next(slow).iterator().next();
       equal(Optional.of(3000), slow.acquisitionLockTimeoutMs());
       // The slow consumer's own prefetch may take the second delivery.
-      check(accept(other, 1).get(0).matches("0@[23]"), "the record was not delivered again");
+      check(next(other).iterator().next().deliveryCount().get() >= 2, "not a second delivery");
       slow.acknowledge(record, ACCEPT);
       var error = slow.commitSync().values().iterator().next().orElse(null);
       check(error instanceof InvalidRecordStateException, "the late accept gave " + error);
@@ -142,7 +142,7 @@ final class Shares extends Fixture {
   }
 
   public static void membersShareOnePartition() throws Exception {
-    String topic = filled(6), group = group();
+    String topic = filled(6), group = group("share.record.lock.duration.ms", "60000");
     Object[] limit = {"share.acquire.mode", "record_limit", "max.poll.records", 3};
     try (var one = join(group, topic, limit); var two = join(group, topic, limit)) {
       List<String> values = new ArrayList<>();
