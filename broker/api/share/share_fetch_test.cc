@@ -52,6 +52,15 @@ TEST_F(ShareFetchTest, RecordLimitSplitsABatchAndCountsAllPartitions) {
   EXPECT_TRUE(got[1] == "0-2#1" || got[1] == "3-5#1") << got[1];
 }
 
+TEST_F(ShareFetchTest, ALimitOfZeroBytesAcquiresNothingAndOneByteAcquiresABatch) {
+  port.produce(2, 0);
+  for (const int32_t max_bytes : {0, 1}) {
+    auto request = one.request<ShareFetchRequest>();
+    request.max_bytes = max_bytes;
+    EXPECT_EQ(ShareMember::describe(one.send(request)), max_bytes == 0 ? "" : "0-1#1");
+  }
+}
+
 TEST_F(ShareFetchTest, StartsAtTheEndByDefaultOrByAge) {
   port.produce(5, 0);
   port.set("share.auto.offset.reset", "latest");
