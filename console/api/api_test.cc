@@ -85,11 +85,18 @@ class Commands : public testing::Test {
     Params params = Params::parse(body).value();
     Call call{params, controllers, brokers, connection, timeout, 0, read_only};
     const auto result = run_command(call);
+    logged_ = call.change;
     return result.ok() ? result.value() : result.problem().came_back;
   }
 
   std::vector<proto::AdminRequest> requests_;
+  std::string logged_;
 };
+
+TEST_F(Commands, TheLogHasNoPassword) {
+  run(R"({"command": "user add", "name": "alice", "--password": "secret"})");
+  EXPECT_EQ(logged_, "run user add name=alice");
+}
 
 TEST_F(Commands, AValueIsNeverTakenForAFlag) {
   run(R"({"command": "topic create", "names": ["--help"], "--partitions": 3})");

@@ -6,6 +6,7 @@
 // that kAllowedCommands lists, so a request cannot name a file or other credentials.
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
@@ -136,6 +137,17 @@ void assign_options(const AllowedCommand& allowed, const cli::Command& command, 
   }
 }
 
+// For the log.
+std::string options_text(const Params& params) {
+  constexpr size_t kMaxLoggedBytes = 1000;
+  std::string text;
+  for (const auto& [name, values] : params.values()) {
+    if (name == "command" || name == "--password") continue;
+    absl::StrAppend(&text, " ", name, "=", absl::StrJoin(values, ","));
+  }
+  return text.substr(0, kMaxLoggedBytes);
+}
+
 // The inverse of cli::to_json().
 std::optional<client::Problem> parse_problem(const std::string& line) {
   if (!line.starts_with("{\"error\":{\"exit\":")) return std::nullopt;
@@ -189,6 +201,7 @@ client::Result<std::string> run_command(Call& call) {
   if (call.params.problem()) return *call.params.problem();
   if (changes) {
     if (auto problem = call.begin_change("run " + name)) return *problem;
+    call.change += options_text(call.params);
   }
   cli::CommonOptions common;
   common.format = cli::Format::kJson;
