@@ -419,10 +419,10 @@ class LiveCluster(Tools):
 
     def test_features_are_those_that_the_cluster_has_agreed_upon(self):
         ran = self.run_step(Step("", "kafka-features", ["describe"]))
-        self.assertRegex(ran.stdout, r"\AFeature: metadata\.version {26}SupportedMinVersion: 4\.0-IV3 +"
-                                     r"SupportedMaxVersion: 4\.0-IV3 +FinalizedVersionLevel: 4\.0-IV3 +"
-                                     r"Epoch: \d+\nFeature: transaction\.version +SupportedMinVersion: 2 +"
-                                     r"SupportedMaxVersion: 2 +FinalizedVersionLevel: 2 +Epoch: \d+\n\Z")
+        levels = {"group.version": "1", "metadata.version": "4.0-IV3", "share.version": "1", "transaction.version": "2"}
+        self.assertRegex(ran.stdout, r"\A" + "".join(
+            rf"Feature: {name:<40}  SupportedMinVersion: {level} +SupportedMaxVersion: {level} +"
+            rf"FinalizedVersionLevel: {level} +Epoch: \d+\n" for name, level in levels.items()) + r"\Z")
 
     def test_features_can_be_updated_only_to_the_levels_that_clients_see(self):
         def features(*words):
