@@ -35,7 +35,7 @@ def parse_arguments():
     parser.add_argument("--results", metavar="DIR", type=Path, default=CACHE / "results",
                         help="where results and logs are kept (%(default)s)")
     parser.add_argument("--list", action="store_true", help="list the suites and exit")
-    parser.add_argument("--report", action="store_true", help="run nothing; judge the stored results")
+    parser.add_argument("--report", action="store_true", help="run nothing; judge and publish the stored results")
     arguments = parser.parse_args()
     names = arguments.suite.split(",") if arguments.suite else list(suites.BY_NAME)
     if unknown := [name for name in names if name not in suites.BY_NAME]:
@@ -118,16 +118,15 @@ def run(store, arguments, reasons):
         run_system(system, store, arguments, reasons)
 
 
-def judge(store, selected):
+def judge(store, selected, write_partial=False):
     """Prints the verdict on the selected suites and returns the exit code. Writes the page if all suites have run."""
     reasons = results.Reasons((HERE / "differences.toml").read_text())
     comparisons = [results.Comparison.of(suite, store, reasons) for suite in suites.BY_NAME.values()]
     apis = {system: store.apis(system) for system in SYSTEMS}
-    incomplete = [one for one in comparisons if one.one_sided or not one.kafka]
-    if incomplete:
-        lacking = ", ".join(one.suite.name for one in incomplete)
-        print(f"{PAGE.name} is not written: {lacking} did not run on both systems")
-    else:
+    lacking = [one.suite for one in comparisons if one.one_sided or not one.kafka]
+    if lacking:
+        print(f"not run on both systems: all or part of {', '.join(suite.name for suite in lacking)}")
+    if all(apis.values()) and (write_partial or not lacking):
         PAGE.write_text(page.render(comparisons, apis, reasons))
         print(f"wrote {PAGE}")
 
@@ -143,7 +142,7 @@ def judge(store, selected):
     print(f"{sum(len(one.kafka) for one in compared)} cases compared, "
           f"{sum(len(one.differences) for one in compared)} pass only on Apache Kafka, "
           f"{len(unlisted)} differences are not listed. Logs: {store.folder}")
-    return 1 if unlisted else 0
+    return 1 if unlisted else 2 if write_partial and set(lacking) & set(selected) else 0
 
 
 def main():
@@ -159,7 +158,7 @@ def main():
     except (CannotRun, KeyboardInterrupt) as error:
         print(f"COULD NOT RUN: {str(error) or 'interrupted'}", file=sys.stderr)
         return 2
-    return judge(store, arguments.suites)
+    return judge(store, arguments.suites, write_partial=arguments.report)
 
 
 if __name__ == "__main__":

@@ -15,10 +15,14 @@ import layouts
 import outputs
 import results
 import worker
-from model import FAILED, PASSED, SKIPPED, Job
+from model import FAILED, PASSED, SKIPPED, Job, Suite
 
-SUITE = types.SimpleNamespace(name="client", client="Client", version="1.0", tests="its own", own=False, left_out={},
-                              layout=layouts.SINGLE)
+
+class ExampleSuite(Suite):
+    name, client, version, tests, layout = "client", "Client", "1.0", "its own", layouts.SINGLE
+
+
+SUITE = ExampleSuite()
 
 
 def result(**cases):
@@ -108,10 +112,12 @@ class Verdict(unittest.TestCase):
         self.assertEqual(self.judge(jobs, jobs, '[api]\nProduce = "Later."', produce=(0, 12)), 0)
         self.assertIn("| 0 | Produce | 0-13 | 0-12 | Later. |", self.page.read_text())
 
-    def test_the_page_is_not_written_from_incomplete_results(self):
+    def test_incomplete_results_are_published_only_on_request_and_say_so(self):
         self.judge({"one": result(a=PASSED), "two": result(b=PASSED)}, {"one": result(a=PASSED)})
         self.assertFalse(self.page.exists())
-        self.assertIn("client did not run on both systems", self.printed.getvalue())
+        self.assertIn("not run on both systems: all or part of client", self.printed.getvalue())
+        self.assertEqual(conformance.judge(self.store, [SUITE], write_partial=True), 2)
+        self.assertIn("not counted: all or part of `client`", self.page.read_text())
 
     def test_results_of_another_client_version_are_not_used(self):
         self.store.set_jobs("kafka", SUITE, {"job": result(a=PASSED)})

@@ -97,7 +97,8 @@ def other_failures_section(comparisons):
     return ["## Other failures\n",
             paragraph("Many tests assert times, and the jobs run side by side. A test that fails unexpectedly "
                       "therefore runs once more, on either system. If it passes then, it counts as passed and is "
-                      "listed here."),
+                      "listed here. A failure on Kafka is not a defect of Kafka: most are time limits missed on a busy "
+                      "machine, or tests written for an older release."),
             table(["Suite", "Result", "Tests"], rows)]
 
 
@@ -124,10 +125,14 @@ def clusters_section(comparisons):
 
 
 def render(comparisons, apis, reasons):
+    lacking = [one.suite.name for one in comparisons if one.one_sided or not one.kafka]
+    note = [paragraph(f"Not yet run on both systems, and not counted: all or part of {names(lacking)}.")] * bool(lacking)
+    comparisons = [one for one in comparisons if one.kafka]
     on_kafka = sum(list(one.kafka.values()).count(PASSED) for one in comparisons)
     different = sum(len(one.differences) for one in comparisons)
     return "\n".join([
         INTRODUCTION.format(version=KAFKA_VERSION, on_kafka=on_kafka, on_both=on_kafka - different,
                             different=different),
-        *results_section(comparisons), *differences_section(comparisons), *api_section(apis, reasons),
-        *other_failures_section(comparisons), *coverage_section(comparisons), *clusters_section(comparisons)])
+        *note, *results_section(comparisons), *differences_section(comparisons),
+        *api_section(apis, reasons), *other_failures_section(comparisons), *coverage_section(comparisons),
+        *clusters_section(comparisons)])
