@@ -126,7 +126,7 @@ def clusters_section(comparisons):
 
 def render(comparisons, apis, reasons):
     lacking = [one.suite.name for one in comparisons if one.one_sided or not one.kafka]
-    note = [paragraph(f"Not yet run on both systems, and not counted: all or part of {names(lacking)}.")] * bool(lacking)
+    note = [paragraph(f"Not run on both systems, and not counted: all or part of {names(lacking)}.")] if lacking else []
     comparisons = [one for one in comparisons if one.kafka]
     on_kafka = sum(list(one.kafka.values()).count(PASSED) for one in comparisons)
     different = sum(len(one.differences) for one in comparisons)
