@@ -52,6 +52,16 @@ TEST_F(ShareFetchTest, RecordLimitSplitsABatchAndCountsAllPartitions) {
   EXPECT_TRUE(got[1] == "0-2#1" || got[1] == "3-5#1") << got[1];
 }
 
+TEST_F(ShareFetchTest, RecordLimitLeavesTheRestOfABatchToAnotherMember) {
+  port.produce(6, 0);
+  for (ShareMember* member : {&one, &two}) {
+    auto request = member->request<ShareFetchRequest>();
+    request.share_acquire_mode = 1;
+    request.max_records = 3;
+    EXPECT_EQ(ShareMember::describe(member->send(request)), member == &one ? "0-2#1" : "3-5#1");
+  }
+}
+
 TEST_F(ShareFetchTest, ALimitOfZeroBytesAcquiresNothingAndOneByteAcquiresABatch) {
   port.produce(2, 0);
   for (const int32_t max_bytes : {0, 1}) {

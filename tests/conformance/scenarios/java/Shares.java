@@ -142,13 +142,15 @@ final class Shares extends Fixture {
   }
 
   public static void membersShareOnePartition() throws Exception {
-    String topic = filled(6), group = group("share.record.lock.duration.ms", "60000");
+    String topic = filled(12), group = group("share.record.lock.duration.ms", "60000");
     Object[] limit = {"share.acquire.mode", "record_limit", "max.poll.records", 3};
     try (var one = join(group, topic, limit); var two = join(group, topic, limit)) {
       List<String> values = new ArrayList<>();
       next(one).forEach(record -> values.add(record.value()));
       next(two).forEach(record -> values.add(record.value()));
-      equal(numbers(0, 6), values);
+      // The first consumer may have prefetched three more.
+      check(values.equals(numbers(0, 6)) || values.equals(List.of("0", "1", "2", "6", "7", "8")),
+          "received " + values);
     }
   }
 
