@@ -63,17 +63,12 @@ TEST_F(DeleteRecords, AllVersionsDeleteAndTellTheNewLowWatermark) {
   }
 }
 
-TEST_F(DeleteRecords, ATimeoutOfZeroLeavesTimeForTheSync) {
-  append(port.add_topic("board"), 0, batch_of(10));
-  port.disk.hold_syncs(true);
-  client->send(request_frame(request("board", {{0, 4}}, 0), 2, 1));
-  port.simulation.run_for(milliseconds(300));
-  EXPECT_TRUE(client->frames.empty());
-  port.disk.hold_syncs(false);
-  ASSERT_TRUE(port.until([&] { return client->frames.size() == 1; }));
-  const auto answer = parse_answer<DeleteRecordsResponse>(client->frames.front(), 2);
-  EXPECT_EQ(error_of(answer), ErrorCode::kNone);
-  EXPECT_EQ(answer.body.topics[0].partitions[0].low_watermark, 4);
+TEST_F(DeleteRecords, ATimeoutOfZeroWaitsForOneSecond) {
+  port.register_broker(2, 6, "127.0.0.1", 9093);
+  port.add_topic("board", 1, {1, 2});
+  const Instant before = port.simulation.now();
+  EXPECT_EQ(error_of(call(request("board", {{0, -1}}, 0))), ErrorCode::kRequestTimedOut);
+  EXPECT_GE(port.simulation.now() - before, seconds(1));
 }
 
 TEST_F(DeleteRecords, EachPartitionHasItsOwnAnswer) {
