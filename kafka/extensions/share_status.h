@@ -21,8 +21,7 @@ struct ShareStatus {
   int64_t waiting = 0;
   // Rejected or exhausted records that are not yet in the dead letter topic.
   int64_t pending_dead_letters = 0;
-  // Not empty: the dead letter topic is blocked. The text names the topic, the cause and the fix,
-  // as in "the dead letter topic dlq.jobs does not exist; create it with ...".
+  // Not empty: the dead letter topic is blocked. The text names the topic and the cause.
   std::string dead_letter_error{};
 
   friend bool operator==(const ShareStatus&, const ShareStatus&) = default;
