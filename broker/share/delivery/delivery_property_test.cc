@@ -163,7 +163,7 @@ class DeliveryWorld {
     }
     if (in_flight_.empty() || (!reliable && random_->chance(30))) return;
     const auto position = in_flight_.begin() + draw(static_cast<int>(in_flight_.size()));
-    const StateWriter::Write done = *position;
+    const StateWriter::Write done = std::move(*position);
     in_flight_.erase(position);
     late_.push_back(done);
     if (!reliable && random_->chance(25)) return writer_->failed(done.id, now_.steady);
