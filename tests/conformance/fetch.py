@@ -54,8 +54,10 @@ def debian_source(package, version, folder):
     """Downloads a source package of Debian 12, with package lists of its own: the system may have no deb-src line."""
     apt = folder / "apt"
     (apt / "lists" / "partial").mkdir(parents=True)
-    (apt / "sources.list").write_text("deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] "
-                                      "http://deb.debian.org/debian bookworm main\n")
+    mirrors = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Codename: bookworm", "Identifier: Packages")
+    (apt / "sources.list").write_text("".join(
+        f"deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] {mirror} bookworm main\n"
+        for mirror in sorted(set(mirrors.split()))))
     options = [f"-oDir::Etc::SourceList={apt}/sources.list", "-oDir::Etc::SourceParts=/dev/null",
                f"-oDir::State::Lists={apt}/lists", f"-oDir::Cache={apt}"]
     run("apt-get", *options, "update")

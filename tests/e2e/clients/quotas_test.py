@@ -40,9 +40,9 @@ class Quotas(harness.ClusterTest):
         return throttles
 
     def test_doctor_names_a_tiny_byte_rate_and_a_user_quota_without_logins(self):
-        self.assertNotIn("quota", self.cluster.barnabas("doctor").stdout)
+        self.assertNotIn("quota", self.cluster.barnabas("doctor", self.cluster.bootstrap).stdout)
         self.limit("--user", "alice", "producer_byte_rate=10")
-        said = self.cluster.barnabas("doctor").stdout
+        said = self.cluster.barnabas("doctor", self.cluster.bootstrap).stdout
         self.assertIn("user alice has producer_byte_rate=10,", said)
         self.assertIn("the quota of user alice does not apply on this listener", said)
 
