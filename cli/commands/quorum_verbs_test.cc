@@ -292,6 +292,15 @@ TEST_F(QuorumVerbs, ReplaceAddsTheNewOneBeforeTheOldOneGoes) {
   EXPECT_EQ(steps, std::vector<std::string>({"add", "remove", "add", "remove", "add", "remove"}));
 }
 
+TEST_F(QuorumVerbs, ReplaceWaitsForTheSuccessorOfAVoterThatHasJustDied) {
+  script = [&](const Request&) {
+    quorum().mutable_voters(2)->set_since_contact_ms(500 + now.count());
+    if (now == Milliseconds(300) && asked[Request::kAddVoter] == 0) observes(3, "0123456789abcdek");
+  };
+  EXPECT_EQ(replace(output(), 3), 0);
+  EXPECT_EQ(asked[Request::kAddVoter], 1);
+}
+
 TEST_F(QuorumVerbs, ReplaceGoesOnWhereItWasInterrupted) {
   quorum().mutable_voters(2)->set_since_contact_ms(20'000);
   *quorum().add_voters() = member(3, "0123456789abcdek", "voter");

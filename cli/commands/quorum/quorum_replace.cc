@@ -90,8 +90,12 @@ class Replacing {
                        "only what votes can be replaced",
                        absl::StrCat("barnabas quorum add ", id_)};
       }
-      const bool waits = found.voters.size() == 1 && !found.newcomer.has_value() &&
-                         silent(found.voters[0]) && patience_.now() - start < kNotYet;
+      // A voter that died a moment ago is not silent yet. Only later contact shows that it runs.
+      const Milliseconds elapsed = patience_.now() - start;
+      const proto::VoterView& voter = found.voters[0];
+      const bool runs = !silent(voter) && voter.since_contact_ms() <= elapsed.count();
+      const bool waits =
+          found.voters.size() == 1 && !found.newcomer.has_value() && !runs && elapsed < kNotYet;
       if (!waits) return seen;
       patience_.wait(Milliseconds(100));
     }
