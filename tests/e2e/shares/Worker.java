@@ -53,10 +53,12 @@ public class Worker {
         types.put(record, busy ? AcknowledgeType.RENEW : outcome(record));
         consumer.acknowledge(record, types.get(record));
       }
-      if (records.isEmpty()) continue;
+      if (records.isEmpty())
+        continue;
       boolean confirmed = consumer.commitSync().values().stream().allMatch(Optional::isEmpty);
       types.forEach((record, type) -> {
-        if (type == AcknowledgeType.RENEW) return;
+        if (type == AcknowledgeType.RENEW)
+          return;
         System.out.println(
             record.value() + " " + record.deliveryCount().get() + " " + received + " " + confirmed);
       });
@@ -65,9 +67,10 @@ public class Worker {
 
   private static AcknowledgeType outcome(ConsumerRecord<String, String> record) {
     String value = record.value();
-    if (value.startsWith("bad")) return AcknowledgeType.REJECT;
-    boolean fails =
-        value.startsWith("poison") || (value.startsWith("flaky") && record.deliveryCount().get() < 3);
+    if (value.startsWith("bad"))
+      return AcknowledgeType.REJECT;
+    boolean fails = value.startsWith("poison")
+        || (value.startsWith("flaky") && record.deliveryCount().get() < 3);
     return fails ? AcknowledgeType.RELEASE : AcknowledgeType.ACCEPT;
   }
 }
