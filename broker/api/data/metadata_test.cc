@@ -341,7 +341,7 @@ TEST_F(Metadata, ApiVersionsTellsWhatIsServedAndNothingElse) {
       EXPECT_EQ(std::count(keys.begin(), keys.end(), key), 0) << key;
     }
     EXPECT_EQ(answer.body.api_keys[0].min_version, 0);
-    EXPECT_EQ(answer.body.api_keys[0].max_version, 12);
+    EXPECT_EQ(answer.body.api_keys[0].max_version, 13);
     EXPECT_TRUE(answer.body.finalized_features.empty());
   }
   message.client_software_name = "-bad";
