@@ -258,7 +258,7 @@ class Verbs(unittest.TestCase):
         self.assertGreater(len(lines), 10)
         common = help_of()
         for line in lines:
-            verb = re.match(r"[a-z]+(?: [a-z][a-z-]*)?(?= |$)", line)[0]
+            verb = re.match(r"[a-z]+(?: [a-z][a-z0-9-]*)?(?= |$)", line)[0]
             self.assertIn(verb, verbs)
             known = help_of(*verb.split()) + common
             for flag in re.findall(r"(?<![\w-])--?[a-zA-Z][a-z-]*", line):
