@@ -111,7 +111,12 @@ void Machine::run(Token token, AddCommand& command, Now now, Effects& effects) {
   Entry* entry = find(command.id);
   const auto refuse = [&](ErrorCode error) { reply(entry, token, {.error = error}, effects); };
   if (!is_valid_id(command.id)) return refuse(ErrorCode::kInvalidRequest);
-  if (entry == nullptr) return refuse(ErrorCode::kInvalidProducerIdMapping);
+  if (entry == nullptr) {
+    // The error is fatal for a client, and a deposed coordinator does not know new ids.
+    // Only the current coordinator can commit this tombstone, which the response waits for.
+    last_tombstone_ = append(encode_record(command.id, nullptr), now, effects);
+    return refuse(ErrorCode::kInvalidProducerIdMapping);
+  }
   const ErrorCode error = check_producer(entry->metadata, command.producer);
   if (error != ErrorCode::kNone) return refuse(error);
   if (command.mode == AddCommand::Mode::kVerify) return verify(token, *entry, command, effects);
@@ -173,7 +178,11 @@ void Machine::run(Token token, EndCommand& command, Now now, Effects& effects) {
   Entry* entry = find(command.id);
   const auto refuse = [&](ErrorCode error) { reply(entry, token, {.error = error}, effects); };
   if (!is_valid_id(command.id)) return refuse(ErrorCode::kInvalidRequest);
-  if (entry == nullptr) return refuse(ErrorCode::kInvalidProducerIdMapping);
+  if (entry == nullptr) {
+    // As for AddCommand: the tombstone proves that this is the current coordinator.
+    last_tombstone_ = append(encode_record(command.id, nullptr), now, effects);
+    return refuse(ErrorCode::kInvalidProducerIdMapping);
+  }
   Metadata& metadata = entry->metadata;
   if (command.bump_epoch && metadata.previous.exists() && command.producer == metadata.previous) {
     return reply(entry, token, repeated_end(metadata, command.commit), effects);

@@ -128,8 +128,14 @@ TEST_F(TxnMachine, FailedMarkersAreRetriedWithTheSameStampAndParkingIsBounded) {
   EXPECT_EQ(markers.at(0).stamp, stamp);
 }
 
+TEST_F(TxnMachine, AnUnknownIdIsRefusedOnlyAfterAWriteThatADeposedCoordinatorCannotCommit) {
+  EXPECT_EQ(call(add({1, 0})).error, ErrorCode::kInvalidProducerIdMapping);
+  EXPECT_EQ(call(end({1, 0}, true)).error, ErrorCode::kInvalidProducerIdMapping);
+  ASSERT_EQ(log.size(), 2u);
+  for (const coordinator::LogRecord& record : log) EXPECT_FALSE(record.value.has_value());
+}
+
 TEST_F(TxnMachine, WrongRequestsChangeNothing) {
-  expect_refused(add({1, 0}), ErrorCode::kInvalidProducerIdMapping);
   expect_refused(InitCommand{"t", 0, {}, 1}, ErrorCode::kInvalidTransactionTimeout);
   expect_refused(InitCommand{"t", 900'001, {}, 1}, ErrorCode::kInvalidTransactionTimeout);
   expect_refused(init({}, std::string(kMaxTransactionalIdBytes + 1, 'x')),
