@@ -85,6 +85,11 @@ class Bench:
             raise ClusterError(f"run kload {mode}", ran.stderr)
         return json.loads(ran.stdout)
 
+    def run_sections(self, names):
+        for section in names:
+            print(section, flush=True)
+            getattr(self, section)()
+
     def note(self, figure, value, **more):
         self.figures.setdefault(figure, []).append(value)
         self.runs.append({"figure": figure, "value": value, "load": os.getloadavg()[0], **more})
@@ -108,7 +113,7 @@ def main(bench_class, sections, doc, tools, more_options=None):
     parser.add_argument("--runs", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=10, help="of one load run")
     parser.add_argument("--idle-seconds", type=int, default=20)
-    parser.add_argument("--dir", default=None, help="where the clusters' data goes; default: /tmp")
+    parser.add_argument("--dir", default=None, help="where the clusters' data goes")
     parser.add_argument("--bin", help="a directory with the binaries: build nothing")
     parser.add_argument("--out", help="a JSON file for every single run")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE",
@@ -130,9 +135,7 @@ def main(bench_class, sections, doc, tools, more_options=None):
             os.makedirs(holder.directory)
             build(holder, "opt", tools)
             bench.binaries = holder.bin
-        for section in args.sections or sections:
-            print(section, flush=True)
-            getattr(bench, section)()
+        bench.run_sections(args.sections or sections)
     except ClusterError as error:
         print(str(error).replace("cluster.sh:", "measure:", 1), file=sys.stderr)
         return 1

@@ -47,4 +47,26 @@ int create(const Options& options) {
   return failed == 0 ? 0 : 3;
 }
 
+int remove(const Options& options) {
+  Tally tally;
+  const Client client(options, RD_KAFKA_PRODUCER, &tally);
+  rd_kafka_queue_t* queue = rd_kafka_queue_new(client.get());
+  rd_kafka_DeleteTopic_t* topic = rd_kafka_DeleteTopic_new(options.text("topic", "kload").c_str());
+  rd_kafka_DeleteTopics(client.get(), &topic, 1, nullptr, queue);
+  rd_kafka_event_t* event = rd_kafka_queue_poll(queue, -1);  // the request has a timeout
+  if (rd_kafka_event_error(event) != RD_KAFKA_RESP_ERR_NO_ERROR) {
+    die(rd_kafka_event_error_string(event));
+  }
+  size_t count = 0;
+  const auto** results =
+      rd_kafka_DeleteTopics_result_topics(rd_kafka_event_DeleteTopics_result(event), &count);
+  const rd_kafka_resp_err_t error = rd_kafka_topic_result_error(results[0]);
+  if (error != RD_KAFKA_RESP_ERR_NO_ERROR) die(rd_kafka_err2name(error));
+  rd_kafka_event_destroy(event);
+  rd_kafka_DeleteTopic_destroy(topic);
+  rd_kafka_queue_destroy(queue);
+  std::puts(R"({"mode":"delete"})");
+  return 0;
+}
+
 }  // namespace barnabas::kload

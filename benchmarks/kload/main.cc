@@ -15,6 +15,8 @@ modes
   sync      one record in flight at a time; prints round trips per second
   consume   read the topic from the beginning until --count records or the end of every partition
   txn       --producers (1) producers commit transactions of --records (2) records, after --warmup (1) seconds
+  crowd     --producers (100) connections, each with one record in flight, for --seconds
+  delete    delete the topic
   conns     open --conns TCP connections, send ApiVersions on each, hold for --seconds
   create    create --topics topics of --partitions partitions named TOPIC-i, one request each, --inflight at a time
 options (defaults)
@@ -23,7 +25,7 @@ options (defaults)
   --partitions 6  --rf 3  --config k=v[,k=v]  --create 0 (1: create the topic first and wait for its leaders)
   --pids p,p,...  sum utime+stime of these servers around the run, and their peak RSS
   --queue 100000  records held locally before the producer waits   --timeout-ms 30000 (delivery timeout)
-  --warmup 0  seconds of the run whose latencies are not counted   --payload random|zero|text (random)
+  --warmup 0  seconds of the run whose latencies are not counted   --payload random|zero|text|words (random)
   --set k=v  any further librdkafka property (may be repeated)
 produced rate counts records acknowledged; latency is from rd_kafka_produce() to the delivery report (us).
 max_ack_gap_ms is the longest time from a successful ack to the next one, or to a failure, and max_ack_gap_from_s when it began; errors counts failed records.
@@ -50,6 +52,8 @@ int main(int argc, char** argv) {
     return options.values.emplace("linger-ms", "0"), produce(options, servers, false, true);
   if (mode == "consume") return consume(options, servers);
   if (mode == "txn") return transactions(options, servers);
+  if (mode == "crowd") return crowd(options, servers);
+  if (mode == "delete") return remove(options);
   if (mode == "conns") return conns(options, servers);
   if (mode == "create") return create(options);
   return std::fputs(kUsage, stderr), 2;

@@ -11,6 +11,8 @@ int produce(const Options& options, const Servers& servers, bool with_consumer, 
 int consume(const Options& options, const Servers& servers);
 int transactions(const Options& options, const Servers& servers);
 int create(const Options& options);
+int remove(const Options& options);
+int crowd(const Options& options, const Servers& servers);
 int conns(const Options& options, const Servers& servers);
 
 }  // namespace barnabas::kload

@@ -14,6 +14,19 @@ namespace barnabas::kload {
 
 namespace {
 
+// Made-up words with a skewed frequency. LZ4 about halves them, as it does prose.
+std::string words(size_t size) {
+  std::mt19937 random(1);
+  std::vector<std::string> vocabulary(4096);
+  for (std::string& word : vocabulary) {
+    word.resize(2 + random() % 9);
+    for (char& letter : word) letter = static_cast<char>('a' + random() % 26);
+  }
+  std::string text;
+  while (text.size() < size) text += vocabulary[random() % (1U << (random() % 13))] + ' ';
+  return text;
+}
+
 std::vector<char> payload_of(const Options& options, size_t size) {
   std::vector<char> payload(std::max(size, sizeof(Stamp)));
   const std::string kind = options.text("payload", "random");
@@ -40,6 +53,9 @@ int produce(const Options& options, const Servers& servers, bool with_consumer,
   const int partitions = producer.leaders(topic);
   if (partitions <= 0) die("topic " + topic + " has no leaders");
   std::vector<char> payload = payload_of(options, size);
+  // Each record gets another part of it. Equal records would compress to almost nothing.
+  constexpr size_t kTextBytes = size_t{4} << 20;
+  const std::string text = options.text("payload", "") == "words" ? words(kTextBytes + size) : "";
   const int64_t run = now_ns() ^ (static_cast<int64_t>(getpid()) << 40);
 
   std::atomic<bool> done{false};
@@ -82,6 +98,7 @@ int produce(const Options& options, const Servers& servers, bool with_consumer,
         continue;
       }
     }
+    if (!text.empty()) std::memcpy(payload.data(), &text[sent * size % kTextBytes], size);
     const Stamp stamp{now_ns(), run};
     std::memcpy(payload.data(), &stamp, sizeof stamp);
     if (rd_kafka_produce(handle, partition, RD_KAFKA_MSG_F_COPY, payload.data(), size, nullptr, 0,
