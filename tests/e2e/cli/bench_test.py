@@ -65,7 +65,8 @@ class Bench(Case):
         header, row = (line.split() for line in table.splitlines())
         self.assertEqual((header[:3], row[:2]), (["test", "records", "seconds"], ["produce", "51"]))
         self.assertGreaterEqual(float(row[2]), 0.5)
-        self.assertRegex(self.said, r" records/s .* p99 ")
+        # An interval without an acknowledgement has no latency, and a slow cluster has only such intervals.
+        self.assertRegex(self.said, r"\d records/s .* MiB/s")
         self.assertEqual(set(self.values()), {b"one", b"two"})
 
     def test_e2e_counts_only_its_own_records(self):
@@ -74,7 +75,7 @@ class Bench(Case):
                               "--rate", 200, "-s", 20, "--duration", "2m", "--interval", "10ms", "--format", "json"),
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.addCleanup(other.kill)
-        next(line for line in other.stderr if "p99" in line)
+        self.assertRegex(next(line for line in other.stderr if "p99" in line), r" records/s .* p50 .* p99 ")
         results = self.bench("e2e", "-n", 300, "-s", 16, "--warmup", 100)
         self.assertEqual({name: row["bytes"] for name, row in results.items()},
                          {"produce": 4800, "produce_steady": 3200, "end_to_end": 4800, "end_to_end_steady": 3200})
