@@ -8,12 +8,14 @@
 
 namespace barnabas::storage {
 
-void ColdBytes::fetch() const {
+void ColdBytes::fetch() const { file->load(at, size); }
+
+void File::load(uint64_t at, size_t size) const {
   constexpr size_t kPieceBytes = size_t{256} << 10;
   std::string piece(std::min(size, kPieceBytes), '\0');
   for (size_t done = 0; done < size;) {
     const auto into = absl::MakeSpan(piece).first(std::min(size - done, piece.size()));
-    const absl::StatusOr<size_t> got = file->read(at + done, into);
+    const absl::StatusOr<size_t> got = read(at + done, into);
     if (!got.ok() || *got == 0) return;
     done += *got;
   }

@@ -36,6 +36,8 @@ class File {
   // The same without waiting for the medium: fewer bytes also where the next are not in memory, or
   // cannot be read.
   virtual size_t read_cached(uint64_t at, absl::Span<char> into) const = 0;
+  // Waits until these bytes are in memory. A read finds out what is wrong with them.
+  virtual void load(uint64_t at, size_t size) const;
   // All pieces behind each other, whole or an error (then the bytes from `at` on are undefined).
   virtual absl::Status write(uint64_t at, absl::Span<const std::string_view> pieces) = 0;
   virtual absl::Status truncate(uint64_t size) = 0;

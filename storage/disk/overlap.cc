@@ -14,6 +14,9 @@ namespace {
 constexpr Duration kWaitPerThread = std::chrono::milliseconds(2);
 // Each call may open a few files, which must stay a small share of the process's limit.
 constexpr rlim_t kFileLimitPerThread = 64;
+// glibc reuses up to 40 MiB of stacks. With its default of 8 MiB each, most threads of a round
+// would map and fault in a new one.
+constexpr size_t kStackBytes = size_t{512} << 10;
 
 thread_local bool is_overlap_thread = false;
 
@@ -41,6 +44,15 @@ size_t threads_for(size_t calls, Duration latency) {
   return std::min<size_t>(worthwhile, files.rlim_cur / kFileLimitPerThread);
 }
 
+bool start_thread(pthread_t& thread, OverlappedCalls& calls) {
+  pthread_attr_t attributes;
+  if (::pthread_attr_init(&attributes) != 0) return false;
+  ::pthread_attr_setstacksize(&attributes, kStackBytes);
+  const int error = ::pthread_create(&thread, &attributes, OverlappedCalls::work, &calls);
+  ::pthread_attr_destroy(&attributes);
+  return error == 0;
+}
+
 }  // namespace
 
 void overlap_calls(size_t count, absl::FunctionRef<void(size_t)> call,
@@ -52,7 +64,7 @@ void overlap_calls(size_t count, absl::FunctionRef<void(size_t)> call,
     while (threads.size() + 1 < wanted) {
       pthread_t thread{};
       // At the process's thread limit the calls only take longer.
-      if (::pthread_create(&thread, nullptr, OverlappedCalls::work, &calls) != 0) break;
+      if (!start_thread(thread, calls)) break;
       threads.push_back(thread);
     }
     call(i);

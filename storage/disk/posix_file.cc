@@ -3,6 +3,7 @@
 #include <absl/container/inlined_vector.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <sys/sendfile.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -38,6 +39,13 @@ size_t PosixFile::read_cached(uint64_t at, absl::Span<char> into) const {
   if (got >= 0) return static_cast<size_t>(got);
   // Not every file system can tell; then it waits.
   return errno == EAGAIN ? 0 : read(at, into).value_or(0);
+}
+
+// Sending pages to /dev/null waits for them without copying them.
+void PosixFile::load(uint64_t at, size_t size) const {
+  static const int sink = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
+  auto position = static_cast<off_t>(at);
+  if (::sendfile(sink, descriptor_, &position, size) < 0) File::load(at, size);
 }
 
 absl::Status PosixFile::write_through(uint64_t at, std::string_view blocks) {

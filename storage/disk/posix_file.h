@@ -26,6 +26,7 @@ class PosixFile final : public File {
 
   absl::StatusOr<size_t> read(uint64_t at, absl::Span<char> into) const override;
   size_t read_cached(uint64_t at, absl::Span<char> into) const override;
+  void load(uint64_t at, size_t size) const override;
   absl::Status write(uint64_t at, absl::Span<const std::string_view> pieces) override;
   absl::Status truncate(uint64_t size) override;
   uint64_t size() const override { return size_.load(std::memory_order_acquire); }

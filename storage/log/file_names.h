@@ -23,6 +23,10 @@ inline constexpr std::string_view kEpochCheckpointName = "leader-epoch-checkpoin
 
 // "<directory>/00000000000000001234.log"
 std::string offset_path(const std::string& directory, Offset base, std::string_view suffix);
+// The file that names the log's topic.
+inline std::string identity_path(const std::string& directory) {
+  return directory + "/partition.metadata";
+}
 // The offset in `name`, if it is twenty digits and exactly `suffix`.
 std::optional<Offset> parse_offset_name(std::string_view name, std::string_view suffix);
 

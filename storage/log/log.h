@@ -89,6 +89,9 @@ struct RecoveryHints {
   const JournaledTail* journaled = nullptr;
   // Damage below the recovery point becomes a gap (gap.h), if its offsets and epoch are certain.
   bool keep_gaps = false;
+  // The scan skips the part of a segment that save_index() has covered, if it is at least so long.
+  uint64_t least_skipped_bytes = UINT64_MAX;
+  bool just_created = false;  // this process has made the directory, and nothing has been synced
 };
 
 // What open() found, for owners that have promised something about the tail (S6, S10).
@@ -210,6 +213,8 @@ class Log {
   // Of the files that truncation and advance_start() set aside (renamed to .deleted), at most
   // `at_most` that have been there for delete_delay. They are the caller's to remove.
   virtual absl::StatusOr<std::vector<DeletedFile>> take_deleted(size_t at_most, Instant now) = 0;
+  // True while take_deleted() has files to return, now or later.
+  virtual bool has_deletions() const = 0;
   // Closes the active segment if it was begun long enough ago (by segment_age); cheap to call
   // often.
   virtual absl::Status roll_if_old(WallTime now) = 0;
@@ -217,6 +222,9 @@ class Log {
   // written to its files, which the next flush round takes along, and loaded again by the next
   // append.
   virtual absl::Status drop_idle_index() = 0;
+  // Shortens the scan after a crash: writes the active segment's new index entries and the leader
+  // epochs, if it has grown by `least_bytes` since they were written last. Does not wait.
+  virtual absl::Status save_index(uint64_t least_bytes) = 0;
   virtual void set_options(const LogOptions& options) = 0;
 
   // ---- Compaction (see compaction.h) ----

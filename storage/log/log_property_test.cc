@@ -38,7 +38,7 @@ class LogHistory {
   }
 
   void step() {
-    switch (random_->below(17)) {
+    switch (random_->below(18)) {
       case 0:
       case 1:
       case 2:
@@ -63,6 +63,8 @@ class LogHistory {
         return read_somewhere();
       case 14:
         return fall_idle();
+      case 15:
+        return save_index();
       default:
         if (random_->chance(25)) stop();
     }
@@ -93,6 +95,7 @@ class LogHistory {
 
   void open(bool fresh, bool clean = false) {
     RecoveryHints hints{.clean = clean, .recovery_point = Offset{hint_}, .log_start = std::nullopt};
+    hints.least_skipped_bytes = 1;
     if (start_hint_ > 0) hints.log_start = Offset{start_hint_};
     auto opened = Log::open(disk_, kLogDirectory, options_, hints);
     ASSERT_TRUE(opened.ok()) << opened.status();
@@ -111,6 +114,7 @@ class LogHistory {
     }
     durable_ = log_->durable_end().value();
     check_all();
+    check_timestamps_and_epochs();
   }
 
   void adopt_undone_truncation() {
@@ -143,10 +147,12 @@ class LogHistory {
   }
 
   std::string random_batch(int64_t base, int32_t epoch) {
-    const int records = 1 + static_cast<int>(random_->below(4));
+    // Mostly growing, and sometimes far ahead.
+    const auto ahead = static_cast<int64_t>(random_->below(random_->chance(5) ? 200 : 5));
+    const std::vector<int64_t> timestamps(1 + random_->below(4), ++clock_ + ahead);
     const std::string value(random_->below(random_->chance(10) ? 3000 : 120),
                             static_cast<char>('a' + random_->below(26)));
-    return stored(client_batch(records, value), base, epoch);
+    return stored(client_batch(timestamps, value), base, epoch);
   }
 
   void remember(const std::string& bytes) {
@@ -249,6 +255,23 @@ class LogHistory {
     for (int i = 0; i < 2; ++i) ASSERT_TRUE(log_->drop_idle_index().ok());
   }
 
+  void save_index() { ASSERT_TRUE(log_->save_index(random_->below(300)).ok()); }
+
+  // What recovery has taken from a saved index must answer as the batches do.
+  void check_timestamps_and_epochs() {
+    int64_t largest = -1;
+    for (const TwinBatch& each : twin_) {
+      if (each.next <= log_->start().value()) continue;
+      const kafka::BatchView batch = *kafka::BatchView::parse(each.bytes);
+      ASSERT_EQ(log_->epoch_before(Offset{each.next}), batch.leader_epoch());
+      if (batch.max_timestamp() <= largest) continue;
+      largest = batch.max_timestamp();
+      const auto hit = log_->find_timestamp(largest, log_->end());
+      ASSERT_TRUE(hit.ok() && hit->has_value()) << largest;
+      ASSERT_EQ((*hit)->offset, std::max(Offset{each.base}, log_->start()));
+    }
+  }
+
   void read_somewhere() {
     if (twin_.empty()) return;
     const TwinBatch& batch = twin_[random_->below(twin_.size())];
@@ -293,6 +316,7 @@ class LogHistory {
   int64_t hint_ = 0;        // recovery point as checkpointed
   int64_t start_hint_ = 0;  // log start as checkpointed
   int32_t epoch_ = 0;
+  int64_t clock_ = 1000;
   bool process_kill_ = false;
   std::optional<FlushWork> flight_;
 };

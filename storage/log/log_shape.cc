@@ -190,6 +190,10 @@ absl::StatusOr<std::vector<DeletedFile>> SegmentedLog::take_deleted(size_t at_mo
   return taken;
 }
 
+bool SegmentedLog::has_deletions() const {
+  return !deleted_.empty() || (segments_.size() > 1 && segments_[1]->base() <= start_);
+}
+
 absl::Status DeletedFile::remove() const {
   absl::Status removed = disk->unlink(path);
   return absl::IsNotFound(removed) ? absl::OkStatus() : removed;

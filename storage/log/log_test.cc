@@ -484,7 +484,7 @@ TEST_F(Logs, TailReadsNeedNoSystemCallAndMemoryIsBounded) {
   append(4, 50, 1);
   EXPECT_EQ(kept.view().substr(0, 12).size(), 12u) << "what was given out stays whole";
   options_.resources = std::make_shared<LogResources>(
-      ResourceLimits{.open_files = 10, .tail_cache_bytes = TailCache::kChunkBytes});
+      ResourceLimits{.open_files = 10, .tail_cache_bytes = TailCache::kSmallestChunkBytes});
   auto one = *Log::open(disk_, "/data/one", options_, {});
   auto two = *Log::open(disk_, "/data/two", options_, {});
   for (Log* log : {one.get(), two.get()}) {

@@ -10,6 +10,7 @@
 #include "common/probe.h"
 #include "common/status.h"
 #include "storage/log/file_names.h"
+#include "storage/log/scan_start.h"
 
 namespace barnabas::storage {
 namespace {
@@ -20,7 +21,7 @@ class Recovery {
 
   absl::StatusOr<RecoveredLog> run() {
     RETURN_IF_ERROR(list_files());
-    if (!hints_.clean) RETURN_IF_ERROR(write_identity_again());
+    if (!hints_.clean && !hints_.just_created) RETURN_IF_ERROR(write_identity_again());
     RETURN_IF_ERROR(load_epochs());
     if (log_.segments.empty()) return start_empty();
     RETURN_IF_ERROR(finish_deletion());
@@ -90,20 +91,19 @@ class Recovery {
     return absl::OkStatus();
   }
 
-  std::string identity_path() const { return absl::StrCat(home_.directory, "/partition.metadata"); }
-
   // A failed sync may have kept from the medium whose log this is; the page cache still shows it,
   // and no later sync would write it (P13). A power cut would take the whole log then, with all
   // that was acknowledged since.
   absl::Status write_identity_again() {
-    const absl::StatusOr<std::string> seen = read_file(home_.disk, identity_path());
+    const absl::StatusOr<std::string> seen = read_file(home_.disk, identity_path(home_.directory));
     if (absl::IsNotFound(seen.status())) return absl::OkStatus();
     if (!seen.ok()) return seen.status();
     std::string stored(seen->size(), '\0');
-    ASSIGN_OR_RETURN(const size_t got,
-                     home_.disk.read_uncached(identity_path(), 0, absl::MakeSpan(stored)));
+    ASSIGN_OR_RETURN(const size_t got, home_.disk.read_uncached(identity_path(home_.directory), 0,
+                                                                absl::MakeSpan(stored)));
     if (got == seen->size() && stored == *seen) return absl::OkStatus();
-    ASSIGN_OR_RETURN(const FilePtr file, home_.disk.open(identity_path(), OpenMode::kReadWrite));
+    ASSIGN_OR_RETURN(const FilePtr file,
+                     home_.disk.open(identity_path(home_.directory), OpenMode::kReadWrite));
     const std::array<std::string_view, 1> pieces = {*seen};
     return file->write(0, pieces);
   }
@@ -215,6 +215,15 @@ class Recovery {
     BatchScanner batches(read, 0, segment.size());
     SegmentIndex index(segment.base());
     std::optional<int64_t> first_timestamp;
+    // After a clean stop, only damage is a reason to scan, and it may be anywhere.
+    if (auto start = find_scan_start(home_, segment, log_.epochs, hints_.recovery_point,
+                                     hints_.clean ? UINT64_MAX : hints_.least_skipped_bytes)) {
+      reached("storage: recovery skipped what a saved index covers");
+      batches.skip_to(start->at.position);
+      index = std::move(start->index);
+      first_timestamp = start->first_timestamp;
+      log_.end = start->at.offset;
+    }
     ASSIGN_OR_RETURN(FilePtr file, segment.file());
     to_sync_.files.push_back(std::move(file));
     absl::Status wrong;
@@ -479,7 +488,7 @@ class Recovery {
   // S18: what was found is not durable by having been found.
   absl::Status make_durable() {
     // Whose log this is counts no less than what is in it: it may never have been in a round yet.
-    const auto identity = home_.disk.open(identity_path(), OpenMode::kReadWrite);
+    const auto identity = home_.disk.open(identity_path(home_.directory), OpenMode::kReadWrite);
     if (identity.ok()) to_sync_.files.push_back(*identity);
     to_sync_.directories = {home_.directory, parent_directory(home_.directory)};
     if (planted("storage: what recovery finds counts as durable")) return absl::OkStatus();

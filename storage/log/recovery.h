@@ -1,7 +1,8 @@
 // What a start makes of the files of a log.
 //
 //   clean stop     nothing is scanned; the end is found from the last index entry on
-//   otherwise      segments from the recovery point on are read past the page cache, and ended at
+//   otherwise      the log is read past the page cache, from the segment that holds the recovery
+//                  point or from its saved index (scan_start.h), and ended at
 //                  the first batch that does not hold together: checksum, next offset, epoch not
 //                  older than the one before. Then files and directory are synced (S18), and
 //                  with them whose log it is, written again if the medium does not have it.

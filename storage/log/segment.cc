@@ -97,6 +97,7 @@ absl::StatusOr<std::vector<FilePtr>> Segment::close() {
   std::vector<FilePtr> files;
   if (!index_.has_value()) return files;
   index_->seal();
+  saved_ = {};
   if (!index_stored_) {
     ASSIGN_OR_RETURN(files, store(*index_));
   }
@@ -124,6 +125,24 @@ absl::StatusOr<std::vector<FilePtr>> Segment::store(const SegmentIndex& index) {
     files.push_back(std::move(stored));
   }
   return files;
+}
+
+absl::Status Segment::save_index() {
+  const auto extend = [this](std::string_view suffix, uint32_t& size,
+                             std::string_view more) -> absl::Status {
+    ASSIGN_OR_RETURN(const FilePtr file, home_.disk.open(path(suffix), OpenMode::kCreate));
+    if (file->size() != size) RETURN_IF_ERROR(file->truncate(size));
+    RETURN_IF_ERROR(file->write(size, {more}));
+    size += static_cast<uint32_t>(more.size());
+    return absl::OkStatus();
+  };
+  index_stored_ = false;
+  RETURN_IF_ERROR(extend(kOffsetIndexSuffix, saved_.offset_bytes,
+                         index_->offset_bytes(saved_.offset_bytes / OffsetEntry::kSize)));
+  RETURN_IF_ERROR(extend(kTimeIndexSuffix, saved_.time_bytes,
+                         index_->time_bytes(saved_.time_bytes / TimeEntry::kSize)));
+  saved_.log_bytes = size_;
+  return absl::OkStatus();
 }
 
 BatchScanner Segment::scan(uint64_t from, size_t read_bytes) const {
@@ -185,6 +204,7 @@ absl::StatusOr<Offset> Segment::activate_from(SegmentIndex index) {
   }
   index_ = std::move(index);
   index_stored_ = false;
+  saved_ = {};
   largest_.reset();
   return end;
 }
@@ -203,6 +223,7 @@ absl::Status Segment::cut_file(uint64_t size) {
   ASSIGN_OR_RETURN(const FilePtr log, file());
   RETURN_IF_ERROR(log->truncate(size));
   size_ = file_size_ = seen_size_ = size;
+  saved_.log_bytes = std::min(saved_.log_bytes, size);
   return absl::OkStatus();
 }
 
@@ -231,6 +252,7 @@ absl::StatusOr<Offset> Segment::truncate(uint64_t size) {
 void Segment::adopt(SegmentIndex index, std::optional<int64_t> first_timestamp) {
   index_ = std::move(index);
   index_stored_ = false;
+  saved_ = {};
   first_timestamp_ = first_timestamp;
   largest_.reset();
 }

@@ -82,6 +82,9 @@ class Segment {
   // Ends the file with its last batch, stores the indexes and drops them from memory. Gives the
   // files that were changed for it, which are to be synced with the next round.
   absl::StatusOr<std::vector<FilePtr>> close();
+  // Appends the new index entries to their files, without a sync (see scan_start.h).
+  absl::Status save_index();
+  uint64_t bytes_since_index_saved() const { return size_ - saved_.log_bytes; }
 
   // Makes a closed segment the active one: loads its indexes and walks from their last entry to
   // the end. Gives the offset behind the last batch. kDataLoss: the end is not whole.
@@ -179,6 +182,12 @@ class Segment {
   uint64_t seen_size_;                 // by the last write_ahead()
   std::optional<SegmentIndex> index_;  // if active
   bool index_stored_ = false;          // the files say the same
+  // How much of `index_` save_index() has written.
+  struct Saved {
+    uint64_t log_bytes = 0;
+    uint32_t offset_bytes = 0;
+    uint32_t time_bytes = 0;
+  } saved_;
   bool staged_ = false;
   const uint64_t id_ = next_id();
   std::vector<Gap> gaps_;         // in order

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 
 #include "common/bytes.h"
@@ -60,7 +61,8 @@ absl::StatusOr<std::optional<Entry>> floor_in_file(const File& file, Column Entr
 }
 
 template <class Entry>
-std::string encode_all(const std::vector<Entry>& entries) {
+std::string encode_from(const std::vector<Entry>& all, size_t first) {
+  const absl::Span<const Entry> entries = absl::MakeConstSpan(all).subspan(first);
   std::string bytes(entries.size() * Entry::kSize, '\0');
   char* at = bytes.data();
   for (const Entry& entry : entries) {
@@ -143,6 +145,11 @@ bool SegmentIndex::restore(std::string_view offsets, std::string_view times, uin
   return true;
 }
 
+bool SegmentIndex::time_offsets_grow() const {
+  return std::ranges::adjacent_find(times_, std::greater_equal<>(), &TimeEntry::relative_offset) ==
+         times_.end();
+}
+
 std::optional<OffsetEntry> SegmentIndex::last_offset_entry() const {
   if (offsets_.empty()) return std::nullopt;
   return offsets_.back();
@@ -165,8 +172,8 @@ std::optional<TimeEntry> SegmentIndex::floor_time(TimeColumn column, int64_t mos
                                           : floor_of(times_, &TimeEntry::relative_offset, most);
 }
 
-std::string SegmentIndex::offset_bytes() const { return encode_all(offsets_); }
-std::string SegmentIndex::time_bytes() const { return encode_all(times_); }
+std::string SegmentIndex::offset_bytes(size_t first) const { return encode_from(offsets_, first); }
+std::string SegmentIndex::time_bytes(size_t first) const { return encode_from(times_, first); }
 
 absl::StatusOr<std::optional<OffsetEntry>> floor_in_offset_index(const File& file,
                                                                  int64_t relative_offset) {

@@ -1,6 +1,6 @@
 // The two indexes of a segment, in Kafka's formats (docs/reference/formats.md). Both are derivable:
-// they are kept in memory for the segment that is being written, stored when it is closed, and made
-// anew from the batches when a file is missing or does not fit.
+// they are kept in memory for the active segment, stored as it grows and when it is closed, and
+// rebuilt from the batches when a file is missing or does not fit.
 //
 //   .index      per index interval: (last offset of a batch - base, position of that batch)
 //   .timeindex  per index interval: (largest timestamp so far, offset of its batch - base)
@@ -67,6 +67,8 @@ class SegmentIndex {
   // no more is left out. False: they cannot be such files. The batches from the last entry on are
   // to be added again.
   bool restore(std::string_view offsets, std::string_view times, uint64_t size);
+  // False if a time entry that restore() accepted is torn in its second half.
+  bool time_offsets_grow() const;
   std::optional<OffsetEntry> last_offset_entry() const;
 
   // The last entry that is at or below the argument.
@@ -74,8 +76,9 @@ class SegmentIndex {
   std::optional<TimeEntry> floor_time(TimeColumn column, int64_t most) const;
   const LargestTimestamp& largest() const { return largest_; }
 
-  std::string offset_bytes() const;
-  std::string time_bytes() const;
+  // Of the entries from number `first` on.
+  std::string offset_bytes(size_t first = 0) const;
+  std::string time_bytes(size_t first = 0) const;
   size_t memory() const {
     return offsets_.capacity() * sizeof(OffsetEntry) + times_.capacity() * sizeof(TimeEntry);
   }

@@ -79,8 +79,9 @@ absl::Status SegmentedLog::recover(const RecoveryHints& hints) {
   if (found.names_unsynced) {
     void_from_ = start_;  // of one that was here before
     // Made together with the directory, and durable together with the first records.
-    const auto metadata = disk_.open(directory() + "/partition.metadata", OpenMode::kReadWrite);
-    if (metadata.ok()) mark_dirty(*metadata);
+    const absl::StatusOr<std::string> identity = read_file(disk_, identity_path(directory()));
+    if (!identity.ok() && !absl::IsNotFound(identity.status())) return identity.status();
+    if (identity.ok()) unsynced_identity_ = crc32c(*identity);
   } else if (active().size() == 0) {
     early_name_ = {active().base(), Name::kDurable};
   }
@@ -207,6 +208,7 @@ absl::StatusOr<Appended> SegmentedLog::append_as_follower(std::string_view bytes
   constexpr size_t kCached = size_t{64} << 10;
   if (size <= kCached) {
     tail_.keep_from(end_);
+    tail_.limit_next_chunk(kCached);
     tail_.append(first, end_, pieces);
   } else {
     tail_.clear();
@@ -224,6 +226,7 @@ absl::Status SegmentedLog::append(const Batches& batches, absl::Span<const std::
     epochs_.truncate_end(end_);
     epochs_owed_ = true;
   }
+  RETURN_IF_ERROR(failed_with(mark_identity_dirty()));
   RETURN_IF_ERROR(failed_with(settle_truncation()));
   RETURN_IF_ERROR(failed_with(roll_before(batches, size, now)));
   active_since_ = active().size() == 0 ? now : active_since(now);
@@ -393,6 +396,16 @@ absl::Status SegmentedLog::drop_idle_index() {
   for (const FilePtr& file : *indexes) mark_dirty(file);
   directory_dirty_ = directory_dirty_ || !indexes->empty();
   return absl::OkStatus();
+}
+
+absl::Status SegmentedLog::save_index(uint64_t least_bytes) {
+  RETURN_IF_ERROR(usable());
+  Segment& segment = active();
+  if (!segment.active() || segment.staged() || segment.bytes_since_index_saved() < least_bytes) {
+    return absl::OkStatus();
+  }
+  if (epochs_dirty_) RETURN_IF_ERROR(write_epochs());
+  return segment.save_index();
 }
 
 void SegmentedLog::set_options(const LogOptions& options) {

@@ -9,7 +9,7 @@
 #include <absl/container/inlined_vector.h>
 
 #include <array>
-#include <deque>
+#include <list>
 #include <memory>
 #include <optional>
 #include <set>
@@ -65,8 +65,10 @@ class SegmentedLog final : public Log {
                                          WallTime now) override;
   absl::Status roll_if_spent() override;
   absl::StatusOr<std::vector<DeletedFile>> take_deleted(size_t at_most, Instant now) override;
+  bool has_deletions() const override;
   absl::Status roll_if_old(WallTime now) override;
   absl::Status drop_idle_index() override;
+  absl::Status save_index(uint64_t least_bytes) override;
   void set_options(const LogOptions& options) override;
 
   absl::StatusOr<std::optional<CompactionPlan>> compaction_plan(const CompactionRules& rules,
@@ -139,6 +141,7 @@ class SegmentedLog final : public Log {
   std::chrono::milliseconds jitter_of(const Segment& segment) const;
   absl::Status drop_unreadable();
   void mark_dirty(const FilePtr& file);
+  absl::Status mark_identity_dirty();
   absl::Status set_aside(const Segment& segment);
   // Through a temporary name, and durable with the next flush round: a crash may leave it torn.
   absl::Status write_side_file(const std::string& path, std::string_view bytes);
@@ -172,7 +175,7 @@ class SegmentedLog final : public Log {
     std::string path;
     std::optional<Instant> due;  // known from the first look at it on
   };
-  std::deque<Aside> deleted_;
+  std::list<Aside> deleted_;
   RecoveryReport report_;
   TailCache tail_;
   mutable std::array<Hint, 4> hints_;
@@ -212,6 +215,8 @@ class SegmentedLog final : public Log {
   std::optional<EarlyName> early_name_;
   bool directory_dirty_ = false;
   bool parent_dirty_ = false;
+  // The checksum of partition.metadata, while that still has to go into a flush round.
+  std::optional<uint32_t> unsynced_identity_;
 };
 
 }  // namespace barnabas::storage

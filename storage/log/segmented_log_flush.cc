@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/crc32c.h"
 #include "common/status.h"
+#include "storage/log/file_names.h"
 #include "storage/log/segmented_log.h"
 
 namespace barnabas::storage {
@@ -52,7 +54,25 @@ FlushWork::Pages SegmentedLog::take_unread_pages() {
   return {active().file().value_or(nullptr), from, looked_to_};
 }
 
+// The file is not kept open until then, because very many logs may never get a record. So the
+// kernel may have forgotten a failed writeback (P13), which the checksum reveals.
+absl::Status SegmentedLog::mark_identity_dirty() {
+  if (!unsynced_identity_.has_value()) return absl::OkStatus();
+  const std::string path = identity_path(directory());
+  ASSIGN_OR_RETURN(const FilePtr file, disk_.open(path, OpenMode::kReadWrite));
+  std::string text(file->size(), '\0');
+  RETURN_IF_ERROR(file->read(0, absl::MakeSpan(text)).status());
+  if (crc32c(text) != *unsynced_identity_) {
+    return absl::DataLossError(path + " has changed since it was written");
+  }
+  mark_dirty(file);
+  unsynced_identity_.reset();
+  return absl::OkStatus();
+}
+
 std::optional<FlushWork> SegmentedLog::begin_flush(size_t journal_room) {
+  // If this fails, the first append tries again.
+  if (!closed_) mark_identity_dirty().IgnoreError();
   if (!closed_ && has_staged_segments()) {
     if (failure_.ok() && name_is_durable(*segments_.front())) (void)failed_with(publish_staged());
     directory_dirty_ = true;
@@ -117,6 +137,7 @@ bool SegmentedLog::complete_flush(const FlushTicket& ticket, const absl::Status&
 
 absl::Status SegmentedLog::close() {
   RETURN_IF_ERROR(usable());
+  RETURN_IF_ERROR(mark_identity_dirty());
   if (has_staged_segments()) {
     RETURN_IF_ERROR(failed_with(disk_.sync_and_wait({.files = {}, .directories = {directory()}})));
     RETURN_IF_ERROR(failed_with(publish_staged()));

@@ -37,8 +37,9 @@ bool TailCache::add_chunk(size_t least) {
   drop_unwanted(kNewest - 1);
   size_t capacity = 0;
   while (true) {
-    const bool large = chunks_.size() >= kNewest || least > kChunkBytes;
-    capacity = std::max(least, large ? 2 * kChunkBytes : kChunkBytes);
+    const bool large =
+        (chunks_.size() >= kNewest && next_capacity_ == kChunkBytes) || least > kChunkBytes;
+    capacity = std::max(least, large ? 2 * kChunkBytes : next_capacity_);
     // A few busy logs must not take the budget from many others.
     const size_t leaving = large ? budget_.all() / 2 : 0;
     if (capacity_ + capacity <= kLogBytes && budget_.take(capacity, leaving)) break;
@@ -46,6 +47,7 @@ bool TailCache::add_chunk(size_t least) {
     drop_oldest();
   }
   capacity_ += capacity;
+  next_capacity_ = std::min(4 * capacity, kChunkBytes);
   Chunk& chunk = chunks_.emplace_back();
   // Not zeroed: pages that no append reaches are never touched.
   chunk.bytes = std::make_shared_for_overwrite<char[]>(capacity);
@@ -60,14 +62,24 @@ void TailCache::keep_from(Offset offset) {
 
 std::optional<Buffer> TailCache::read(Offset from, size_t max_bytes, Offset below,
                                       bool at_least_one) const {
-  const auto chunk = std::partition_point(chunks_.begin(), chunks_.end(),
-                                          [from](const Chunk& each) { return each.next <= from; });
+  auto chunk = std::partition_point(chunks_.begin(), chunks_.end(),
+                                    [from](const Chunk& each) { return each.next <= from; });
   if (chunk == chunks_.end() || from < chunk->entries.front().base) return std::nullopt;
-  return read_chunk(*chunk, from, max_bytes, below, at_least_one);
+  BufferChain pieces = {read_chunk(*chunk, from, max_bytes, below, at_least_one)};
+  // A small chunk must not end a read, or readers would need a request for each one.
+  for (size_t size = pieces[0].size(); chunk->capacity < kChunkBytes && size < max_bytes;) {
+    const bool at_its_end = pieces.back().view().end() == chunk->bytes.get() + chunk->used;
+    if (!at_its_end || ++chunk == chunks_.end()) break;
+    Buffer more = read_chunk(*chunk, chunk->entries.front().base, max_bytes - size, below, false);
+    if (more.empty()) break;
+    size += more.size();
+    pieces.push_back(std::move(more));
+  }
+  return pieces.size() == 1 ? std::move(pieces[0]) : Buffer::own(flatten(pieces));
 }
 
-std::optional<Buffer> TailCache::read_chunk(const Chunk& chunk, Offset from, size_t max_bytes,
-                                            Offset below, bool at_least_one) {
+Buffer TailCache::read_chunk(const Chunk& chunk, Offset from, size_t max_bytes, Offset below,
+                             bool at_least_one) {
   const auto behind =
       std::upper_bound(chunk.entries.begin(), chunk.entries.end(), from,
                        [](Offset offset, const Entry& entry) { return offset < entry.base; });
@@ -93,7 +105,10 @@ void TailCache::clear() {
 }
 
 void TailCache::drop_if_idle() {
-  if (!std::exchange(appended_, false)) clear();
+  next_capacity_ = std::max(next_capacity_ / 4, kSmallestChunkBytes);
+  if (std::exchange(appended_, false)) return;
+  clear();
+  chunks_.shrink_to_fit();
 }
 
 void TailCache::drop_unwanted(size_t but_newest) {

@@ -17,6 +17,7 @@
 
 #include <absl/types/span.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -53,9 +54,12 @@ class TailBudget {
 
 class TailCache {
  public:
-  // The usual size of a chunk. A read gives no more than one chunk holds, so they are twice as
+  // The usual size of a chunk. A read ends with such a chunk, so they are twice as
   // large, which is what a follower asks for, while readers are behind.
   static constexpr size_t kChunkBytes = size_t{512} << 10;
+  // Chunks grow from this size while they fill quickly, so that the budget serves thousands of logs
+  // with little traffic.
+  static constexpr size_t kSmallestChunkBytes = size_t{4} << 10;
   // Named limit: all chunks of one log together.
   static constexpr size_t kLogBytes = size_t{16} << 20;
 
@@ -66,6 +70,8 @@ class TailCache {
 
   // `pieces` in a row are whole batches that begin at `base` and end before `next`.
   void append(Offset base, Offset next, absl::Span<const std::string_view> pieces);
+  // The next chunk is no larger, unless one append is. Small chunks stay in the CPU's cache.
+  void limit_next_chunk(size_t bytes) { next_capacity_ = std::min(next_capacity_, bytes); }
   // What lies at or above `offset` is still to be read, and stays as far as the limits allow.
   void keep_from(Offset offset);
   // As Log::read; nothing if `from` is not in memory.
@@ -86,8 +92,8 @@ class TailCache {
     Offset next;                 // behind the last batch
     std::vector<Entry> entries;  // ascending; at least kEntrySpacing bytes apart
   };
-  static std::optional<Buffer> read_chunk(const Chunk& chunk, Offset from, size_t max_bytes,
-                                          Offset below, bool at_least_one);
+  static Buffer read_chunk(const Chunk& chunk, Offset from, size_t max_bytes, Offset below,
+                           bool at_least_one);
   // False: there is no memory for it.
   bool add_chunk(size_t least);
   void drop_unwanted(size_t but_newest);
@@ -96,6 +102,7 @@ class TailCache {
   TailBudget& budget_;
   std::vector<Chunk> chunks_;  // oldest first, none empty, each continues the one before
   size_t capacity_ = 0;        // of all of them
+  size_t next_capacity_ = kSmallestChunkBytes;
   Offset wanted_from_{INT64_MAX};
   bool appended_ = false;
 };

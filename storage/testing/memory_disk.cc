@@ -362,7 +362,9 @@ absl::StatusOr<size_t> MemoryDisk::read_uncached(const std::string& path, uint64
   const MemoryNodePtr node = state_->find(path);
   if (node == nullptr) return absl::NotFoundError(absl::StrCat("open ", path));
   if (concerns(state_->failing_reads, path)) return io_error(absl::StrCat("read ", path));
-  return copy_out(node->content.medium(), at, into);
+  const size_t got = copy_out(node->content.medium(), at, into);
+  state_->bytes_read += got;
+  return got;
 }
 
 }  // namespace barnabas::storage

@@ -1,7 +1,7 @@
 // Preloaded into the daemons to make their disk slow; see slow_disk.py.
 //
 //   BARNABAS_SLOW_SYNC_MS    added to each fsync and fdatasync. Concurrent calls overlap
-//   BARNABAS_SLOW_READ_MS    added to each pread of a file whose path contains
+//   BARNABAS_SLOW_READ_MS    added to each read of a file whose path contains
 //   BARNABAS_SLOW_READ_PATH  this text. Such a file is never found in the page cache
 //
 // Journal writes (io_uring, O_DSYNC) are not delayed.
@@ -56,6 +56,11 @@ extern "C" int fdatasync(int descriptor) {
 extern "C" ssize_t pread(int descriptor, void* into, size_t size, off_t at) {
   if (has_slow_reads(descriptor)) delay("BARNABAS_SLOW_READ_MS");
   return ::syscall(SYS_pread64, descriptor, into, size, at);
+}
+
+extern "C" ssize_t sendfile(int to, int from, off_t* at, size_t size) {
+  if (has_slow_reads(from)) delay("BARNABAS_SLOW_READ_MS");
+  return ::syscall(SYS_sendfile, to, from, at, size);
 }
 
 extern "C" ssize_t preadv2(int descriptor, const iovec* into, int count, off_t at, int flags) {
