@@ -50,7 +50,8 @@ class Attempt final : public std::enable_shared_from_this<Attempt>, EventLoop::W
     socklen_t size = sizeof error;
     ::getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size);
     if (error == 0 && connected_to_itself(socket_.get())) error = ECONNREFUSED;
-    if (error == 0) return finish(Probe::kAccepted);
+    // A reset: the listener took the connection, and then closed.
+    if (error == 0 || error == ECONNRESET) return finish(Probe::kAccepted);
     if (error != ECONNREFUSED) return finish(Probe::kUnknown);
     next();
   }

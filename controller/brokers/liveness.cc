@@ -63,7 +63,7 @@ void Liveness::closed(Incarnation who, Instant now) {
   Entry* entry = find(who);
   if (entry == nullptr) return;
   entry->attached = false;
-  entry->probe_at = now;
+  entry->probe_at = entry->closed_at = now;
 }
 
 void Liveness::stopping(Incarnation who) {
@@ -84,7 +84,10 @@ void Liveness::fenced(Incarnation who) {
 bool Liveness::probed(Incarnation who, Probe result, Instant now) {
   Entry* const entry = find(who);
   if (entry == nullptr || entry->attached || !entry->deadline) return false;
-  if (result == Probe::kAccepted) entry->probe_at = now + options_.probe_again;
+  if (result == Probe::kAccepted) {
+    entry->probe_at =
+        now + std::clamp(now - entry->closed_at, options_.probe_soon, options_.probe_again);
+  }
   if (result != Probe::kRefused) return false;
   if (entry->stopping) return true;
   std::erase_if(refused_, [&](const auto& refusal) {

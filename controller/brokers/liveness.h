@@ -38,7 +38,8 @@ class Liveness {
     Duration attach_grace = std::chrono::milliseconds(200);
     Duration refusal_window = std::chrono::milliseconds(500);
     // Something still listens where a link has closed: a process that is being ended closes its
-    // links and its port one after the other.
+    // links and its port one after the other. The pause doubles from the first value to the second.
+    Duration probe_soon = std::chrono::milliseconds(1);
     Duration probe_again = std::chrono::milliseconds(50);
     // Silence that is more than the pause between two heartbeats.
     Duration overdue = std::chrono::milliseconds(500);
@@ -84,6 +85,7 @@ class Liveness {
     std::optional<Instant> heard;
     std::optional<Instant> deadline;  // nothing: fenced already
     std::optional<Instant> probe_at;
+    Instant closed_at;
   };
 
   bool is_as_good_as_over(BrokerId broker, const Entry& entry, Instant now) const;

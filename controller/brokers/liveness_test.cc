@@ -56,9 +56,12 @@ TEST_F(LivenessTest, WhatStillListensIsProbedAgainUntilItIsRefusedOrHeard) {
   liveness_.closed(kOne, at(100));
   liveness_.due(at(100));
   EXPECT_FALSE(liveness_.probed(kOne, Probe::kAccepted, at(101)));
-  EXPECT_TRUE(liveness_.due(at(110)).probe.empty());
-  EXPECT_EQ(liveness_.due(at(151)).probe, std::vector<Incarnation>{kOne});
-  EXPECT_TRUE(liveness_.probed(kOne, Probe::kRefused, at(152)));
+  for (const int due : {102, 104, 108, 116, 132, 164, 214, 264}) {
+    EXPECT_TRUE(liveness_.due(at(due - 1)).probe.empty()) << due;
+    EXPECT_EQ(liveness_.due(at(due)).probe, std::vector<Incarnation>{kOne}) << due;
+    EXPECT_EQ(liveness_.probed(kOne, due < 264 ? Probe::kAccepted : Probe::kRefused, at(due)),
+              due == 264);
+  }
   liveness_.closed(kTwo, at(900));
   liveness_.due(at(900));
   EXPECT_FALSE(liveness_.probed(kTwo, Probe::kAccepted, at(901)));
