@@ -24,13 +24,17 @@ absl::Status damaged(std::string_view codec, std::string_view reason) {
 }
 
 BoundedOutput::BoundedOutput(size_t input_size, size_t bound) : bound_(bound) {
-  out_.resize(std::min(bound, std::max<size_t>(256, input_size * 4)));
+  out_.reserve(std::min(bound, std::max<size_t>(256, input_size * 4)));
+  grow();
 }
 
 bool BoundedOutput::grow() {
   if (used_ < out_.size()) return true;
   if (out_.size() >= bound_) return false;
-  out_.resize(std::min(bound_, out_.size() * 2));
+  if (out_.size() == out_.capacity()) out_.reserve(std::min(bound_, out_.size() * 2));
+  // resize() writes zeros. In small steps, they are still in the cache for the decoder.
+  constexpr size_t kStep = size_t{64} << 10;
+  out_.resize(std::min({bound_, out_.capacity(), out_.size() + kStep}));
   return true;
 }
 

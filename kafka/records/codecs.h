@@ -23,7 +23,7 @@ absl::StatusOr<std::string> zstd_compress(std::string_view input, int level);
 absl::Status too_large(std::string_view codec, size_t bound);
 absl::Status damaged(std::string_view codec, std::string_view reason);
 
-// Output of a streaming decoder: grows by doubling up to the bound.
+// Output of a streaming decoder: grows up to the bound.
 class BoundedOutput {
  public:
   BoundedOutput(size_t input_size, size_t bound);

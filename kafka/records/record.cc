@@ -5,16 +5,31 @@
 namespace barnabas::kafka {
 namespace {
 
-// Most numbers in a record fit into one byte, and there are seven or more of them.
-int32_t read_varint(ByteReader& in) {
-  if (!in.at_end() && (in.rest().front() & 0x80) == 0) {
-    return unzigzag(static_cast<uint32_t>(in.read_uint8()));
+// Most numbers in a record fit into one or two bytes, and there are seven or more of them.
+inline bool read_short_varint(ByteReader& in, int32_t& value) {
+  const std::string_view rest = in.rest();
+  if (!rest.empty() && (rest[0] & 0x80) == 0) {
+    value = unzigzag(static_cast<uint32_t>(in.read_uint8()));
+    return true;
   }
-  return in.read_varint();
+  if (rest.size() < 2 || (rest[1] & 0x80) != 0) return false;
+  const uint32_t both = in.read_uint16();
+  value = unzigzag(((both >> 8) & 0x7f) | ((both & 0x7f) << 7));
+  return true;
+}
+
+inline int32_t read_varint(ByteReader& in) {
+  int32_t value = 0;
+  return read_short_varint(in, value) ? value : in.read_varint();
+}
+
+inline int64_t read_varlong(ByteReader& in) {
+  int32_t value = 0;
+  return read_short_varint(in, value) ? value : in.read_varlong();
 }
 
 // Null is written as -1; the reference reads every negative length as null, and so do we.
-std::optional<std::string_view> read_nullable(ByteReader& in) {
+inline std::optional<std::string_view> read_nullable(ByteReader& in) {
   const int32_t size = read_varint(in);
   if (size < 0) return std::nullopt;
   return in.read_bytes(static_cast<size_t>(size));
@@ -75,7 +90,7 @@ std::optional<RecordView> RecordReader::next() {
   fields.read_int8();  // attributes: unused in this format
   // Unsigned sums, because a damaged delta may overflow.
   record.create_timestamp = static_cast<int64_t>(static_cast<uint64_t>(base_timestamp_) +
-                                                 static_cast<uint64_t>(fields.read_varlong()));
+                                                 static_cast<uint64_t>(read_varlong(fields)));
   record.timestamp = append_time_.value_or(record.create_timestamp);
   record.offset_delta = read_varint(fields);
   record.offset = Offset(static_cast<int64_t>(static_cast<uint64_t>(base_offset_) +
