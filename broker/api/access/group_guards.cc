@@ -1,7 +1,8 @@
+#include "broker/api/access/group_guards.h"
+
 #include <set>
 #include <string_view>
 
-#include "broker/api/access/guarded_call.h"
 #include "broker/api/access/guards.h"
 #include "broker/api/repeats.h"
 #include "broker/api/replicas.h"
@@ -138,9 +139,7 @@ void guard_offset_fetch(GuardedCall& call) {
       message, message.groups,
       [&](const auto& group) { return call.check(Resource::kGroup, group.group_id); },
       [](const auto& group, const Denial& denial, Response& response) {
-        auto& out = response.groups.emplace_back();
-        out.group_id = group.group_id;
-        denial.write_to(out);
+        kAddDeniedGroup(group.group_id, denial, response);
       },
       [filter = OffsetFilter(call), all_topics = std::move(all_topics)](Response& response) {
         for (auto& group : response.groups) {
@@ -191,30 +190,15 @@ void guard_consumer_group_describe(GuardedCall& call) {
   drop_repeats(message.group_ids, [](std::string_view group) { return group; });
   call.pass_allowed<Response>(
       message, message.group_ids,
-      [&](std::string_view group) { return call.check(Resource::kGroup, group); },
-      [](std::string_view group, const Denial& denial, Response& response) {
-        auto& out = response.groups.emplace_back();
-        out.group_id = group;
-        denial.write_to(out);
-      },
+      [&](std::string_view group) { return call.check(Resource::kGroup, group); }, kAddDeniedGroup,
       [access = call.access(), operation = call.needed(Resource::kTopic)](Response& response) {
         for (auto& group : response.groups) hide_if_topics_denied(group, access, operation);
       });
 }
 
 void guard_consumer_group_heartbeat(GuardedCall& call) {
-  kafka::ConsumerGroupHeartbeatRequest message;
-  if (!call.decode(message)) return;
-  Denial denial = call.check_request(message);
-  if (message.subscribed_topic_names.has_value()) {
-    for (const std::string_view topic : *message.subscribed_topic_names) {
-      if (!denial) denial = call.check(Resource::kTopic, topic);
-    }
-  }
-  if (!denial) return call.pass();
-  kafka::ConsumerGroupHeartbeatResponse response;
-  denial.write_to(response);
-  call.refuse(response, denial);
+  guard_subscribing_heartbeat<kafka::ConsumerGroupHeartbeatRequest,
+                              kafka::ConsumerGroupHeartbeatResponse>(call);
 }
 
 void guard_delete_groups(GuardedCall& call) {

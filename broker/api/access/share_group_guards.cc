@@ -4,7 +4,7 @@
 #include <set>
 #include <string_view>
 
-#include "broker/api/access/guarded_call.h"
+#include "broker/api/access/group_guards.h"
 #include "broker/api/access/guards.h"
 #include "broker/api/repeats.h"
 #include "broker/api/replicas.h"
@@ -19,33 +19,27 @@ namespace {
 
 using acl::Resource;
 
-template <class Response>
-void refuse_share_request(GuardedCall& call, const Denial& denial) {
-  Response response;
-  denial.write_to(response);
-  call.refuse(response, denial);
+// Needs the group, and then each topic. `deny_topic(topic, denial, response)` adds a refused one.
+template <class Message, class Response, class DenyTopic>
+void guard_offset_changes(GuardedCall& call, DenyTopic deny_topic) {
+  Message message;
+  if (!call.decode(message)) return;
+  if (const Denial denial = call.check_request(message)) {
+    Response response;
+    denial.write_to(response);
+    return call.refuse(response, denial);
+  }
+  call.pass_allowed<Response>(
+      message, message.topics,
+      [&](const auto& topic) { return call.check(Resource::kTopic, topic.topic_name); },
+      deny_topic);
 }
-
-constexpr auto kDeniedShareGroup = [](std::string_view group, const Denial& denial,
-                                      auto& response) {
-  auto& out = response.groups.emplace_back();
-  out.group_id = group;
-  denial.write_to(out);
-};
 
 }  // namespace
 
 void guard_share_group_heartbeat(GuardedCall& call) {
-  kafka::ShareGroupHeartbeatRequest message;
-  if (!call.decode(message)) return;
-  Denial denial = call.check_request(message);
-  if (message.subscribed_topic_names.has_value()) {
-    for (const std::string_view topic : *message.subscribed_topic_names) {
-      if (!denial) denial = call.check(Resource::kTopic, topic);
-    }
-  }
-  if (denial) return refuse_share_request<kafka::ShareGroupHeartbeatResponse>(call, denial);
-  call.pass();
+  guard_subscribing_heartbeat<kafka::ShareGroupHeartbeatRequest,
+                              kafka::ShareGroupHeartbeatResponse>(call);
 }
 
 // A group is hidden if it names a topic that the caller may not describe.
@@ -56,8 +50,7 @@ void guard_share_group_describe(GuardedCall& call) {
   drop_repeats(message.group_ids, [](std::string_view group) { return group; });
   call.pass_allowed<Response>(
       message, message.group_ids,
-      [&](std::string_view group) { return call.check(Resource::kGroup, group); },
-      kDeniedShareGroup,
+      [&](std::string_view group) { return call.check(Resource::kGroup, group); }, kAddDeniedGroup,
       [access = call.access(), operation = call.needed(Resource::kTopic)](Response& response) {
         for (auto& group : response.groups) {
           std::set<std::string_view> topics;
@@ -96,7 +89,7 @@ void guard_describe_share_group_offsets(GuardedCall& call) {
       message, message.groups,
       [&](const auto& group) { return call.check(Resource::kGroup, group.group_id); },
       [](const auto& group, const Denial& denial, Response& response) {
-        kDeniedShareGroup(group.group_id, denial, response);
+        kAddDeniedGroup(group.group_id, denial, response);
       },
       [access = call.access(), operation = call.needed(Resource::kTopic),
        all_topics = std::move(all_topics)](Response& response) {
@@ -125,15 +118,8 @@ void guard_describe_share_group_offsets(GuardedCall& call) {
 
 void guard_alter_share_group_offsets(GuardedCall& call) {
   using Response = kafka::AlterShareGroupOffsetsResponse;
-  kafka::AlterShareGroupOffsetsRequest message;
-  if (!call.decode(message)) return;
-  if (const Denial denial = call.check_request(message)) {
-    return refuse_share_request<Response>(call, denial);
-  }
-  call.pass_allowed<Response>(
-      message, message.topics,
-      [&](const auto& topic) { return call.check(Resource::kTopic, topic.topic_name); },
-      [](const auto& topic, const Denial& denial, Response& response) {
+  guard_offset_changes<kafka::AlterShareGroupOffsetsRequest, Response>(
+      call, [](const auto& topic, const Denial& denial, Response& response) {
         auto& out = response.responses.emplace_back();
         out.topic_name = topic.topic_name;
         for (const auto& partition : topic.partitions) {
@@ -145,15 +131,8 @@ void guard_alter_share_group_offsets(GuardedCall& call) {
 
 void guard_delete_share_group_offsets(GuardedCall& call) {
   using Response = kafka::DeleteShareGroupOffsetsResponse;
-  kafka::DeleteShareGroupOffsetsRequest message;
-  if (!call.decode(message)) return;
-  if (const Denial denial = call.check_request(message)) {
-    return refuse_share_request<Response>(call, denial);
-  }
-  call.pass_allowed<Response>(
-      message, message.topics,
-      [&](const auto& topic) { return call.check(Resource::kTopic, topic.topic_name); },
-      [](const auto& topic, const Denial& denial, Response& response) {
+  guard_offset_changes<kafka::DeleteShareGroupOffsetsRequest, Response>(
+      call, [](const auto& topic, const Denial& denial, Response& response) {
         auto& out = response.responses.emplace_back();
         out.topic_name = topic.topic_name;
         denial.write_to(out);
