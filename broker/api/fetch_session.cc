@@ -1,5 +1,6 @@
 #include "broker/api/fetch_session.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace barnabas::api {
@@ -98,9 +99,15 @@ std::vector<size_t> FetchSession::woken() {
 
 std::vector<size_t> FetchSession::awake(Instant now) {
   woken();
-  if (now >= whole_look_at_) {
-    whole_look_at_ = now + kWholeLookEvery;
-    for (size_t place = 0; place < partitions_.size(); ++place) set_quiet(place, false);
+  if (now >= recheck_at_) {
+    recheck_at_ = now + kRecheckEvery;
+    for (size_t i = 0; i < std::min(partitions_.size(), quiet_rechecks_); ++i) {
+      set_quiet(next_recheck_++ % partitions_.size(), false);
+    }
+    for (const metadata::TopicPartition& id : std::exchange(to_recheck_, {})) {
+      const auto place = places_.find(id);
+      if (place != places_.end()) set_quiet(place->second, false);
+    }
   }
   return {awake_.begin(), awake_.end()};
 }
@@ -128,7 +135,7 @@ std::shared_ptr<FetchSession> FetchSessions::open(std::optional<BrokerId> replic
   while (id == 0 || sessions_.contains(id)) {
     id = static_cast<int32_t>(random_->below(INT32_MAX));
   }
-  auto session = std::make_shared<FetchSession>(id);
+  auto session = std::make_shared<FetchSession>(id, quiet_rechecks_);
   session->is_replica_ = replica.has_value();
   session->owner_ = replica.value_or(kNoBroker);
   session->used_ = now;

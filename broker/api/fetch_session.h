@@ -7,8 +7,8 @@
 //   (0, -1)  no session
 //
 // What a fetch costs follows the partitions in which something happens, not those that there are:
-// one that was looked at and had nothing is `quiet` until its watcher says otherwise. Everything is
-// looked at now and then all the same: that somebody asks is itself news of a replica.
+// one that was looked at and had nothing is `quiet` until its watcher says otherwise. Twice a
+// second the session rechecks a few of those, and all whose fetching replica is outside the ISR.
 //
 // A replica has one session, the one that it opened last. Slots are limited. When all are taken,
 // one that was idle for a while gives way, and to a replica also any consumer's. A session is used
@@ -73,9 +73,9 @@ struct SessionPartition {
 
 class FetchSession {
  public:
-  static constexpr Duration kWholeLookEvery = std::chrono::milliseconds(500);
+  static constexpr Duration kRecheckEvery = std::chrono::milliseconds(500);
 
-  explicit FetchSession(int32_t id) : id_(id) {}
+  FetchSession(int32_t id, size_t quiet_rechecks) : id_(id), quiet_rechecks_(quiet_rechecks) {}
   int32_t id() const { return id_; }
 
   // Only for the request that holds the session.
@@ -89,6 +89,8 @@ class FetchSession {
   // Places in partitions() that are to be looked at, ascending.
   std::vector<size_t> awake(Instant now);
   void set_quiet(size_t place, bool quiet);
+  // The next recheck includes this partition.
+  void recheck(const metadata::TopicPartition& id) { to_recheck_.insert(id); }
   // Of those that were woken since the last call.
   std::vector<size_t> woken();
   SessionNews& news() { return *news_; }
@@ -97,10 +99,13 @@ class FetchSession {
   friend class FetchSessions;
 
   const int32_t id_;
+  const size_t quiet_rechecks_;
   std::vector<SessionPartition> partitions_;
   absl::flat_hash_map<metadata::TopicPartition, size_t> places_;
   std::set<size_t> awake_;
-  Instant whole_look_at_;
+  Instant recheck_at_;
+  size_t next_recheck_ = 0;
+  std::set<metadata::TopicPartition> to_recheck_;
   const std::shared_ptr<SessionNews> news_ = std::make_shared<SessionNews>();
   size_t start_ = 0;
 
@@ -114,8 +119,11 @@ class FetchSession {
 
 class FetchSessions {
  public:
-  FetchSessions(size_t slots, Duration idle, Random& random)
-      : slots_(slots), idle_(idle), random_(random.fork("fetch sessions")) {}
+  FetchSessions(size_t slots, Duration idle, size_t quiet_rechecks, Random& random)
+      : slots_(slots),
+        idle_(idle),
+        quiet_rechecks_(quiet_rechecks),
+        random_(random.fork("fetch sessions")) {}
 
   // A new session, held by the caller, or nullptr: no slot.
   std::shared_ptr<FetchSession> open(std::optional<BrokerId> replica, Instant now);
@@ -133,6 +141,7 @@ class FetchSessions {
  private:
   const size_t slots_;
   const Duration idle_;
+  const size_t quiet_rechecks_;
   Mutex mutex_;
   std::unique_ptr<Random> random_ GUARDED_BY(mutex_);
   absl::flat_hash_map<int32_t, std::shared_ptr<FetchSession>> sessions_ GUARDED_BY(mutex_);

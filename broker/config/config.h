@@ -80,6 +80,9 @@ struct BrokerConfig {
   Duration flush_lag_max{std::chrono::seconds(10)};
   size_t unflushed_bytes_max = size_t{256} << 20;
   size_t journal_bytes = size_t{16} << 20;  // of each of two files; 0: there is none
+  // No settings change these two. The simulator lowers them, to reach what only large brokers do.
+  std::optional<size_t> quiet_rechecks;
+  std::optional<uint64_t> rescan_bytes;
   Duration producer_expiry{std::chrono::hours(24)};
   Duration retention_check{std::chrono::minutes(5)};
   Duration stray_keep{std::chrono::hours(24)};

@@ -35,7 +35,7 @@ namespace barnabas::partition {
 
 using metadata::TopicPartition;
 
-class LocalPartitions final : public Partitions, private LogStarts {
+class LocalPartitions final : public Partitions, private LogStarts, private ActiveReplicas {
  public:
   LocalPartitions(PartitionsOptions options, storage::Disk& disk, storage::DataDirectory& directory,
                   Transport& transport, Executor& loop, std::vector<Executor*> fetch_loops,
@@ -49,7 +49,8 @@ class LocalPartitions final : public Partitions, private LogStarts {
         checkpoints_(disk, directory),
         throttles_(options_.surroundings.self),
         leaders_({options_.surroundings.self, options_.directory_id, options_.fetch_wait,
-                  options_.fetch_bytes, options_.fetch_response_bytes, options_.lost_leaders},
+                  options_.fetch_bytes, options_.fetch_response_bytes, options_.lost_leaders,
+                  options_.quiet_rechecks},
                  options_.inter_broker_listener, transport, std::move(fetch_loops), *random_,
                  throttles_.incoming()),
         files_(options_.files, loop),
@@ -74,6 +75,7 @@ class LocalPartitions final : public Partitions, private LogStarts {
 
  private:
   using Shell = std::shared_ptr<PartitionShell>;
+  using Shells = std::shared_ptr<const std::vector<Shell>>;
   using Directory = storage::DataDirectory::PartitionDirectory;
 
   // `number`, here and below: the position in the order in which both kinds were queued.
@@ -97,12 +99,14 @@ class LocalPartitions final : public Partitions, private LogStarts {
     bool has_directory = false;
     absl::StatusOr<Shell> opened{};
   };
+  enum class Origin { kCleanStop, kCrash, kJustCreated };
   struct Upkeep {  // the result of one tick
     absl::Status disk_failure;
     std::vector<Shell> damaged;
     std::vector<std::pair<TopicPartition, int64_t>> sizes;
     bool measured_all = false;  // since the start
     bool leftovers = false;     // remain
+    bool any_active = false;
   };
 
   static PartitionsOptions with_resources(PartitionsOptions options) {
@@ -113,11 +117,13 @@ class LocalPartitions final : public Partitions, private LogStarts {
   }
 
   absl::StatusOr<Shell> open(const TopicPartition& id, const std::string& topic,
-                             const std::string& path, bool clean, Checkpoints::Known known,
+                             const std::string& path, Origin origin, Checkpoints::Known known,
                              const metadata::TopicSettings& settings);
   absl::Status settle_journals();
   Shell shell(const TopicPartition& id) const;
-  std::vector<Shell> shells() const;
+  Shells shells() const;
+  // nullptr removes it.
+  void set_shell(const TopicPartition& id, Shell shell) EXCLUDES(mutex_);
   // What the delta may have changed here; `all`: everything may have.
   std::set<TopicPartition> concerned(const metadata::Image& image, const metadata::Delta& delta,
                                      bool all) const;
@@ -150,15 +156,17 @@ class LocalPartitions final : public Partitions, private LogStarts {
   void set_nameless_aside();
   void update_settings(const metadata::Image& image, const metadata::Delta& delta, bool all);
   void wanted(const TopicPartition& id) override;
+  void add_active(std::shared_ptr<Partition> replica) override;
   void move_log_starts();
   struct CompactionRound;
-  void look_at_compaction(std::vector<Shell> here, Instant now);
-  void write_checkpoints(std::vector<Shell> here, Instant now);
+  void look_at_compaction(Shells here, Instant now);
+  void write_checkpoints(Shells here, Instant now);
   void note_disk_failure(const absl::Status& status);
 
   // On the upkeep thread.
   Upkeep keep_up(const std::vector<Shell>& here, bool leftovers);
-  void remove_deleted(const std::vector<Shell>& here, Instant begun);
+  std::vector<Shell> take_active();
+  void remove_deleted(const std::vector<Shell>& active, Instant begun);
   void look_at_retention(const std::vector<Shell>& here, Instant now);
   absl::StatusOr<bool> remove_leftovers();  // true: some remain
 
@@ -201,13 +209,15 @@ class LocalPartitions final : public Partitions, private LogStarts {
   bool stepping_ = false;  // this and the next two: such a job is out
   bool checkpointing_ = false;
   bool keeping_up_ = false;
+  bool checkpoints_stale_ = true;
   std::optional<Instant> compaction_at_ = Instant();  // none: one is under way
   size_t next_compacted_ = 0;                         // where a throttled round stopped
   const std::shared_ptr<std::atomic<bool>> no_compaction_ = std::make_shared<std::atomic<bool>>();
   std::shared_ptr<char> alive_ = std::make_shared<char>();
 
   // Upkeep thread only.
-  size_t next_tick_ = 0;
+  size_t ticked_ = 0;  // active replicas, since the start
+  size_t next_quiet_ = 0;
   size_t next_deleted_ = 0;
   std::optional<Instant> retention_at_;  // when the next look begins
   size_t to_look_at_ = 0;                // what is left of the present one
@@ -216,7 +226,13 @@ class LocalPartitions final : public Partitions, private LogStarts {
   Mutex starts_mutex_;
   std::set<TopicPartition> starts_wanted_ GUARDED_BY(starts_mutex_);
 
+  Mutex active_mutex_;
+  // Each active replica is here once, unless upkeep is ticking it.
+  std::deque<std::weak_ptr<Partition>> active_ GUARDED_BY(active_mutex_);
+
   mutable Mutex mutex_;
+  uint64_t changes_ GUARDED_BY(mutex_) = 0;
+  mutable Shells sorted_ GUARDED_BY(mutex_);  // of `partitions_`; nullptr: it has changed
   absl::flat_hash_map<TopicPartition, Shell> partitions_ GUARDED_BY(mutex_);
 
   // Last, so that their jobs end before the other members are destroyed.

@@ -9,7 +9,7 @@
 
 #pragma once
 
-#include <deque>
+#include <list>
 #include <optional>
 #include <vector>
 
@@ -49,7 +49,7 @@ class ParkedProduces {
   size_t size() const { return parked_.size(); }
 
  private:
-  std::deque<Parked> parked_;
+  std::list<Parked> parked_;  // an empty deque would allocate
 };
 
 }  // namespace barnabas::partition

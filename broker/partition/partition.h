@@ -100,7 +100,9 @@ struct FetchAnswer {
   Offset readable_end = kNoOffset;  // of what the asker may see
   uint64_t counted_bytes = 0;
   bool in_older_segment = false;  // than readable_end: waiting cannot make the read longer
-  Buffer records;                 // owns its bytes
+  // The asking replica is not in the ISR. Each of its requests counts, also without new records.
+  bool out_of_sync = false;
+  Buffer records;  // owns its bytes
   // For read_committed: the aborted transactions that have batches in `records`.
   std::vector<storage::AbortedTransaction> aborted;
 };
@@ -203,6 +205,15 @@ class DamageListener {
 };
 
 // What a partition needs from its broker.
+class Partition;
+
+// Told when a quiet replica needs its ticks again (activity.h). From any thread, under no lock.
+class ActiveReplicas {
+ public:
+  virtual ~ActiveReplicas() = default;
+  virtual void add_active(std::shared_ptr<Partition> replica) = 0;
+};
+
 struct Surroundings {
   BrokerId self;
   const Clock& clock;
@@ -217,6 +228,10 @@ struct Surroundings {
   LogStarts* log_starts = nullptr;                     // nullptr: they move at once
   storage::LogOptions log_options{};                   // what topics do not decide
   DamageListener* damage = nullptr;                    // nullptr: damage takes the replica offline
+  ActiveReplicas* active = nullptr;                    // nullptr: every replica is ticked
+  // Named limit: a replica that has grown by this much saves its index and its producers at the
+  // next checkpoint. A restart after a crash reads about this much of it.
+  uint64_t rescan_bytes = uint64_t{16} << 20;
   // True once the data directory records the level for transactions. nullptr: it does.
   const std::atomic<bool>* transactions_enabled = nullptr;
 };

@@ -57,10 +57,16 @@ void PartitionShell::settle(Outcome& outcome) {
   if (outcome.effects.role_changed) waiters_.wake_all(outcome);
   follower_.settle(outcome);
   log_start_.settle(outcome);
+  if (activity_.quiet() && replica_.has_log()) {
+    outcome.became_active |= activity_.wake_if_changed(replica_, has_upkeep_work());
+  }
 }
 
 void PartitionShell::carry_out(Outcome outcome) {
   std::shared_ptr<Partition> self = shared_from_this();
+  if (outcome.became_active && context_.surroundings.active != nullptr) {
+    context_.surroundings.active->add_active(self);
+  }
   if (outcome.dirty) context_.surroundings.flusher.dirty(self);
   for (const Delivery& late : outcome.deliveries) count_failure(late.answer);
   if (!outcome.deliveries.empty()) deliver(std::move(outcome.deliveries));
@@ -92,6 +98,8 @@ void PartitionShell::update(const metadata::PartitionImage& state, BrokerEpoch o
     MutexLock lock(mutex_);
     if (!replica_.has_log()) return;
     replica_.update(state, own_epoch, epochs, traffic_, outcome);
+    // A follower that has left the ISR must be heard again before it may return.
+    if (state.in_sync.size() < state.replicas.size()) waiters_.wake_replicas(outcome);
     if (planted("partition: truncates to the high watermark") && outcome.effects.role_changed &&
         replica_.core().role() == Role::kFollowing) {
       follower_.truncate(replica_.core().high_watermark(), outcome).IgnoreError();
@@ -120,54 +128,6 @@ void PartitionShell::proposal_answered(const InSyncProposal& proposal,
     if (replica_.in_trouble()) return;
     replica_.core().answered(proposal, error, replica_.log_view(), replica_.clock().now(),
                              outcome.effects);
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
-}
-
-void PartitionShell::tick() {
-  Outcome outcome;
-  std::vector<storage::DeletedFile> deleted;
-  {
-    MutexLock lock(mutex_);
-    if (replica_.in_trouble()) return;
-    const Instant now = replica_.clock().now();
-    deleted = replica_.tick(now, outcome);
-    if (const absl::Status status = producers_.tick(); !status.ok()) {
-      replica_.log_failed(status, "starting a new segment", outcome);
-    }
-    read_repaired(outcome);
-    follower_.tick(outcome);
-    // Normally the timers see to this; a loop that has stopped takes its timers with it.
-    appender_.fail_due(now, outcome);
-    log_start_.tick(now, outcome);
-    // In `replicated` mode nobody waits for the disk, so it is asked only now and then.
-    if (flush_.unflushed_bytes() > 0) outcome.dirty = true;
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
-  for (const storage::DeletedFile& file : deleted) remove(file);
-}
-
-bool PartitionShell::remove_deleted() {
-  std::vector<storage::DeletedFile> deleted;
-  {
-    MutexLock lock(mutex_);
-    if (replica_.in_trouble()) return false;
-    deleted = replica_.take_deleted();
-  }
-  for (const storage::DeletedFile& file : deleted) remove(file);
-  return !deleted.empty();
-}
-
-void PartitionShell::remove(const storage::DeletedFile& file) {
-  const absl::Status status = file.remove();
-  if (status.ok()) return;
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    if (replica_.in_trouble()) return;
-    replica_.log_failed(status, "removing deleted files", outcome);
     settle(outcome);
   }
   carry_out(std::move(outcome));
@@ -260,7 +220,7 @@ void PartitionShell::deadline_passed(Executor& loop, Instant at) {
 FetchAnswer PartitionShell::fetch(const FetchArgs& args) {
   const auto read = [&](storage::ColdBytes* cold) { return look_up(args, cold); };
   FetchAnswer answer = args.cold != nullptr ? read(args.cold) : storage::read_around_lock(read);
-  traffic_.bytes_read.add(static_cast<int64_t>(answer.records.size()));
+  if (!answer.records.empty()) traffic_.bytes_read.add(static_cast<int64_t>(answer.records.size()));
   return answer;
 }
 
@@ -276,6 +236,8 @@ FetchAnswer PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* c
   {
     MutexLock lock(mutex_);
     if (!serve_fetch(replica_, producers_, args, cold, answer, outcome)) return answer;
+    // A consumer's read changes nothing, unless it finds the log broken.
+    if (!args.replica.has_value() && !outcome.effects.role_changed) return answer;
     settle(outcome);
   }
   carry_out(std::move(outcome));
@@ -411,6 +373,10 @@ CheckpointView PartitionShell::checkpoint() {
   if (!replica_.has_log()) return {};
   const CheckpointView out = recovery_point_.checkpoint(flush_.restart_pending());
   producers_.at_checkpoint(flush_.appended_bytes());
+  // It only saves time at the next start, and the next checkpoint tries again.
+  if (!replica_.in_trouble()) {
+    replica_.log().save_index(context_.surroundings.rescan_bytes).IgnoreError();
+  }
   return out;
 }
 

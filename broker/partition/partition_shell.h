@@ -14,6 +14,7 @@
 //   LeaderAppender   Produce, markers, and the requests that wait for acks=all
 //   LogStartMover    retention and DeleteRecords
 //   FollowerSync     replication from the leader
+//   Activity         whether the replica needs its ticks
 //
 // produce_validation.h, replica_reads.h and compaction_job.h keep no state between calls.
 
@@ -25,6 +26,7 @@
 #include <optional>
 #include <string>
 
+#include "broker/partition/activity.h"
 #include "broker/partition/fetch_waiters.h"
 #include "broker/partition/flush_progress.h"
 #include "broker/partition/follower_sync.h"
@@ -56,6 +58,9 @@ class PartitionShell final : public Partition, public Follower {
               const std::map<BrokerId, BrokerEpoch>& epochs) override;
   void update_settings(const metadata::TopicSettings& settings) override;
   void tick() override;
+  // As tick(). False: the replica is quiet, and Surroundings::active is told when that ends.
+  bool tick_active();
+  bool quiet() const;
   // Of the files that are due one more than tick() did; false: there is none.
   bool remove_deleted();
   void proposal_answered(const InSyncProposal& proposal,
@@ -114,6 +119,7 @@ class PartitionShell final : public Partition, public Follower {
   void move_log_start(Offset to);
 
   // ---- Compaction (a thread that serves nobody) ----
+  bool is_compacted() const;
   // Compacts the log if its topic wants that and it pays. `stopped` ends it between two batches.
   // Adds an estimate of its reads and writes to `io_bytes`.
   void compact(storage::Disk& disk, size_t keys_bytes_max, absl::FunctionRef<bool()> stopped,
@@ -141,6 +147,7 @@ class PartitionShell final : public Partition, public Follower {
  private:
   // Under the lock, behind each step: what the effects mean for log, parked requests and waiters.
   void settle(Outcome& outcome) REQUIRES(mutex_);
+  bool has_upkeep_work() const REQUIRES(mutex_);
   // After unlocking.
   void carry_out(Outcome outcome) EXCLUDES(mutex_);
   void remove(const storage::DeletedFile& file) EXCLUDES(mutex_);
@@ -175,6 +182,7 @@ class PartitionShell final : public Partition, public Follower {
   LeaderAppender appender_ GUARDED_BY(mutex_);
   LogStartMover log_start_ GUARDED_BY(mutex_);
   FollowerSync follower_ GUARDED_BY(mutex_);
+  Activity activity_ GUARDED_BY(mutex_);
 };
 
 }  // namespace barnabas::partition

@@ -1,4 +1,4 @@
-// PartitionShell: retention, DeleteRecords and compaction.
+// PartitionShell: ticks, retention, DeleteRecords and compaction.
 
 #include <algorithm>
 #include <utility>
@@ -10,6 +10,78 @@
 #include "common/status.h"
 
 namespace barnabas::partition {
+
+// ---- Ticks ----
+
+void PartitionShell::tick() {
+  Outcome outcome;
+  std::vector<storage::DeletedFile> deleted;
+  {
+    MutexLock lock(mutex_);
+    if (replica_.in_trouble()) return;
+    const Instant now = replica_.clock().now();
+    deleted = replica_.tick(now, outcome);
+    if (const absl::Status status = producers_.tick(); !status.ok()) {
+      replica_.log_failed(status, "starting a new segment", outcome);
+    }
+    read_repaired(outcome);
+    follower_.tick(outcome);
+    // Normally the timers see to this; a loop that has stopped takes its timers with it.
+    appender_.fail_due(now, outcome);
+    log_start_.tick(now, outcome);
+    // In `replicated` mode nobody waits for the disk, so it is asked only now and then.
+    if (flush_.unflushed_bytes() > 0) outcome.dirty = true;
+    settle(outcome);
+  }
+  carry_out(std::move(outcome));
+  for (const storage::DeletedFile& file : deleted) remove(file);
+}
+
+bool PartitionShell::tick_active() {
+  tick();
+  MutexLock lock(mutex_);
+  if (!replica_.has_log()) return false;
+  CHECK(!activity_.quiet());
+  activity_.ticked(replica_, has_upkeep_work());
+  return !activity_.quiet();
+}
+
+bool PartitionShell::quiet() const {
+  MutexLock lock(mutex_);
+  return activity_.quiet();
+}
+
+bool PartitionShell::has_upkeep_work() const {
+  return replica_.in_trouble() || replica_.core().needs_ticks(replica_.log_view()) ||
+         flush_.unflushed_bytes() > 0 || replica_.log().has_deletions() ||
+         log_start_.due().has_value();
+}
+
+bool PartitionShell::remove_deleted() {
+  std::vector<storage::DeletedFile> deleted;
+  {
+    MutexLock lock(mutex_);
+    if (replica_.in_trouble()) return false;
+    deleted = replica_.take_deleted();
+  }
+  for (const storage::DeletedFile& file : deleted) remove(file);
+  return !deleted.empty();
+}
+
+void PartitionShell::remove(const storage::DeletedFile& file) {
+  const absl::Status status = file.remove();
+  if (status.ok()) return;
+  Outcome outcome;
+  {
+    MutexLock lock(mutex_);
+    if (replica_.in_trouble()) return;
+    replica_.log_failed(status, "removing deleted files", outcome);
+    settle(outcome);
+  }
+  carry_out(std::move(outcome));
+}
+
+// ---- Retention ----
 
 void PartitionShell::look_at_retention() {
   Outcome outcome;
@@ -69,6 +141,11 @@ void PartitionShell::delete_deadline_passed() {
 
 // ---- Compaction ----
 
+bool PartitionShell::is_compacted() const {
+  MutexLock lock(mutex_);
+  return replica_.settings().compacted;
+}
+
 void PartitionShell::compact(storage::Disk& disk, size_t keys_bytes_max,
                              absl::FunctionRef<bool()> stopped, uint64_t& io_bytes) {
   Outcome outcome;
@@ -86,18 +163,18 @@ void PartitionShell::compact(storage::Disk& disk, size_t keys_bytes_max,
     return job->replace_segment(replica_, segment);
   };
   const auto result = job->run(context_, disk, keys_bytes_max, replace, stopped);
-  if (result.ok()) {
-    if (result->compacted_to == kNoOffset) return;
-    MutexLock lock(mutex_);
-    return job->succeeded(replica_, producers_, *result);
-  }
-  Outcome failure;
+  if (result.ok() && result->compacted_to == kNoOffset) return;
+  Outcome ended;
   {
     MutexLock lock(mutex_);
-    if (!job->failed(replica_, result.status(), failure)) return;
-    settle(failure);
+    if (result.ok()) {
+      job->succeeded(replica_, producers_, *result);
+    } else if (!job->failed(replica_, result.status(), ended)) {
+      return;
+    }
+    settle(ended);
   }
-  carry_out(std::move(failure));
+  carry_out(std::move(ended));
 }
 
 }  // namespace barnabas::partition

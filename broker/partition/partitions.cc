@@ -16,17 +16,20 @@ namespace barnabas::partition {
 // ---- Start ----
 
 absl::StatusOr<LocalPartitions::Shell> LocalPartitions::open(
-    const TopicPartition& id, const std::string& topic, const std::string& path, bool clean,
+    const TopicPartition& id, const std::string& topic, const std::string& path, Origin origin,
     Checkpoints::Known known, const metadata::TopicSettings& settings) {
+  const bool clean = origin == Origin::kCleanStop;
   storage::LogOptions log_options = options_.surroundings.log_options;
   storage::RecoveryHints hints{clean, known.recovery_point, known.log_start};
   hints.keep_gaps = options_.surroundings.damage != nullptr;
+  hints.least_skipped_bytes = options_.surroundings.rescan_bytes;
+  hints.just_created = origin == Origin::kJustCreated;
   const auto journaled = journaled_.find({id.topic, id.index});
   if (journaled != journaled_.end()) hints.journaled = &journaled->second;
   // Of a run before the last one, when this log could not be opened.
   const std::string kept = kept_tail(directory_name(topic, id.index));
   storage::JournaledTail tail;
-  const bool has_kept = !clean && disk_.exists(kept);
+  const bool has_kept = origin == Origin::kCrash && disk_.exists(kept);
   if (has_kept) {
     ASSIGN_OR_RETURN(tail, storage::read_kept_tail(disk_, kept));
     if (hints.journaled != nullptr) tail.add(*hints.journaled);
@@ -43,6 +46,7 @@ absl::StatusOr<LocalPartitions::Shell> LocalPartitions::open(
   Surroundings around = options_.surroundings;
   around.recovery_points = &checkpoints_;
   around.log_starts = this;
+  around.active = this;
   ASSIGN_OR_RETURN(Shell shell,
                    PartitionShell::open(around, id, topic, std::move(log), known.high_watermark,
                                         known.lineage, settings));
@@ -66,7 +70,8 @@ absl::Status LocalPartitions::recover(bool clean) {
       results[i] = absl::DataLossError("it was found to be damaged");
     } else if (!directory.topic_id.is_none()) {
       results[i] = open({directory.topic_id, PartitionIndex(directory.partition)}, directory.topic,
-                        absl::StrCat(directory_.path(), "/", directory.name), clean,
+                        absl::StrCat(directory_.path(), "/", directory.name),
+                        clean ? Origin::kCleanStop : Origin::kCrash,
                         checkpoints_.known({directory.topic, directory.partition}), {});
     }
     if (progress != nullptr) ++progress->done;
@@ -94,8 +99,7 @@ absl::Status LocalPartitions::recover(bool clean) {
       options_.surroundings.proposer.out_of_service(id, std::string(opened.status().message()));
       continue;
     }
-    MutexLock lock(mutex_);
-    partitions_[id] = *std::move(opened);
+    set_shell(id, *std::move(opened));
   }
   RETURN_IF_ERROR(settle_journals());
   if (!found.empty()) {
@@ -152,6 +156,7 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
   // it could not tell that the epoch was another process's.
   if (!registered && !planted("partition: judges replicas by an old image")) return;
   image_ = &image;
+  checkpoints_stale_ = true;
   own_epoch_ = own_epoch;
   // The first image that counts makes up for all before it.
   const bool all = delta.whole || !judged_;
@@ -161,11 +166,13 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
     keep_unassigned(image);
   }
   // First what goes: a new topic may have the name of one that was removed.
-  for (const Shell& shell : shells()) {
-    const TopicPartition& id = shell->id();
-    const bool looked_at =
-        all || delta.removed_topics.contains(id.topic) || delta.partitions.contains(id);
-    if (!looked_at) continue;
+  auto changed = delta.partitions;
+  if (all || !delta.removed_topics.empty()) {
+    for (const Shells here = shells(); const Shell& shell : *here) {
+      if (all || delta.removed_topics.contains(shell->id().topic)) changed.insert(shell->id());
+    }
+  }
+  for (const TopicPartition& id : changed) {
     const metadata::PartitionImage* state = image.partition(id);
     if (state != nullptr && state->has_replica(options_.surroundings.self)) continue;
     // That its topic was deleted is known only if the deletion was seen; a whole image that lacks
@@ -214,14 +221,9 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
 }
 
 void LocalPartitions::retire(const TopicPartition& id, bool stray) {
-  Shell going;
-  {
-    MutexLock lock(mutex_);
-    auto found = partitions_.find(id);
-    if (found == partitions_.end()) return;
-    going = std::move(found->second);
-    partitions_.erase(found);
-  }
+  const Shell going = shell(id);
+  if (going == nullptr) return;
+  set_shell(id, nullptr);
   if (stray) {
     reached("broker: a stray was set aside");
   } else if (image_->partition(id) != nullptr) {
@@ -359,7 +361,7 @@ void LocalPartitions::update_settings(const metadata::Image& image, const metada
   }
   if (!everything && topics.empty()) return;
   std::map<std::string, metadata::TopicSettings> settings;
-  for (const Shell& shell : shells()) {
+  for (const Shells here = shells(); const Shell& shell : *here) {
     if (!everything && !topics.contains(shell->topic())) continue;
     auto known = settings.find(shell->topic());
     if (known == settings.end()) {
@@ -386,21 +388,39 @@ std::shared_ptr<Partition> LocalPartitions::find(const TopicPartition& id) const
 }
 
 // In the order of their ids, so that what is done to all of them is done in the same order always.
-std::vector<LocalPartitions::Shell> LocalPartitions::shells() const {
-  std::vector<Shell> out;
+LocalPartitions::Shells LocalPartitions::shells() const {
+  auto out = std::make_shared<std::vector<Shell>>();
+  uint64_t changes = 0;
   {
     MutexLock lock(mutex_);
-    out.reserve(partitions_.size());
-    for (const auto& [id, shell] : partitions_) out.push_back(shell);
+    if (sorted_ != nullptr) return sorted_;
+    changes = changes_;
+    out->reserve(partitions_.size());
+    for (const auto& [id, shell] : partitions_) out->push_back(shell);
   }
-  std::sort(out.begin(), out.end(),
+  std::sort(out->begin(), out->end(),
             [](const Shell& a, const Shell& b) { return a->id() < b->id(); });
+  MutexLock lock(mutex_);
+  if (changes == changes_) sorted_ = out;
   return out;
 }
 
+void LocalPartitions::set_shell(const TopicPartition& id, Shell shell) {
+  if (shell != nullptr) add_active(shell);
+  Shells outdated;  // freed after the lock is released
+  MutexLock lock(mutex_);
+  outdated = std::exchange(sorted_, nullptr);
+  ++changes_;
+  if (shell == nullptr) {
+    partitions_.erase(id);
+  } else {
+    partitions_[id] = std::move(shell);
+  }
+}
+
 std::vector<std::shared_ptr<Partition>> LocalPartitions::all() const {
-  std::vector<Shell> here = shells();
-  return {here.begin(), here.end()};
+  const Shells here = shells();
+  return {here->begin(), here->end()};
 }
 
 std::unique_ptr<Partitions> Partitions::make(PartitionsOptions options, storage::Disk& disk,

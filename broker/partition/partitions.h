@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "broker/partition/partition.h"
+#include "broker/replication/follower.h"
 #include "common/transport.h"
 #include "metadata/image.h"
 #include "storage/directory/data_directory.h"
@@ -43,6 +44,8 @@ struct PartitionsOptions {
   size_t fetch_response_bytes = size_t{10} << 20;
   Duration retention_check{std::chrono::minutes(5)};  // log.retention.check.interval.ms
   Duration stray_keep{std::chrono::hours(24)};        // log.dirs.stray.retention.ms
+  // Named limit: quiet replicas that one tick, or one recheck of a fetcher, looks at in turn.
+  size_t quiet_rechecks = replication::kQuietRechecks;
   // For compaction, which reads and writes files and waits for them; nullptr: nothing is compacted.
   Executor* background = nullptr;
   Duration compaction_pause{std::chrono::seconds(15)};  // log.cleaner.backoff.ms

@@ -84,13 +84,12 @@ void LocalPartitions::keep_unassigned(const metadata::Image& image) {
     to_retire_.back().keep = true;
     return true;
   };
-  for (const Shell& here : shells()) {
+  for (const Shells all = shells(); const Shell& here : *all) {
     const TopicPartition& id = here->id();
     const std::string& topic = here->topic();
     if (!keep(id, {directory_name(topic, id.index), topic, id.index.value(), id.topic})) continue;
     here->abandon();
-    MutexLock lock(mutex_);
-    partitions_.erase(id);
+    set_shell(id, nullptr);
   }
   for (auto entry = damaged_.begin(); entry != damaged_.end();) {
     entry = keep(entry->first, entry->second) ? damaged_.erase(entry) : std::next(entry);
@@ -166,7 +165,7 @@ void LocalPartitions::create_directories(std::vector<NewReplica>& step) {
         const std::string path,
         directory_.make_partition(replica.topic, replica.id.index.value(), replica.id.topic));
     replica.has_directory = true;
-    return open(replica.id, replica.topic, path, /*clean=*/false, {}, replica.settings);
+    return open(replica.id, replica.topic, path, Origin::kJustCreated, {}, replica.settings);
   };
   const Clock& clock = options_.surroundings.clock;
   const Instant begun = clock.now();
@@ -211,8 +210,7 @@ void LocalPartitions::created(const std::vector<NewReplica>& step) {
       options_.surroundings.proposer.in_service_after_all(replica.id);
     }
     published.partitions.insert(replica.id);
-    MutexLock lock(mutex_);
-    partitions_[replica.id] = here;
+    set_shell(replica.id, here);
   }
   leaders_.commit(image, own_epoch_);
   if (options_.opened != nullptr) options_.opened(published);

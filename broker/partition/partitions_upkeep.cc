@@ -14,7 +14,7 @@ namespace {
 // taken for the torn end of an unclean stop.
 constexpr Duration kCheckpointsEvery = std::chrono::seconds(5);
 constexpr Duration kLeftoversEvery = std::chrono::seconds(60);
-// Of very many partitions only so many are looked after in one tick, in turn.
+// Of very many active replicas only so many are ticked at once, in turn.
 constexpr size_t kTickedAtOnce = 5000;
 constexpr Duration kMoment = std::chrono::milliseconds(100);
 constexpr size_t kLookedAtOnce = 1000;  // for retention, which may have to read an index
@@ -22,7 +22,7 @@ constexpr size_t kLookedAtOnce = 1000;  // for retention, which may have to read
 }  // namespace
 
 void LocalPartitions::tick() {
-  const std::vector<Shell> here = shells();
+  const Shells here = shells();
   const Instant now = options_.surroundings.clock.now();
   if (now - leftovers_at_ >= kLeftoversEvery) {
     leftovers_at_ = now;
@@ -30,8 +30,9 @@ void LocalPartitions::tick() {
   }
   if (!std::exchange(keeping_up_, true)) {
     upkeep_.run([this, here, leftovers = std::exchange(leftovers_, false)]() -> Task {
-      return [this, result = keep_up(here, leftovers)] {
+      return [this, result = keep_up(*here, leftovers)] {
         keeping_up_ = false;
+        checkpoints_stale_ |= result.any_active;
         leftovers_ |= result.leftovers;
         if (failed_.ok()) failed_ = result.disk_failure;
         // Where nobody counted on it already, nothing more is committed that would bring it up.
@@ -47,18 +48,40 @@ void LocalPartitions::tick() {
   look_at_compaction(here, now);
 }
 
+void LocalPartitions::add_active(std::shared_ptr<Partition> replica) {
+  MutexLock lock(active_mutex_);
+  active_.emplace_back(replica);
+}
+
+std::vector<LocalPartitions::Shell> LocalPartitions::take_active() {
+  std::vector<Shell> taken;
+  MutexLock lock(active_mutex_);
+  for (; !active_.empty() && taken.size() < kTickedAtOnce; active_.pop_front()) {
+    if (auto alive = active_.front().lock()) {
+      taken.push_back(std::static_pointer_cast<PartitionShell>(std::move(alive)));
+    }
+  }
+  return taken;
+}
+
 LocalPartitions::Upkeep LocalPartitions::keep_up(const std::vector<Shell>& here, bool leftovers) {
   Upkeep result;
-  for (size_t i = 0; i < std::min(here.size(), kTickedAtOnce); ++i) {
-    const Shell& shell = here[next_tick_++ % here.size()];
-    shell->tick();
+  for (size_t i = 0; i < std::min(here.size(), options_.quiet_rechecks); ++i) {
+    const Shell& shell = here[next_quiet_++ % here.size()];
+    if (shell->quiet()) shell->tick();
+  }
+  const std::vector<Shell> active = take_active();
+  for (const Shell& shell : active) {
+    if (shell->tick_active()) add_active(shell);
     result.disk_failure.Update(shell->disk_failure());
     if (shell->damaged()) result.damaged.push_back(shell);
     result.sizes.emplace_back(shell->id(), static_cast<int64_t>(shell->view().size_bytes));
   }
-  result.measured_all = next_tick_ >= here.size();
+  ticked_ += active.size();
+  result.measured_all = ticked_ >= here.size();
+  result.any_active = !active.empty();
   const Instant now = options_.surroundings.clock.now();
-  remove_deleted(here, now);
+  remove_deleted(active, now);
   look_at_retention(here, now);
   if (!leftovers) return result;
   const absl::StatusOr<bool> more = remove_leftovers();
@@ -69,11 +92,13 @@ LocalPartitions::Upkeep LocalPartitions::keep_up(const std::vector<Shell>& here,
   return result;
 }
 
-void LocalPartitions::write_checkpoints(std::vector<Shell> here, Instant now) {
-  if (checkpointing_ || now - written_ < kCheckpointsEvery) return;
+void LocalPartitions::write_checkpoints(Shells here, Instant now) {
+  if (checkpointing_ || !checkpoints_stale_ || now - written_ < kCheckpointsEvery) return;
+  checkpoints_stale_ = false;
   checkpointing_ = true;
   files_.run([this, now, here = std::move(here), silent = without_log()]() -> Task {
-    return [this, now, status = checkpoints_.write(here, silent)] {
+    return [this, now, status = checkpoints_.write(*here, silent)] {
+      checkpoints_stale_ |= !status.ok();
       checkpointing_ = false;
       // On a very slow disk the files thread still gets a pause for its other jobs.
       written_ = std::max(now, options_.surroundings.clock.now() - kCheckpointsEvery / 2);
@@ -90,10 +115,10 @@ void LocalPartitions::note_disk_failure(const absl::Status& status) {
 
 // What retention has set aside goes as fast as it comes, but for a moment only: the next tick
 // checks the followers' lag.
-void LocalPartitions::remove_deleted(const std::vector<Shell>& here, Instant begun) {
+void LocalPartitions::remove_deleted(const std::vector<Shell>& active, Instant begun) {
   const Clock& clock = options_.surroundings.clock;
-  for (size_t i = 0; i < std::min(here.size(), kTickedAtOnce); ++i) {
-    const Shell& shell = here[next_deleted_ % here.size()];
+  for (size_t i = 0; i < active.size(); ++i) {
+    const Shell& shell = active[next_deleted_ % active.size()];
     while (shell->remove_deleted()) {
       if (clock.now() - begun >= kMoment) return;  // and goes on there the next time
     }
@@ -130,10 +155,10 @@ void LocalPartitions::look_at_retention(const std::vector<Shell>& here, Instant 
 
 // ---- Compaction ----
 
-// A look at all partitions, one after the other; what is not compacted, or does not pay yet, takes
+// A look at all compacted partitions, one after the other; one that is not dirty enough takes
 // microseconds. Each is a task of its own: the journal's files are made on that thread, too.
 struct LocalPartitions::CompactionRound {
-  const std::vector<Shell> partitions;
+  const Shells partitions;
   const std::shared_ptr<std::atomic<bool>> stopped;
   const size_t keys_bytes;
   storage::Disk& disk;
@@ -147,16 +172,18 @@ struct LocalPartitions::CompactionRound {
     Executor& loop = self->loop;
     loop.post([self = std::move(self)]() mutable {
       if (*self->stopped) return;
-      if (self->next >= self->partitions.size()) return self->done(0, self->io_bytes);
+      const std::vector<Shell>& all = *self->partitions;
+      while (self->next < all.size() && !all[self->next]->is_compacted()) ++self->next;
+      if (self->next >= all.size()) return self->done(0, self->io_bytes);
       if (self->io_bytes > self->io_bytes_max) return self->done(self->next, self->io_bytes);
-      self->partitions[self->next++]->compact(
+      all[self->next++]->compact(
           self->disk, self->keys_bytes, [&self] { return self->stopped->load(); }, self->io_bytes);
       go_on(std::move(self));
     });
   }
 };
 
-void LocalPartitions::look_at_compaction(std::vector<Shell> here, Instant now) {
+void LocalPartitions::look_at_compaction(Shells here, Instant now) {
   if (options_.background == nullptr || !compaction_at_.has_value() || now < *compaction_at_) {
     return;
   }
@@ -233,7 +260,7 @@ absl::Status LocalPartitions::stop() {
   files_.stop();
   retire_directories({to_retire_.begin(), to_retire_.end()});
   to_retire_.clear();
-  const std::vector<Shell> here = shells();
+  const std::vector<Shell> here = *shells();
   std::vector<absl::Status> closed(here.size());
   disk_.overlap(here.size(), [&](size_t i) { closed[i] = here[i]->close(); });
   absl::Status first;

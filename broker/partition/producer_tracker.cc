@@ -126,9 +126,8 @@ void ProducerTracker::before_close() {
 
 void ProducerTracker::at_checkpoint(uint64_t appended_bytes) {
   CHECK_GE(appended_bytes, snapshot_bytes_);
-  // Lets the next start read less of the log.
-  constexpr uint64_t kSnapshotEvery = uint64_t{64} << 20;
-  if (replica_.in_trouble() || appended_bytes - snapshot_bytes_ < kSnapshotEvery) return;
+  if (replica_.in_trouble()) return;
+  if (appended_bytes - snapshot_bytes_ < replica_.surroundings().rescan_bytes) return;
   snapshot_bytes_ = appended_bytes;
   snapshot(log().end());
 }

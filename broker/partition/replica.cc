@@ -61,7 +61,10 @@ void Replica::update(const metadata::PartitionImage& state, BrokerEpoch own_epoc
 }
 
 void Replica::update_settings(const metadata::TopicSettings& settings, Outcome& outcome) {
-  settings_ = std::make_shared<const metadata::TopicSettings>(settings);
+  if (settings != *settings_) {
+    settings_ = std::make_shared<const metadata::TopicSettings>(settings);
+    ++settings_version_;
+  }
   set_log_options();
   core_.set_min_in_sync(settings.min_in_sync_replicas, log_view(), clock().now(), outcome.effects);
 }

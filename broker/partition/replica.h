@@ -43,6 +43,7 @@ class Replica {
   const metadata::TopicSettings& settings() const { return *settings_; }
   // Stays valid after unlocking.
   std::shared_ptr<const metadata::TopicSettings> share_settings() const { return settings_; }
+  uint32_t settings_version() const { return settings_version_; }
 
   // The data directory records the level that allows transactional batches.
   bool transactions_enabled() const {
@@ -105,6 +106,7 @@ class Replica {
   PartitionCore core_;
   std::shared_ptr<const metadata::TopicSettings> settings_;
   absl::Status disk_failure_;
+  uint32_t settings_version_ = 0;
   bool full_said_ = false;  // a full disk is logged once until it has space
   bool damaged_ = false;
 };

@@ -196,6 +196,7 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
     }
     answer.high_watermark = core.high_watermark();
     answer.last_stable_offset = producers.last_stable();
+    answer.out_of_sync = !core.in_sync().is_committed(args.replica->broker);
   }
   return true;
 }

@@ -50,12 +50,12 @@ void Fetcher::assign(const std::vector<std::shared_ptr<Follower>>& followers) {
     entries_[follower->id()].follower = follower;
     unsettled_.insert(follower->id());
   }
-  if (link_.waiting()) {
-    unasked_ = true;
-    hurry();
-  } else {
-    poll();
-  }
+  const bool large = entries_.size() >= kLargeSession;
+  if (large) burst_until_ = loop_.now() + kAssignmentBurst;
+  if (!link_.waiting()) return poll();
+  if (large && asked_wait_ <= kGrace) return;
+  unasked_ = true;
+  hurry();
 }
 
 void Fetcher::unassign(const std::vector<metadata::TopicPartition>& ids) {
@@ -176,6 +176,15 @@ void Fetcher::look_at(const metadata::TopicPartition& id, Entry& entry, Look& lo
   look.changed[id.topic].push_back(std::move(line));
 }
 
+void Fetcher::recheck_some() {
+  auto next = entries_.upper_bound(rechecked_);
+  for (size_t i = 0; i < std::min(entries_.size(), options_.quiet_rechecks); ++i, ++next) {
+    if (next == entries_.end()) next = entries_.begin();
+    rechecked_ = next->first;
+    unsettled_.insert(rechecked_);
+  }
+}
+
 void Fetcher::poll() {
   if (!link_.ready()) return;
   loop_.cancel(std::exchange(timer_, 0));
@@ -186,9 +195,13 @@ void Fetcher::poll() {
   }
   const bool whole = session_id_ == 0;
   Look look{.now = now, .wait = options_.wait, .next = {}, .changed = {}};
+  if (now < burst_until_) look.wait = std::min(look.wait, kGrace);
+  if (now >= recheck_at_) {
+    recheck_at_ = now + kRecheckEvery;
+    recheck_some();
+  }
   const std::set<metadata::TopicPartition> unsettled = std::exchange(unsettled_, {});
-  if (whole || now >= whole_look_at_) {
-    whole_look_at_ = now + kWholeLookEvery;
+  if (whole) {
     for (auto& [id, entry] : entries_) look_at(id, entry, look);
   } else {
     for (const metadata::TopicPartition& id : unsettled) look_at(id, entries_.at(id), look);

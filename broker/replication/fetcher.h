@@ -15,7 +15,7 @@
 //
 // What it costs follows the partitions in which something happens, not those that there are: only
 // what came with an answer, was flushed, or is not settled is looked at for the next request, and
-// everything now and then.
+// a few of the others now and then.
 //
 // Lives on one loop.
 
@@ -49,6 +49,7 @@ struct FetcherOptions {
   size_t partition_bytes = size_t{1} << 20;       // replica.fetch.max.bytes
   size_t response_bytes = size_t{10} << 20;       // replica.fetch.response.max.bytes
   LostLeaders* lost_leaders = nullptr;            // told when a leader is lost; none: nobody asks
+  size_t quiet_rechecks = kQuietRechecks;
   Lane lane = Lane::kLive;
   std::shared_ptr<RateLimit> limit = nullptr;  // set for Lane::kThrottled only
 };
@@ -67,10 +68,14 @@ class Fetcher final : private RequestLinkEvents {
   // How long a request is parked at first while the high watermark is below the log's end: it is
   // told when something else is, and consumers may be reading here (KIP-392).
   static constexpr Duration kFirstNewsWait = std::chrono::milliseconds(10);
-  // Everything is looked at again after this time: where the log starts, say, may have moved.
-  static constexpr Duration kWholeLookEvery = std::chrono::milliseconds(500);
+  // Between two looks at some of the settled partitions.
+  static constexpr Duration kRecheckEvery = std::chrono::milliseconds(500);
   // How long an outstanding request may still bring data before an assignment cuts it short.
   static constexpr Duration kGrace = std::chrono::milliseconds(10);
+  // A new connection needs a new session, which costs time for every partition. Assignments come in
+  // bursts, so after one, a session of this size parks only for kGrace during kAssignmentBurst.
+  static constexpr size_t kLargeSession = 1000;
+  static constexpr Duration kAssignmentBurst = std::chrono::seconds(2);
 
   // What a request said of this disk, and was not answered: somebody else has to.
   using Untold = absl::AnyInvocable<void(const std::vector<metadata::TopicPartition>&)>;
@@ -113,6 +118,7 @@ class Fetcher final : private RequestLinkEvents {
   void look_at(const metadata::TopicPartition& id, Entry& entry, Look& look);
   void set_sent(Entry& entry, std::optional<FetchPosition> position);
   void remove(Entries::iterator entry);
+  void recheck_some();
   void poll();
   void poll_at(Instant when);
   void reset_session();
@@ -132,7 +138,8 @@ class Fetcher final : private RequestLinkEvents {
   size_t asked_ = 0;  // of them have `sent`
   // To be looked at for the next request.
   std::set<metadata::TopicPartition> unsettled_;
-  Instant whole_look_at_;
+  Instant recheck_at_;
+  metadata::TopicPartition rechecked_;                // the last one
   std::vector<metadata::TopicPartition> in_request_;  // named in the outstanding one
   std::vector<metadata::TopicPartition> forgotten_;   // in the session, to be named in the next one
   int32_t session_id_ = 0;
@@ -152,6 +159,7 @@ class Fetcher final : private RequestLinkEvents {
   TimerId timer_ = 0;
   Instant timer_at_;
   bool unasked_ = false;  // something was assigned since the outstanding request went out
+  Instant burst_until_;
   TimerId hurry_timer_ = 0;
 };
 

@@ -20,6 +20,10 @@
 
 namespace barnabas::replication {
 
+// Named limit: events report all changes of a replica. As a safeguard, each periodic check also
+// looks at this many quiet replicas, in turn.
+inline constexpr size_t kQuietRechecks = 64;
+
 // Where this replica stands, and what it knows: one line of a fetch request.
 struct FetchPosition {
   LeaderEpoch leader_epoch;

@@ -462,6 +462,26 @@ TEST_F(ReplicationTest, ANewlyAssignedPartitionDoesNotWaitForAParkedFetch) {
   EXPECT_EQ(leader.fetches.back().max_wait_ms, 0);  // nothing is known of it yet
 }
 
+TEST_F(ReplicationTest, ALargeSessionSurvivesABurstOfAssignments) {
+  std::vector<std::shared_ptr<Follower>> many;
+  for (int i = 2; i < 1000; ++i) many.push_back(std::make_shared<PlainFollower>(i));
+  replication->assign(many);
+  run(milliseconds(20));
+  leader.answer_fetch(77, {{0, ErrorCode::kNone}});
+  run();
+  EXPECT_EQ(leader.fetches.back().max_wait_ms, 10);
+  replication->assign({std::make_shared<PlainFollower>(1000)});
+  run(milliseconds(20));
+  leader.answer_fetch(77, {{0, ErrorCode::kNone}});
+  run();
+  EXPECT_EQ(leader.fetches.back().session_id, 77);
+  EXPECT_EQ(leader.asked(leader.fetches.back()), std::vector<int32_t>{1000});
+  run(Fetcher::kAssignmentBurst);
+  leader.answer_fetch(77, {{0, ErrorCode::kNone}});
+  run();
+  EXPECT_EQ(leader.fetches.back().max_wait_ms, 500);
+}
+
 TEST_F(ReplicationTest, NorDoesOneThatIsAssignedBehindTheNextFetch) {
   leader.answer_fetch(77, {{0, ErrorCode::kNone}, {1, ErrorCode::kNone}});
   run();

@@ -31,7 +31,8 @@ class Scrubber final : public partition::DamageListener {
  public:
   // Named limits.
   static constexpr uint64_t kStepBytes = uint64_t{1} << 20;
-  static constexpr uint64_t kSegmentCostBytes = uint64_t{16} << 10;  // for opening a file
+  static constexpr uint64_t kSegmentCostBytes = uint64_t{256}
+                                                << 10;  // opening and reading a small file
   static constexpr Duration kFirstPassDelay = std::chrono::seconds(5);
   // A replica goes offline if its reads fail this often in one pass while its files look intact.
   static constexpr int kMaxUnexplained = 5;

@@ -98,7 +98,7 @@ class Scrubbing : public partition::TwoNodes {
 };
 
 TEST_F(Scrubbing, PassesKeepToTheRate) {
-  constexpr uint64_t kRate = 1000;
+  constexpr uint64_t kRate = 16'000;
   start(kRate);
   run(seconds(300));
   EXPECT_GT(scrubber_->report().passes, 2U);

@@ -8,18 +8,14 @@
 
 #include "broker/config/self_check.h"
 #include "broker/config/topic_defaults.h"
-#include "broker/partition/size_reporter.h"
 #include "broker/quota/quotas.h"
-#include "broker/scrub/broker_peers.h"
 #include "broker/server/recovery.h"
 #include "broker/share/service/service.h"
 #include "common/acl/authorizer.h"
 #include "common/sasl/authenticator.h"
 #include "common/status.h"
-#include "common/version.h"
 #include "kafka/errors.h"
 #include "metadata/advertised.h"
-#include "metadata/feature_levels.h"
 #include "metadata/recovery.h"
 #include "metadata/retired_brokers.h"
 #include "storage/journal/journal.h"
@@ -30,10 +26,7 @@ namespace {
 constexpr Duration kTick = std::chrono::seconds(1);
 constexpr Duration kOfferTime = std::chrono::seconds(2);
 constexpr int kOffersPerWarning = 60;
-constexpr Duration kSessionIdle = std::chrono::minutes(2);
 constexpr uint64_t kJournalPart = 64;  // of the file system, at most, for each of its files
-constexpr size_t kGuessesTold = 8;     // in each heartbeat
-constexpr size_t kUnreachedTold = 4;   // likewise
 
 // So much must stay free that one second of full load, which is how often we look, cannot fill it.
 uint64_t least_free(const BrokerConfig& config, const storage::Space& space) {
@@ -43,25 +36,6 @@ uint64_t least_free(const BrokerConfig& config, const storage::Space& space) {
 
 int32_t in_milliseconds(Duration time) {
   return static_cast<int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
-}
-
-group::CoordinatorOptions group_options(const BrokerConfig& config) {
-  group::CoordinatorOptions out;
-  out.self = config.node;
-  out.topic.partitions = config.offsets_partitions;
-  out.topic.replication = config.offsets_replication;
-  out.topic.segment_bytes = config.offsets_segment_bytes;
-  out.runner.commit_timeout = config.offsets_commit_timeout;
-  group::Options& shard = out.runner.shard;
-  shard.initial_rebalance_delay = config.group_initial_rebalance_delay;
-  shard.min_session_timeout_ms = in_milliseconds(config.group_min_session_timeout);
-  shard.max_session_timeout_ms = in_milliseconds(config.group_max_session_timeout);
-  shard.max_group_size = static_cast<size_t>(config.group_max_size);
-  shard.offset_metadata_max_bytes = static_cast<size_t>(config.offset_metadata_max_bytes);
-  shard.offsets_retention =
-      std::chrono::duration_cast<std::chrono::milliseconds>(config.offsets_retention);
-  shard.retention_check_interval = config.offsets_retention_check;
-  return out;
 }
 
 }  // namespace
@@ -169,122 +143,6 @@ absl::Status Broker::check_listeners() {
     if (!trial.ok()) return annotate(trial.status(), absl::StrCat("listener ", listener.name));
   }
   return absl::OkStatus();
-}
-
-void Broker::make_parts() {
-  // The parts refer to each other in a circle (a replica proposes through the session, the
-  // session's image moves the replicas), which is closed here and nowhere else.
-  SessionOptions session;
-  session.controllers = config_.controllers;
-  session.learned_controllers = directory_->controllers();
-  session.self = config_.node;
-  session.incarnation = Uuid::make(*random_);
-  session.cluster_id = directory_->identity().cluster_id;
-  session.rack = config_.rack;
-  session.host_name = config_.host.name;
-  session.directories = {directory_->identity().directory_id};
-  session.last_epoch = directory_->last_broker_epoch();
-  session.clean_stop = directory_->was_clean();
-  session.software = kVersion;
-  session.inventory = [this](proto::Inventory& out) { take_inventory(*partitions_, out); };
-  session.attached = [this] { partitions_->size_reporter()->restart(); };
-  session.describe = [guesses = options_.guesses, unreached = options_.unreached,
-                      disk = disk_state_, this, begun = seams_.metadata_loop.now(),
-                      clock = &seams_.metadata_loop.clock()](proto::Heartbeat& out) {
-    out.set_uptime_ms(
-        std::chrono::duration_cast<std::chrono::milliseconds>(clock->now() - begun).count());
-    out.set_disk_free_bytes(static_cast<int64_t>(disk->free_bytes.load()));
-    out.set_disk_total_bytes(static_cast<int64_t>(disk->total_bytes.load()));
-    out.set_disk_full(disk->full.load());
-    out.set_kept_replicas(disk->kept_replicas.load());
-    if (metadata::is_finalized(session_->image(), metadata::Level::kBrokerReports)) {
-      out.set_disk_wait_ms(disk->wait_ms.load());
-      if (scrubber_ != nullptr) {
-        for (auto& range : scrubber_->report().ranges()) *out.add_damaged() = std::move(range);
-      }
-    }
-    if (metadata::is_finalized(session_->image(), metadata::Level::kReassignments)) {
-      partitions_->size_reporter()->add_to(out);
-    }
-    for (std::string& host : unreached->unreached(kUnreachedTold, clock->now())) {
-      out.add_unreached(std::move(host));
-    }
-    for (api::Guess& guess : guesses->first(kGuessesTold)) {
-      proto::ToldAddress& told = *out.add_told();
-      told.set_listener(std::move(guess.listener));
-      told.set_network(std::move(guess.network));
-      told.set_address(std::move(guess.told));
-      told.set_reason(std::move(guess.reason));
-    }
-  };
-
-  session_ = std::make_unique<Session>(std::move(session), seams_.transport, seams_.metadata_loop,
-                                       *random_, *this);
-  if (Executor* loop = seams_.background_loop) {
-    scrubber_ = std::make_unique<scrub::Scrubber>(
-        scrub::ScrubOptions{config_.scrub_bytes_per_second, config_.scrub_interval}, seams_.disk,
-        std::make_unique<scrub::BrokerPeers>(config_.node, *session_, seams_.transport, *loop,
-                                             config_.inter_broker_listener),
-        *loop);
-  }
-  partition::PartitionsOptions partitions{
-      partition::Surroundings{config_.node, seams_.metadata_loop.clock(), *flusher_, *session_},
-      directory_->identity().directory_id, config_.inter_broker_listener};
-  partitions.surroundings.replica_lag_max = config_.replica_lag_max;
-  partitions.surroundings.flush_lag_max = config_.flush_lag_max;
-  partitions.surroundings.unflushed_bytes_max = config_.unflushed_bytes_max;
-  partitions.surroundings.producer_expiry = config_.producer_expiry;
-  partitions.surroundings.damage = scrubber_.get();
-  partitions.surroundings.transactions_enabled = &recorded_level_.transactions();
-  partitions.fetch_wait = config_.replica_fetch_wait;
-  partitions.fetch_bytes = config_.replica_fetch_bytes;
-  partitions.fetch_response_bytes = config_.replica_fetch_response_bytes;
-  partitions.retention_check = config_.retention_check;
-  partitions.topic_defaults = config_.topic_defaults;
-  partitions.stray_keep = config_.stray_keep;
-  partitions.background = config_.compaction ? seams_.background_loop : nullptr;
-  partitions.compaction_pause = config_.compaction_pause;
-  partitions.compaction_bytes_per_second = config_.compaction_bytes_per_second;
-  partitions.compaction_keys_bytes = config_.compaction_keys_bytes;
-  partitions.lost_leaders = &lost_leaders_;
-  partitions.recovery = seams_.recovery;
-  partitions.files = seams_.files_loop;
-  partitions.upkeep = seams_.upkeep_loop;
-  partitions.opened = [this](const metadata::Delta& delta) {
-    if (phase_ == Phase::kEnded) return;
-    groups_->image_changed(session_->image(), delta, /*registered=*/true);
-    transactions().image_changed(session_->image(), delta, /*registered=*/true);
-    shares_->image_changed(session_->image(), delta, /*registered=*/true);
-  };
-  partitions_ =
-      partition::Partitions::make(std::move(partitions), seams_.disk, *directory_, seams_.transport,
-                                  seams_.metadata_loop, seams_.io_loops, *random_);
-  fetch_sessions_ =
-      std::make_unique<api::FetchSessions>(config_.fetch_session_slots, kSessionIdle, *random_);
-  producer_ids_ = std::make_unique<api::ProducerIds>(*session_);
-  auto_creation_ = std::make_unique<api::AutoCreation>(*session_);
-  groups_ = std::make_unique<group::Coordinator>(group_options(config_), *session_, *partitions_,
-                                                 seams_.io_loops, *random_, config_.topic_defaults);
-  remote_offsets_ = std::make_shared<RemoteOffsets>(
-      config_.node, seams_.transport, seams_.metadata_loop, config_.inter_broker_listener);
-  if (!seams_.read_loops.empty()) readers_ = std::make_unique<api::ReaderPool>(seams_.read_loops);
-  services_ = std::make_unique<api::Services>(
-      api::Services{options_, *session_, *partitions_, seams_.metadata_loop.clock(),
-                    *fetch_sessions_, *producer_ids_, *auto_creation_, *disk_state_, metrics_,
-                    lost_leaders_, *groups_, readers_.get()});
-  services_->authorizer = seams_.authorizer;
-  services_->authenticator = seams_.authenticator;
-  services_->audit = seams_.audit;
-  quotas_ = std::make_shared<quota::Quotas>(config_.quota_burst);
-  services_->quotas = quotas_.get();
-  transactions_ = std::make_unique<transaction::Service>(
-      config_.transactions, *services_, seams_.transport, config_.inter_broker_listener,
-      seams_.io_loops, *random_);
-  shares_ =
-      std::make_unique<share::Service>(config_.shares, *services_, seams_.transport,
-                                       config_.inter_broker_listener, seams_.io_loops, *random_);
-  server_ = std::make_unique<network::Server>(seams_.transport, seams_.io_loops, *services_,
-                                              network::ConnectionLimits{});
 }
 
 // ---- What the session says ----

@@ -83,6 +83,10 @@ int run(const std::string& file) {
 }  // namespace
 }  // namespace barnabas::broker
 
+// Read by jemalloc. Without its background thread, a broker that has gone idle keeps freed memory.
+// NOLINTNEXTLINE(cppcoreguidelines-avoid-non-const-global-variables,misc-use-internal-linkage)
+const char* malloc_conf = "background_thread:true,max_background_threads:1";
+
 int main(int argc, char** argv) {
   barnabas::occupy_standard_files();
   barnabas::block_stop_signals();

@@ -33,7 +33,9 @@ namespace barnabas::testing_support {
 // Keeps an image that the test writes, and admin requests that the test answers.
 class HandSession final : public broker::ControllerSession {
  public:
-  void propose(partition::InSyncProposal) override {}
+  void propose(partition::InSyncProposal proposal) override {
+    proposals.push_back(std::move(proposal));
+  }
   void admin(proto::AdminRequest request, Duration, AdminDone done) override {
     admin_requests.emplace_back(std::move(request), std::move(done));
   }
@@ -61,6 +63,7 @@ class HandSession final : public broker::ControllerSession {
   metadata::Image image;
   std::deque<std::pair<proto::AdminRequest, AdminDone>> admin_requests;
   std::deque<BlockDone> blocks;
+  std::vector<partition::InSyncProposal> proposals;
   std::vector<std::pair<LogIndex, Task>> waiting;
 };
 
@@ -154,7 +157,7 @@ class KafkaPort {
         client_transport(network, "client"),
         random(seeded_random(3)),
         flusher(disk, broker),
-        sessions(3, std::chrono::minutes(2), *random),
+        sessions(3, std::chrono::minutes(2), /*quiet_rechecks=*/0, *random),
         producer_ids(session),
         auto_creation(session),
         groups(group_options(), session, partitions, {&broker}, *random),

@@ -18,8 +18,23 @@ using kafka::FetchRequest;
 
 class FetchWaiter final : public partition::Waiter {
  public:
-  FetchWaiter(Executor& loop, std::weak_ptr<FetchCall> call)
-      : loop_(loop), call_(std::move(call)) {}
+  // Waits for one item of a call without a session, and remembers that it was woken.
+  struct OfItem final : partition::Waiter {
+    FetchWaiter* whole = nullptr;
+    std::atomic<bool> woken{false};
+
+    void wake() override {
+      woken = true;
+      whole->wake();
+    }
+  };
+
+  FetchWaiter(Executor& loop, std::weak_ptr<FetchCall> call, size_t items)
+      : loop_(loop), call_(std::move(call)), items_(items) {
+    for (OfItem& item : items_) item.whole = this;
+  }
+
+  OfItem& item(size_t place) { return items_[place]; }
 
   // The call is touched on its loop only, where it also dies.
   void wake() override {
@@ -32,6 +47,7 @@ class FetchWaiter final : public partition::Waiter {
  private:
   Executor& loop_;
   const std::weak_ptr<FetchCall> call_;
+  std::vector<OfItem> items_;
   std::atomic<bool> woken_{false};
 };
 
@@ -164,7 +180,9 @@ partition::FetchAnswer FetchCall::count_on(FetchItem& item) {
 
 void FetchCall::read_from(size_t first) {
   for (size_t i = first; i < items_.size(); ++i) {
-    FetchItem& item = items_[(start_ + i) % items_.size()];
+    const size_t place = (start_ + i) % items_.size();
+    FetchItem& item = items_[place];
+    if (is_still_empty(place)) continue;
     if (item.at.replica == nullptr) {
       item.answer = {};
       item.answer.error = item.at.error;
@@ -186,6 +204,15 @@ void FetchCall::read_from(size_t first) {
   if (enough()) return finish();
   forget_records();
   wait_for_records();
+}
+
+// A consumer without a session names all its partitions in each request. Only those with news are
+// read again, so that the others do not delay the response.
+bool FetchCall::is_still_empty(size_t place) const {
+  if (waiter_ == nullptr || incremental_ || replica_.has_value()) return false;
+  const FetchItem& item = items_[place];
+  return item.args.offset >= item.answer.readable_end && !must_tell_now(item) &&
+         !waiter_->item(place).woken;
 }
 
 void FetchCall::count_read(const FetchItem& item) {
@@ -264,13 +291,18 @@ bool FetchCall::enough() const {
 }
 
 bool FetchCall::watch_all() {
-  waiter_ = std::make_shared<FetchWaiter>(*connection_->loop, weak_from_this());
+  waiter_ = std::make_shared<FetchWaiter>(*connection_->loop, weak_from_this(),
+                                          incremental_ ? 0 : items_.size());
   if (incremental_) return watch_session();
   bool news = false;
-  for (FetchItem& item : items_) {
+  for (size_t place = 0; place < items_.size(); ++place) {
+    const FetchItem& item = items_[place];
     partition::FetchArgs args = item.args;
     args.offset = item.counted;
-    news |= item.at.replica->watch(args, waiter_);
+    FetchWaiter::OfItem& waiter = waiter_->item(place);
+    if (!item.at.replica->watch(args, std::shared_ptr<partition::Waiter>(waiter_, &waiter)))
+      continue;
+    waiter.woken = news = true;
   }
   return news;
 }
@@ -290,6 +322,7 @@ bool FetchCall::watch_session() {
     const bool told = item.answer.high_watermark >= item.args.offset && !has_news(item);
     const bool has_records = item.args.offset < item.answer.readable_end;
     if (entry.watched && told && !has_records) session_->set_quiet(item.place, true);
+    if (item.answer.out_of_sync) session_->recheck(entry.id);
   }
   if (news) return true;
   std::erase_if(items_,

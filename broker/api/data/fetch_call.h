@@ -33,6 +33,8 @@
 
 namespace barnabas::api {
 
+class FetchWaiter;
+
 struct FetchItem {
   size_t place = 0;  // in the session
   Sought at;
@@ -76,6 +78,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   // Reads the items from the `first` in turn on, and then responds or waits for more.
   void read_from(size_t first);
   void read_uncached(size_t turn, storage::ColdBytes cold);
+  bool is_still_empty(size_t place) const;
   void count_read(const FetchItem& item);
   void wait_for_records();
   void count_the_rest();
@@ -117,7 +120,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   size_t start_ = 0;  // the item that is read first
   size_t total_bytes_ = 0;
   bool urgent_ = false;  // an error or a divergence is to be told at once
-  std::shared_ptr<partition::Waiter> waiter_;
+  std::shared_ptr<FetchWaiter> waiter_;
   TimerId timer_ = 0;
   Instant parked_{};        // since then it waits
   bool goes_on_ = false;    // soon, by itself

@@ -66,7 +66,7 @@ ErrorCode FetchCall::open_session(const FetchRequest& message) {
   const Instant now = connection_->loop->now();
   if (message.session_epoch == 0) {
     if (message.session_id != 0) services_.fetch_sessions.close(message.session_id);
-    // By name there would be two kinds of sessions; whoever speaks an older version loses only
+    // By name there would be two kinds of sessions; a client of an older version loses only
     // speed by going without.
     if (version_ >= 13) session_ = services_.fetch_sessions.open(owner, now);
     return ErrorCode::kNone;
@@ -93,6 +93,11 @@ bool FetchCall::names_too_many(const FetchRequest& message) const {
 }
 
 void FetchCall::take_from_message(const FetchRequest& message) {
+  if (session_ == nullptr) {
+    size_t named = 0;
+    for (const FetchRequest::FetchTopic& topic : message.topics) named += topic.partitions.size();
+    items_.reserve(named);
+  }
   for (const FetchRequest::FetchTopic& topic : message.topics) {
     for (const FetchRequest::FetchPartition& asked : topic.partitions) {
       if (session_ != nullptr) {

@@ -466,6 +466,58 @@ TEST_F(Fetch, ASessionHearsOfPartitionsThatHadNothing) {
   tells(3, [] {});
 }
 
+TEST_F(Fetch, WithoutASessionAWaitReadsThePartitionsThatGotRecords) {
+  const Uuid id = port.add_topic("board", 4);
+  append(id, 0, batch_of(1));
+  const auto one = static_cast<int32_t>(batch_of(1).size());
+  client->send(request_frame(request("board", id, {{0}, {1}, {2}, {3}}, 60'000, 3 * one), 11, 1));
+  for (const int32_t partition : {3, 1}) {
+    port.simulation.run_for(milliseconds(5));
+    ASSERT_TRUE(client->frames.empty());
+    append(id, partition, batch_of(1));
+  }
+  ASSERT_TRUE(port.until([&] { return !client->frames.empty(); }, milliseconds(20)));
+  const auto answer = parse_answer<FetchResponse>(client->frames[0], 11);
+  ASSERT_EQ(answer.body.responses.at(0).partitions.size(), 4u);
+  for (const auto& data : answer.body.responses[0].partitions) {
+    const bool has_record = data.partition_index != 2;
+    EXPECT_EQ(bytes(data), has_record ? batch_of(1).size() : 0) << data.partition_index;
+    EXPECT_EQ(data.high_watermark, has_record ? 1 : 0) << data.partition_index;
+  }
+}
+
+TEST_F(Fetch, AFollowerThatLeftTheIsrOfAQuietPartitionIsProposedAgain) {
+  port.register_broker(2, 6, "127.0.0.1", 9094);
+  const Uuid id = port.add_topic("board", 1, {1, 2});
+  FetchRequest message = request("", id, {{0}}, 500);
+  message.replica_state.replica_id = 2;
+  message.replica_state.replica_epoch = port.epoch_of(2).value();
+  message.topics[0].partitions[0].current_leader_epoch = 1;
+  message.topics[0].partitions[0].log_start_offset = 0;
+  message.session_epoch = 0;
+  message.session_id = call(message, 17).body.session_id;
+  message.topics.clear();
+  port.partitions.find({id, PartitionIndex{0}})
+      ->report({BrokerId{2}, port.epoch_of(2), {}},
+               {LeaderEpoch{1}, Offset{0}, kNoLeaderEpoch, Offset{0}});
+  const auto send_next = [&] {
+    ++message.session_epoch;
+    client->frames.clear();
+    client->send(request_frame(message, 17, 1));
+    port.simulation.run_for(milliseconds(5));
+  };
+  const auto answered = [&] { return !client->frames.empty(); };
+  send_next();
+  proto::PartitionChange shrink;
+  shrink.mutable_in_sync()->add_ids(1);
+  port.change_partition({id, PartitionIndex{0}}, shrink);
+  ASSERT_TRUE(port.until(answered, seconds(1)));
+  EXPECT_TRUE(port.session.proposals.empty()) << "that request is older than the change";
+  send_next();
+  ASSERT_EQ(port.session.proposals.size(), 1u);
+  EXPECT_EQ(port.session.proposals[0].in_sync.size(), 2u);
+}
+
 TEST_F(Fetch, WhoWaitsForMoreIsToldThatTheTopicIsGone) {
   const Uuid id = port.add_topic("board", 2);
   append(id, 0, batch_of(1));

@@ -7,7 +7,7 @@ namespace barnabas::partition {
 void LogEndSamples::note(Instant now, Offset end) {
   if (!samples_.empty() && now - samples_.back().at < spacing_) return;
   samples_.push_back({now, end});
-  while (samples_.front().at < now - window_) samples_.pop_front();
+  std::erase_if(samples_, [&](const Sample& sample) { return sample.at < now - window_; });
 }
 
 std::optional<Instant> LogEndSamples::latest_within(Offset end) const {

@@ -16,8 +16,8 @@
 #pragma once
 
 #include <algorithm>
-#include <deque>
 #include <optional>
+#include <vector>
 
 #include "common/clock.h"
 #include "common/ids.h"
@@ -40,7 +40,7 @@ class LogEndSamples {
   };
   Duration window_;
   Duration spacing_;
-  std::deque<Sample> samples_;
+  std::vector<Sample> samples_;
 };
 
 class FollowerProgress {

@@ -25,7 +25,10 @@ void PartitionCore::commit(const metadata::PartitionImage& state, BrokerEpoch ow
                            Instant now, Effects& effects) {
   if (state.partition_epoch < in_sync_.epoch() || state.leader_epoch < leader_epoch_) return;
   own_epoch_ = own_epoch;
-  epochs_ = epochs;
+  epochs_.clear();
+  for (const BrokerId replica : state.replicas) {
+    if (const auto known = epochs.find(replica); known != epochs.end()) epochs_.push_back(*known);
+  }
   // What was refused may be granted now: somebody was unfenced, or came back.
   hold_proposals_until_ = now;
 
@@ -103,8 +106,7 @@ void PartitionCore::renew_followers(Instant now) {
   std::vector<FollowerProgress> renewed;
   for (BrokerId replica : state_.replicas) {
     if (replica == self_) continue;
-    auto epoch = epochs_.find(replica);
-    const BrokerEpoch known = epoch == epochs_.end() ? kNoBrokerEpoch : epoch->second;
+    const BrokerEpoch known = epoch_of(replica).value_or(kNoBrokerEpoch);
     FollowerProgress* before = progress_of(replica);
     if (before != nullptr && before->epoch() == known) {
       renewed.push_back(*before);
@@ -113,6 +115,13 @@ void PartitionCore::renew_followers(Instant now) {
     }
   }
   followers_ = std::move(renewed);
+}
+
+std::optional<BrokerEpoch> PartitionCore::epoch_of(BrokerId replica) const {
+  for (const auto& [broker, epoch] : epochs_) {
+    if (broker == replica) return epoch;
+  }
+  return std::nullopt;
 }
 
 FollowerProgress* PartitionCore::progress_of(BrokerId broker) {
@@ -146,6 +155,14 @@ void PartitionCore::tick(const LogView& log, Instant now, Effects& effects) {
     effects.propose = std::move(again);
   }
   consequences(log, now, effects);
+}
+
+bool PartitionCore::needs_ticks(const LogView& log) const {
+  if (role_ != Role::kLeading) return false;
+  if (!in_sync_.settled() || state_.recovering || switch_end_.has_value()) return true;
+  return std::ranges::any_of(followers_, [&](const FollowerProgress& follower) {
+    return !in_sync_.is_committed(follower.broker()) || follower.end(durable()) < log.end;
+  });
 }
 
 void PartitionCore::answered(const InSyncProposal& proposal, std::optional<kafka::ErrorCode> error,
@@ -193,8 +210,7 @@ kafka::ErrorCode PartitionCore::check_replica(const ReplicaIdentity& from,
   if (from.broker == self_ || !state_.has_replica(from.broker)) {
     return kafka::ErrorCode::kNotLeaderOrFollower;
   }
-  auto known = epochs_.find(from.broker);
-  if (known == epochs_.end() || known->second != from.epoch) {
+  if (epoch_of(from.broker) != from.epoch) {
     reached("partition: a replica was of another incarnation");
     return kafka::ErrorCode::kStaleBrokerEpoch;
   }
@@ -416,9 +432,8 @@ void PartitionCore::propose(const std::vector<BrokerId>& members, bool recovered
                             Instant now, Effects& effects) {
   InSyncProposal proposal{id_, leader_epoch_, in_sync_.epoch(), {}, recovered, durable};
   for (BrokerId member : members) {
-    auto epoch = epochs_.find(member);
     const BrokerEpoch known =
-        member == self_ ? own_epoch_ : (epoch == epochs_.end() ? kNoBrokerEpoch : epoch->second);
+        member == self_ ? own_epoch_ : epoch_of(member).value_or(kNoBrokerEpoch);
     proposal.in_sync.push_back({member, known});
   }
   in_sync_.propose(proposal, now);

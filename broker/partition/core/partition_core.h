@@ -79,6 +79,8 @@ class PartitionCore {
               Effects& effects);
   void set_min_in_sync(int32_t replicas, const LogView& log, Instant now, Effects& effects);
   void tick(const LogView& log, Instant now, Effects& effects);
+  // False while tick() cannot have an effect, however much time passes.
+  bool needs_ticks(const LogView& log) const;
   void answered(const InSyncProposal& proposal, std::optional<kafka::ErrorCode> error,
                 const LogView& log, Instant now, Effects& effects);
 
@@ -151,6 +153,7 @@ class PartitionCore {
   void lead(const LogView& log, Effects& effects);
   void stop_leading(Effects& effects);
   void renew_followers(Instant now);
+  std::optional<BrokerEpoch> epoch_of(BrokerId replica) const;
   FollowerProgress* progress_of(BrokerId broker);
   Offset counted_end(const LogView& log) const;
   // Before anything is concluded from the time that has passed.
@@ -175,7 +178,7 @@ class PartitionCore {
   BrokerId leader_ = kNoBroker;
   LeaderEpoch leader_epoch_ = kNoLeaderEpoch;
   BrokerEpoch own_epoch_ = kNoBrokerEpoch;
-  std::map<BrokerId, BrokerEpoch> epochs_;
+  absl::InlinedVector<std::pair<BrokerId, BrokerEpoch>, 3> epochs_;  // of the registered replicas
   int32_t min_in_sync_setting_ = 1;
   InSync in_sync_;
 

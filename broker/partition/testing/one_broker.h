@@ -66,6 +66,7 @@ class OneBroker : public ::testing::Test {
                               .inter_broker_listener = "INTERNAL"};
     options.retention_check = std::chrono::seconds(10);
     options.background = loop;
+    options.quiet_rechecks = quiet_rechecks;
     if (use_threads) {
       options.files = &files.emplace(*loop, disk);
       options.upkeep = &upkeep.emplace(*loop, disk);
@@ -186,7 +187,8 @@ class OneBroker : public ::testing::Test {
   std::unique_ptr<SimTransport> transport;
   std::unique_ptr<storage::DataDirectory> directory;
   std::unique_ptr<storage::FlushScheduler> flusher;
-  bool use_threads = false;  // the next two, from the next start on
+  size_t quiet_rechecks = replication::kQuietRechecks;  // from the next start on
+  bool use_threads = false;                             // the next two, from the next start on
   std::optional<storage::DiskThread> files;
   std::optional<storage::DiskThread> upkeep;
   std::unique_ptr<Partitions> partitions;

@@ -56,6 +56,10 @@ void draw_operators(Random& random, SwarmOptions& out) {
 // Small files are used again often.
 void draw_storage(Random& random, SwarmOptions& out) {
   out.cluster.broker.journal_bytes = random.chance(20) ? 0 : size_t{256} << (10 + random.below(3));
+  out.cluster.broker.scrub_bytes_per_second = size_t{64} << 20;  // segments are tiny and many
+  // As on a broker with so many replicas that a quiet one is hardly ever rechecked.
+  if (random.chance(50)) out.cluster.broker.quiet_rechecks = 0;
+  if (random.chance(60)) out.cluster.broker.rescan_bytes = 1 + random.below(4096);
 }
 
 bool has(const SwarmOptions& options, Operation operation) {
