@@ -26,7 +26,7 @@ import report
 from bench import Bench, main
 from beside_kafka import VERSION
 from report import KAFKA, KAFKA_SYNCED
-from systems import Figures, System, start_barnabas, start_kafka, with_fsync
+from systems import Figures, System, add_options, start_barnabas, start_kafka, with_fsync
 from workloads import MEMORY_MEASURES, MEMORY_TITLE, WORKLOADS, Measure, Run, Workload
 
 AGREEMENT = 1.15
@@ -49,16 +49,16 @@ class Comparison(Bench):  # type: ignore[misc, unused-ignore]
 
     def run_sections(self, names: list[str]) -> None:
         chosen = [workload for workload in WORKLOADS if workload.name in names]
-        self.results["disk"].append(machine.probe_disk(self.args.dir))
+        self.results["disk"].append(machine.probe_disk(self.args.dir, self.args.probe_seconds))
         print(f"disk: {self.results['disk'][0]}", flush=True)
         with self.systems() as systems:
             idle = {system.name: system.memory_mib() for system in systems}
             for workload in chosen:
                 self.measure(workload, workload.title, systems, with_synced=workload.writes)
-            self.keep(MEMORY_TITLE, MEMORY_MEASURES, {
-                system.name: [{"idle_mib": idle[system.name], "loaded_mib": system.memory_mib()}] for system in systems})
-        machine.settle()
-        self.results["disk"].append(machine.probe_disk(self.args.dir))
+            memory = {each.name: [{"idle_mib": idle[each.name], "loaded_mib": each.memory_mib()}] for each in systems}
+            self.keep(MEMORY_TITLE, MEMORY_MEASURES, memory)
+        machine.settle(self.args.settle)
+        self.results["disk"].append(machine.probe_disk(self.args.dir, self.args.probe_seconds))
         repeated = [workload for workload in chosen if workload.disk_bound]
         if self.args.tmpfs and repeated:
             self.repeat_on_tmpfs(repeated)
@@ -77,7 +77,7 @@ class Comparison(Bench):  # type: ignore[misc, unused-ignore]
     def systems(self) -> Iterator[list[System]]:
         try:
             systems = [start_barnabas(self)] + ([] if self.args.without_kafka else [start_kafka(self)])
-            machine.settle()
+            machine.settle(self.args.settle)
             yield systems
         finally:
             for cluster in list(self.clusters):
@@ -134,7 +134,9 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--tmpfs", default="/dev/shm", metavar="DIRECTORY",
                         help="where disk-bound workloads are repeated; '' skips that (default: /dev/shm)")
     parser.add_argument("--without-kafka", action="store_true", help="measure Barnabas alone")
-    parser.set_defaults(runs=3, seconds=4, dir="/var/tmp", out=os.path.join(tempfile.gettempdir(), "comparison.json"))
+    parser.add_argument("--probe-seconds", type=float, default=3, help="of each disk probe (default: 3)")
+    add_options(parser)
+    parser.set_defaults(out=os.path.join(tempfile.gettempdir(), "comparison.json"))
 
 
 if __name__ == "__main__":

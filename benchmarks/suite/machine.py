@@ -8,12 +8,10 @@ import time
 from pathlib import Path
 from typing import Any
 
-PROBE_SECONDS = 3
 BULK_BYTES = 4 << 20
 BULK_FILE_BYTES = 512 << 20
 BLOCK_BYTES = 4096
 QUIET_SHARE = 0.15  # of the machine's CPU
-SETTLE_SECONDS_MAX = 10
 
 
 def cpu_seconds(pid: int) -> float:
@@ -40,7 +38,7 @@ def device_writes(directory: str) -> int | None:
     return int(counters.read_text().split()[4]) if counters.exists() else None
 
 
-def probe_disk(directory: str) -> dict[str, float]:
+def probe_disk(directory: str, seconds: float) -> dict[str, float]:
     """Sustained bandwidth, and the latency and rate of 4 KiB writes that wait for the medium."""
     path = os.path.join(directory, "probe")
     file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_DSYNC | os.O_DIRECT)
@@ -51,8 +49,8 @@ def probe_disk(directory: str) -> dict[str, float]:
         def write_for_a_while(size: int, file_bytes: int) -> list[float]:
             times: list[float] = []
             with memoryview(aligned)[:size] as data:
-                end = time.perf_counter() + PROBE_SECONDS
-                while (begun := time.perf_counter()) < end:
+                end = time.perf_counter() + seconds
+                while (begun := time.perf_counter()) < end or len(times) < 2:
                     os.pwrite(file, data, len(times) * size % file_bytes)
                     times.append(time.perf_counter() - begun)
             return times
@@ -77,12 +75,13 @@ def busy_share(seconds: float) -> float:
     return 1 - spent[3] / max(1, sum(spent))
 
 
-def settle() -> None:
+def settle(seconds_max: float) -> None:
     """Waits for writeback, deletions and compilers, so that one system does not pay for the other's."""
-    deadline = time.monotonic() + SETTLE_SECONDS_MAX
-    os.sync()
-    while busy_share(0.3) > QUIET_SHARE and time.monotonic() < deadline:
+    deadline = time.monotonic() + seconds_max
+    while time.monotonic() < deadline:
         os.sync()
+        if busy_share(0.3) <= QUIET_SHARE:
+            return
 
 
 def describe() -> dict[str, Any]:

@@ -14,13 +14,12 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-import machine
 from bench import Bench, main, processes
-from systems import System, start_barnabas
+from systems import System, add_options, start_barnabas
 
 TOPIC_PARTITIONS = 1000
 CROWD_PARTITIONS = 30
-QUIET_SECONDS = 12  # for the checkpoints and caches of the step before
+QUIET_SECONDS = 15  # for the checkpoints and caches of the step before
 
 
 class Sizing(Bench):  # type: ignore[misc, unused-ignore]
@@ -42,7 +41,7 @@ class Sizing(Bench):  # type: ignore[misc, unused-ignore]
             self.end(system.cluster)
 
     def measure_partitions(self, system: System, count: int, label: str) -> None:
-        machine.settle()
+        system.settle()
         system.touch(system.create(3)[0], 3)
         empty = self.resident_kib(system, "broker")
         sizes = [min(TOPIC_PARTITIONS, count - done) for done in range(0, count, TOPIC_PARTITIONS)]
@@ -99,7 +98,8 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--partitions", type=int, nargs="+", default=[1000, 10_000, 50_000])
     parser.add_argument("--producers", type=int, nargs="+", default=[1, 100, 2000])
     parser.add_argument("--gigabytes", type=int, nargs="+", default=[2, 20])
-    parser.set_defaults(runs=3, seconds=3, idle_seconds=10, dir="/var/tmp")
+    add_options(parser)
+    parser.set_defaults(idle_seconds=10)
 
 
 if __name__ == "__main__":

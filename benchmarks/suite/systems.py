@@ -1,5 +1,6 @@
 """The systems under test, behind one interface that uses only the Kafka protocol and /proc."""
 
+import argparse
 import contextlib
 import itertools
 import os
@@ -70,9 +71,12 @@ class System:
     def memory_mib(self) -> float:
         return float(sum(processes.memory_kib(node.pid)[0] for node in self.cluster.nodes) / 1024)
 
+    def settle(self) -> None:
+        machine.settle(self.bench.args.settle)
+
     def metered(self, load: Callable[[], dict[str, Any]], record_bytes: int = 1024) -> Figures:
         """Runs `load` on a settled machine. CPU is that of all six processes, less their JIT compilers."""
-        machine.settle()
+        self.settle()
         writes, jit, cpu = machine.device_writes(self.cluster.directory), self.jit_seconds(), self.cpu_seconds()
         result = load()
         cpu, jit = self.cpu_seconds() - cpu, max(0, self.jit_seconds() - jit)
@@ -83,9 +87,17 @@ class System:
         if latency := result.get("e2e_us") or result.get("ack_us"):
             figures |= {"p50_ms": latency["p50"] / 1000, "p99_ms": latency["p99"] / 1000}
         if writes is not None:
-            os.sync()  # counts the writeback that a system has put off
-            figures["device_writes_per_record"] = ((machine.device_writes(self.cluster.directory) or 0) - writes) / records
+            if self.bench.args.settle:
+                os.sync()  # counts the writeback that a system has put off
+            written = (machine.device_writes(self.cluster.directory) or 0) - writes
+            figures["device_writes_per_record"] = written / records
         return figures
+
+
+def add_options(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--settle", type=float, default=5, metavar="SECONDS",
+                        help="the longest wait for a quiet machine before a run (default: 5)")
+    parser.set_defaults(runs=3, seconds=3, dir="/var/tmp")
 
 
 def start_barnabas(bench: Any, settings: dict[str, object] | None = None) -> System:

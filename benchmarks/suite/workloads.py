@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
-import machine
 from bench import ClusterError
 from beside_kafka import JARS, fetch_jars
 from systems import Figures, System
@@ -77,7 +76,7 @@ def catch_up(system: System) -> Iterator[Run]:
 @contextlib.contextmanager
 def create(system: System) -> Iterator[Run]:
     def run(seconds: int) -> Figures:
-        machine.settle()
+        system.settle()
         topic, led = system.create(MANY_PARTITIONS)
         written = system.touch(topic, MANY_PARTITIONS)
         system.delete(topic)
@@ -140,8 +139,8 @@ WORKLOADS = (
     Workload("catch_up", "Catch-up read", catch_up, (throughput(1.3), cpu_per_gb(0.5)), disk_bound=True,
              writes=False),
     Workload("create", "Create 1,000 partitions", create,
-             (Measure("written_s", "s until each has a record", None), Measure("led_s", "s until all have leaders", 0.3)),
-             writes=False),
+             (Measure("written_s", "s until each has a record", None),
+              Measure("led_s", "s until all have leaders", 0.3)), writes=False),
     Workload("many", "1,000 partitions, full rate", lambda system: full_rate(system, 1024, MANY_PARTITIONS),
              (throughput(15), cpu_per_gb(0.03))),
     Workload("many_paced", "1,000 partitions, 100 records/s", lambda system: paced(system, 100, MANY_PARTITIONS),

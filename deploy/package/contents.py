@@ -13,7 +13,8 @@ from programs import ROOT, execute, run
 COMPLETIONS = {"bash": "bash-completion/completions/barnabas", "zsh": "zsh/vendor-completions/_barnabas",
                "fish": "fish/vendor_completions.d/barnabas.fish"}
 # Patterns in the checkout. Each file keeps its path, so the links between pages work.
-DOCUMENTS = ["README.md", "CONTRIBUTING.md", "LICENSE", "docs/**/*.md", "docs/**/*.png", "proto/admin*.proto"]
+DOCUMENTS = ["README.md", "CONTRIBUTING.md", "LICENSE", "docs/**/*.md", "docs/**/*.png", "docs/**/*.svg",
+             "proto/admin*.proto"]
 # Patterns in deploy/.
 OPERATIONS = ["config/**/*", "grafana/*", "prometheus/*", "rolling_restart.py"]
 

@@ -1,0 +1,102 @@
+"""benchmarks/run.sh runs, computes its ratios correctly, and agrees with the published page. No speed is tested."""
+
+import json
+import os
+import subprocess
+import sys
+import tempfile
+import unittest
+from xml.etree import ElementTree
+
+import harness
+
+sys.path[:0] = [os.path.join(harness.ROOT, "benchmarks", folder) for folder in ("", "suite")]
+
+import compare  # noqa: E402
+import publish  # noqa: E402
+import report  # noqa: E402
+
+
+def results(ours, theirs, higher_is_better, target, warm=True):
+    measure = {"key": "x", "label": "<unit>", "target": target, "higher_is_better": higher_is_better}
+    runs = {report.BARNABAS: [{"x": value} for value in ours], report.KAFKA: [{"x": value} for value in theirs]}
+    return {"kafka": "4", "workloads": [{"title": "w", "measures": [measure], "warm_up": {"warm": warm}, "runs": runs}]}
+
+
+class Figures(unittest.TestCase):
+    def test_a_ratio_is_the_median_of_the_turns(self):
+        table = report.table(results([10, 40, 90], [10, 10, 30], True, 2))
+        self.assertIn("| w | <unit> | 40 | 10 |  | 3 (1-4) | ≥ 2 |", table)
+
+    def test_a_missed_target_and_a_cold_kafka_are_marked(self):
+        self.assertIn("| w † | <unit> | 2 | 1 |  | *2* | ≤ 0.5 |", report.table(results([2], [1], False, 0.5, False)))
+        self.assertIn("*0.5*", report.table(results([1], [2], True, 2)))
+
+    def test_the_chart_shows_a_lost_row_left_of_the_axis(self):
+        def bar(ours, theirs):
+            chart = ElementTree.fromstring(report.chart(results([ours], [theirs], False, 0.5)))
+            drawn = chart.findall("{*}rect")[-1]
+            return int(drawn.get("x")), int(drawn.get("x")) + int(drawn.get("width"))
+
+        (lost_from, lost_to), (won_from, won_to) = bar(2, 1), bar(1, 2)
+        self.assertEqual(lost_to, won_from)
+        self.assertEqual(lost_to - lost_from, won_to - won_from)
+        self.assertLess(lost_from, won_from)
+
+    def test_kafka_is_warm_when_three_runs_agree_and_its_compilers_rest(self):
+        def warm(values, jit_share=0):
+            return compare.is_warm([{"x": value, "jit_share": jit_share} for value in values], "x")
+
+        self.assertTrue(warm([10, 100, 114, 107]))
+        self.assertFalse(warm([100, 100]))
+        self.assertFalse(warm([100, 116, 107]))
+        self.assertFalse(warm([100, 100, 100], jit_share=0.4))
+
+    def test_the_page_and_the_chart_show_the_stored_results(self):
+        stored = json.loads(publish.RESULTS.read_text())
+        self.assertEqual(publish.with_results(publish.PAGE.read_text(), stored), publish.PAGE.read_text())
+        self.assertEqual(report.chart(stored), publish.CHART.read_text())
+
+
+@unittest.skipUnless(os.environ.get("BARNABAS_OWN_NETWORK"), "the benchmarks use fixed ports")
+class Runs(unittest.TestCase):
+    def setUp(self):
+        self.directory = tempfile.mkdtemp(dir=harness.temporary())
+        self.out = os.path.join(self.directory, "out.json")
+        for name in ("barnabas", "barnabas-broker", "barnabas-controller"):
+            os.symlink(os.path.join(harness.binaries(), name), os.path.join(self.directory, name))
+        os.symlink(os.path.join(harness.ROOT, "benchmarks/kload/kload"), os.path.join(self.directory, "kload"))
+
+    def run_sh(self, *words):
+        return subprocess.run([os.path.join(harness.ROOT, "benchmarks/run.sh"), *words], capture_output=True,
+                              text=True, timeout=150)
+
+    def measure(self, *words):
+        ran = self.run_sh(*words, "--bin", self.directory, "--dir", self.directory, "--out", self.out,
+                          "--runs", "1", "--seconds", "1")
+        self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
+        with open(self.out, encoding="utf-8") as file:
+            return json.load(file)
+
+    def test_a_comparison_without_kafka_is_measured_but_not_published(self):
+        measured = self.measure("compare", "single", "--without-kafka", "--tmpfs", "", "--settle", "0",
+                                "--probe-seconds", "0.05")
+        run = measured["workloads"][0]["runs"][report.BARNABAS][0]
+        self.assertGreater(run["cpu_us_per_record"], 0)
+        self.assertGreaterEqual(run["p99_ms"], run["p50_ms"])
+        refused = self.run_sh("publish", self.out)
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("no figures of Kafka", refused.stderr)
+
+    def test_many_producers_get_their_records_acknowledged(self):
+        runs = self.measure("sizing", "producers", "--producers", "20", "--settle", "0")["runs"]
+        self.assertGreater({run["figure"]: run["value"] for run in runs}["20 producers: records_s"], 0)
+
+    def test_an_unknown_benchmark_is_named(self):
+        ran = self.run_sh("nothing")
+        self.assertEqual(ran.returncode, 2)
+        self.assertIn("there is no benchmark 'nothing'", ran.stderr)
+
+
+if __name__ == "__main__":
+    harness.main()
