@@ -1,6 +1,6 @@
 """Measures Barnabas and Apache Kafka in turn, each at its defaults, and writes JSON, a table and a chart.
 
-    benchmarks/run.sh                           every workload; about 45 minutes
+    benchmarks/run.sh                           every workload; about an hour
     benchmarks/run.sh compare single catch_up   some of them
     benchmarks/run.sh compare --without-kafka   Barnabas alone, for profiling
 
@@ -32,6 +32,7 @@ from workloads import MEMORY_MEASURES, MEMORY_TITLE, WORKLOADS, Measure, Run, Wo
 AGREEMENT = 1.15
 AGREEING_RUNS = 3
 JIT_SHARE_MAX = 0.15
+FIRST_WARM_UP_FACTOR = 2.5  # a new JVM has the most to compile
 
 
 def is_warm(runs: list[Figures], key: str) -> bool:
@@ -44,8 +45,10 @@ def is_warm(runs: list[Figures], key: str) -> bool:
 class Comparison(Bench):  # type: ignore[misc, unused-ignore]
     def __init__(self, args: argparse.Namespace) -> None:
         super().__init__(args)
+        self.kafka_is_new = True
         self.results: dict[str, Any] = {"date": time.strftime("%Y-%m-%d"), "machine": machine.describe(),
-                                        "kafka": VERSION, "seconds": args.seconds, "disk": [], "workloads": []}
+                                        "kafka": VERSION, "seconds": args.seconds, "warm_up": args.warm_up,
+                                        "disk": [], "workloads": []}
 
     def run_sections(self, names: list[str]) -> None:
         chosen = [workload for workload in WORKLOADS if workload.name in names]
@@ -78,6 +81,7 @@ class Comparison(Bench):  # type: ignore[misc, unused-ignore]
         try:
             systems = [start_barnabas(self)] + ([] if self.args.without_kafka else [start_kafka(self)])
             machine.settle(self.args.settle)
+            self.kafka_is_new = True
             yield systems
         finally:
             for cluster in list(self.clusters):
@@ -107,7 +111,8 @@ class Comparison(Bench):  # type: ignore[misc, unused-ignore]
 
     def warm_up(self, run: Run, key: str) -> dict[str, Any]:
         runs: list[Figures] = []
-        deadline = time.monotonic() + self.args.warm_up
+        deadline = time.monotonic() + self.args.warm_up * (FIRST_WARM_UP_FACTOR if self.kafka_is_new else 1)
+        self.kafka_is_new = False
         while not is_warm(runs, key) and time.monotonic() < deadline:
             runs.append(run(self.args.seconds))
             print(f"  warming Kafka: {report.brief(runs[-1])}", flush=True)
@@ -130,7 +135,7 @@ class Comparison(Bench):  # type: ignore[misc, unused-ignore]
 
 def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--warm-up", type=int, default=120, metavar="SECONDS",
-                        help="the longest time to warm Kafka on one workload (default: 120)")
+                        help="the longest time to warm Kafka on each workload but the first (default: 120)")
     parser.add_argument("--tmpfs", default="/dev/shm", metavar="DIRECTORY",
                         help="where disk-bound workloads are repeated; '' skips that (default: /dev/shm)")
     parser.add_argument("--without-kafka", action="store_true", help="measure Barnabas alone")

@@ -97,7 +97,8 @@ def conditions(results: Results) -> str:
         return " and ".join(number(probe[key]) for probe in results["disk"])
 
     machine = results["machine"]
-    return (f"Measured on {results['date']} against Kafka {results['kafka']}, in runs of {results['seconds']} s: "
+    return (f"Measured on {results['date']} against Kafka {results['kafka']}, with `--seconds {results['seconds']} "
+            f"--warm-up {results['warm_up']}`:\n"
             f"{machine['cores']} cores of an {machine['cpu']}, {machine['memory_gib']} GiB, Linux {machine['linux']}.\n"
             f"Before and after, the disk wrote {probed('mb_s')} MB/s, which three replicas share. A synced 4 KiB write "
             f"took {probed('sync_write_p50_us')} µs at p50, and {probed('sync_write_p99_us')} µs at p99.\n")

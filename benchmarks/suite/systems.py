@@ -81,7 +81,7 @@ class System:
         result = load()
         cpu, jit = self.cpu_seconds() - cpu, max(0, self.jit_seconds() - jit)
         records = result["records"]
-        figures = {key: result[key] for key in ("mb_s", "records_s") if key in result}
+        figures: Figures = {key: result[key] for key in ("mb_s", "records_s") if key in result}
         figures |= {"cpu_s_per_gb": (cpu - jit) / (records * record_bytes / 1e9),
                     "cpu_us_per_record": (cpu - jit) / records * 1e6, "jit_share": jit / cpu}
         if latency := result.get("e2e_us") or result.get("ack_us"):
