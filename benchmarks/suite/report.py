@@ -121,6 +121,8 @@ def chart(results: Results) -> str:
              f'<rect width="{width}" height="{height}" fill="#ffffff"/>',
              text(width / 2, 22, f"Barnabas with fsync on every replica, against Apache Kafka {results['kafka']} "
                                  "without fsync: times better", "middle")]
+    if not all(row.warm for row in shown):
+        parts.append(text(labels, top - 12, "† Kafka was not fully warm", "end"))
     for factor in (0.25, 0.5, 1, 2, 4, 8, 16, 32, 64):
         colour = "#24292f" if factor == 1 else "#e1e4e8"
         parts += [f'<path d="M{x_of(factor):.0f} {top - 6}V{height - 8}" stroke="{colour}"/>',

@@ -5,7 +5,7 @@
 
 partitions  Each broker holds a replica of every partition: creation, memory, idle CPU and a restart after SIGKILL.
 producers   Connections with one 1 KiB record in flight each, over 30 partitions.
-log         A restart after SIGKILL, straight after writing that much to one replica.
+log         A restart after SIGKILL with that much in one replica, after its next checkpoint.
 """
 
 import argparse
@@ -19,7 +19,8 @@ from systems import System, add_options, start_barnabas
 
 TOPIC_PARTITIONS = 1000
 CROWD_PARTITIONS = 30
-QUIET_SECONDS = 15  # for the checkpoints and caches of the step before
+QUIET_SECONDS = 45  # 50,000 replicas need 30 s of ticks to become quiet
+CHECKPOINT_SECONDS = 7
 
 
 class Sizing(Bench):  # type: ignore[misc, unused-ignore]
@@ -89,6 +90,7 @@ class Sizing(Bench):  # type: ignore[misc, unused-ignore]
         topic, _ = system.create(1, replicas=1)
         broker = system.cluster.node("broker", self.topic(system.cluster, topic)[0]["leader"])
         system.kload("produce", topic, "--count", gigabytes * 10**9 // 1024)
+        time.sleep(CHECKPOINT_SECONDS)
         self.note(f"{gigabytes} GB: broker, MiB", round(processes.memory_kib(broker.pid)[0] / 1024))
         self.note(f"{gigabytes} GB: restart to the next record, s",
                   self.restart(system, broker, lambda: system.touch(topic, 1)))
