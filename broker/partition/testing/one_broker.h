@@ -154,13 +154,14 @@ class OneBroker : public ::testing::Test {
     builder.append(loop->clock().wall().time_since_epoch().count(), key, "v");
     auto replica = partitions->find(id);
     if (replica == nullptr) return kafka::ErrorCode::kUnknownTopicOrPartition;
-    std::optional<kafka::ErrorCode> error;
+    // On a slow disk the response comes after this function has returned.
+    const auto error = std::make_shared<kafka::ErrorCode>(kafka::ErrorCode::kRequestTimedOut);
     auto now =
         replica->produce(Buffer::own(builder.finish()), -1, loop->now() + std::chrono::seconds(5),
-                         *loop, [&](ProduceAnswer answer) { error = answer.error; });
+                         *loop, [error](const ProduceAnswer& answer) { *error = answer.error; });
     if (now.has_value()) return now->error;
     run(std::chrono::milliseconds(50));
-    return error.value_or(kafka::ErrorCode::kRequestTimedOut);
+    return *error;
   }
   void tick_for(Duration time) {
     for (Duration passed{}; passed < time; passed += std::chrono::seconds(1)) {
