@@ -215,6 +215,16 @@ class ReplicationTest : public testing::Test {
     run();
   }
   void run(Duration time = milliseconds(3)) { simulation.run_for(time); }
+  // Of 1,000 partitions. Returns the followers that it adds.
+  std::vector<std::shared_ptr<Follower>> open_large_session() {
+    std::vector<std::shared_ptr<Follower>> many;
+    for (int i = 2; i < 1000; ++i) many.push_back(std::make_shared<PlainFollower>(i));
+    replication->assign(many);
+    run(milliseconds(20));
+    leader.answer_fetch(77, {{0, ErrorCode::kNone}});
+    run();
+    return many;
+  }
   void flushed(const std::shared_ptr<PlainFollower>& follower, int64_t durable) {
     follower->durable = durable;
     follower->news.lock()->flushed(follower);
@@ -253,12 +263,7 @@ TEST_F(ReplicationTest, InASessionOnlyWhatHasChangedIsNamed) {
 }
 
 TEST_F(ReplicationTest, ARecordCostsTheSameHoweverManyPartitionsThereAre) {
-  std::vector<std::shared_ptr<Follower>> many;
-  for (int i = 2; i < 1000; ++i) many.push_back(std::make_shared<PlainFollower>(i));
-  replication->assign(many);
-  run(milliseconds(20));
-  leader.answer_fetch(77, {{0, ErrorCode::kNone}});
-  run();
+  const auto many = open_large_session();
   const auto looked_at = [&] {
     int sum = a->looked_at + b->looked_at;
     for (const auto& follower : many) sum += static_cast<PlainFollower&>(*follower).looked_at;
@@ -463,12 +468,7 @@ TEST_F(ReplicationTest, ANewlyAssignedPartitionDoesNotWaitForAParkedFetch) {
 }
 
 TEST_F(ReplicationTest, ALargeSessionSurvivesABurstOfAssignments) {
-  std::vector<std::shared_ptr<Follower>> many;
-  for (int i = 2; i < 1000; ++i) many.push_back(std::make_shared<PlainFollower>(i));
-  replication->assign(many);
-  run(milliseconds(20));
-  leader.answer_fetch(77, {{0, ErrorCode::kNone}});
-  run();
+  open_large_session();
   EXPECT_EQ(leader.fetches.back().max_wait_ms, 10);
   replication->assign({std::make_shared<PlainFollower>(1000)});
   run(milliseconds(20));
