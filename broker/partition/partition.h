@@ -234,6 +234,10 @@ struct Surroundings {
   uint64_t rescan_bytes = uint64_t{16} << 20;
   // True once the data directory records the level for transactions. nullptr: it does.
   const std::atomic<bool>* transactions_enabled = nullptr;
+  // The same for metadata::Level::kVerifiedData.
+  const std::atomic<bool>* verified_data = nullptr;
+  // Bytes above log.dirs.free.min.bytes. Followers subtract what they append. nullptr: no limit.
+  std::atomic<int64_t>* disk_room = nullptr;
 };
 
 class Partition : public storage::FlushClient, public std::enable_shared_from_this<Partition> {
@@ -327,6 +331,12 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   virtual void with_log(absl::FunctionRef<void(storage::Log&)> /*use*/) {}
   // Also flushes the log afterwards. An error other than a full disk takes the replica offline.
   virtual void change_log(absl::FunctionRef<absl::Status(storage::Log&)> /*use*/) {}
+  // As change_log(), for a `use` that installs batches of another replica. `transactional`: some of
+  // them belong to transactions.
+  virtual void patch_log(bool /*transactional*/,
+                         absl::FunctionRef<absl::Status(storage::Log&)> use) {
+    change_log(use);
+  }
 
   // ---- Stop ----
   // Flushes, writes producer snapshot and indexes; for a clean stop. Waits.

@@ -16,6 +16,9 @@ struct CompactionRules {
   int64_t lag_min_ms = 0;                     // min.compaction.lag.ms
   int64_t lag_max_ms = INT64_MAX;             // max.compaction.lag.ms
   int64_t tombstone_keep_ms = 24 * 3600'000;  // delete.retention.ms
+  uint64_t merged_bytes_max = 0;              // segment.bytes; 0: segments are not merged
+  // Retention deletes whole segments, so merging would keep old records for as long as new ones.
+  bool merge_only_emptied = false;
 };
 
 // A segment that is never written again: the batches of [base, end).
@@ -24,6 +27,8 @@ struct ClosedSegment {
   Offset end;
   uint64_t size = 0;
   std::string path;  // of its log file
+  // It has a `.txnindex`, which is named after it, so it is not merged into the segment before it.
+  bool has_aborts = false;
 };
 
 struct CompactionPlan {

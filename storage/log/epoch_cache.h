@@ -39,6 +39,7 @@ class EpochCache {
   void clear() { entries_.clear(); }
 
   bool empty() const { return entries_.empty(); }
+  LeaderEpoch first() const { return entries_.empty() ? kNoLeaderEpoch : entries_.front().epoch; }
   LeaderEpoch last() const { return entries_.empty() ? kNoLeaderEpoch : entries_.back().epoch; }
   // Where the last epoch begins; -1 without any.
   Offset last_start() const { return entries_.empty() ? kNoOffset : entries_.back().start; }

@@ -183,6 +183,8 @@ class Log {
 
   // ---- Epochs ----
   virtual LeaderEpoch last_epoch() const = 0;  // -1 for an empty log that never had one
+  // The log does not know where older epochs ended. -1 as for last_epoch().
+  virtual LeaderEpoch first_epoch() const = 0;
   // Largest epoch <= `asked` and the offset where it ends (KIP-101, KIP-279).
   // {-1, -1} also if `asked` is newer than last_epoch().
   virtual EpochEnd epoch_end(LeaderEpoch asked) const = 0;
@@ -232,7 +234,8 @@ class Log {
   virtual absl::StatusOr<std::optional<CompactionPlan>> compaction_plan(
       const CompactionRules& rules, Offset limit, WallTime now) = 0;
   // Puts the files that compaction made, and synced, in the place of the segment's. False: the log
-  // was cut or lost that segment since, and the plan is void.
+  // was cut or lost that segment since, and the plan is void. If `segment` spans several segments,
+  // they are merged (segment_merge.h), which waits for the medium.
   virtual absl::StatusOr<bool> replace_segment(const CompactionPlan& plan,
                                                const ClosedSegment& segment) = 0;
   // False: whatever compaction has met in the files since then means nothing.
@@ -272,6 +275,8 @@ class Log {
   virtual absl::Status write_snapshot(Offset at, std::string_view bytes, Offset committed) = 0;
   virtual absl::StatusOr<std::optional<std::pair<Offset, std::string>>> latest_snapshot(
       Offset not_after) const = 0;
+  // Removes all snapshots. Waits for the medium.
+  virtual absl::Status drop_snapshots() = 0;
   // Base offset of the newest segment: a snapshot is due there when it has moved.
   virtual Offset active_segment_base() const = 0;
 

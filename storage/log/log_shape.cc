@@ -270,6 +270,12 @@ absl::StatusOr<std::optional<std::pair<Offset, std::string>>> SegmentedLog::late
   return std::make_pair(at, std::move(bytes));
 }
 
+absl::Status SegmentedLog::drop_snapshots() {
+  RETURN_IF_ERROR(usable());
+  RETURN_IF_ERROR(failed_with(drop_snapshots_above(kNoOffset)));
+  return failed_with(disk_.sync_and_wait({.files = {}, .directories = {directory()}}));
+}
+
 absl::Status SegmentedLog::drop_snapshots_above(Offset offset) {
   while (!snapshots_.empty() && snapshots_.back() > offset) {
     const absl::Status removed =

@@ -54,6 +54,7 @@ class SegmentedLog final : public Log {
   absl::StatusOr<std::optional<TimestampHit>> max_timestamp(Offset below) const override;
 
   LeaderEpoch last_epoch() const override { return epochs_.last(); }
+  LeaderEpoch first_epoch() const override { return epochs_.first(); }
   EpochEnd epoch_end(LeaderEpoch asked) const override;
   LeaderEpoch epoch_before(Offset offset) const override;
   absl::Status begin_epoch(LeaderEpoch epoch) override;
@@ -97,6 +98,7 @@ class SegmentedLog final : public Log {
   absl::Status write_snapshot(Offset at, std::string_view bytes, Offset committed) override;
   absl::StatusOr<std::optional<std::pair<Offset, std::string>>> latest_snapshot(
       Offset not_after) const override;
+  absl::Status drop_snapshots() override;
   Offset active_segment_base() const override { return active().base(); }
 
   Offset segment_base(Offset offset) const override {
