@@ -228,6 +228,10 @@ class Applier {
     if (record.has_removing()) changed.removing = brokers_of(record.removing().ids());
     if (record.has_target()) changed.target = brokers_of(record.target().ids());
     if (record.has_move_throttle()) changed.move_throttle = record.move_throttle();
+    if (record.has_unconfirmed()) changed.unconfirmed = brokers_of(record.unconfirmed().ids());
+    if (record.has_uncompared_epoch()) {
+      changed.uncompared_epoch = LeaderEpoch{record.uncompared_epoch()};
+    }
     check(at, changed);
     delta_.partitions.insert(delta_.partitions.end(), at);
   }

@@ -33,6 +33,12 @@ struct PartitionImage {
   std::vector<BrokerId> removing;
   std::vector<BrokerId> target = {};
   int64_t move_throttle = 0;  // bytes per second and broker; 0: no limit
+  // ISR and ELR members that restarted uncleanly, and so may have lost records unnoticed. They do
+  // not lead until their log was compared with a second one, or has caught up with a leader (S30).
+  std::vector<BrokerId> unconfirmed = {};
+  // The last leader epoch whose leader was elected unconfirmed, and may lack acknowledged records.
+  // Followers keep a copy of the older records that they truncate (S31). 0: none.
+  LeaderEpoch uncompared_epoch{0};
 
   bool has_move() const { return !target.empty(); }
   bool is_moving() const { return !adding.empty() || !removing.empty(); }
@@ -45,6 +51,11 @@ struct PartitionImage {
   bool is_adding(BrokerId broker) const {
     return std::find(adding.begin(), adding.end(), broker) != adding.end();
   }
+
+  bool is_unconfirmed(BrokerId broker) const {
+    return std::find(unconfirmed.begin(), unconfirmed.end(), broker) != unconfirmed.end();
+  }
+  bool awaits_comparison() const { return leader == kNoBroker && !unconfirmed.empty(); }
 
   bool has_replica(BrokerId broker) const;
   bool is_in_sync(BrokerId broker) const;

@@ -80,6 +80,8 @@ void write_partition(const TopicPartition& id, const PartitionImage& partition,
   add_brokers(partition.removing, record.mutable_removing());
   add_brokers(partition.target, record.mutable_target());
   record.set_move_throttle(partition.move_throttle);
+  add_brokers(partition.unconfirmed, record.mutable_unconfirmed());
+  record.set_uncompared_epoch(partition.uncompared_epoch.value());
 }
 
 proto::Partition partition_record(const TopicPartition& id, const PartitionImage& partition) {
@@ -106,6 +108,8 @@ PartitionImage partition_of(const proto::Partition& record) {
       .removing = brokers_of(record.removing()),
       .target = brokers_of(record.target()),
       .move_throttle = record.move_throttle(),
+      .unconfirmed = brokers_of(record.unconfirmed()),
+      .uncompared_epoch = LeaderEpoch{record.uncompared_epoch()},
   };
 }
 
