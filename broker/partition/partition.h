@@ -168,6 +168,9 @@ struct PartitionView {  // for tools and metrics
   std::chrono::milliseconds oldest_transaction_age{0};
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the log
   Lineage lineage{0};                       // of the high watermark
+  // As `log_end` and `last_epoch`, for the records before the first gap.
+  Offset intact_end{0};
+  LeaderEpoch intact_epoch = kNoLeaderEpoch;
 };
 
 // The recovery points that are written down (DataDirectory). Below its recovery point a log is
@@ -238,6 +241,9 @@ struct Surroundings {
   const std::atomic<bool>* verified_data = nullptr;
   // Bytes above log.dirs.free.min.bytes. Followers subtract what they append. nullptr: no limit.
   std::atomic<int64_t>* disk_room = nullptr;
+  // For the copies of truncated records (S31). nullptr: none are kept.
+  storage::Disk* disk = nullptr;
+  std::atomic<bool>* tail_kept = nullptr;  // set after each copy
 };
 
 class Partition : public storage::FlushClient, public std::enable_shared_from_this<Partition> {

@@ -130,6 +130,9 @@ PartitionView Replica::view() const {
   out.durable_end = log_->durable_end();
   out.log_end = log_->end();
   out.last_epoch = log_->epoch_before(log_->end());
+  const std::optional<storage::Gap> gap = log_->next_gap(out.log_start);
+  out.intact_end = gap.has_value() ? std::max(gap->begin.offset, out.log_start) : out.log_end;
+  out.intact_epoch = log_->epoch_before(out.intact_end);
   out.lineage = core_.lineage().value_or(Lineage{0});
   out.size_bytes = log_->size_bytes();
   return out;

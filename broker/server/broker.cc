@@ -16,7 +16,6 @@
 #include "common/status.h"
 #include "kafka/errors.h"
 #include "metadata/advertised.h"
-#include "metadata/recovery.h"
 #include "metadata/retired_brokers.h"
 #include "storage/journal/journal.h"
 
@@ -195,6 +194,7 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
   image_counts_ = own && epoch_durable_;
   if (image_counts_) recorded_level_.update(image, *directory_, files_);
   partitions_->apply(image, delta, epoch_, image_counts_);
+  if (image_counts_) log_reporter_.image_changed(image, delta);
   if (own && image.broker(config_.node) == nullptr &&
       metadata::is_retired_directory(image, config_.node, directory_->identity().directory_id)) {
     LOG(INFO) << "stopping: broker " << config_.node << " has been decommissioned";
@@ -275,7 +275,7 @@ void Broker::serve() {
   absl::Status status = open_listeners(/*chosen_by_kernel=*/false);
   if (!status.ok()) return end(std::move(status));
   server_->open();
-  if (metadata::was_recovered(session_->image())) look_for_kept_replicas();
+  look_for_kept_replicas();
   if (scrubber_ != nullptr) scrubber_->start(*partitions_);
   session_->set_ready();
 }
@@ -379,9 +379,12 @@ void Broker::look_at_space() {
 
 void Broker::look_for_kept_replicas() {
   files_.run([this]() -> Task {
-    const absl::StatusOr<int32_t> count = count_kept_replicas(seams_.disk, config_.directory);
-    if (count.ok()) disk_state_->kept_replicas = *count;
-    return [] {};
+    const absl::StatusOr<KeptCount> count = count_kept_replicas(seams_.disk, config_.directory);
+    return [this, count] {
+      if (!count.ok()) return;
+      disk_state_->kept_replicas = count->all;
+      kept_tails_ = count->tails;
+    };
   });
 }
 
@@ -390,7 +393,7 @@ void Broker::tick() {
   watch_disk(seams_.metadata_loop.now());
   if (absl::Status trouble = disk_trouble(); !trouble.ok()) return end(std::move(trouble));
   look_at_space();
-  if (disk_state_->kept_replicas > 0) look_for_kept_replicas();
+  if (tail_kept_.exchange(false) || disk_state_->kept_replicas > 0) look_for_kept_replicas();
   if (defaults_due_ && phase_ == Phase::kServing) offer_defaults([] {});
   if (image_counts_ && partitions_->lacks_replicas()) {
     partitions_->apply(session_->image(), {}, epoch_, /*registered=*/true);

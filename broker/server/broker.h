@@ -17,6 +17,7 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -34,6 +35,7 @@
 #include "broker/partition/partitions.h"
 #include "broker/scrub/scrubber.h"
 #include "broker/server/disk_watch.h"
+#include "broker/server/log_reporter.h"
 #include "broker/server/recorded_level.h"
 #include "broker/session/session.h"
 #include "broker/transaction/service/service.h"
@@ -167,6 +169,9 @@ class Broker final : public SessionEvents {
   api::RequestMetrics metrics_;
   replication::LostLeaders lost_leaders_;
   BrokerEpoch epoch_ = kNoBrokerEpoch;
+  LogReporter log_reporter_{config_.node};
+  std::atomic<bool> tail_kept_{false};  // since kept directories were last counted
+  int32_t kept_tails_ = 0;
 
   std::unique_ptr<storage::DataDirectory> directory_;
   RecordedLevel recorded_level_;

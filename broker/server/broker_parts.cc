@@ -57,7 +57,11 @@ void Broker::make_parts() {
   session.clean_stop = directory_->was_clean();
   session.software = kVersion;
   session.inventory = [this](proto::Inventory& out) { take_inventory(*partitions_, out); };
-  session.attached = [this] { partitions_->size_reporter()->restart(); };
+  session.attached = [this] {
+    partitions_->size_reporter()->restart();
+    log_reporter_.restart();
+  };
+  session.urgent = [this] { return log_reporter_.has_reports(); };
   session.describe = [guesses = options_.guesses, unreached = options_.unreached,
                       disk = disk_state_, this, begun = seams_.metadata_loop.now(),
                       clock = &seams_.metadata_loop.clock()](proto::Heartbeat& out) {
@@ -75,6 +79,10 @@ void Broker::make_parts() {
     }
     if (metadata::is_finalized(session_->image(), metadata::Level::kReassignments)) {
       partitions_->size_reporter()->add_to(out);
+    }
+    if (metadata::is_finalized(session_->image(), metadata::Level::kVerifiedData)) {
+      out.set_kept_tails(kept_tails_);
+      log_reporter_.add_to(out, session_->image(), *partitions_);
     }
     for (std::string& host : unreached->unreached(kUnreachedTold, clock->now())) {
       out.add_unreached(std::move(host));
@@ -105,6 +113,8 @@ void Broker::make_parts() {
   partitions.surroundings.unflushed_bytes_max = config_.unflushed_bytes_max;
   partitions.surroundings.producer_expiry = config_.producer_expiry;
   partitions.surroundings.damage = scrubber_.get();
+  partitions.surroundings.disk = &seams_.disk;
+  partitions.surroundings.tail_kept = &tail_kept_;
   partitions.surroundings.transactions_enabled = &recorded_level_.transactions();
   partitions.surroundings.rescan_bytes =
       config_.rescan_bytes.value_or(partitions.surroundings.rescan_bytes);
@@ -126,6 +136,7 @@ void Broker::make_parts() {
   partitions.upkeep = seams_.upkeep_loop;
   partitions.opened = [this](const metadata::Delta& delta) {
     if (phase_ == Phase::kEnded) return;
+    log_reporter_.image_changed(session_->image(), delta);
     groups_->image_changed(session_->image(), delta, /*registered=*/true);
     transactions().image_changed(session_->image(), delta, /*registered=*/true);
     shares_->image_changed(session_->image(), delta, /*registered=*/true);

@@ -1,9 +1,9 @@
 #include "broker/server/recovery.h"
 
-#include <algorithm>
 #include <map>
 #include <vector>
 
+#include "broker/partition/kept_tail.h"
 #include "common/status.h"
 #include "storage/directory/leftovers.h"
 
@@ -28,11 +28,14 @@ void take_inventory(const partition::Partitions& partitions, proto::Inventory& i
   }
 }
 
-absl::StatusOr<int32_t> count_kept_replicas(storage::Disk& disk, const std::string& directory) {
+absl::StatusOr<KeptCount> count_kept_replicas(storage::Disk& disk, const std::string& directory) {
   ASSIGN_OR_RETURN(const std::vector<std::string> names, disk.list(directory));
-  return static_cast<int32_t>(
-      std::count_if(names.begin(), names.end(),
-                    [](const std::string& name) { return name.ends_with(storage::kKeptSuffix); }));
+  KeptCount count;
+  for (const std::string& name : names) {
+    if (name.ends_with(storage::kKeptSuffix)) ++count.all;
+    if (name.ends_with(partition::kKeptTailSuffix)) ++count.tails;
+  }
+  return count;
 }
 
 }  // namespace barnabas::broker

@@ -39,6 +39,7 @@ proto::BrokerMessage to_message(uint64_t correlation, BrokerEpoch epoch,
       proto::InSyncMember& to = *line.add_in_sync();
       to.set_broker(member.broker.value());
       to.set_epoch(member.epoch.value());
+      to.set_confirmed(member.confirmed);
     }
   }
   return message;
@@ -408,6 +409,7 @@ void Session::take(absl::StatusOr<std::optional<metadata::Delta>> changed) {
     waiters_.applied(applied);
     if (own && !std::exchange(caught_up_, true)) events_.caught_up();
   });
+  if (urgent()) heartbeat();
 }
 
 // ---- Producer ids ----

@@ -72,6 +72,8 @@ struct SessionOptions {
 
   // Adds what this broker knows of itself and its clients, for those who look at the cluster.
   std::function<void(proto::Heartbeat&)> describe;
+  // True while `describe` has something to add that an election waits for.
+  std::function<bool()> urgent;
   // Called before the first heartbeat on each new stream.
   std::function<void()> attached;
   // Lists this broker's logs when a controller asks for them after a disaster recovery.
@@ -168,6 +170,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   void heartbeat_answered(const proto::HeartbeatAnswer& answer);
   void controllers_are(const google::protobuf::RepeatedPtrField<std::string>& endpoints);
   bool eager() const;
+  bool urgent() const { return options_.urgent != nullptr && options_.urgent(); }
   void ask_producer_ids(uint64_t correlation);
   void producer_ids_answered(const proto::AllocateProducerIdsAnswer& answer);
   void finish_producer_ids(uint64_t correlation, absl::StatusOr<ProducerIdBlock> block);

@@ -13,7 +13,9 @@ namespace barnabas::broker {
 
 using kafka::ErrorCode;
 
-bool Session::eager() const { return want_shutdown_ || (ready_ && fenced_.value_or(true)); }
+bool Session::eager() const {
+  return want_shutdown_ || (ready_ && fenced_.value_or(true)) || urgent();
+}
 
 void Session::heartbeat() {
   loop_.cancel(heartbeat_timer_);

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "cli/commands/doctor/doctor_damage.h"
+#include "cli/commands/doctor/doctor_elections.h"
 #include "cli/commands/doctor/doctor_recovery.h"
 #include "cli/output/output.h"
 #include "cli/output/problem_text.h"
@@ -50,6 +51,11 @@ Health judge(const proto::DescribeClusterAnswer& cluster,
     reason(all ? kStatusDown : kStatusDegraded,
            absl::StrCat(counted(cluster.leaderless(), "partition has", "partitions have"),
                         " no leader and can neither be written nor read"));
+  }
+  std::vector<Advice> elections = advise_kept_tails(cluster);
+  if (const auto waiting = advise_waiting_elections(cluster)) elections.push_back(*waiting);
+  for (const Advice& advice : elections) {
+    reason(kStatusDegraded, absl::StrCat(advice.met, "; ", advice.cause, "; ", advice.fix));
   }
   if (cluster.under_min_in_sync() > 0) {
     reason(kStatusDegraded,

@@ -13,6 +13,7 @@ void define_topic_describe(Command& command);
 void define_topic_alter(Command& command);
 void define_topic_add_partitions(Command& command);
 void define_topic_trim(Command& command);
+void define_topic_elect(Command& command);
 void define_topic_delete(Command& command);
 void define_topic_apply(Command& command);
 void define_topic_export(Command& command);
@@ -105,6 +106,8 @@ inline constexpr CommandEntry kCommands[] = {
     {"topic alter", "Change topic configs", define_topic_alter},
     {"topic add-partitions", "Add partitions to a topic", define_topic_add_partitions},
     {"topic trim", "Delete the oldest records of a topic", define_topic_trim},
+    {"topic elect", "Elect preferred leaders, or force a leader of a leaderless partition",
+     define_topic_elect},
     {"topic delete", "Delete topics and their records", define_topic_delete},
     {"topic apply", "Create and change topics to match a YAML file", define_topic_apply},
     {"topic export", "Print topics as a file for topic apply", define_topic_export},

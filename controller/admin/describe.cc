@@ -50,9 +50,26 @@ void describe_partition(const PartitionImage& partition, size_t index, proto::Pa
   add_all(partition.eligible, view->mutable_eligible());
   add_all(partition.adding, view->mutable_adding());
   add_all(partition.removing, view->mutable_removing());
+  add_all(partition.unconfirmed, view->mutable_unconfirmed());
   view->set_lineage(partition.lineage.value());
   view->set_durability(partition.durability == metadata::Durability::kDurable ? "durable"
                                                                               : "replicated");
+}
+
+void add_waiting_election(const Image& image, const std::string& topic, int32_t index,
+                          const PartitionImage& partition, proto::WaitingElections& elections) {
+  constexpr int kMaxWaitingElectionsListed = 20;
+  elections.set_count(elections.count() + 1);
+  if (elections.first_size() == kMaxWaitingElectionsListed) return;
+  proto::WaitingElection& election = *elections.add_first();
+  election.set_topic(topic);
+  election.set_partition(index);
+  for (const BrokerId id : partition.replicas) {
+    if (!partition.is_in_sync(id) && std::ranges::count(partition.eligible, id) == 0) continue;
+    const BrokerImage* broker = image.broker(id);
+    const bool runs = broker != nullptr && broker->may_lead();
+    (runs ? election.mutable_running() : election.mutable_absent())->Add(id.value());
+  }
 }
 
 const char* kind_of(raft::MemberKind kind) {
@@ -176,8 +193,13 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
   std::map<BrokerId, int32_t> leaders;
   for (const auto& [name, id] : image.topics_by_name()) {
     const metadata::TopicSettings settings = metadata::topic_settings(image, name);
+    int32_t index = 0;
     for (const PartitionImage& partition : image.topic(id)->partitions) {
       ++leaders[partition.leader];
+      if (partition.awaits_comparison()) {
+        add_waiting_election(image, name, index, partition, *answer.mutable_waiting_elections());
+      }
+      ++index;
       answer.set_partitions(answer.partitions() + 1);
       if (partition.has_move()) answer.set_moving(answer.moving() + 1);
       if (partition.leader == kNoBroker) answer.set_leaderless(answer.leaderless() + 1);
@@ -219,6 +241,7 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
       view->set_disk_total_bytes(about.disk_total_bytes);
       view->set_disk_full(about.disk_full);
       if (about.kept_replicas > 0) view->set_kept_replicas(about.kept_replicas);
+      if (about.kept_tails > 0) view->set_kept_tails(about.kept_tails);
       view->set_disk_wait_ms(about.disk_wait_ms);
       view->mutable_damaged()->Add(about.damaged.begin(), about.damaged.end());
       view->mutable_told()->Add(about.told.begin(), about.told.end());

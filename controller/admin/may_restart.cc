@@ -39,7 +39,8 @@ void check_broker_restart(const metadata::Image& image, BrokerId broker,
         }
         std::vector<int32_t> remaining;
         for (const BrokerId member : partition.in_sync) {
-          if (others.contains(member)) remaining.push_back(member.value());
+          if (!others.contains(member) || partition.is_unconfirmed(member)) continue;
+          remaining.push_back(member.value());
         }
         const size_t factor = partition.replication_factor();
         const int32_t min_isr = metadata::effective_min_in_sync(settings, factor);

@@ -51,6 +51,7 @@ void Brokers::passive() {
   probe_addresses_.clear();
   about_.clear();
   usage_ = {};
+  elections_ = {};
   stop_after_.clear();
   returning_since_.clear();
   for (auto& [broker, waiting] : std::exchange(waiting_, {})) waiting.done(std::nullopt);
@@ -216,7 +217,9 @@ proto::HeartbeatAnswer Brokers::heartbeat(Incarnation who, const proto::Heartbea
                  {heartbeat.unreached().begin(), heartbeat.unreached().end()},
                  heartbeat.disk_wait_ms(),
                  {heartbeat.damaged().begin(), heartbeat.damaged().end()},
-                 heartbeat.kept_replicas()};
+                 heartbeat.kept_replicas(),
+                 heartbeat.kept_tails()};
+  elections_.report(ledger_.working(), who, heartbeat.logs());
   if (broker->returning && !heartbeat.ready() &&
       now() - returning_since_.try_emplace(who, now()).first->second > options_.return_limit) {
     fence({who}, "it has not become ready in time");
@@ -230,6 +233,7 @@ proto::HeartbeatAnswer Brokers::heartbeat(Incarnation who, const proto::Heartbea
   }
   if (heartbeat.ready() && !heartbeat.want_shutdown()) test_listeners(*broker);
   change(who, heartbeat);
+  elect_best_copies();
   // What was proposed may have failed, and this node lead no more, or it has been committed at
   // once.
   broker = ledger_.committed().broker(who.broker);
@@ -276,6 +280,23 @@ void Brokers::take_out_of_service(Incarnation who, const proto::Heartbeat& heart
                << " replica(s) that were counted on; one says: "
                << heartbeat.offline_replicas(0).reason();
   ledger_.commit(decision, [](Fate) {});
+}
+
+// Runs after every heartbeat, which also ends the bounded waits: the broker to be elected sends
+// them.
+void Brokers::elect_best_copies() {
+  if (!ledger_.is_active()) return;
+  const proto::Decision decision = elections_.decide(ledger_.working(), now(), limits_);
+  if (decision.records().empty()) return;
+  LOG(INFO) << "electing the best copy of " << decision.records_size()
+            << " partition(s) after unclean restarts";
+  const LogIndex index = ledger_.next_index();
+  ledger_.commit(decision, [](Fate) {});
+  // Refused, because too much is in flight: again with the next heartbeat.
+  if (!ledger_.is_active() || ledger_.working().index() < index) return;
+  loop_.post([this, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) elect_best_copies();
+  });
 }
 
 bool Brokers::may_stop(Incarnation who) const {

@@ -23,6 +23,7 @@
 #include "controller/brokers/liveness.h"
 #include "controller/brokers/probe_addresses.h"
 #include "controller/brokers/storage_usage.h"
+#include "controller/decide/best_copy.h"
 #include "controller/decide/decided.h"
 #include "controller/decide/registration.h"
 #include "controller/state/ledger.h"
@@ -74,6 +75,7 @@ class Brokers {
     int64_t disk_wait_ms = 0;
     std::vector<proto::DamagedRange> damaged;
     int32_t kept_replicas = 0;
+    int32_t kept_tails = 0;
   };
   struct View {
     Duration since_heartbeat;
@@ -102,6 +104,7 @@ class Brokers {
   void fence(const std::vector<Incarnation>& gone, const char* why);
   void change(Incarnation who, const proto::Heartbeat& heartbeat);
   void take_out_of_service(Incarnation who, const proto::Heartbeat& heartbeat);
+  void elect_best_copies();
   void probe(Incarnation who, absl::AnyInvocable<void(Probe)> done);
   void test_listeners(const metadata::BrokerImage& broker);
   void arm();
@@ -117,6 +120,7 @@ class Brokers {
   Liveness liveness_;
   ProbeAddresses probe_addresses_;
   StorageUsage usage_;
+  BestCopyElections elections_;
   std::map<BrokerId, Waiting> waiting_;
   std::map<Incarnation, LogIndex> applied_;     // by their heartbeats
   std::map<Incarnation, About> about_;          // likewise

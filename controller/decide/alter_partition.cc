@@ -136,6 +136,7 @@ class Proposals {
     wish.in_sync.emplace();
     for (const proto::InSyncMember& member : asked.in_sync()) {
       wish.in_sync->push_back(BrokerId{member.broker()});
+      if (member.confirmed()) wish.confirmed.push_back(BrokerId{member.broker()});
     }
     wish.recovered = asked.recovered();
     wish.durable = asked.durable();

@@ -55,6 +55,7 @@ bool may_complete(const PartitionImage& partition, int32_t min_in_sync_setting,
   bool has_leader = false;
   for (const BrokerId id : partition.target) {
     if (partition.is_in_sync(id)) {
+      if (partition.is_unconfirmed(id)) return false;  // it may lack what a removed replica holds
       ++in_sync;
       has_leader |= may_lead(id);
     } else if (partition.is_adding(id) && !planted("controller: a move completes too early")) {

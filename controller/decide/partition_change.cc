@@ -31,12 +31,18 @@ class Builder {
       return contains(wish_.in_sync ? *wish_.in_sync : now_.in_sync, broker) && stays(broker);
     });
     if (wish_.recovered) next_.recovering = false;
+    update_unconfirmed();
     elect();
     keep_eligible();
     if (next_.leader != now_.leader || unclean_) next_.leader_epoch = now_.leader_epoch.next();
+    if (uncompared_) next_.uncompared_epoch = next_.leader_epoch;
     remember_absent();
     take_back();
     advance();
+    next_.unconfirmed = in_preference([&](BrokerId broker) {
+      return next_.is_unconfirmed(broker) &&
+             (contains(next_.in_sync, broker) || contains(next_.eligible, broker));
+    });
     return next_;
   }
 
@@ -44,9 +50,10 @@ class Builder {
   bool stays(BrokerId broker) const {
     return broker != wish_.distrusted && rules_.standing(broker).may_be_in_sync;
   }
-  bool may_lead(BrokerId broker) const {
+  bool runs(BrokerId broker) const {
     return broker != wish_.distrusted && rules_.standing(broker).may_lead;
   }
+  bool may_lead(BrokerId broker) const { return runs(broker) && !next_.is_unconfirmed(broker); }
   bool leads_gladly(BrokerId broker) const {
     return may_lead(broker) && !rules_.standing(broker).draining;
   }
@@ -129,6 +136,68 @@ class Builder {
     }
   }
 
+  // A replica that joins the ISR has caught up (S14), which confirms it.
+  void update_unconfirmed() {
+    std::erase_if(next_.unconfirmed, [&](BrokerId broker) {
+      return contains(wish_.confirmed, broker) || broker == wish_.distrusted ||
+             (contains(next_.in_sync, broker) && !contains(now_.in_sync, broker));
+    });
+    if (wish_.unconfirmed) next_.unconfirmed.push_back(*wish_.unconfirmed);
+  }
+
+  // The ISR and the ELR.
+  Brokers members() const {
+    return in_preference([&](BrokerId broker) {
+      return broker != wish_.distrusted &&
+             (contains(now_.in_sync, broker) || contains(now_.eligible, broker));
+    });
+  }
+
+  // Ends the wait for a second log if there can be none, or if the wish says so. Runs only when no
+  // confirmed member can lead. False: the wait goes on.
+  bool accept_uncompared(BrokerId member) {
+    const bool alone = members().size() == 1;
+    if (!alone && !wish_.stop_waiting && !wish_.unclean) return false;
+    std::erase(next_.unconfirmed, member);
+    // With min ISR 2 a member is alone only after the other one has lost its copy, and the promise
+    // covers the damage of one broker.
+    uncompared_ = !alone || !requires_comparison(rules_);
+    return true;
+  }
+
+  void elect_unconfirmed(BrokerId member) {
+    if (!accept_uncompared(member)) {
+      reached("controller: an election waits for a second log");
+      next_.leader = kNoBroker;
+    } else if (wish_.unclean) {
+      lead_uncleanly(member);
+    } else {
+      lead_with_in_sync(member);
+    }
+  }
+
+  BrokerId first_unconfirmed_that_runs() const {
+    for (BrokerId broker : members()) {
+      if (next_.is_unconfirmed(broker) && runs(broker)) return broker;
+    }
+    return kNoBroker;
+  }
+
+  // Members that are still fenced hold what the heir holds, up to the high watermark.
+  void lead_with_in_sync(BrokerId heir) {
+    next_.leader = heir;
+    next_.in_sync = in_preference(
+        [&](BrokerId broker) { return broker == heir || contains(next_.in_sync, broker); });
+  }
+
+  void lead_uncleanly(BrokerId heir) {
+    unclean_ = true;
+    next_.leader = heir;
+    next_.in_sync = {heir};
+    next_.lineage = now_.lineage.next();
+    next_.recovering = true;
+  }
+
   void elect() {
     const BrokerId preferred = next_.replicas.front();
     const auto serves = [&](BrokerId broker) {
@@ -143,10 +212,9 @@ class Builder {
       next_.leader = stay && !leads_gladly(member) ? now_.leader : member;
     } else if (const BrokerId heir = first_that_may_lead(now_.eligible); heir != kNoBroker) {
       reached("controller: an eligible replica leads");
-      // Members that are still fenced hold what the heir holds, up to the high watermark.
-      next_.leader = heir;
-      next_.in_sync = in_preference(
-          [&](BrokerId broker) { return broker == heir || contains(next_.in_sync, broker); });
+      lead_with_in_sync(heir);
+    } else if (const BrokerId restarted = first_unconfirmed_that_runs(); restarted != kNoBroker) {
+      elect_unconfirmed(restarted);
     } else if (!next_.in_sync.empty() && !wish_.unclean) {
       reached("controller: nobody may lead for now");
       const bool outside = planted("controller: elects outside the in-sync set");
@@ -169,15 +237,13 @@ class Builder {
     if (alone || allowed) heir = first_that_may_lead(now_.last_known_eligible);
     if (heir == kNoBroker && allowed) heir = first_that_may_lead(next_.replicas);
     next_.leader = heir;
-    if (heir == kNoBroker) return;
-    unclean_ = true;
-    next_.in_sync = {heir};
-    next_.lineage = now_.lineage.next();
-    next_.recovering = true;
+    if (heir != kNoBroker) lead_uncleanly(heir);
   }
 
   void keep_eligible() {
-    const bool enough = static_cast<int32_t>(next_.in_sync.size()) >= rules_.min_in_sync;
+    // While an election waits, every member that leaves the ISR may have the second log.
+    const bool enough = static_cast<int32_t>(next_.in_sync.size()) >= rules_.min_in_sync &&
+                        !next_.awaits_comparison();
     // The leader vouches for the in-sync set only; without a leader the watermark stands still, so
     // a new min ISR makes no eligible replica worse (decision 0004).
     const bool doubtful =
@@ -213,6 +279,7 @@ class Builder {
   PartitionImage next_;
   bool unclean_ = false;
   bool vouched_ = false;
+  bool uncompared_ = false;
 };
 
 // What it may ask for, a member less, is so already.
@@ -292,6 +359,12 @@ std::optional<proto::PartitionChange> partition_change(const metadata::TopicPart
   }
   if (next.target != now.target) metadata::set_brokers(next.target, change.mutable_target());
   if (next.move_throttle != now.move_throttle) change.set_move_throttle(next.move_throttle);
+  if (next.unconfirmed != now.unconfirmed) {
+    metadata::set_brokers(next.unconfirmed, change.mutable_unconfirmed());
+  }
+  if (next.uncompared_epoch != now.uncompared_epoch) {
+    change.set_uncompared_epoch(next.uncompared_epoch.value());
+  }
   return change;
 }
 
@@ -322,6 +395,8 @@ PartitionImage changed(const PartitionImage& now, const proto::PartitionChange& 
   if (change.has_removing()) next.removing = metadata::brokers_of(change.removing().ids());
   if (change.has_target()) next.target = metadata::brokers_of(change.target().ids());
   if (change.has_move_throttle()) next.move_throttle = change.move_throttle();
+  if (change.has_unconfirmed()) next.unconfirmed = metadata::brokers_of(change.unconfirmed().ids());
+  if (change.has_uncompared_epoch()) next.uncompared_epoch = LeaderEpoch{change.uncompared_epoch()};
   return next;
 }
 

@@ -1,11 +1,14 @@
 // The one place where leader, in-sync set and eligible set of a partition are worked out.
 //
-// Safe because of three rules, each kept here and nowhere else:
+// Safe because of four rules, each kept here and nowhere else:
 //   - only members of the in-sync set lead; where it is empty, a member of the eligible set becomes
 //     the whole in-sync set: both hold everything up to the high watermark, which stands still
 //     while the in-sync set is smaller than min ISR (KIP-966, S19);
 //   - anybody else leads only by an unclean election, which bumps the lineage (S13);
-//   - the leader epoch grows whenever the leader changes, also to nobody (S9).
+//   - the leader epoch grows whenever the leader changes, also to nobody (S9);
+//   - a member that restarted uncleanly is unconfirmed, and leads only once a leader or a
+//   comparison
+//     of logs has confirmed it (S30, best_copy.h), or when no other member is left.
 //
 //   in sync --leaves, set stays >= min ISR--> plain replica
 //           --leaves, set falls < min ISR---> eligible --set is >= min ISR again--> plain replica
@@ -47,6 +50,11 @@ struct PartitionRules {
 PartitionRules rules_of(const metadata::TopicSettings& settings, size_t replicas,
                         Standings standing);
 
+// The wait for a second log has no time limit. Otherwise the topic prefers availability.
+inline bool requires_comparison(const PartitionRules& rules) {
+  return rules.min_in_sync > 1 && !rules.unclean_election;
+}
+
 struct PartitionWish {
   std::optional<std::vector<BrokerId>> in_sync;  // the leader's proposal
   bool prefer = false;                           // elect the preferred leader if it may lead
@@ -66,9 +74,12 @@ struct PartitionWish {
     friend bool operator==(const Returned&, const Returned&) = default;
   };
   std::optional<Returned> returned;
-  bool min_in_sync_changed = false;  // S19
-  bool recovered = false;            // the leader has finished after an unclean election
-  bool durable = false;              // S11
+  std::optional<BrokerId> unconfirmed;  // restarted uncleanly (S30)
+  std::vector<BrokerId> confirmed;      // hold every committed record
+  bool stop_waiting = false;            // elect an unconfirmed member without a comparison
+  bool min_in_sync_changed = false;     // S19
+  bool recovered = false;               // the leader has finished after an unclean election
+  bool durable = false;                 // S11
   std::optional<MoveRequest> move;
 
   friend bool operator==(const PartitionWish&, const PartitionWish&) = default;

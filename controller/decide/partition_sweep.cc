@@ -10,6 +10,12 @@ void PartitionSweep::look_at(const Uuid& topic) {
   settings_ = metadata::topic_settings(image_, topic_->name);
 }
 
+PartitionRules PartitionSweep::rules(const TopicPartition& id) {
+  look_at(id.topic);
+  const metadata::PartitionImage& now = topic_->partitions[static_cast<size_t>(id.index.value())];
+  return rules_of(settings_, now.replication_factor(), standing_);
+}
+
 bool PartitionSweep::add(const TopicPartition& id, const PartitionWish& wish) {
   look_at(id.topic);
   const metadata::PartitionImage& now = topic_->partitions[static_cast<size_t>(id.index.value())];

@@ -24,6 +24,7 @@ class PartitionSweep {
   // for repair().
   bool add(const metadata::TopicPartition& id, const PartitionWish& wish);
 
+  PartitionRules rules(const metadata::TopicPartition& id);
   bool complete() const { return complete_; }
 
  private:

@@ -10,6 +10,7 @@ using metadata::TopicPartition;
 bool prefers_another_leader(const metadata::Image& image, const PartitionImage& partition) {
   const BrokerId preferred = partition.replicas.front();
   if (partition.leader == preferred || !partition.is_in_sync(preferred)) return false;
+  if (partition.is_unconfirmed(preferred)) return false;
   const Standing standing = standings_in(image)(preferred);
   return standing.may_lead && !standing.draining;
 }

@@ -72,7 +72,9 @@ class Trust {
       : command_(command),
         before_(before),
         remembers_(before != nullptr &&
-                   metadata::is_finalized(image, metadata::Level::kBrokerReports)) {
+                   metadata::is_finalized(image, metadata::Level::kBrokerReports)),
+        compares_(metadata::is_finalized(image, metadata::Level::kVerifiedData) &&
+                  !planted("controller: elects a restarted replica without a comparison")) {
     for (const std::string& bytes : command.directories()) {
       directories_.push_back(*Uuid::from_bytes(bytes));
     }
@@ -89,8 +91,12 @@ class Trust {
       reached("controller: what a broker came back with is not trusted");
       wish.distrusted = broker;
     }
+    const bool counted = partition.is_in_sync(broker) || lists(partition.eligible, broker);
+    if (counted && !wish.distrusted && !command_.clean_stop()) {
+      wish.unconfirmed = unconfirmed(partition, broker);
+    }
     if (there) return wish;
-    if (remembers_ && (partition.is_in_sync(broker) || lists(partition.eligible, broker))) {
+    if (remembers_ && counted) {
       const Uuid& held = lists(before_->directories, entry) ? entry : before_->directories.front();
       wish.absent = AbsentReplica{held, before_->served};
     } else if (remembers_ && partition.leader == kNoBroker &&
@@ -100,6 +106,12 @@ class Trust {
     }
     wish.new_directory = directories_.front();
     return wish;
+  }
+
+  // S30. The only replica of a partition has no log to be compared with.
+  std::optional<BrokerId> unconfirmed(const PartitionImage& partition, BrokerId broker) const {
+    if (!compares_ || partition.replicas.size() == 1) return std::nullopt;
+    return broker;
   }
 
   // Set if the partition remembers one of this broker's directories.
@@ -126,6 +138,7 @@ class Trust {
   const proto::Register& command_;
   const BrokerImage* const before_;
   const bool remembers_;
+  const bool compares_;
   std::vector<Uuid> directories_;
 };
 
@@ -152,8 +165,12 @@ proto::Decision take_back_replicas(const Image& image, const Trust& trust, Broke
   PartitionSweep sweep(image, standing, limits.max_changes, decision);
   for (const TopicPartition& partition : image.partitions_of(id)) {
     PartitionWish wish;
-    wish.returned = trust.returned(*image.partition(partition), id);
-    if (wish.returned && !sweep.add(partition, wish)) break;
+    const PartitionImage& state = *image.partition(partition);
+    wish.returned = trust.returned(state, id);
+    if (!wish.returned) continue;
+    // Also after a clean stop: it may have been unconfirmed when its directory went missing.
+    wish.unconfirmed = trust.unconfirmed(state, id);
+    if (!sweep.add(partition, wish)) break;
   }
   return decision;
 }

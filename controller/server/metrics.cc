@@ -26,6 +26,9 @@ void show_cluster(const ClusterFacts& cluster, Exposition& into) {
   gauge("metadataerrorcount", "Metadata records that could not be applied", 0);
   into.gauge("barnabas_cluster_under_replicated_partitions", "Under-replicated partitions",
              static_cast<double>(cluster.under_replicated));
+  into.gauge("barnabas_cluster_waiting_elections",
+             "Leaderless partitions that wait for a second replica after an unclean restart",
+             static_cast<double>(cluster.waiting_elections));
   into.gauge("barnabas_metadata_index", "Last applied entry of the metadata log",
              static_cast<double>(cluster.metadata_index));
 }
@@ -63,6 +66,7 @@ ClusterFacts look_at_cluster(const metadata::Image& image) {
   for (const auto& [name, id] : image.topics_by_name()) {
     for (const metadata::PartitionImage& partition : image.topic(id)->partitions) {
       out.leaderless += partition.leader == kNoBroker;
+      out.waiting_elections += partition.awaits_comparison();
       out.not_preferred +=
           partition.leader != kNoBroker && partition.leader != partition.replicas.front();
       out.under_replicated += partition.in_sync.size() < partition.replication_factor();

@@ -20,6 +20,7 @@ struct ClusterFacts {
   int64_t topics = 0;
   int64_t partitions = 0;
   int64_t leaderless = 0;
+  int64_t waiting_elections = 0;
   int64_t not_preferred = 0;  // led, but not by the first of their replicas
   int64_t under_replicated = 0;
   int64_t brokers_alive = 0;

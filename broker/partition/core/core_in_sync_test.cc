@@ -27,6 +27,22 @@ TEST(CoreInSync, S14_AReplicaJoinsByItsDurableEndNotByItsLogEnd) {
   EXPECT_EQ(members(replica.report(kC, 100)), (std::vector<BrokerId>{kSelf, kB, kC}));
 }
 
+TEST(CoreInSync, S30_ARestartedMemberIsConfirmedOnlyWithEveryCommittedRecord) {
+  CoreReplica replica;
+  replica.lead();
+  replica.append(100);
+  replica.flush();
+  replica.has(kB, 100);
+  replica.has(kC, 100);
+  replica.state.unconfirmed = {kC};
+  EXPECT_FALSE(replica.commit().propose.has_value()) << "its last incarnation proves nothing";
+  EXPECT_FALSE(replica.has(kC, 99).propose.has_value());
+  const Effects effects = replica.has(kC, 100);
+  ASSERT_EQ(members(effects), (std::vector<BrokerId>{kSelf, kB, kC}));
+  EXPECT_FALSE(effects.propose->in_sync[1].confirmed);
+  EXPECT_TRUE(effects.propose->in_sync[2].confirmed);
+}
+
 TEST(CoreInSync, S28_ANewReplicaJoinsOnlyWithItsCopyOnDisk) {
   CoreReplica replica;
   replica.state.durability = replica.state.durability_wanted = Durability::kReplicated;

@@ -39,6 +39,10 @@ void PartitionCore::commit(const metadata::PartitionImage& state, BrokerEpoch ow
       follower.left(now);
     }
   }
+  // A large registration marks its replicas before it commits the new broker epoch.
+  std::erase_if(followers_, [&](const FollowerProgress& follower) {
+    return state.is_unconfirmed(follower.broker()) && !state_.is_unconfirmed(follower.broker());
+  });
   in_sync_.commit(state.in_sync, state.partition_epoch);
   const bool was_durable = durable();
   state_ = state;
@@ -160,6 +164,7 @@ void PartitionCore::tick(const LogView& log, Instant now, Effects& effects) {
 bool PartitionCore::needs_ticks(const LogView& log) const {
   if (role_ != Role::kLeading) return false;
   if (!in_sync_.settled() || state_.recovering || switch_end_.has_value()) return true;
+  if (!state_.unconfirmed.empty()) return true;
   return std::ranges::any_of(followers_, [&](const FollowerProgress& follower) {
     return !in_sync_.is_committed(follower.broker()) || follower.end(durable()) < log.end;
   });
@@ -344,7 +349,19 @@ void PartitionCore::advance_high_watermark(const LogView& log, Effects& effects)
 
 bool PartitionCore::may_join(const FollowerProgress& follower, const LogView& log,
                              Instant now) const {
-  if (in_sync_.in_maximal(follower.broker())) return false;
+  return !in_sync_.in_maximal(follower.broker()) && has_caught_up(follower, log, now);
+}
+
+// S30: a member that restarted uncleanly proves the same as a replica that joins.
+bool PartitionCore::may_confirm(const FollowerProgress& follower, const LogView& log,
+                                Instant now) const {
+  return state_.is_unconfirmed(follower.broker()) &&
+         (has_caught_up(follower, log, now) ||
+          planted("partition: confirms a restarted replica that has not caught up"));
+}
+
+bool PartitionCore::has_caught_up(const FollowerProgress& follower, const LogView& log,
+                                  Instant now) const {
   if (follower.epoch() == kNoBrokerEpoch || !follower.heard() || follower.is_refused(now)) {
     return false;
   }
@@ -420,21 +437,28 @@ void PartitionCore::wish_for_changes(const LogView& log, Instant now, Effects& e
       member = true;
       changed = true;
       joins = true;
+    } else if (member && may_confirm(*follower, log, now)) {
+      reached("partition: a restarted member has caught up");
+      changed = true;
     }
     if (member) members.push_back(replica);
   }
   const bool recovered = state_.recovering;
   const bool durable_now = switch_has_passed(log);
-  if (changed || recovered || durable_now) propose(members, recovered, durable_now, now, effects);
+  if (changed || recovered || durable_now) {
+    propose(members, recovered, durable_now, log, now, effects);
+  }
 }
 
 void PartitionCore::propose(const std::vector<BrokerId>& members, bool recovered, bool durable,
-                            Instant now, Effects& effects) {
+                            const LogView& log, Instant now, Effects& effects) {
   InSyncProposal proposal{id_, leader_epoch_, in_sync_.epoch(), {}, recovered, durable};
   for (BrokerId member : members) {
     const BrokerEpoch known =
         member == self_ ? own_epoch_ : epoch_of(member).value_or(kNoBrokerEpoch);
-    proposal.in_sync.push_back({member, known});
+    const FollowerProgress* follower = progress_of(member);
+    proposal.in_sync.push_back(
+        {member, known, follower != nullptr && may_confirm(*follower, log, now)});
   }
   in_sync_.propose(proposal, now);
   effects.propose = std::move(proposal);

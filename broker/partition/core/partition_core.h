@@ -163,10 +163,12 @@ class PartitionCore {
   void advance_high_watermark(const LogView& log, Effects& effects);
   void wish_for_changes(const LogView& log, Instant now, Effects& effects);
   bool may_join(const FollowerProgress& follower, const LogView& log, Instant now) const;
+  bool has_caught_up(const FollowerProgress& follower, const LogView& log, Instant now) const;
+  bool may_confirm(const FollowerProgress& follower, const LogView& log, Instant now) const;
   bool must_leave(const FollowerProgress& follower, const LogView& log, Instant now) const;
   bool switch_has_passed(const LogView& log) const;
-  void propose(const std::vector<BrokerId>& members, bool recovered, bool durable, Instant now,
-               Effects& effects);
+  void propose(const std::vector<BrokerId>& members, bool recovered, bool durable,
+               const LogView& log, Instant now, Effects& effects);
 
   const BrokerId self_;
   const metadata::TopicPartition id_;

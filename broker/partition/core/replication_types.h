@@ -29,6 +29,7 @@ struct InSyncProposal {
   struct Member {
     BrokerId broker;
     BrokerEpoch epoch;
+    bool confirmed = false;  // it is unconfirmed in the committed state, and has caught up (S30)
     friend bool operator==(const Member&, const Member&) = default;
   };
   std::vector<Member> in_sync;

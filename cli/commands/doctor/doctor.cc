@@ -13,6 +13,7 @@
 #include "cli/commands/doctor/doctor_acls.h"
 #include "cli/commands/doctor/doctor_advice.h"
 #include "cli/commands/doctor/doctor_damage.h"
+#include "cli/commands/doctor/doctor_elections.h"
 #include "cli/commands/doctor/doctor_groups.h"
 #include "cli/commands/doctor/doctor_lost_replicas.h"
 #include "cli/commands/doctor/doctor_moves.h"
@@ -353,10 +354,13 @@ class Doctor {
                     "barnabas upgrade status, then barnabas upgrade finalize"});
     }
     for (const Advice& advice : advise_kept_replicas(*cluster)) report_.warn("recovery", advice);
+    for (const Advice& advice : advise_kept_tails(*cluster)) report_.warn("elections", advice);
+    const std::optional<Advice> waiting = advise_waiting_elections(*cluster);
+    if (waiting.has_value()) report_.fail("elections", "", *waiting);
     examine_moves(*cluster);
     const std::vector<Advice> damage = advise_damage(*cluster);
     for (const Advice& advice : damage) report_.fail("damage", "", advice);
-    return damage.empty();
+    return damage.empty() && !waiting.has_value();
   }
 
   void examine_moves(const proto::DescribeClusterAnswer& cluster) {

@@ -33,9 +33,9 @@ std::optional<Advice> ask_for_pending_recovery(const client::ConnectionSettings&
 std::vector<Advice> advise_kept_replicas(const proto::DescribeClusterAnswer& cluster) {
   std::vector<Advice> out;
   for (const proto::BrokerView& broker : cluster.brokers()) {
-    if (broker.kept_replicas() == 0) continue;
-    out.push_back({absl::StrCat("broker ", broker.id(), " keeps ",
-                                counted(broker.kept_replicas(), "log", "logs"),
+    const int32_t kept = broker.kept_replicas() - broker.kept_tails();
+    if (kept == 0) continue;
+    out.push_back({absl::StrCat("broker ", broker.id(), " keeps ", counted(kept, "log", "logs"),
                                 " that the recovered metadata does not assign to it"),
                    "the broker returned after barnabas quorum resume, or two topics had one name",
                    "read the *-kept directories in its log.dirs with barnabas log dump, then "

@@ -89,7 +89,7 @@ void describe(const Output& output, const proto::TopicView& topic, const Partiti
   for (const proto::PartitionView& partition : topic.partitions()) {
     std::string note;
     if (partition.leader() < 0) {
-      note = "no leader";
+      note = partition.unconfirmed().empty() ? "no leader" : "no leader: waits for a second log";
     } else if (partition.in_sync_size() < partition.replicas_size() - partition.adding_size()) {
       note = "under-replicated";
     } else if (partition.adding_size() + partition.removing_size() > 0) {

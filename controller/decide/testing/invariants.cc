@@ -86,13 +86,14 @@ std::string broken_partition(const Image& image, const std::string& topic,
     if (at_rest && (broker == nullptr || !broker->may_be_in_sync())) {
       return "I33: a broker that is gone is in sync";
     }
-    if (at_rest && now.leader == kNoBroker && broker->may_lead()) {
+    if (at_rest && now.leader == kNoBroker && broker->may_lead() && !now.is_unconfirmed(member)) {
       return "in-sync replicas without leader";
     }
   }
   const metadata::TopicSettings settings = metadata::topic_settings(image, topic);
   const int32_t min = metadata::effective_min_in_sync(settings, now.replication_factor());
-  if (static_cast<int32_t>(now.in_sync.size()) >= min && !now.eligible.empty()) {
+  if (static_cast<int32_t>(now.in_sync.size()) >= min && !now.eligible.empty() &&
+      !now.awaits_comparison()) {
     return "S19: eligible replicas beside a sufficient in-sync set";
   }
   if (now.is_moving()) {
@@ -105,6 +106,12 @@ std::string broken_partition(const Image& image, const std::string& topic,
   }
   for (BrokerId member : now.eligible) {
     if (!now.has_replica(member)) return "eligible but no replica";
+  }
+  for (BrokerId member : now.unconfirmed) {
+    if (member == now.leader) return "S30: an unconfirmed replica leads";
+    if (!now.is_in_sync(member) && !contains(now.eligible, member)) {
+      return "S30: unconfirmed, but neither in sync nor eligible";
+    }
   }
   if (now.durability == metadata::Durability::kDurable &&
       now.durability_wanted == metadata::Durability::kReplicated) {

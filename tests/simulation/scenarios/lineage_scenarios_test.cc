@@ -88,9 +88,11 @@ TEST_F(LineageScenario, P29_AnEligibleReplicaWithAnEmptyDiskIsNotElected) {
   pass(seconds(6));
   EXPECT_EQ(leader_of(topic), "");
   cluster().start(followers[1]);
-  ASSERT_TRUE(more_is_acknowledged(seconds(20))) << run_->report();
-  EXPECT_EQ(leader_of(topic), followers[1]);
+  pass(seconds(6));
+  EXPECT_EQ(leader_of(topic), "") << "an empty disk is no second log (S30)";
   cluster().start(last);
+  ASSERT_TRUE(reaches([&] { return !leader_of(topic).empty(); }, seconds(5))) << run_->report();
+  EXPECT_NE(leader_of(topic), followers[0]);
   finish();
 }
 

@@ -1,0 +1,81 @@
+#include "broker/partition/kept_tail.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_format.h>
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "common/probe.h"
+#include "common/status.h"
+#include "kafka/records/batch.h"
+#include "storage/disk/disk.h"
+
+namespace barnabas::partition {
+
+absl::StatusOr<bool> KeptTail::keep(Offset from) {
+  const storage::Log& log = replica_.log();
+  PartitionCore& core = replica_.core();
+  const LeaderEpoch uncompared = core.state().uncompared_epoch;
+  const Copy wanted{core.leader_epoch(), std::max(from, log.start()), log.end()};
+  // A log with a batch of that epoch or a later one has already followed that leader.
+  if (replica_.surroundings().disk == nullptr || uncompared == LeaderEpoch{0} ||
+      wanted.from >= wanted.end || log.epoch_before(log.end()) >= uncompared ||
+      planted("partition: truncates a longer copy without keeping it")) {
+    return true;
+  }
+  if (copy_ != wanted) next_ = wanted.from;
+  copy_ = wanted;
+  next_ = std::max(next_, log.start());
+  if (next_ < wanted.end) RETURN_IF_ERROR(copy_step());
+  if (next_ < wanted.end) return false;
+  reached("partition: a longer copy is kept");
+  LOG(WARNING) << replica_.context() << ": the leader of epoch " << uncompared
+               << " was elected without a comparison of logs and lacks offsets " << wanted.from
+               << " to " << wanted.end.value() - 1
+               << ", which may have been acknowledged; they are kept in " << directory();
+  core.truncated(from);
+  return true;
+}
+
+// The name is the same after a restart, which repeats an unfinished copy.
+std::string KeptTail::directory() const {
+  constexpr size_t kTopicBytes = 190;  // keeps the name within 255 bytes
+  const PartitionContext& context = replica_.context();
+  return absl::StrCat(storage::parent_directory(replica_.log().directory()), "/",
+                      context.topic.substr(0, kTopicBytes), "-", context.id.index.value(), ".",
+                      context.id.topic.text(), ".",
+                      replica_.core().state().uncompared_epoch.value(), kKeptTailSuffix);
+}
+
+absl::Status KeptTail::copy_step() {
+  const storage::Log& log = replica_.log();
+  if (const std::optional<storage::Gap> gap = log.next_gap(next_);
+      gap.has_value() && gap->begin.offset <= next_) {
+    next_ = gap->end.offset;
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(const Buffer batches,
+                   log.read(next_, kBytesPerStep, log.end(), /*at_least_one=*/true));
+  std::optional<Offset> base;
+  Offset end = log.end();
+  for (kafka::BatchStream stream(batches.view()); const auto batch = stream.next();) {
+    if (!base.has_value()) base = batch->base_offset();
+    end = batch->next_offset();
+  }
+  if (base.has_value()) {
+    storage::Disk& disk = *replica_.surroundings().disk;
+    const std::string path = directory();
+    RETURN_IF_ERROR(disk.make_directories(path));
+    RETURN_IF_ERROR(storage::replace_file(
+        disk, absl::StrFormat("%s/%020d.log", path, base->value()), batches.view()));
+    RETURN_IF_ERROR(
+        disk.sync_and_wait({.files = {}, .directories = {storage::parent_directory(path)}}));
+    if (std::atomic<bool>* const kept = replica_.surroundings().tail_kept) *kept = true;
+  }
+  next_ = end;
+  return absl::OkStatus();
+}
+
+}  // namespace barnabas::partition

@@ -1,0 +1,106 @@
+// barnabas topic elect.
+
+#include <absl/strings/str_cat.h>
+
+#include "cli/commands/table.h"
+#include "cli/commands/topic/topic_verbs.h"
+#include "cli/output/json_text.h"
+#include "cli/output/tally.h"
+
+namespace barnabas::cli {
+namespace {
+
+constexpr int32_t kElectionNotNeededCode = 84;
+
+struct ElectOptions {
+  TopicChoice topic;
+  bool all = false;
+  bool unclean = false;
+};
+
+Result<proto::ElectLeadersRequest> election_request(AdminClient& client,
+                                                    const ElectOptions& options,
+                                                    const std::string& tried) {
+  proto::ElectLeadersRequest request;
+  request.set_type(options.unclean ? proto::ElectLeadersRequest::UNCLEAN
+                                   : proto::ElectLeadersRequest::PREFERRED);
+  request.set_all(options.all);
+  if (options.all) return request;
+  proto::TopicPartitions& topic = *request.add_topics();
+  topic.set_name(options.topic.topic);
+  for (const int32_t index : options.topic.partitions) topic.add_partitions(index);
+  if (!options.topic.partitions.empty()) return request;
+
+  proto::AdminRequest describe;
+  describe.mutable_describe_topics()->add_names(topic.name());
+  const auto response = client.call(std::move(describe), tried);
+  if (!response.ok()) return response.problem();
+  for (const proto::TopicView& view : response.value().describe_topics().topics()) {
+    if (view.error().code() != 0) {
+      return problem_of(view.error().code(), view.error().message(), tried, topic.name());
+    }
+    for (int32_t index = 0; index < view.partition_count(); ++index) topic.add_partitions(index);
+  }
+  return request;
+}
+
+int topic_elect(AdminClient& client, const Output& output, const ElectOptions& options) {
+  const std::string tried = "elect leaders";
+  const auto election = election_request(client, options, tried);
+  if (!election.ok()) return output.fail(election.problem());
+  proto::AdminRequest request;
+  *request.mutable_elect_leaders() = election.value();
+  const auto response = client.call(std::move(request), tried);
+  if (!response.ok()) return output.fail(response.problem());
+
+  Tally tally(output);
+  Table table({{"topic"}, {"partition", Align::kRight}, {"leader", Align::kRight}});
+  std::vector<std::string> rows;
+  for (const proto::ElectedLeader& one : response.value().elect_leaders().partitions()) {
+    if (one.error().code() == kElectionNotNeededCode) continue;
+    if (one.error().code() != 0) {
+      tally.failed(problem_of(one.error().code(), one.error().message(),
+                              absl::StrCat("elect a leader of ", one.topic(), ":", one.partition()),
+                              one.topic()));
+      continue;
+    }
+    tally.done();
+    table.add({one.topic(), absl::StrCat(one.partition()), absl::StrCat(one.leader())});
+    rows.push_back(JsonObject()
+                       .add("topic", one.topic())
+                       .add("partition", one.partition())
+                       .add("leader", one.leader())
+                       .text());
+  }
+  if (output.data()) {
+    output.print_data(JsonObject().add_json("partitions", json_list(rows)).text(), "partitions");
+  } else if (!output.quiet && !rows.empty()) {
+    output.print(table);
+  }
+  if (rows.empty() && tally.failures() == 0) output.note("no partition needs an election");
+  return tally.exit();
+}
+
+}  // namespace
+
+void define_topic_elect(Command& command) {
+  auto& options = command.store<ElectOptions>();
+  auto& topic = command.store<std::string>();
+  command.option("topic", topic, "TOPIC or TOPIC:PARTITION,...");
+  command.option("--all", options.all, "Every partition of every topic");
+  command.option("--unclean", options.unclean,
+                 "Elect a running replica of each leaderless partition, even if it may lack "
+                 "acknowledged records");
+  command.validate([&](const Input&) -> std::optional<Problem> {
+    if (topic.empty() != options.all) {
+      return usage_problem("name either a topic or --all", "an election needs its partitions",
+                           "barnabas topic elect orders:0");
+    }
+    return options.all ? std::nullopt : parse_choice(topic, options.topic);
+  });
+  command.run = [&](const Context& context) {
+    return topic_elect(context.client, context.output, options);
+  };
+}
+
+}  // namespace barnabas::cli

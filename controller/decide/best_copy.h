@@ -1,0 +1,67 @@
+// Elects the best copy of partitions whose running ISR and ELR members are all unconfirmed (S30).
+//
+// Every member held all committed records, and at most one broker is damaged. So of any two members
+// one is intact, and the better of the two logs contains the committed records of the intact one.
+//
+//   A: epoch 4, end 90 (its tail was cut)    B: epoch 4, end 100    ->  B leads
+//   A: epoch 3, end 120 (never committed)    B: epoch 4, end 100    ->  B leads
+//
+// Reports are not committed: brokers send them again to each new active controller. Pure.
+
+#pragma once
+
+#include <absl/container/btree_map.h>
+
+#include <chrono>
+#include <optional>
+#include <vector>
+
+#include "common/clock.h"
+#include "controller/decide/decided.h"
+#include "controller/decide/incarnation.h"
+#include "controller/decide/partition_change.h"
+#include "metadata/image.h"
+#include "proto/session.pb.h"
+
+namespace barnabas::controller {
+
+// How long a partition waits for a second log unless requires_comparison().
+inline constexpr Duration kSecondLogWait = std::chrono::seconds(5);
+
+class BestCopyElections {
+ public:
+  // Ignores reports that no election waits for, which bounds the memory by the replica count.
+  void report(const metadata::Image& image, Incarnation who,
+              const google::protobuf::RepeatedPtrField<proto::LogReport>& logs);
+  // The elections that are due, up to the limit of one decision. They stay due until the image
+  // shows them. Cheap if nothing has changed since the last call.
+  proto::Decision decide(const metadata::Image& image, Instant now, const Limits& limits);
+
+ private:
+  struct Copy {
+    Incarnation who;
+    Offset start;
+    Offset end;
+    LeaderEpoch last_epoch;
+    Offset intact_end;
+    LeaderEpoch intact_epoch;
+  };
+  struct Election {
+    LeaderEpoch epoch;
+    std::vector<Copy> copies;
+    std::optional<Instant> deadline;  // of a bounded wait
+  };
+
+  static std::vector<BrokerId> best_of(const std::vector<Copy>& copies);
+  std::optional<PartitionWish> outcome(const metadata::Image& image,
+                                       const metadata::PartitionImage& partition,
+                                       const PartitionRules& rules, Instant now,
+                                       Election& election);
+
+  absl::btree_map<metadata::TopicPartition, Election> elections_;
+  // The last call found nothing due in the image at this index, nor before this time.
+  std::optional<LogIndex> idle_at_;
+  std::optional<Instant> next_deadline_;
+};
+
+}  // namespace barnabas::controller
