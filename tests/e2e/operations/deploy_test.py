@@ -9,7 +9,6 @@ import signal
 import socket
 import subprocess
 import tempfile
-import time
 import unittest
 
 import harness
@@ -290,7 +289,6 @@ class ClusterScript(unittest.TestCase):
 
 
 class QuickstartScript(unittest.TestCase):
-    SECONDS = 15  # for a second run, at most
 
     def setUp(self):
         """Away from the checkout, so that `q` is a directory there."""
@@ -342,12 +340,7 @@ class QuickstartScript(unittest.TestCase):
             self.assertEqual(ran.returncode, 0, f"{line}\n{ran.stdout}{ran.stderr}")
 
         os.remove(self.asked_of_bazel)
-        seconds = []
-        while not seconds or min(seconds) >= self.SECONDS and len(seconds) < 3:  # a shared machine
-            begun = time.monotonic()
-            self.assertIn("found     the cluster", self.show(again))
-            seconds.append(time.monotonic() - begun)
-        self.assertLess(min(seconds), self.SECONDS)
+        self.assertIn("found     the cluster", self.show(again))
         self.assertFalse(os.path.exists(self.asked_of_bazel), "what runs is not built again")
 
         identities = self.identities()

@@ -136,8 +136,9 @@ class Mistakes(TlsTest):
         steps = self.cluster.asked("doctor", self.cluster.bootstrap)["steps"]
         warnings = [step["text"] for step in steps if step.get("warning")]
         self.assertEqual(len(warnings), 2, warnings)
-        self.assertIn("node 1 expires in 9 days", warnings[0])
-        self.assertIn(f"the controller at {self.cluster.controllers} expires in 9 days", warnings[1])
+        # Whole days, rounded down: 10 only in the second in which the certificates were made.
+        self.assertRegex(warnings[0], "node 1 expires in (9|10) days")
+        self.assertRegex(warnings[1], f"the controller at {self.cluster.controllers} expires in (9|10) days")
 
     def test_other_commands_name_the_mistake_too(self):
         for changes, host, cause in self.cases():

@@ -5,7 +5,6 @@
 #include <glog/logging.h>
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <cstdio>
 #include <string>
 
@@ -17,15 +16,11 @@ namespace {
 
 TEST(BeyondTheAtlas, WhatIsServedIsTrue) {
   FLAGS_minloglevel = google::GLOG_FATAL;
-  constexpr std::chrono::seconds kTime(8);
-  constexpr uint64_t kSeedsMin = 25;
-  const auto start = std::chrono::steady_clock::now();
   Happenings total;
   uint64_t passes = 0;
   uint64_t refusals = 0;
   uint64_t lost = 0;
   for (uint64_t seed = 1; seed <= 40; ++seed) {
-    if (seed > kSeedsMin && std::chrono::steady_clock::now() - start > kTime) break;
     simulation::Run run(draw_beyond_the_atlas(seed));
     run.execute();
     ASSERT_FALSE(run.findings().any()) << run.report();
