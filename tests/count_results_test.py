@@ -69,6 +69,17 @@ class CountResults(unittest.TestCase):
                             "aborted": {"reason": "USER_INTERRUPTED"}})
         self.assertEqual(self.counted(8)[:2], ("1 passed, 1 failed", 1))
 
+    def test_running_out_of_time_is_reported_and_only_a_finding_fails(self):
+        self.configured("//a:waiting_test")
+        self.ran("//a:running_test", "INCOMPLETE")
+        last, code, said = self.counted(124)
+        self.assertEqual((last, code), ("0 passed, 0 failed", 0))
+        self.assertIn("SKIPPED //a:waiting_test: out of time", said)
+        self.assertIn("SKIPPED //a:running_test: out of time", said)
+        self.ran("//a:one_test", "FAILED", GOOD, BAD)
+        self.events.append({"id": {"targetCompleted": {"label": "//a:broken_test"}}, "completed": {}})
+        self.assertEqual(self.counted(124)[:2], ("1 passed, 2 failed", 1))
+
     def test_a_failed_case_is_named(self):
         self.ran("//a:one_test", "FAILED", GOOD, BAD)
         self.assertEqual(self.counted(3), (
