@@ -15,8 +15,7 @@ std::optional<proto::AdminRequest> publish_topic_defaults(const metadata::Image&
   const std::string name = finalized ? std::to_string(config.node.value()) : "";
   const metadata::ConfigMap& stored = metadata::configs_of(image.all_configs(), type, name);
 
-  proto::AdminRequest request;
-  request.set_principal("User:barnabas");
+  proto::AdminRequest request;  // without a principal, so it counts as the node's own
   request.mutable_alter_configs()->set_replace(finalized);
   proto::ConfigResource& resource = *request.mutable_alter_configs()->add_resources();
   resource.set_type(static_cast<int32_t>(type));

@@ -9,6 +9,7 @@
 
 #include "common/acl/acl_fields.h"
 #include "common/acl/acl_set.h"
+#include "metadata/config_keys.h"
 #include "tests/simulation/cluster/admin_calls.h"
 #include "tests/simulation/runner/run.h"
 
@@ -80,6 +81,18 @@ TEST(AclScenario, ARestartedNodeNeverEnforcesOlderAclsThanWereAcknowledged) {
     EXPECT_EQ(enforced_by(cluster, node), acknowledged) << node;
   }
   EXPECT_FALSE(findings.any());
+}
+
+TEST(AclScenario, TopicDefaultsInTheBrokersFilesApplyWhereAclsDenyByDefault) {
+  FLAGS_minloglevel = google::GLOG_FATAL;
+  SwarmOptions options;
+  options.cluster.broker.authorizer = {true, {kAnonymousPrincipal}, false};
+  options.cluster.broker_defaults.clear();
+  options.cluster.broker.topic_defaults = {{"min.insync.replicas", "2"}};
+  simulation::Run run(std::move(options));
+  ASSERT_TRUE(run.form()) << run.report();
+  const metadata::Image& image = run.cluster().active_controller()->controller().committed_image();
+  EXPECT_EQ(metadata::topic_settings(image, "any").min_in_sync_replicas, 2);
 }
 
 }  // namespace
