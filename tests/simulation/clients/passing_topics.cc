@@ -120,10 +120,30 @@ void PassingTopics::write() {
 void PassingTopics::go_on() {
   if (producer_->unacknowledged() == 0) {
     if (topic_.id.is_none()) return erase();
-    if (!topic_.expected.empty()) return read();
+    if (!topic_.expected.empty()) return fetch_offset();
     if (everybody_knows_it()) write();
   }
   loop_.after(kPoll, [this] { go_on(); });
+}
+
+void PassingTopics::fetch_offset() {
+  if (!with_offsets_) return read();
+  if (!everybody_knows_it()) {
+    loop_.after(kPoll, [this] { fetch_offset(); });
+    return;
+  }
+  offsets_.fetch(topic_.name, topic_.partition, [this](Offset offset) {
+    namesakes_.first_offset(topic_.name, offset);
+    read();
+  });
+}
+
+void PassingTopics::commit_offset() {
+  if (!with_offsets_) return erase();
+  offsets_.commit(topic_.name, topic_.partition, Offset(1), [this](bool ended) {
+    topic_.unsure |= !ended;
+    erase();
+  });
 }
 
 // One request, so that one broker answers for both topics from one image.
@@ -144,7 +164,8 @@ void PassingTopics::read() {
                                      [this](absl::StatusOr<const kafka::FetchResponse*> response) {
                                        if (!response.ok())
                                          last_read_ = response.status().ToString();
-                                       if (response.ok() && is_read(**response)) return erase();
+                                       if (response.ok() && is_read(**response))
+                                         return commit_offset();
                                        client_->refresh();
                                        loop_.after(kPoll, [this] { read(); });
                                      });

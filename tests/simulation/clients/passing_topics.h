@@ -3,6 +3,8 @@
 //
 //   create -> write (by name) -> read (by id, and by the id of the namesake before) -> delete
 //
+// With offsets, a group also fetches its offset before the read, and commits one after it.
+//
 // Who is asked to write to a name may not have heard yet that it is another topic's now, and what
 // it takes may go with the old one. So a record has to be there only if all brokers knew the topic
 // when it was sent.
@@ -15,6 +17,7 @@
 
 #include "tests/simulation/checks/metadata/namesakes.h"
 #include "tests/simulation/checks/metadata/topics_known.h"
+#include "tests/simulation/clients/passing_offsets.h"
 #include "tests/simulation/clients/producer.h"
 #include "tests/simulation/clients/topic_admin.h"
 #include "tests/simulation/cluster/cluster.h"
@@ -27,7 +30,10 @@ class PassingTopics {
   PassingTopics(Cluster& cluster, SimExecutor& loop, std::unique_ptr<Random> random,
                 Findings& findings, TopicsKnown& known, Producer::IsBehind is_behind);
 
-  void start() { create(); }
+  void start(bool with_offsets) {
+    with_offsets_ = with_offsets;
+    create();
+  }
   void slow_down() { pause_ = std::chrono::seconds(10); }
   // The one that is there is the last one.
   void finish() { finishing_ = true; }
@@ -45,7 +51,7 @@ class PassingTopics {
     std::string name;
     Uuid before;          // the id of the one that had this name; none: it is new
     Uuid id;              // none: an attempt without an answer has made it
-    bool unsure = false;  // a namesake may come to be at any later time
+    bool unsure = false;  // a namesake or a commit may come to be at any later time
     int32_t partition = 0;
     std::string expected;  // the record that has to be there; empty: none yet
   };
@@ -57,7 +63,9 @@ class PassingTopics {
   bool everybody_knows_it();
   void write();
   void go_on();
+  void fetch_offset();
   void read();
+  void commit_offset();
   bool is_read(const kafka::FetchResponse& response);
   void erase();
 
@@ -70,6 +78,8 @@ class PassingTopics {
   Namesakes namesakes_;
   const std::unique_ptr<Client> admin_client_;
   TopicAdmin admin_;
+  PassingOffsets offsets_{*admin_client_};
+  bool with_offsets_ = false;
   Duration pause_ = std::chrono::milliseconds(400);  // between two, at most
   bool finishing_ = false;
   bool busy_ = false;

@@ -33,6 +33,7 @@ RiskyRecords::RiskyRecords(Cluster& cluster, RiskyOptions options, Findings& fin
       findings_(findings),
       loss_(findings),
       served_(findings),
+      deleted_(findings),
       topics_known_(findings) {}
 
 RiskyRecords::~RiskyRecords() {
@@ -56,6 +57,12 @@ void RiskyRecords::start() {
       static_cast<int16_t>(std::min<size_t>(3, cluster_.broker_names().size()));
   topic.configs["min.insync.replicas"] = std::to_string(options_.min_in_sync);
   topic.configs["unclean.leader.election.enable"] = options_.unclean ? "true" : "false";
+  if (options_.compacted) {
+    topic.configs.insert({{"cleanup.policy", "compact,delete"},
+                          {"segment.bytes", "3000"},
+                          {"min.cleanable.dirty.ratio", "0.2"},
+                          {"delete.retention.ms", "500"}});
+  }
   admin_->create(std::move(topic), [this](Uuid id, bool) {
     ready_ = true;
     topics_known_.created(kTopic, id);
@@ -68,7 +75,38 @@ void RiskyRecords::start() {
       readers_.push_back(std::make_unique<WaryReader>(*client_, kTopic, partition, name(partition),
                                                       loss_, findings_));
     }
+    if (options_.trim_every > Duration(0) && !finishing_) start_trims();
   });
+}
+
+void RiskyRecords::start_trims() {
+  trimmer_client_ = std::make_unique<Client>(cluster_.network(), *loop_,
+                                             cluster_.fork("risky trims"), cluster_.bootstrap());
+  const TrimOptions trims{
+      .partitions = options_.partitions, .every = options_.trim_every, .everything_percent = 50};
+  trimmer_ = std::make_unique<Trimmer>(*trimmer_client_, kTopic, trims, deleted_);
+  trimmer_->start(
+      [this](int32_t partition) { return senders_[static_cast<size_t>(partition)]->end; },
+      [this](int32_t partition, Offset to, bool responded) {
+        if (responded) return loss_.trim_responded(name(partition));
+        loss_.trim_sent(name(partition), to);
+      });
+}
+
+void RiskyRecords::judge_log_start(const std::string& leader, int32_t partition, Offset start) {
+  if (watched_) return;
+  const metadata::Image& image = cluster_.broker(leader)->session().image();
+  loss_.log_starts_at(name(partition), start, lineage_in(image, partition));
+}
+
+void RiskyRecords::slow_down(Duration pause) {
+  options_.pause = pause;
+  if (trimmer_ != nullptr) trimmer_->slow_down();
+}
+
+void RiskyRecords::finish() {
+  finishing_ = true;
+  if (trimmer_ != nullptr) trimmer_->finish();
 }
 
 Lineage RiskyRecords::lineage(int32_t partition) {
@@ -98,7 +136,7 @@ void RiskyRecords::send(Sender& sender) {
   }
   const std::string value = absl::StrCat(name(sender.partition), ":", ++sender.sent);
   kafka::BatchBuilder builder{kafka::BatchOptions()};
-  builder.append(loop_->clock().wall().time_since_epoch().count(), std::nullopt, value);
+  builder.append(loop_->clock().wall().time_since_epoch().count(), /*key=*/value, value);
   kafka::ProduceRequest request;
   request.transactional_id = std::nullopt;
   request.acks = -1;
@@ -116,14 +154,18 @@ void RiskyRecords::send(Sender& sender) {
         const bool done = response.ok() && (*response)->responses.size() == 1 &&
                           (*response)->responses[0].partition_responses.size() == 1 &&
                           (*response)->responses[0].partition_responses[0].error_code == 0;
-        answered(sender, value, done);
+        if (!done) return answered(sender, value, std::nullopt);
+        answered(sender, value,
+                 Offset((*response)->responses[0].partition_responses[0].base_offset));
       });
 }
 
-void RiskyRecords::answered(Sender& sender, const std::string& value, bool done) {
+void RiskyRecords::answered(Sender& sender, const std::string& value,
+                            std::optional<Offset> offset) {
   sender.waiting = false;
-  if (done) {
-    loss_.acknowledged(name(sender.partition), value);
+  if (offset.has_value()) {
+    loss_.acknowledged(name(sender.partition), value, *offset);
+    sender.end = offset->next();
   } else {
     client_->refresh();
   }
@@ -132,6 +174,7 @@ void RiskyRecords::answered(Sender& sender, const std::string& value, bool done)
 
 bool RiskyRecords::finished() const {
   if (options_.partitions == 0) return true;
+  if (trimmer_ != nullptr && !trimmer_->finished()) return false;
   return ready_ && std::none_of(senders_.begin(), senders_.end(),
                                 [](const auto& sender) { return sender->waiting; });
 }
@@ -195,13 +238,15 @@ void RiskyRecords::judge() {
     const auto replica = cluster_.broker(leader)->partitions().find({topic->id, PartitionIndex(i)});
     if (replica == nullptr) continue;
     const Offset end = replica->view().high_watermark;
-    const auto bytes = read_batches(cluster_.disk(leader), absl::StrCat("/broker/", name(i)), end);
+    Offset next = replica->view().log_start;
+    const auto bytes =
+        read_batches(cluster_.disk(leader), absl::StrCat("/broker/", name(i)), end, next);
     if (!served_.readable(name(i), bytes.status())) return;
     std::vector<std::string> values;
-    Offset next(0);
     kafka::BatchStream batches(*bytes);
     while (const auto batch = batches.next()) {
       if (!served_.served(name(i), std::exchange(next, batch->next_offset()), end, *batch)) return;
+      if (batch->has_producer()) continue;  // of the transactional writer
       kafka::RecordReader records(*batch, batch->payload());
       while (const auto record = records.next()) {
         values.emplace_back(record->value.value_or(""));

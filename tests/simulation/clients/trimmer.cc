@@ -10,12 +10,13 @@ constexpr int32_t kTrimTimeoutMs = 2000;
 
 }  // namespace
 
-Trimmer::Trimmer(Client& client, TrimOptions options, DeletedRecords& check)
-    : client_(client), options_(options), check_(check) {}
+Trimmer::Trimmer(Client& client, std::string topic, TrimOptions options, DeletedRecords& check)
+    : client_(client), topic_(std::move(topic)), options_(options), check_(check) {}
 
-void Trimmer::start(Settled settled) {
+void Trimmer::start(Settled settled, Listener listener) {
+  listener_ = std::move(listener);
   settled_ = std::move(settled);
-  client_.follow(kTopic);
+  client_.follow(topic_);
   later();
 }
 
@@ -31,21 +32,25 @@ void Trimmer::trim() {
   const auto index =
       static_cast<int32_t>(client_.random().below(static_cast<uint64_t>(options_.partitions)));
   const Offset settled = settled_(index);
-  const auto leader = client_.leader(kTopic, index);
+  const auto leader = client_.leader(topic_, index);
   if (settled == Offset(0) || !leader.has_value()) {
     client_.refresh();
     return later();
   }
-  const Offset to(
-      1 + static_cast<int64_t>(client_.random().below(static_cast<uint64_t>(settled.value()))));
+  Offset to(1 +
+            static_cast<int64_t>(client_.random().below(static_cast<uint64_t>(settled.value()))));
+  if (options_.everything_percent > 0 && client_.random().chance(options_.everything_percent)) {
+    to = settled;
+  }
   kafka::DeleteRecordsRequest request;
   request.timeout_ms = kTrimTimeoutMs;
   auto& topic = request.topics.emplace_back();
-  topic.name = kTopic;
+  topic.name = topic_;
   auto& partition = topic.partitions.emplace_back();
   partition.partition_index = index;
   partition.offset = to.value();
-  check_.asking({kTopic, index}, to);
+  check_.asking({topic_, index}, to);
+  if (listener_ != nullptr) listener_(index, to, false);
   waiting_ = true;
   client_.ask<kafka::DeleteRecordsResponse>(
       leader->leader, request, kTrimLimit,
@@ -53,13 +58,14 @@ void Trimmer::trim() {
           absl::StatusOr<const kafka::DeleteRecordsResponse*> response) {
         if (alive.expired()) return;
         waiting_ = false;
+        if (listener_ != nullptr && response.ok()) listener_(index, to, true);
         const bool whole = response.ok() && (*response)->topics.size() == 1 &&
                            (*response)->topics[0].partitions.size() == 1;
         const auto* const of = whole ? &(*response)->topics[0].partitions[0] : nullptr;
         if (of == nullptr || of->error_code != 0) {
           client_.refresh();
         } else {
-          check_.answered({kTopic, index}, to, Offset(of->low_watermark));
+          check_.answered({topic_, index}, to, Offset(of->low_watermark));
         }
         later();
       });

@@ -19,7 +19,8 @@ namespace barnabas::simulation {
 struct TrimOptions {
   int partitions = 0;  // of the topic whose records are deleted; 0: there is none
   Duration every = std::chrono::milliseconds(500);
-  Duration retention{0};  // retention.ms of that topic; 0: as long as there is room
+  uint32_t everything_percent = 0;  // of the requests delete all that they may
+  Duration retention{0};            // retention.ms of that topic; 0: as long as there is room
 };
 
 class Trimmer {
@@ -28,9 +29,12 @@ class Trimmer {
   // Up to where a partition's records have been read and acknowledged.
   using Settled = absl::AnyInvocable<Offset(int32_t partition)>;
 
-  Trimmer(Client& client, TrimOptions options, DeletedRecords& check);
+  // Told of each request, and again of its response. One without a response may still take effect.
+  using Listener = absl::AnyInvocable<void(int32_t partition, Offset to, bool responded)>;
 
-  void start(Settled settled);
+  Trimmer(Client& client, std::string topic, TrimOptions options, DeletedRecords& check);
+
+  void start(Settled settled, Listener listener = nullptr);
   void slow_down() { options_.every = std::chrono::seconds(10); }
   void finish() { finishing_ = true; }
   bool finished() const { return !waiting_; }
@@ -40,9 +44,11 @@ class Trimmer {
   void trim();
 
   Client& client_;
+  const std::string topic_;
   TrimOptions options_;
   DeletedRecords& check_;
   Settled settled_;
+  Listener listener_;
   bool waiting_ = false;
   bool finishing_ = false;
   std::shared_ptr<char> alive_ = std::make_shared<char>();

@@ -155,6 +155,9 @@ void Workload::start() {
     topic.replication_factor =
         static_cast<int16_t>(std::min<size_t>(3, cluster_.broker_names().size()));
     topic.configs["min.insync.replicas"] = std::to_string(options_.min_in_sync);
+    if (options_.segment_bytes > 0) {
+      topic.configs["segment.bytes"] = std::to_string(options_.segment_bytes);
+    }
     if (topic.name == Trimmer::kTopic && options_.trims.retention > Duration(0)) {
       using std::chrono::milliseconds;
       const auto retention = std::chrono::duration_cast<milliseconds>(options_.trims.retention);
@@ -188,7 +191,7 @@ void Workload::created(int topic, Uuid id) {
     programs_.push_back(new_program(i));
     produce(static_cast<size_t>(i));
   }
-  if (options_.churn) passing_.start();
+  if (options_.churn) passing_.start(options_.churn_offsets);
   std::vector<std::string> topics;
   for (int i = 0; i < options_.topics; ++i) topics.push_back(topic_name(i));
   groups_.start(topics, options_.partitions);
@@ -197,7 +200,7 @@ void Workload::created(int topic, Uuid id) {
   risky_.start();
   if (options_.trims.partitions == 0) return;
   trimmer_client_ = new_client("trimmer");
-  trimmer_ = std::make_unique<Trimmer>(*trimmer_client_, options_.trims, deleted_);
+  trimmer_ = std::make_unique<Trimmer>(*trimmer_client_, Trimmer::kTopic, options_.trims, deleted_);
   trimmer_->start([this](int32_t partition) { return settled(Trimmer::kTopic, partition); });
 }
 

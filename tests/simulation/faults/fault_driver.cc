@@ -417,6 +417,9 @@ bool FaultDriver::strike(const PlannedFault& fault) {
     case Fault::kCutClients:
     case Fault::kCutFollowers:
       return cut_for_some(fault);
+    case Fault::kDamageFile:
+    case Fault::kDamageAndCrashAll:
+      return strike_with_damage(fault);
     case Fault::kLieAboutSyncs:
     case Fault::kOldImage:
     case Fault::kBitRot:

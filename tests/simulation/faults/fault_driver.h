@@ -14,6 +14,9 @@
 //     stopped cleanly. Otherwise, with min ISR 1, the others could be fenced for their silence, or
 //     leave, while nobody can know that the wiped one is dead: it would be the whole in-sync set by
 //     a committed decision (decision 0004);
+//   - any file of one broker, always the same, may get a bad bit or a zeroed block, and while the
+//     broker is down also lose its tail or go missing. Every topic then has min ISR 2, and no other
+//     broker's disk is wiped;
 //   - a controller's metadata store may be full for a while, fail, or be found damaged when the
 //     controller starts: the quorum's log and snapshots have all of it;
 //   - a voter's disk may be wiped only while all voters run with everything that is committed, and
@@ -50,6 +53,7 @@ class FaultDriver {
   // How many of each kind have struck; a planned fault that finds nobody does not count.
   const std::array<uint64_t, kFaultCount>& counts() const { return counts_; }
   uint64_t count() const;
+  bool has_damaged() const { return !damaged_files_.empty(); }
   // Beyond the atlas: how often a voter's disk was damaged.
   uint64_t voter_damages() const { return voter_damages_; }
   // Those that struck, by number, each with a line that tells it.
@@ -59,6 +63,10 @@ class FaultDriver {
   // False: there was nobody to strike.
   bool strike(const PlannedFault& fault);
   bool strike_beyond_the_atlas(const PlannedFault& fault);
+  bool strike_with_damage(const PlannedFault& fault);
+  std::string damaged_broker() const;
+  void damage(uint64_t seed);
+  void start_damaged_broker();
   bool cut_for_some(const PlannedFault& fault);
   bool strikes_a_voter(const PlannedFault& fault) const;
   bool damage_voter(const PlannedFault& fault);
@@ -96,6 +104,8 @@ class FaultDriver {
   BrokerId wiped_ = kNoBroker;
   BrokerEpoch wiped_epoch_ = kNoBrokerEpoch;
   std::string wiped_controller_;
+  std::vector<uint64_t> damage_due_;  // seeds of the damage that the broker finds at its next start
+  std::set<std::string> damaged_files_;        // without their directories
   std::set<std::string> without_power_;        // from some write on; the process may run still
   std::map<std::string, std::string> copies_;  // of machines, by the original's name
   std::array<uint64_t, kFaultCount> counts_{};

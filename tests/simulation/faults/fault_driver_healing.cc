@@ -28,7 +28,9 @@ bool led_without(const std::set<std::string>& away, const metadata::PartitionIma
 }  // namespace
 
 void FaultDriver::bring_up(const std::string& name) {
-  if (!cluster_.running(name) && away_.count(name) == 0) cluster_.start(name);
+  if (cluster_.running(name) || away_.count(name) != 0) return;
+  if (name == damaged_broker()) return start_damaged_broker();
+  cluster_.start(name);
 }
 
 void FaultDriver::start_later(const std::string& name, Duration delay) {

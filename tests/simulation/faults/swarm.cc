@@ -139,6 +139,31 @@ void draw_moves(Random& random, SwarmOptions& out) {
   out.majority_first = false;
 }
 
+// Features that must work together with unclean elections, absent replicas and recreated topics.
+void draw_combinations(Random& random, SwarmOptions& out) {
+  RiskyOptions& risky = out.workload.risky;
+  if (random.chance(60)) risky.trim_every = between(random, milliseconds(100), seconds(3));
+  risky.compacted = random.chance(50);
+  risky.transactional = random.chance(60);
+  if (risky.compacted) {
+    out.cluster.broker.compaction_pause = between(random, milliseconds(500), seconds(5));
+  }
+  out.workload.churn_offsets = random.chance(50);
+  if (random.chance(40)) out.workload.segment_bytes = 8000 + static_cast<int>(random.below(32'000));
+}
+
+void draw_damage(Random& random, SwarmOptions& out) {
+  if (!random.chance(40)) return;
+  for (const Fault kind : {Fault::kDamageFile, Fault::kDamageAndCrashAll}) {
+    out.faults.insert(out.faults.end(), 1 + random.below(2), kind);
+  }
+  std::erase(out.faults, Fault::kWipeBroker);
+  std::erase(out.workload.operators.operations, Operation::kMinInSync);
+  out.workload.min_in_sync = out.workload.risky.min_in_sync = 2;
+  out.cluster.broker.retention_check = between(random, seconds(1), seconds(20));
+  out.majority_first = false;  // a repair may need the broker that stays away
+}
+
 // Most runs have a long stretch after the hectic one, at a human pace: sessions, sequences,
 // segments and snapshots grow old there, and faults come one at a time.
 void draw_calm(Random& random, SwarmOptions& out) {
@@ -151,14 +176,19 @@ void draw_calm(Random& random, SwarmOptions& out) {
 
 const char* to_string(Fault fault) {
   constexpr const char* kNames[kFaultCount] = {
-      "kill-broker",      "kill-controller", "kill-active", "kill-all",     "power-broker",
-      "power-controller", "power-all",       "stop-broker", "wipe-broker",  "pause-broker",
-      "pause-controller", "isolate",         "cut-one-way", "partition",    "break-links",
-      "slow-disk",        "hang-disk",       "fail-syncs",  "restart-loop", "cut-pair",
-      "swizzle",          "thin-out",        "full-disk",   "torn-power",   "step-clock",
-      "wipe-controller",  "late-frames",     "bad-store",   "stop-active",  "cut-clients",
-      "cut-followers",    "lie-about-syncs", "old-image",   "bit-rot",      "cut-tail",
-      "wipe-anything",    "copy-machine"};
+      "kill-broker",     "kill-controller",  "kill-active",
+      "kill-all",        "power-broker",     "power-controller",
+      "power-all",       "stop-broker",      "wipe-broker",
+      "pause-broker",    "pause-controller", "isolate",
+      "cut-one-way",     "partition",        "break-links",
+      "slow-disk",       "hang-disk",        "fail-syncs",
+      "restart-loop",    "cut-pair",         "swizzle",
+      "thin-out",        "full-disk",        "torn-power",
+      "step-clock",      "wipe-controller",  "late-frames",
+      "bad-store",       "stop-active",      "cut-clients",
+      "cut-followers",   "damage-file",      "damage-and-crash-all",
+      "lie-about-syncs", "old-image",        "bit-rot",
+      "cut-tail",        "wipe-anything",    "copy-machine"};
   return kNames[static_cast<int>(fault)];
 }
 
@@ -207,18 +237,29 @@ SwarmOptions draw(uint64_t seed) {
   draw_more_faults(*seeded_random(seed)->fork("more faults"), out);
   draw_faults(*seeded_random(seed)->fork("latest faults"), kSecondFaultCount, kThirdFaultCount,
               out);
-  draw_faults(*seeded_random(seed)->fork("fourth faults"), kThirdFaultCount, kAtlasFaultCount, out);
+  draw_faults(*seeded_random(seed)->fork("fourth faults"), kThirdFaultCount, kFourthFaultCount,
+              out);
   draw_trims(*seeded_random(seed)->fork("trims"), out);
   draw_transactions(*seeded_random(seed)->fork("transactions"), out);
   draw_shares(*seeded_random(seed)->fork("shares"), out);
   out.majority_first = seeded_random(seed)->fork("healing")->chance(40);
   draw_moves(*seeded_random(seed)->fork("moves"), out);
+  draw_combinations(*seeded_random(seed)->fork("combinations"), out);
+  draw_damage(*seeded_random(seed)->fork("damage"), out);
   // Whoever moves the leadership asks until it has moved; to a voter that is gone it never does,
   // and the same operator would have to replace that one first.
   if (std::count(out.faults.begin(), out.faults.end(), Fault::kWipeController) > 0) {
     std::erase(out.workload.operators.operations, Operation::kTransfer);
   }
   return out;
+}
+
+bool survives_damage(const SwarmOptions& options) {
+  const WorkloadOptions& work = options.workload;
+  return options.cluster.brokers >= 3 && work.min_in_sync >= 2 &&
+         (work.risky.partitions == 0 || work.risky.min_in_sync >= 2) &&
+         !has(options, Operation::kMinInSync) &&
+         std::ranges::count(options.faults, Fault::kWipeBroker) == 0;
 }
 
 SwarmOptions draw_beyond_the_atlas(uint64_t seed) {
@@ -237,6 +278,7 @@ SwarmOptions draw_beyond_the_atlas(uint64_t seed) {
   work.trims.partitions = 0;
   out.transactions.writers = 0;
   out.shares.members = 0;
+  work.risky = {};
   work.risky.partitions = 2 + static_cast<int>(random->below(3));
   work.risky.min_in_sync = 1 + static_cast<int>(random->below(2));
   work.risky.unclean = random->chance(50);
@@ -271,7 +313,10 @@ std::string to_string(const SwarmOptions& options) {
       options.workload.partitions, ", producers ", options.workload.producers, ", min ISR ",
       options.workload.min_in_sync, ", batch every ", in_ms(options.workload.pause_between_batches),
       " ms, churn ", options.workload.churn, ", risky ", options.workload.risky.partitions,
-      options.workload.risky.unclean ? " unclean" : " clean", ", trims ",
+      options.workload.risky.unclean ? " unclean" : " clean",
+      options.workload.risky.trim_every > Duration(0) ? " trimmed" : "",
+      options.workload.risky.compacted ? " compacted" : "",
+      options.workload.risky.transactional ? " transactional" : "", ", trims ",
       options.workload.trims.partitions, " kept for ", in_ms(options.workload.trims.retention),
       " ms, transactional writers ", options.transactions.writers, " (",
       options.transactions.version_2_percent, " % in version 2), share consumers ",

@@ -48,6 +48,8 @@ enum class Fault {
   kStopActiveController,  // cleanly: it hands over first (F27)
   kCutClients,            // they do not reach a broker that all others reach (F8)
   kCutFollowers,          // no other broker reaches it; clients and controllers do (F8)
+  kDamageFile,            // of one broker, running or stopped in any way (F34, F38, F56)
+  kDamageAndCrashAll,     // the same while all nodes are down; they start in any order
   // Beyond the atlas: these may lose what was acknowledged. At brokers, and some of them at one
   // controller (fault_driver_beyond.cc).
   kLieAboutSyncs,  // F31, and then the power goes
@@ -57,8 +59,9 @@ enum class Fault {
   kWipeAnything,   // F23, whatever that leaves
   kCopyMachine,    // a second process with the same identity, on a copy of the disk (F25)
 };
-inline constexpr int kFaultCount = 37;
-inline constexpr int kAtlasFaultCount = 31;
+inline constexpr int kFaultCount = 39;
+inline constexpr int kAtlasFaultCount = 33;
+inline constexpr int kFourthFaultCount = 31;
 inline constexpr int kThirdFaultCount = 28;   // drawn third, as long as there were no more
 inline constexpr int kSecondFaultCount = 26;  // drawn second, as long as there were no more
 inline constexpr int kFirstFaultCount = 18;   // drawn first, as long as there were no others
@@ -88,6 +91,8 @@ struct SwarmOptions {
 };
 
 SwarmOptions draw(uint64_t seed);
+// True if every acknowledged record has a copy besides the one on the broker that gets damaged.
+bool survives_damage(const SwarmOptions& options);
 // With faults that the design does not promise to survive: what was acknowledged may be lost, but
 // nothing false may be served ("detected, never lied").
 SwarmOptions draw_beyond_the_atlas(uint64_t seed);

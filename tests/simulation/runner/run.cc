@@ -64,6 +64,7 @@ Run::Run(SwarmOptions options)
                     [this](BrokerId broker, const std::string& topic, int32_t partition) {
                       return workload_.is_behind(broker, topic, partition);
                     }),
+      risky_writer_(cluster_, options_.workload.risky),
       shares_(cluster_, options_.shares, findings_,
               [this](BrokerId broker, const std::string& topic, int32_t partition) {
                 return workload_.is_behind(broker, topic, partition);
@@ -84,6 +85,7 @@ std::string Run::execute() {
     workload_.slow_down(options_.calm_pause_between_batches);
     if (options_.calm_phase > Duration(0)) {
       transactions_.slow_down(options_.calm_pause_between_batches);
+      risky_writer_.slow_down(options_.calm_pause_between_batches);
       shares_.slow_down(options_.calm_pause_between_batches);
     }
     if (!findings_.any()) until([] { return false; }, options_.calm_phase, "");
@@ -114,6 +116,7 @@ bool Run::form() {
   cluster_.note("all brokers serve");
   workload_.start();
   transactions_.start();
+  risky_writer_.start();
   shares_.start();
   return until([this] { return workload_.topics_ready(); }, kFormingLimit,
                "the first topics are created");
@@ -131,8 +134,8 @@ bool Run::until(absl::AnyInvocable<bool()> done, Duration limit, const char* wha
   if (!in_time && *what != 0) {
     findings_.report("I25 after healing everything works again within a bound",
                      absl::StrCat("not in time: ", what, ". ", workload_.unfinished(),
-                                  transactions_.unfinished(), shares_.unfinished(), not_whole(),
-                                  describe_quorum()));
+                                  transactions_.unfinished(), risky_writer_.unfinished(),
+                                  shares_.unfinished(), not_whole(), describe_quorum()));
   }
   return !findings_.any();
 }
@@ -140,12 +143,13 @@ bool Run::until(absl::AnyInvocable<bool()> done, Duration limit, const char* wha
 bool Run::finish() {
   workload_.finish();
   transactions_.finish();
+  risky_writer_.finish();
   shares_.finish();
   const auto transactions_done = [this] { return transactions_.unfinished().empty(); };
   if (!until(
           [&] {
             return workload_.finished() && whole() && transactions_done() &&
-                   shares_.unfinished().empty();
+                   risky_writer_.unfinished().empty() && shares_.unfinished().empty();
           },
           options_.liveness_limit, "everything is acknowledged, read and replicated")) {
     return false;
@@ -157,10 +161,10 @@ bool Run::finish() {
              options_.liveness_limit, "everything is read again")) {
     return false;
   }
+  if (!compare_replicas()) return false;
   workload_.judge_records();
   transactions_.judge();
   shares_.judge();
-  compare_replicas();
   for (const std::string& name : cluster_.names()) {
     look_at(name);
     if (broker::Broker* const broker = cluster_.broker(name)) {
@@ -236,7 +240,11 @@ void Run::look_at(const std::string& name) {
                                          view.log_start,   view.high_watermark,
                                          view.durable_end, view.log_end};
     if (shown.replicas[i] == std::pair(place, replica)) continue;
-    shown.replicas[i] = {place, replica};
+    const ReplicaBounds::Replica before = std::exchange(shown.replicas[i], {place, replica}).second;
+    if (view.leading && (!before.leading || before.log_start != view.log_start) &&
+        partitions[i]->topic() == RiskyRecords::kTopic) {
+      workload_.risky().judge_log_start(name, partitions[i]->id().index.value(), view.log_start);
+    }
     bounds_.shows(process, place, replica);
     if (view.leading) leaderships_.leads(place, view.leader_epoch.value(), process);
   }
@@ -308,42 +316,6 @@ std::string Run::describe_quorum() {
     absl::StrAppend(&out, status.trouble.empty() ? "" : ", trouble: ", status.trouble, "; ");
   }
   return out;
-}
-
-void Run::compare_replicas() {
-  ReplicaContents contents(findings_);
-  ControllerProcess* const active = cluster_.active_controller();
-  if (active == nullptr) return;
-  const metadata::Image& image = active->controller().committed_image();
-  for (const auto& [name, id] : image.topics_by_name()) {
-    if (name == TransactionStage::kTableTopic) continue;  // each replica compacts by itself
-    const metadata::TopicImage& topic = *image.topic(id);
-    for (size_t i = 0; i < topic.partitions.size(); ++i) {
-      const metadata::PartitionImage& state = topic.partitions[i];
-      const std::string partition = absl::StrCat(name, "-", i);
-      Offset end(0);
-      if (broker::Broker* leader = cluster_.broker(Cluster::broker_name(state.leader.value()))) {
-        const auto replica =
-            leader->partitions().find({id, PartitionIndex(static_cast<int32_t>(i))});
-        if (replica != nullptr) end = replica->view().high_watermark;
-      }
-      // Where all of them start: each drops its beginning when it gets to it.
-      Offset start(0);
-      for (const BrokerId replica : state.replicas) {
-        broker::Broker* const broker = cluster_.broker(Cluster::broker_name(replica.value()));
-        if (broker == nullptr) continue;
-        const auto here = broker->partitions().find({id, PartitionIndex(static_cast<int32_t>(i))});
-        if (here != nullptr) start = std::max(start, here->view().log_start);
-      }
-      for (const BrokerId replica : state.replicas) {
-        const std::string broker = Cluster::broker_name(replica.value());
-        contents.holds(
-            partition, broker,
-            read_batches(cluster_.disk(broker), absl::StrCat("/broker/", partition), end, start));
-      }
-    }
-  }
-  contents.judge();
 }
 
 // Replicas that are out of service, or have not heard of what is committed, promise nothing.

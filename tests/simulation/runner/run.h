@@ -23,6 +23,7 @@
 #include "tests/simulation/checks/metadata/metadata_history.h"
 #include "tests/simulation/faults/fault_driver.h"
 #include "tests/simulation/faults/swarm.h"
+#include "tests/simulation/transactions/risky_writer.h"
 
 namespace barnabas::simulation {
 
@@ -86,7 +87,7 @@ class Run {
   std::string badly_led() const;
   std::string not_whole() const;
   std::string describe_quorum();
-  void compare_replicas();
+  bool compare_replicas();
   void compare_what_is_sound();
   void count();
 
@@ -103,6 +104,7 @@ class Run {
   Cluster cluster_;
   Workload workload_;
   Transactions transactions_;
+  RiskyWriter risky_writer_;
   Shares shares_;
   FaultDriver faults_;
   Leaderships leaderships_;

@@ -86,6 +86,8 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) { o.workload.min_in_sync = static_cast<int>(v); })},
       {"churn", "0: no topics come and go",
        number([](int64_t v, SwarmOptions& o) { o.workload.churn = v != 0; })},
+      {"churn_offsets", "1: a group commits offsets on those topics",
+       number([](int64_t v, SwarmOptions& o) { o.workload.churn_offsets = v != 0; })},
       {"groups", "how many consumer groups",
        number([](int64_t v, SwarmOptions& o) { o.workload.groups.groups = static_cast<int>(v); })},
       {"members", "of each group",
@@ -111,6 +113,28 @@ const std::vector<Setting>& settings() {
       {"risky", "partitions of the topic that allows unclean elections",
        number(
            [](int64_t v, SwarmOptions& o) { o.workload.risky.partitions = static_cast<int>(v); })},
+      {"risky_min_isr", "of that topic",
+       number(
+           [](int64_t v, SwarmOptions& o) { o.workload.risky.min_in_sync = static_cast<int>(v); },
+           1)},
+      {"risky_unclean", "0: that topic allows none after all",
+       number([](int64_t v, SwarmOptions& o) { o.workload.risky.unclean = v != 0; })},
+      {"risky_trim_ms", "between trims of that topic, about; 0: none",
+       number([](int64_t v, SwarmOptions& o) { o.workload.risky.trim_every = milliseconds(v); })},
+      {"risky_compacted", "1: that topic is compacted",
+       number([](int64_t v, SwarmOptions& o) { o.workload.risky.compacted = v != 0; })},
+      {"risky_transactional", "1: that topic gets transactions",
+       number([](int64_t v, SwarmOptions& o) { o.workload.risky.transactional = v != 0; })},
+      {"segment_bytes", "of the topics that stay; 0: the default",
+       number([](int64_t v, SwarmOptions& o) { o.workload.segment_bytes = static_cast<int>(v); })},
+      {"retention_check_ms", "log.retention.check.interval.ms",
+       number(
+           [](int64_t v, SwarmOptions& o) { o.cluster.broker.retention_check = milliseconds(v); },
+           1)},
+      {"compaction_pause_ms", "log.cleaner.backoff.ms",
+       number(
+           [](int64_t v, SwarmOptions& o) { o.cluster.broker.compaction_pause = milliseconds(v); },
+           1)},
       {"trims", "partitions of the topic whose records are deleted",
        number(
            [](int64_t v, SwarmOptions& o) { o.workload.trims.partitions = static_cast<int>(v); })},

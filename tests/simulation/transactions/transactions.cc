@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "tests/simulation/clients/consumer.h"
+#include "tests/simulation/clients/risky_records.h"
 
 namespace barnabas::simulation {
 namespace {
@@ -175,6 +176,7 @@ std::string Transactions::open_transactions() {
     broker::Broker* const broker = cluster_.broker(name);
     if (broker == nullptr) continue;
     for (const auto& replica : broker->partitions().all()) {
+      if (replica->topic() == RiskyRecords::kTopic) continue;  // it may have lost a marker
       const partition::PartitionView view = replica->view();
       if (view.open_transactions == 0 && view.last_stable_offset == view.high_watermark) continue;
       return absl::StrCat("I48: the last stable offset of ", replica->topic(), "-",

@@ -11,9 +11,38 @@ void ExcusedLoss::sent(const std::string& partition, const std::string& value, L
   records_[partition][value] = {++last_number_, lineage, false};
 }
 
-void ExcusedLoss::acknowledged(const std::string& partition, const std::string& value) {
-  records_[partition][value].acknowledged = true;
+void ExcusedLoss::acknowledged(const std::string& partition, const std::string& value,
+                               Offset offset) {
+  Record& record = records_[partition][value];
+  record.acknowledged = true;
+  record.offset = offset;
   ++acknowledged_;
+}
+
+void ExcusedLoss::trim_sent(const std::string& partition, Offset to) {
+  trims_[partition].push_back({to, UINT64_MAX});
+}
+
+void ExcusedLoss::trim_responded(const std::string& partition) {
+  trims_.at(partition).back().last_number = last_number_;
+}
+
+bool ExcusedLoss::is_trimmed(const std::string& partition, Record& record) {
+  const auto deletes = [&](const Trim& trim) {
+    return record.offset < trim.to && record.number <= trim.last_number;
+  };
+  record.trimmed = record.trimmed || std::ranges::any_of(trims_[partition], deletes);
+  return record.trimmed;
+}
+
+void ExcusedLoss::log_starts_at(const std::string& partition, Offset start, Lineage lineage) {
+  for (auto& [value, record] : records_[partition]) {
+    if (record.trimmed || !record.acknowledged || record.lineage != lineage) continue;
+    if (record.offset >= start || is_trimmed(partition, record)) continue;
+    return findings_.report("I40 a record is gone only if that was asked for, or if it was too old",
+                            absl::StrCat(partition, " starts at ", start.value(), ", above ", value,
+                                         " at offset ", record.offset.value()));
+  }
 }
 
 void ExcusedLoss::served(const std::string& partition, const std::string& value) {
@@ -23,7 +52,7 @@ void ExcusedLoss::served(const std::string& partition, const std::string& value)
 
 void ExcusedLoss::judge(const std::string& partition, const std::vector<std::string>& content,
                         Lineage lineage, bool excused) {
-  const std::map<std::string, Record>& records = records_[partition];
+  std::map<std::string, Record>& records = records_[partition];
   std::set<std::string> there;
   uint64_t last = 0;
   for (const std::string& value : content) {
@@ -42,8 +71,9 @@ void ExcusedLoss::judge(const std::string& partition, const std::vector<std::str
     }
     last = std::max(last, record->second.number);
   }
-  for (const auto& [value, record] : records) {
+  for (auto& [value, record] : records) {
     if (!record.acknowledged || there.count(value) != 0) continue;
+    if (is_trimmed(partition, record)) continue;
     ++lost_;
     if (excused || record.lineage < lineage) continue;
     findings_.report(

@@ -24,7 +24,14 @@ class ExcusedLoss {
   // one sender go to one partition, each after the one before it has been answered or given up;
   // what was given up may come late.
   void sent(const std::string& partition, const std::string& value, Lineage lineage);
-  void acknowledged(const std::string& partition, const std::string& value);
+  void acknowledged(const std::string& partition, const std::string& value,
+                    Offset offset = kNoOffset);
+  // A DeleteRecords request is sent, one at a time. Once it has a response, it excuses no record
+  // that is sent later, although an unclean election may give that record an offset below `to`.
+  void trim_sent(const std::string& partition, Offset to);
+  void trim_responded(const std::string& partition);
+  // A leader's log start. A later trim or election would hide a loss from judge().
+  void log_starts_at(const std::string& partition, Offset start, Lineage lineage);
   // Somebody was given this.
   void served(const std::string& partition, const std::string& value);
   // `content`: all values in the partition, in order. `lineage`: as it is then; `excused`: another
@@ -41,9 +48,18 @@ class ExcusedLoss {
     uint64_t number = 0;  // in the order of sending
     Lineage lineage;
     bool acknowledged = false;
+    Offset offset = kNoOffset;
+    bool trimmed = false;
   };
+  struct Trim {
+    Offset to;
+    uint64_t last_number = 0;  // of the records that it can delete
+  };
+  bool is_trimmed(const std::string& partition, Record& record);
+
   Findings& findings_;
   std::map<std::string, std::map<std::string, Record>> records_;
+  std::map<std::string, std::vector<Trim>> trims_;
   uint64_t last_number_ = 0;
   uint64_t acknowledged_ = 0;
   uint64_t lost_ = 0;

@@ -30,6 +30,24 @@ TEST_F(ExcusedLossTest, ALossIsExcusedByALineageThatHasMoved) {
   EXPECT_EQ(loss_.lost(), 2U);
 }
 
+TEST_F(ExcusedLossTest, ATrimExcusesOnlyEarlierRecordsBelowItsOffset) {
+  loss_.acknowledged("p", "c", Offset(2));
+  loss_.trim_sent("p", Offset(3));
+  loss_.log_starts_at("p", Offset(3), Lineage(0));
+  loss_.trim_responded("p");
+  loss_.judge("p", {}, Lineage(0), false);
+  EXPECT_FALSE(findings_.any()) << findings_.text();
+  loss_.sent("p", "d", Lineage(1));
+  loss_.acknowledged("p", "d", Offset(1));
+  loss_.log_starts_at("p", Offset(3), Lineage(0));  // a deposed leader
+  EXPECT_FALSE(findings_.any()) << findings_.text();
+  loss_.log_starts_at("p", Offset(3), Lineage(1));
+  EXPECT_EQ(findings_.what(), "p starts at 3, above d at offset 1");
+  findings_ = {};
+  loss_.judge("p", {}, Lineage(1), false);
+  EXPECT_TRUE(findings_.what().starts_with("p: d, acknowledged")) << findings_.text();
+}
+
 TEST_F(ExcusedLossTest, ALossWithoutARecordedCauseIsSeen) {
   loss_.judge("p", {"a"}, Lineage(0), false);
   EXPECT_EQ(findings_.invariant(),

@@ -20,6 +20,12 @@ void Namesakes::answered(const std::map<Uuid, Answer>& namesakes) {
                    absl::StrCat("one broker knows several topics of one name:", known));
 }
 
+void Namesakes::first_offset(const std::string& topic, Offset offset) {
+  if (offset == kNoOffset) return;
+  findings_.report("F52 committed offsets belong to a topic id",
+                   absl::StrCat("the new topic ", topic, " has offset ", offset.value()));
+}
+
 void Namesakes::judge(const Uuid& topic, const std::vector<std::string>& values) {
   const std::vector<std::string>& sent = sent_[topic];
   auto next = sent.begin();

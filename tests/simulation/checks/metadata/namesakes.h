@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/ids.h"
 #include "common/uuid.h"
 #include "kafka/errors.h"
 #include "tests/simulation/checks/findings.h"
@@ -28,6 +29,8 @@ class Namesakes {
   };
   // What one broker says at one moment of topics that have had the same name, by their ids.
   void answered(const std::map<Uuid, Answer>& namesakes);
+  // A group's offset for a topic that every broker knows, and on which it has committed nothing.
+  void first_offset(const std::string& topic, Offset offset);
 
  private:
   void judge(const Uuid& topic, const std::vector<std::string>& values);

@@ -23,6 +23,13 @@ class NamesakesTest : public ::testing::Test {
   Namesakes namesakes_{findings_};
 };
 
+TEST_F(NamesakesTest, ReportsAnOffsetOfAnEarlierTopic) {
+  namesakes_.first_offset("t", kNoOffset);
+  EXPECT_FALSE(findings_.any());
+  namesakes_.first_offset("t", Offset(3));
+  EXPECT_TRUE(reports("the new topic t has offset 3"));
+}
+
 TEST_F(NamesakesTest, AcceptsWhatIsThereAndABrokerThatIsBehind) {
   namesakes_.answered({{before_, {ErrorCode::kNone, {"1", "2"}}}, {now_, unknown_}});
   namesakes_.answered({{before_, unknown_}, {now_, unknown_}});

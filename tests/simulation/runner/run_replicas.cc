@@ -1,0 +1,156 @@
+// The comparison of every partition's replicas, at the end of a run.
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "kafka/records/batch.h"
+#include "kafka/records/record.h"
+#include "metadata/config_keys.h"
+#include "storage/log/txn_index.h"
+#include "tests/simulation/checks/log/equal_replicas.h"
+#include "tests/simulation/checks/log/replica_contents.h"
+#include "tests/simulation/runner/run.h"
+
+namespace barnabas::simulation {
+namespace {
+
+constexpr Duration kBetweenComparisons = std::chrono::seconds(1);
+constexpr char kReplicasAreReadable[] = "I63 every replica ends up readable";
+
+void add_committed(const partition::FetchAnswer& answer, Offset& position, ReplicaState& state) {
+  for (kafka::BatchStream batches(answer.records.view()); const auto batch = batches.next();) {
+    position = batch->next_offset();
+    if (batch->control()) continue;
+    if (batch->record_count() > 0) state.writers.insert(batch->producer_id().value());
+    const auto aborts = [&](const storage::AbortedTransaction& aborted) {
+      return aborted.producer == batch->producer_id() && aborted.first <= batch->base_offset() &&
+             batch->base_offset() < aborted.last;
+    };
+    if (batch->transactional() && std::ranges::any_of(answer.aborted, aborts)) continue;
+    kafka::RecordReader reader(*batch, batch->payload());
+    while (const auto record = reader.next()) {
+      if (record->offset < state.log_start) continue;
+      state.records[record->offset] = {std::string(record->key.value_or("")),
+                                       std::optional<std::string>(record->value)};
+    }
+  }
+}
+
+absl::StatusOr<ReplicaState> read_replica(partition::Partition& replica, bool compacted) {
+  const partition::PartitionView view = replica.view();
+  ReplicaState state{view.log_start, view.log_end, view.last_stable_offset};
+  for (const partition::ActiveProducer& producer : replica.describe_producers().producers) {
+    state.producers[producer.id.value()] = {producer.epoch.value(), producer.last_sequence};
+    if (producer.transaction_start == kNoOffset) continue;
+    state.open_transactions[producer.id.value()] =
+        std::max(producer.transaction_start, state.log_start);
+  }
+  partition::FetchArgs args;
+  args.max_bytes = 1 << 20;
+  args.at_least_one = args.read_committed = args.any_replica = true;
+  for (args.offset = state.log_start; args.offset < state.last_stable;) {
+    const partition::FetchAnswer answer = replica.fetch(args);
+    if (answer.records.empty()) {
+      return absl::DataLossError(absl::StrCat("no records at offset ", args.offset.value(), ": ",
+                                              std::string(kafka::error_name(answer.error))));
+    }
+    add_committed(answer, args.offset, state);
+  }
+  if (compacted) state.keep_latest_of_each_key();
+  return state;
+}
+
+// One partition's replicas, with the leader first.
+class ReplicaSet {
+ public:
+  ReplicaSet(Cluster& cluster, const metadata::TopicImage& topic, int32_t index, Findings& findings)
+      : cluster_(cluster), name_(absl::StrCat(topic.name, "-", index)), findings_(findings) {
+    const metadata::PartitionImage& state = topic.partitions[static_cast<size_t>(index)];
+    if (state.leader == kNoBroker) findings.report(kReplicasAreReadable, name_ + " has no leader");
+    for (const BrokerId id : state.replicas) {
+      const std::string name = Cluster::broker_name(id.value());
+      broker::Broker* const broker = cluster.broker(name);
+      auto replica = broker == nullptr
+                         ? nullptr
+                         : broker->partitions().find({topic.id, PartitionIndex(index)});
+      if (replica == nullptr) {
+        findings.report(kReplicasAreReadable, absl::StrCat(name_, " is not open at ", name));
+      } else {
+        replicas_.emplace(id == state.leader ? replicas_.begin() : replicas_.end(), name,
+                          std::move(replica));
+      }
+    }
+  }
+
+  void compare_files() {
+    // Each replica drops its beginning when it gets to it.
+    Offset start(0);
+    for (const auto& [name, replica] : replicas_)
+      start = std::max(start, replica->view().log_start);
+    const Offset end = replicas_.front().second->view().high_watermark;
+    ReplicaContents contents(findings_);
+    for (const auto& [name, replica] : replicas_) {
+      contents.holds(name_, name,
+                     read_batches(cluster_.disk(name), "/broker/" + name_, end, start));
+    }
+    contents.judge();
+  }
+
+  void compare_states(bool compacted) {
+    std::optional<ReplicaState> leader;
+    for (const auto& [broker, replica] : replicas_) {
+      const std::string name = absl::StrCat(name_, " at ", broker);
+      const absl::StatusOr<ReplicaState> state = read_replica(*replica, compacted);
+      if (!state.ok()) {
+        return findings_.report(kReplicasAreReadable, name + ": " + state.status().ToString());
+      }
+      if (!leader.has_value()) leader = *state;
+      judge_replica(name, *state, *leader, findings_);
+    }
+  }
+
+ private:
+  Cluster& cluster_;
+  const std::string name_;
+  Findings& findings_;
+  std::vector<std::pair<std::string, std::shared_ptr<partition::Partition>>> replicas_;
+};
+
+void judge_all_replicas(Cluster& cluster, bool with_states, Findings& findings) {
+  ControllerProcess* const active = cluster.active_controller();
+  if (active == nullptr) return findings.report(kReplicasAreReadable, "no controller is active");
+  const metadata::Image& image = active->controller().committed_image();
+  for (const auto& [name, id] : image.topics_by_name()) {
+    const metadata::TopicImage& topic = *image.topic(id);
+    const bool compacted = metadata::topic_settings(image, name).compacted;
+    for (int32_t index = 0; index < std::ssize(topic.partitions); ++index) {
+      ReplicaSet replicas(cluster, topic, index, findings);
+      if (findings.any()) return;
+      if (!compacted) replicas.compare_files();
+      if (with_states) replicas.compare_states(compacted);
+    }
+  }
+}
+
+}  // namespace
+
+// Undamaged files are equal at once. Log starts and repairs follow within the liveness limit.
+bool Run::compare_replicas() {
+  if (!faults_.has_damaged() && whole()) judge_all_replicas(cluster_, false, findings_);
+  Findings last;
+  Instant next;
+  until(
+      [&] {
+        if (cluster_.simulation().now() < next) return false;
+        next = cluster_.simulation().now() + kBetweenComparisons;
+        last = {};
+        judge_all_replicas(cluster_, true, last);
+        return !last.any();
+      },
+      options_.liveness_limit, "");
+  if (last.any()) findings_.report(last.invariant(), last.what());
+  return !findings_.any();
+}
+
+}  // namespace barnabas::simulation
