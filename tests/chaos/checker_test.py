@@ -9,6 +9,7 @@ import unittest
 from pathlib import Path
 
 import checks
+import final_state
 import harness
 import report
 from checks.findings import ANOMALIES
@@ -30,6 +31,7 @@ from history import (
     READ,
     SEND,
     STABLE,
+    TRIM_SENT,
     TXN_BEGIN,
     TXN_COMMIT_SENT,
     TXN_OFFSET,
@@ -39,6 +41,8 @@ from history import (
     Writer,
     write_run,
 )
+from kafka.record.default_records import DefaultRecordBatch, DefaultRecordBatchBuilder
+from kafka.record.util import calc_crc32c
 
 LAST = 999_999_999  # a record that is written and read after healing
 
@@ -121,6 +125,13 @@ class Records(HistoryTest):
         self.assertEqual([text for _, text in steps], [
             "producer sent record 0:2", "producer got an acknowledgement of record 0:2 at offset 1",
             "fault kill-leader: killed broker-1"])
+
+    def test_a_trim_excuses_only_the_records_below_it(self):
+        for value in (1, 2, 3):
+            self.send(value, offset=value - 1)
+        self.add("trimmer", TRIM_SENT, offset=1)
+        self.finish([None, None, 3])
+        self.assertIn("record 0:2", self.expect({"lost": 1}).examples["lost"].text)
 
     def test_acks_1_may_lose_a_record_and_reuse_its_offset(self):
         self.begin(durable=False)
@@ -404,6 +415,36 @@ class Cluster(HistoryTest):
                 for offset, checksum in batches:
                     self.add(f"replica-{number}", BATCH, checksum, offset)
             self.expect(counts)
+
+    def test_compacted_replicas_must_have_the_same_committed_record_for_each_key(self):
+        def log(*steps):
+            batches = []
+            for offset, producer, key, value in steps:
+                builder = DefaultRecordBatchBuilder(2, 0, producer >= 0, producer, -1 if producer < 0 else 0,
+                                                    -1 if producer < 0 else 0, 1000)
+                builder.append(0, 0, key, value, [])
+                batch = builder.build()
+                batch[:8] = offset.to_bytes(8)
+                if key in (abort, commit):
+                    batch[22] |= DefaultRecordBatch.CONTROL_MASK
+                    batch[17:21] = calc_crc32c(batch[21:]).to_bytes(4)
+                batches.append(DefaultRecordBatch(batch))
+            return final_state.latest_records(batches)
+
+        abort, commit = bytes(4), (1).to_bytes(4)
+        whole = log((0, -1, b"a", b"1"), (1, 7, b"a", b"2"), (2, 7, commit, b""), (3, 7, b"a", b"3"),
+                    (4, 7, abort, b""), (5, -1, b"b", b"4"), (6, -1, b"b", None))
+        for other, counts in [(log((1, -1, b"a", b"2")), {}), (log((3, -1, b"a", b"3")), {"diverged replicas": 1})]:
+            self.begin()
+            self.finish()
+            self.event("compacted replicas", partition="t-0", replicas={"broker-1": whole, "broker-2": other})
+            self.expect(counts)
+
+    def test_a_recreated_topic_has_no_record_and_no_offset(self):
+        self.finish()
+        for end, committed in [(0, -1001), (1, -1001), (0, 1)]:
+            self.event("final recreated", topic="a", end=end, committed=committed)
+        self.expect({"outlived its topic": 2})
 
     def test_a_topic_is_in_its_acknowledged_state_or_in_an_unknown_one(self):
         lost = {"lost metadata change": 1}

@@ -1,5 +1,6 @@
 """Adds the end state to the history: every record as a consumer reads it, and every batch on disk."""
 
+import collections
 import struct
 import time
 import zlib
@@ -9,10 +10,12 @@ from pathlib import Path
 import history
 import logfiles
 from confluent_kafka import OFFSET_BEGINNING, KafkaError, TopicPartition
+from kafka.record.default_records import DefaultRecordBatch
 from kafka_clients import Context, position, record_read
 from testbed import Testbed
 
 BATCH_PREFIX = struct.Struct(">qi")  # base offset, length of the rest
+INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state", "__share_group_state"]
 
 
 def context_of(bed: Testbed, topic: str) -> Context:
@@ -59,6 +62,42 @@ def stored_batches(directory: Path) -> Iterator[tuple[str, int, int, bytes]]:
                 if not 0 < length <= size - file.tell():
                     break
                 yield path, file.tell() - BATCH_PREFIX.size, offset, prefix + file.read(length)
+
+
+def compacted_replicas(bed: Testbed) -> dict[str, list[int]]:
+    """The brokers of each partition of the compacted and internal topics."""
+    names = [*INTERNAL_TOPICS, *(name for name, guarantee in bed.topics.items() if guarantee.compacted)]
+    return {f"{name}-{partition['index']}": partition["replicas"] for name in names
+            for topic in bed.query("topic", "describe", name).get("topics", []) for partition in topic["partitions"]}
+
+
+def latest_records(batches: list[DefaultRecordBatch]) -> str:
+    """A count and a checksum of what no compaction removes: each key's last committed record, unless a tombstone."""
+    committed = []
+    pending = collections.defaultdict(list)  # by producer id
+    for batch in batches:
+        if not batch.validate_crc():
+            return f"a damaged batch at offset {batch.base_offset}"
+        for record in batch:
+            if batch.is_control_batch:
+                ended = pending.pop(batch.producer_id, [])
+                committed += ended if record.commit else []
+            else:
+                target = pending[batch.producer_id] if batch.is_transactional else committed
+                target.append((record.offset, record.key, record.value))
+    latest = {key: (offset, key, value) for offset, key, value in sorted(committed)}
+    live = sorted(record for record in latest.values() if record[2] is not None)
+    return f"{len(live)} keys with checksum {zlib.crc32(repr(live).encode()):08x}"
+
+
+def read_compacted_replicas(bed: Testbed, partition: str, brokers: list[int]) -> None:
+    """Reads up to the shortest log's end, because coordinators write until their broker stops."""
+    logs = {name: [DefaultRecordBatch(batch) for *_, batch in stored_batches(bed.path / name / partition)]
+            for name in (f"broker-{number}" for number in brokers)}
+    end = min(batches[-1].next_offset if batches else 0 for batches in logs.values())
+    bed.record("compacted replicas", partition=partition, replicas={
+        name: latest_records([batch for batch in batches if batch.base_offset < end])
+        for name, batches in logs.items()})
 
 
 def read_replicas(bed: Testbed, topic: str) -> None:

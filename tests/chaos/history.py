@@ -42,6 +42,7 @@ ACCEPT_SENT = 17
 ACCEPT_CONFIRMED = 18
 DEAD_LETTER = 19  # partition and offset: those of the original
 DRAINED = 20  # at the end of the run. offset: the share group was given time to finish all records before it
+TRIM_SENT = 21  # the records below the offset may be deleted from now on
 
 CORRUPT = -2
 # Client names with a special meaning. A probe reads only a part of a partition.
@@ -129,6 +130,15 @@ class History:
     def clients(self, topic: str) -> dict[str, Path]:
         return {path.name[len(topic) + 1:-len(".ops")]: path
                 for path in sorted(self.directory.glob(f"{topic}.*.ops"))}
+
+    def trims(self, topic: str) -> dict[int, int]:
+        """By partition, the offset below which records may have been deleted."""
+        highest: dict[int, int] = {}
+        path = self.clients(topic).get("trimmer")
+        for kind, partition, _, _, _, offset in operations(path) if path else ():
+            if kind == TRIM_SENT:
+                highest[partition] = max(offset, highest.get(partition, 0))
+        return highest
 
     def seconds(self, at: int) -> float:
         return (at - self.start) / 1e9

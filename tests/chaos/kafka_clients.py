@@ -129,14 +129,16 @@ def produce(context: Context, settings: dict[str, Any], number: int = 1) -> None
         producer.poll(0)
 
 
-def follow(context: Context) -> None:
-    """Reads all partitions from the beginning, without a group."""
+def follow(context: Context, positions: dict[int, int] | None = None) -> None:
+    """Reads all partitions from the beginning, without a group. Keeps the next offsets in `positions`."""
     consumer = context.consumer()
     consumer.assign([TopicPartition(context.topic, partition, OFFSET_BEGINNING)
                      for partition in range(context.guarantee.partitions)])
     with context.writer("consumer") as writer:
         while not context.stopping.is_set():
             for message in consumer.consume(1000, 0.1):
-                record_read(context, writer, message)
+                if record_read(context, writer, message) and positions is not None:
+                    partition, offset = position(message)
+                    positions[partition] = offset + 1
             writer.flush()
     consumer.close()

@@ -77,6 +77,12 @@ class Restarts(SuiteTest):
         self.assertIn("stop-leader: healed (exit status 0)", output)
 
 
+class Damage(SuiteTest):
+    def test_damaged_files_of_one_broker_lose_nothing(self):
+        self.expect("--seed 1 --minutes 0.4 --faults damage-file,damage-and-kill-all "
+                    "--workloads idempotent,compacted,trimmed,group", 0, "^CLEAN")
+
+
 class Moves(SuiteTest):
     def test_three_brokers_grow_to_six_and_retire_while_leaders_are_killed(self):
         output = self.expect("--seed 1 --minutes 0.01 --faults grow-and-shrink --workloads idempotent,group", 0,

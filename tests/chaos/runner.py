@@ -135,6 +135,8 @@ class Runner:
         self.say("starting the workloads: " + ", ".join(workload.name for workload in self.workloads))
         if not bed.poll_until(lambda: self.clients.progressed(0), RECOVERY_SECONDS, every=0.2):
             raise CannotRun("the workloads made no progress before the first fault")
+        for topic in final_state.INTERNAL_TOPICS:  # so that they are compacted; some workloads create none
+            bed.barnabas("config", "set", "--topic", topic, "segment.ms=10000", check=False)
 
     def run_round(self, injections: list[schedule.Injection]) -> None:
         bed = self.bed
@@ -191,8 +193,11 @@ class Runner:
             self.record_stuck(Stuck("the end state could not be read", str(error)))
         except Stuck as stuck:
             self.record_stuck(stuck)
+        compacted = {} if self.stuck else final_state.compacted_replicas(bed)
         for role in ("broker", "controller"):
             bed.stop_nodes(bed.of(role))
         if not self.stuck:  # otherwise a replica may simply be behind
             for topic in bed.topics:
                 final_state.read_replicas(bed, topic)
+            for partition, brokers in compacted.items():
+                final_state.read_compacted_replicas(bed, partition, brokers)

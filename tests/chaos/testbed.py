@@ -78,6 +78,7 @@ class Testbed(harness.Barnabas):
         self.settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,
                          "auto.create.topics.enable": "false", "offsets.topic.num.partitions": 6,
                          "share.coordinator.state.topic.num.partitions": 6,
+                         "log.scrub.interval.ms": 3000,
                          "group.initial.rebalance.delay.ms": 0, "log.cleaner.backoff.ms": 1000,
                          "group.consumer.session.timeout.ms": 6000, "group.consumer.heartbeat.interval.ms": 500}
         self.controller_settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,

@@ -15,7 +15,9 @@ def check(history: History) -> Findings:
         shares.check(history, topic, findings)
         replicas.check(history, topic, ends, findings)
         cluster.check_progress(history, topic, ends, findings)
+    replicas.check_compacted(history, findings)
     cluster.check_metadata(history, findings)
+    cluster.check_recreated(history, findings)
     cluster.check_processes(history, findings)
     witness.add_operations(history, findings)
     return findings

@@ -52,6 +52,14 @@ def check_metadata(history: History, findings: Findings) -> None:
         findings.add("no progress", Example("no admin operation was acknowledged after the last fault"))
 
 
+def check_recreated(history: History, findings: Findings) -> None:
+    for event in history.events("final recreated"):
+        if event["end"] > 0 or event["committed"] >= 0:
+            findings.add("outlived its topic", Example(
+                f"{event['topic']} was never written to, but has end offset {event['end']} and committed offset "
+                f"{max(event['committed'], -1)}"))
+
+
 def describe(state: Any) -> str:
     return "absent" if state is None else json.dumps(state)
 

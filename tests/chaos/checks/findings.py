@@ -21,6 +21,7 @@ ANOMALIES = {
     "returned after accept": "A record was delivered again or dead-lettered after its accept was confirmed.",
     "diverged replicas": "Two replicas differ below the high watermark.",
     "lost metadata change": "A topic is not in the state of its last acknowledged change.",
+    "outlived its topic": "A recreated topic has a record or a committed offset of the deleted one.",
     "unexpected exit": "A node or client exited without a fault that explains it.",
     "no progress": "The cluster or a client did not recover after all faults were healed.",
 }

@@ -31,6 +31,7 @@ class TopicCheck:
         self.highest_stored: dict[int, int] = collections.defaultdict(lambda: -1)
         self.latest_of_key: dict[int, Column] = collections.defaultdict(Column)  # in the final log
         self.ends: dict[int, int] = {}
+        self.trims = history.trims(topic)
 
     def report(self, anomaly: str, partition: int, text: str, *values: int) -> None:
         self.findings.add(anomaly, Example(f"{self.topic}-{partition}: {text}", self.topic, values))
@@ -116,6 +117,8 @@ class TopicCheck:
             if state & STORED or not state & (ACKED | CONSUMED):
                 continue
             partition, offset = state >> PARTITION_SHIFT & PARTITION_MASK, self.offsets.get(value)
+            if 0 <= offset < self.trims.get(partition, 0):
+                continue
             # An unfinished final read proves nothing about the part that it did not reach.
             if partition not in self.ends and (
                     self.guarantee.compacted or not 0 <= offset <= self.highest_stored[partition]):

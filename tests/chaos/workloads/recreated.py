@@ -1,0 +1,76 @@
+"""Creates a topic, writes a record, commits an offset, deletes the topic and creates it again.
+
+The second topic must have neither the record nor the offset. A step with an unknown outcome could take effect
+later, so its topic is given up.
+"""
+
+import itertools
+
+import history
+from confluent_kafka import ConsumerGroupTopicPartitions, KafkaException, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic, OffsetSpec  # type: ignore[attr-defined]
+from kafka_clients import Context
+
+from workloads import Workload
+
+GROUP = "recreated"
+PAUSE_SECONDS = 0.7
+REQUEST_SECONDS = 5
+FINAL_SECONDS = 30
+
+
+def write(context: Context, topic: str) -> None:
+    errors = []
+    producer = Producer({**context.config(), "retries": 0, "message.timeout.ms": REQUEST_SECONDS * 1000,
+                         "log_level": 3})
+    producer.produce(topic, b"old", partition=0, on_delivery=lambda error, _: errors.append(error))
+    producer.flush()
+    if errors[0]:
+        raise KafkaException(errors[0])
+
+
+def recreate(context: Context, admin: AdminClient, topic: str) -> bool:
+    limit = {"request_timeout": REQUEST_SECONDS}
+
+    def create() -> None:
+        admin.create_topics([NewTopic(topic, 1, 3)], **limit)[topic].result()
+
+    def commit() -> None:
+        offsets = ConsumerGroupTopicPartitions(GROUP, [TopicPartition(topic, 0, 1)])
+        if error := admin.alter_consumer_group_offsets([offsets], **limit)[GROUP].result().topic_partitions[0].error:
+            raise KafkaException(error)
+
+    for step in (create, lambda: write(context, topic), commit,
+                 lambda: admin.delete_topics([topic], **limit)[topic].result(), create):
+        if context.stopping.wait(PAUSE_SECONDS):
+            return False
+        try:
+            step()
+        except KafkaException:
+            return False
+    return True
+
+
+def recreate_topics(context: Context) -> None:
+    admin = AdminClient({**context.config(), "log_level": 3})
+    for number in itertools.count():
+        if recreate(context, admin, topic := f"recreated-{number}"):
+            history.add_event(context.history, "recreated", "recreated", topic=topic)
+        if context.stopping.is_set():
+            return
+
+
+def read_topics(context: Context) -> None:
+    partitions = [TopicPartition(event["topic"], 0) for event in history.History(context.history).events("recreated")]
+    if not partitions:
+        return
+    admin = AdminClient({**context.config(), "log_level": 0})
+    ends = admin.list_offsets(dict.fromkeys(partitions, OffsetSpec.latest()), request_timeout=FINAL_SECONDS)
+    committed = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(GROUP, partitions)],
+                                                  request_timeout=FINAL_SECONDS)[GROUP].result().topic_partitions
+    for partition in committed:
+        history.add_event(context.history, "recreated", "final recreated", topic=partition.topic,
+                          end=ends[TopicPartition(partition.topic, 0)].result().offset, committed=partition.offset)
+
+
+WORKLOAD = Workload("recreated", None, [recreate_topics], finish=read_topics)
