@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "metadata/config_keys.h"
 #include "tests/simulation/faults/fault_driver.h"
 
 namespace barnabas::simulation {
@@ -23,6 +24,17 @@ bool led_without(const std::set<std::string>& away, const metadata::PartitionIma
   };
   return std::any_of(partition.in_sync.begin(), partition.in_sync.end(), is_there) ||
          std::any_of(partition.eligible.begin(), partition.eligible.end(), is_there);
+}
+
+// S30: the only member that is not away is unconfirmed, and needs the log of one of the others.
+bool lacks_second_log(const std::set<std::string>& away,
+                      const metadata::PartitionImage& partition) {
+  std::vector<BrokerId> members = partition.in_sync;
+  members.insert(members.end(), partition.eligible.begin(), partition.eligible.end());
+  const size_t absent = std::erase_if(members, [&away](BrokerId broker) {
+    return away.contains(Cluster::broker_name(broker.value()));
+  });
+  return absent > 0 && members.size() == 1 && partition.is_unconfirmed(members.front());
 }
 
 }  // namespace
@@ -207,6 +219,11 @@ std::string FaultDriver::who_is_missed() {
     for (const metadata::PartitionImage& partition : image.topic(id)->partitions) {
       if (partition.leader == kNoBroker && !led_without(away_, partition)) {
         return absl::StrCat("nobody else holds a partition of ", name);
+      }
+      const metadata::TopicSettings settings = metadata::topic_settings(image, name);
+      if (partition.awaits_comparison() && lacks_second_log(away_, partition) &&
+          settings.min_in_sync_replicas > 1 && !settings.unclean_leader_election) {
+        return absl::StrCat("a partition of ", name, " waits for the log of an absent broker");
       }
     }
   }
