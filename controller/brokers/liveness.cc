@@ -95,6 +95,14 @@ bool Liveness::probed(Incarnation who, Probe result, Instant now) {
   });
   refused_[who.broker] = now;
   if (refused_.size() != 1 && !planted("controller: believes every refusal")) return false;
+  // After a crash of all nodes, the brokers that stay down are fenced together and stay eligible.
+  const bool another_is_unheard = std::ranges::any_of(entries_, [&](const auto& other) {
+    return other.first != who.broker && other.second.deadline && !other.second.heard;
+  });
+  if (another_is_unheard && entry->closed_at == Instant{}) {
+    entry->probe_at = now + options_.probe_again;
+    return false;
+  }
   if (!missed_until(now)) return true;
   entry->deadline = now;  // it is over, and waits only for the one that is missed
   return false;

@@ -14,7 +14,8 @@
 // Several brokers refused within a short window look like one broken path between them and this
 // controller (a firewall rule, a closed port range), not like so many deaths: from the second on
 // only the deadline counts (S12). A new active controller knows nobody's last word: everybody gets
-// a full session timeout, and those who do not attach promptly are probed.
+// a full session timeout, and those who do not attach promptly are probed. While two of them are
+// missing, no refusal fences either.
 //
 // Pure: no timer, no link; time and events are passed in.
 

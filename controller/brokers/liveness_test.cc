@@ -188,6 +188,25 @@ TEST_F(LivenessTest, S12_ANewActiveControllerProbesWhoDoesNotAttachPromptly) {
   EXPECT_EQ(fresh.due(at(2000)).fence, std::vector<Incarnation>{kOne});
 }
 
+TEST_F(LivenessTest, S30_ANewActiveControllerFencesAbsentBrokersTogether) {
+  liveness_.reset({kOne, kTwo, kThree}, at(0));
+  liveness_.attached(kThree, at(50));
+  liveness_.due(at(200));
+  EXPECT_FALSE(liveness_.probed(kOne, Probe::kRefused, at(201)));
+  EXPECT_FALSE(liveness_.probed(kTwo, Probe::kRefused, at(201)));
+  liveness_.heard(kThree, at(1800));
+  EXPECT_EQ(fenced(2000), (std::vector<Incarnation>{kOne, kTwo}));
+}
+
+TEST_F(LivenessTest, AnAbsentBrokerIsFencedSoonAfterTheOthersHaveAttached) {
+  liveness_.reset({kOne, kTwo}, at(0));
+  liveness_.due(at(200));
+  EXPECT_FALSE(liveness_.probed(kOne, Probe::kRefused, at(200)));
+  liveness_.attached(kTwo, at(220));
+  EXPECT_EQ(liveness_.due(at(250)).probe, std::vector<Incarnation>{kOne});
+  EXPECT_TRUE(liveness_.probed(kOne, Probe::kRefused, at(251)));
+}
+
 TEST_F(LivenessTest, AFencedBrokerThatIsHeardAgainCountsAsAliveAgain) {
   EXPECT_EQ(fenced(2000).size(), 3u);
   for (Incarnation who : {kOne, kTwo, kThree}) liveness_.fenced(who);
