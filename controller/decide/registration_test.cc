@@ -111,6 +111,7 @@ TEST_F(RegistrationTest, S10_WithOneWipedDiskAndAllKilledAPartitionOfMinInSyncOn
     EXPECT_EQ(cluster_.partition(topic).in_sync, brokers({1, 2}));
     EXPECT_EQ(cluster_.partition(topic).leader, kNoBroker);
     for (int broker : order) cluster_.unfence(broker);
+    cluster_.report_equal_logs(topic);
     EXPECT_NE(cluster_.partition(topic).leader, kNoBroker);
     EXPECT_EQ(cluster_.partition(topic).lineage, Lineage{0});
     EXPECT_FALSE(cluster_.partition(topic).is_in_sync(BrokerId{3}));
@@ -123,7 +124,8 @@ TEST_F(RegistrationTest, S10_AllBrokersKilledAtOnceComeBackWithoutAnUncleanElect
   EXPECT_EQ(cluster_.partition("board").in_sync, brokers({1, 2, 3}));
   EXPECT_EQ(cluster_.partition("alone").leader, kNoBroker);
   for (int broker : {3, 1, 2}) cluster_.unfence(broker);
-  EXPECT_EQ(cluster_.partition("board").leader, BrokerId{3});
+  cluster_.report_equal_logs("board");
+  EXPECT_EQ(cluster_.partition("board").leader, BrokerId{1});
   EXPECT_EQ(cluster_.partition("board").lineage, Lineage{0});
   EXPECT_EQ(cluster_.partition("alone").leader, BrokerId{1});
   // Replicated, all crashed: nothing that was acknowledged is sure to exist, and nobody may decide
@@ -187,6 +189,7 @@ TEST_F(RegistrationTest, S10_WhoComesBackToManyPartitionsKeepsItsPlacesWhileAnot
   cluster_.unfence(1);
   cluster_.unfence(2);
   for (int32_t partition = 0; partition < 4; ++partition) {
+    cluster_.report_equal_logs("many", partition);
     EXPECT_NE(cluster_.partition("many", partition).leader, kNoBroker) << partition;
     EXPECT_EQ(cluster_.partition("many", partition).in_sync.size(), 2) << partition;
   }

@@ -75,6 +75,7 @@ class MovingCluster : public Cluster {
       proto::InSyncMember& member = *asked.add_in_sync();
       member.set_broker(replica.value());
       member.set_epoch(epoch(replica.value()).value());
+      member.set_confirmed(replica.value() == broker);
     }
     commit(decide_alter_partitions(image(), now.leader, command, limits).decision);
   }
@@ -292,6 +293,16 @@ TEST_F(MovesTest, DecommissioningTheDeadTargetOfAMoveRedirectsIt) {
   EXPECT_FALSE(state().has_move());
 }
 
+TEST_F(MovesTest, S30_AMoveWaitsForATargetReplicaThatRestartedUncleanly) {
+  cluster_.create("t", {{1, 2}});
+  cluster_.move({2, 3});
+  cluster_.start(2);
+  cluster_.catch_up(3);
+  EXPECT_TRUE(state().has_replica(BrokerId{1}));
+  cluster_.catch_up(2);
+  EXPECT_EQ(state().replicas, brokers({2, 3}));
+}
+
 TEST_F(MovesTest, ASizeOutlastsTheReplicaThatReportedIt) {
   cluster_.create("t", {{1}});
   cluster_.report_size(1, cluster_.id("t"), 500);
@@ -337,6 +348,7 @@ TEST(Moves, RandomMovesAndFailuresKeepTheInvariantsAndEndOnceAllBrokersRun) {
       ASSERT_EQ(repair(cluster.image(), cluster.limits).records_size(), 0) << step;
     }
     for (int32_t broker = 1; broker <= 6; ++broker) cluster.unfence(broker);
+    cluster.report_equal_logs("t");
     ASSERT_NE(cluster.partition("t").leader, kNoBroker);
     const std::vector<BrokerId> target = cluster.partition("t").final_replicas();
     cluster.finish_moves();

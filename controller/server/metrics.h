@@ -20,7 +20,6 @@ struct ClusterFacts {
   int64_t topics = 0;
   int64_t partitions = 0;
   int64_t leaderless = 0;
-  int64_t waiting_elections = 0;
   int64_t not_preferred = 0;  // led, but not by the first of their replicas
   int64_t under_replicated = 0;
   int64_t brokers_alive = 0;
@@ -28,6 +27,7 @@ struct ClusterFacts {
   int64_t metadata_index = 0;
   int32_t metadata_version = 0;
   bool recovery_pending = false;
+  int64_t waiting_elections = 0;
 };
 
 // Walks the image: on the loop that owns it.

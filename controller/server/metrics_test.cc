@@ -87,6 +87,7 @@ TEST_F(ControllerMetricsTest, EveryFactIsShownUnderItsOwnName) {
   facts.sessions = 11;
   facts.unclean_elections = 12;
   facts.cluster = {13, 14, 15, 16, 17, 18, 19, 20};
+  facts.cluster.waiting_elections = 29;
   facts.quorum.cluster_id = "castle";
   facts.quorum.role = "leader";
   facts.quorum.term = Term{21};
@@ -114,6 +115,7 @@ TEST_F(ControllerMetricsTest, EveryFactIsShownUnderItsOwnName) {
            "kafka_controller_kafkacontroller_activebrokercount 18",
            "kafka_controller_kafkacontroller_fencedbrokercount 19",
            "barnabas_metadata_index 20",
+           "barnabas_cluster_waiting_elections 29",
            "kafka_server_raftmetrics_current_epoch 21",
            "kafka_server_raftmetrics_current_vote 2",
            "kafka_server_raftmetrics_current_leader 1",

@@ -165,6 +165,11 @@ void FakeBroker::join(const proto::Registered& registered) {
   heartbeat();
 }
 
+bool FakeBroker::is_awaited(const metadata::TopicPartition& id) const {
+  const metadata::PartitionImage& partition = *image_.partition(id);
+  return partition.leader == kNoBroker && partition.is_unconfirmed(BrokerId{identity_.id});
+}
+
 void FakeBroker::heartbeat() {
   loop_.cancel(beat_);
   if (joined_ && !silent_) {
@@ -177,6 +182,13 @@ void FakeBroker::heartbeat() {
       replica->set_topic_id(id.topic.bytes());
       replica->set_index(id.index.value());
       replica->set_reason("lost");
+    }
+    for (const metadata::TopicPartition& id : image_.partitions_of(BrokerId{identity_.id})) {
+      if (!is_awaited(id)) continue;
+      proto::LogReport* log = heartbeat->add_logs();  // all logs are equal
+      log->set_topic_id(id.topic.bytes());
+      log->set_index(id.index.value());
+      log->set_leader_epoch(image_.partition(id)->leader_epoch.value());
     }
     heartbeat->set_ready(ready_ && image_.index().value() >= target_);
     heartbeat->set_want_shutdown(want_shutdown_);
@@ -205,14 +217,16 @@ void FakeBroker::receive_chunk(const proto::ImageChunk& chunk) {
 void FakeBroker::receive_committed(const proto::Committed& committed) {
   CHECK_EQ(committed.index(), image_.index().value() + 1) << "S8: a gap in the stream";
   const bool caught_up = image_.index().value() >= target_;
+  bool awaited = false;
   if (committed.has_decision()) {
-    image_.apply(LogIndex{committed.index()}, committed.decision());
+    const metadata::Delta delta = image_.apply(LogIndex{committed.index()}, committed.decision());
+    for (const metadata::TopicPartition& id : delta.partitions) awaited |= is_awaited(id);
   } else {
     image_.advance_to(LogIndex{committed.index()});
   }
   const metadata::BrokerImage* self = image_.broker(BrokerId{identity_.id});
   unfenced_ = self != nullptr && self->epoch.value() == epoch_ && !self->fenced;
-  if (!caught_up && image_.index().value() >= target_) heartbeat();
+  if ((awaited || !caught_up) && image_.index().value() >= target_) heartbeat();
 }
 
 void FakeBroker::ask(proto::AdminRequest request,

@@ -79,6 +79,7 @@ class FakeBroker final : private LinkSink {
   void send(const proto::BrokerMessage& message);
   void join(const proto::Registered& registered);
   void learn(const google::protobuf::RepeatedPtrField<std::string>& endpoints);
+  bool is_awaited(const metadata::TopicPartition& id) const;
   void heartbeat();
   void receive_chunk(const proto::ImageChunk& chunk);
   void receive_committed(const proto::Committed& committed);

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
+#include "controller/decide/best_copy.h"
 #include "controller/decide/configs.h"
 #include "controller/decide/create_topics.h"
 #include "controller/decide/fencing.h"
@@ -101,6 +102,19 @@ void Cluster::shut_down(int32_t broker) {
 void Cluster::start(int32_t broker, const Start& how) {
   register_broker(broker, how);
   unfence(broker);
+}
+
+void Cluster::report_equal_logs(const std::string& topic, int32_t index) {
+  proto::Heartbeat heartbeat;
+  proto::LogReport& log = *heartbeat.add_logs();
+  log.set_topic_id(id(topic).topic.bytes());
+  log.set_index(index);
+  log.set_leader_epoch(partition(topic, index).leader_epoch.value());
+  BestCopyElections elections;
+  for (const BrokerId broker : partition(topic, index).replicas) {
+    elections.report(image_, {broker, epoch(broker.value())}, heartbeat.logs());
+  }
+  commit(elections.decide(image_, Instant{}, limits));
 }
 
 proto::CreatedTopic Cluster::create(const std::string& name,

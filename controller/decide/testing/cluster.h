@@ -53,6 +53,8 @@ class Cluster {
   // Registered and unfenced.
   void start(int32_t broker, const Start& how);
   void start(int32_t broker) { start(broker, Start{}); }
+  // Every replica reports the same log, and the election that waited for it takes place.
+  void report_equal_logs(const std::string& topic, int32_t index = 0);
 
   proto::CreatedTopic create(const std::string& name, std::vector<std::vector<int32_t>> assignment,
                              std::map<std::string, std::string> configs = {});
