@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/string_view.h>
+#include <absl/types/span.h>
 
 #include <algorithm>
 #include <array>
@@ -20,12 +21,15 @@
 #include "storage/log/batch_scanner.h"
 #include "storage/log/file_names.h"
 #include "storage/log/segment_index.h"
+#include "storage/log/segment_merge.h"
 
 namespace barnabas::storage {
 namespace {
 
 // Written and synced in such pieces, so that a flush round never waits for much of it.
 constexpr size_t kPieceBytes = size_t{4} << 20;
+// Named limit, whatever segment.bytes allows.
+constexpr uint64_t kMergedBytesMax = uint64_t{1} << 30;
 
 absl::string_view key_of(std::string_view key) { return {key.data(), key.size()}; }
 
@@ -168,10 +172,11 @@ class Compactor {
   absl::StatusOr<CompactionResult> run() {
     ASSIGN_OR_RETURN(const Offset to, find_latest());
     if (job_.stopped()) return CompactionResult{};
-    for (const ClosedSegment& segment : job_.plan.segments) {
-      if (segment.base >= to) break;
-      ASSIGN_OR_RETURN(const bool valid, renew(segment));
+    for (Group rest = job_.plan.segments; !rest.empty() && rest.front().base < to;) {
+      const Group group = first_group(rest, to);
+      ASSIGN_OR_RETURN(const bool valid, renew(group));
       if (!valid) return CompactionResult{};
+      rest.remove_prefix(group.size());
     }
     // Only then may a tombstone go that has replaced something (compacted_to): a crash must not
     // bring that back alone.
@@ -181,6 +186,30 @@ class Compactor {
   }
 
  private:
+  // Neighbours that become one segment.
+  using Group = absl::Span<const ClosedSegment>;
+
+  // By the sizes before this pass, so the next pass merges the segments that this one empties.
+  Group first_group(Group segments, Offset to) const {
+    const auto may_merge = [&](const ClosedSegment& segment) {
+      return !job_.rules.merge_only_emptied || segment.size == kafka::kBatchHeaderSize;
+    };
+    // Compaction may add a little to a batch, and an index holds positions of 31 bits.
+    const uint64_t bytes_max = std::min(job_.rules.merged_bytes_max, kMergedBytesMax);
+    uint64_t bytes = segments.front().size;
+    size_t count = 1;
+    for (; count < segments.size() && may_merge(segments.front()); ++count) {
+      const ClosedSegment& next = segments[count];
+      bytes += next.size;
+      if (bytes > bytes_max || next.base >= to || next.has_aborts || !may_merge(next) ||
+          distance(segments.front().base, next.end) > INT32_MAX ||
+          planted("storage: compaction merges no segments")) {
+        break;
+      }
+    }
+    return segments.first(count);
+  }
+
   absl::Status sync_directory() const {
     const std::string directory = parent_directory(job_.plan.segments.front().path);
     return job_.disk.sync_and_wait({.files = {}, .directories = {directory}});
@@ -221,7 +250,8 @@ class Compactor {
     if (record.value.has_value()) return true;
     // A tombstone goes when what it had replaced has long been gone. How long, its own timestamp
     // does not tell: it may be years old when it is written. The batch says it (KIP-534).
-    const bool spent = record.offset < job_.plan.compacted_to && batch.has_delete_horizon() &&
+    const bool spent = record.offset < std::min(job_.plan.compacted_to, job_.tombstones_go_below) &&
+                       batch.has_delete_horizon() &&
                        batch.base_timestamp() <= milliseconds(job_.now);
     return !spent;
   }
@@ -246,8 +276,11 @@ class Compactor {
   }
 
   // False: the plan is void. Of a segment that stays as it is, no copy is left.
-  absl::StatusOr<bool> renew(const ClosedSegment& segment) {
-    absl::StatusOr<bool> valid = write_anew(segment);
+  absl::StatusOr<bool> renew(Group group) {
+    ClosedSegment segment = group.front();
+    segment.end = group.back().end;
+    for (const ClosedSegment& absorbed : group.subspan(1)) segment.size += absorbed.size;
+    absl::StatusOr<bool> valid = write_anew(group, segment);
     const std::string stem = segment.path.substr(0, segment.path.size() - kLogSuffix.size());
     for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
       const std::string copy =
@@ -258,24 +291,40 @@ class Compactor {
     return valid;
   }
 
-  absl::StatusOr<bool> write_anew(const ClosedSegment& segment) {
-    ASSIGN_OR_RETURN(SegmentReader batches, SegmentReader::open(job_.disk, segment));
+  // `segment` spans the whole group.
+  absl::StatusOr<bool> write_anew(Group group, const ClosedSegment& segment) {
     ASSIGN_OR_RETURN(SegmentWriter out, SegmentWriter::create(job_, segment));
-    while (true) {
-      if (job_.stopped()) return false;
-      ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, batches.next());
-      if (!batch.has_value()) break;
-      RETURN_IF_ERROR(batch->control() ? add_marker(*batch, out) : add_what_stays(*batch, out));
+    for (const ClosedSegment& part : group) {
+      ASSIGN_OR_RETURN(SegmentReader batches, SegmentReader::open(job_.disk, part));
+      while (true) {
+        if (job_.stopped()) return false;
+        ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, batches.next());
+        if (!batch.has_value()) break;
+        RETURN_IF_ERROR(batch->control() ? add_marker(*batch, out) : add_what_stays(*batch, out));
+      }
+      if (!std::exchange(kept_abort_, false)) result_.without_aborts.push_back(part.base);
     }
-    if (!std::exchange(kept_abort_, false)) result_.without_aborts.push_back(segment.base);
     RETURN_IF_ERROR(close_gap(out));
-    if (!std::exchange(changed_, false)) return true;
+    if (!std::exchange(changed_, false) && group.size() == 1) return true;
     RETURN_IF_ERROR(out.finish());
-    ASSIGN_OR_RETURN(const bool replaced, job_.replace(segment));
+    ASSIGN_OR_RETURN(const bool replaced,
+                     group.size() == 1 ? job_.replace(segment) : merge(segment));
     if (replaced) {
       result_.bytes_before += segment.size;
       result_.bytes_after += out.size();
     }
+    return replaced;
+  }
+
+  // Steps 2 to 4 of segment_merge.h. After an error the next start removes the mark.
+  absl::StatusOr<bool> merge(const ClosedSegment& segment) {
+    const std::string mark =
+        offset_path(parent_directory(segment.path), segment.base, kMergingSuffix);
+    RETURN_IF_ERROR(job_.disk.open(mark, OpenMode::kCreate).status());
+    RETURN_IF_ERROR(sync_directory());
+    ASSIGN_OR_RETURN(const bool replaced, job_.replace(segment));
+    RETURN_IF_ERROR(sync_directory());
+    RETURN_IF_ERROR(job_.disk.unlink(mark));
     return replaced;
   }
 

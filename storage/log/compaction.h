@@ -4,7 +4,8 @@
 //                      ^ plan.compacted_to            ^ never touched
 //
 //   1. read what was not yet looked at: for each key, the offset of its last record
-//   2. write every closed segment anew without what a later record has replaced
+//   2. write every closed segment anew without what a later record has replaced; neighbours that
+//      fit into one segment are merged (segment_merge.h)
 //   3. Log::replace_segment() puts the new file in the place of the old one, under the log's lock
 //
 // Offsets stay, and so does their continuity: where batches went whole, an empty batch of the same
@@ -12,8 +13,8 @@
 // epoch checkpoint (S25), and every replica may compact by itself (docs/internals/decisions/0011).
 //
 // The plan ends at the last stable offset. Aborted batches go, and committed ones lose their
-// transactional flag, so that a compacted range needs no markers. A marker goes once every replica
-// has compacted past it (docs/internals/decisions/0023).
+// transactional flag, so that a compacted range needs no markers. A marker or a tombstone goes once
+// every replica has compacted past it (docs/internals/decisions/0023).
 //
 // A crash at any moment leaves each segment as it was or as it is to be; both hold the last record
 // of each key. What is found damaged is never given a new checksum.
@@ -69,6 +70,7 @@ struct CompactionJob {
   absl::FunctionRef<bool()> stopped;
   const AbortedLookup* aborted = nullptr;  // of the plan's segments; nullptr: none
   Offset all_compacted_to{0};              // by every replica
+  Offset tombstones_go_below{INT64_MAX};
 };
 
 struct CompactionResult {

@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -157,8 +158,14 @@ class History {
     caught_up_at_ = now_;
   }
 
+  CompactionRules draw_rules() {
+    return {.dirty_share = 0,
+            .tombstone_keep_ms = kTombstonesKept,
+            .merged_bytes_max = random_->below(4000)};
+  }
+
   void run_compaction(Log& log) {
-    CompactionRules rules{.dirty_share = 0, .tombstone_keep_ms = kTombstonesKept};
+    const CompactionRules rules = draw_rules();
     const auto plan = log.compaction_plan(rules, log.durable_end(), wall(now_));
     ASSERT_TRUE(plan.ok()) << plan.status();
     if (!plan->has_value()) return;
@@ -227,7 +234,7 @@ class History {
   void crash() {
     if (random_->chance(50)) {
       Log& log = random_->chance(50) ? *leader_ : *follower_;
-      const CompactionRules rules{.dirty_share = 0, .tombstone_keep_ms = kTombstonesKept};
+      const CompactionRules rules = draw_rules();
       const auto plan = log.compaction_plan(rules, log.durable_end(), wall(now_));
       ASSERT_TRUE(plan.ok()) << plan.status();
       if (plan->has_value()) {
@@ -288,13 +295,82 @@ class CompactedLogs : public Logs {
     return compact(
         {.disk = disk_,
          .plan = plan,
-         .rules = {},
+         .rules = rules_,
          .now = wall(now),
          .producer_ends = {},
          .replace = [&](const ClosedSegment& old) { return log_->replace_segment(plan, old); },
          .stopped = [] { return false; }});
   }
+  // One more record of the same key, in a new segment, and a pass.
+  absl::Status put_and_compact() {
+    put("k", std::string(900, 'v'));
+    return run_pass();
+  }
+  absl::Status run_pass() {
+    const auto plan = log_->compaction_plan(rules_, log_->end(), wall(1000)).value();
+    return plan.has_value() ? compact_all(*plan).status() : absl::OkStatus();
+  }
+  int64_t count_files(std::string_view suffix) {
+    return std::ranges::count_if(names(), [&](const auto& name) { return name.ends_with(suffix); });
+  }
+
+  CompactionRules rules_;
 };
+
+TEST_F(CompactedLogs, EmptiedSegmentsAreMerged) {
+  for (const bool only_emptied : {false, true}) {
+    rules_ = {.merged_bytes_max = 1000, .merge_only_emptied = only_emptied};
+    for (int i = 0; i < 50; ++i) ASSERT_TRUE(put_and_compact().ok());
+    remove_deleted(1000);
+    EXPECT_LE(count_files(kLogSuffix), 4);
+    EXPECT_LE(names().size(), 20U);
+    EXPECT_EQ(contents_of(*log_).records.size(), 2U);
+  }
+}
+
+TEST_F(CompactedLogs, RecordsThatRetentionDeletesKeepTheirOwnSegments) {
+  rules_ = {.merged_bytes_max = 100'000, .merge_only_emptied = true};
+  for (int i = 0; i < 5; ++i) put(std::to_string(i), std::string(900, 'v'));
+  ASSERT_TRUE(run_pass().ok());
+  EXPECT_EQ(count_files(kLogSuffix), 5);
+  rules_.merge_only_emptied = false;
+  ASSERT_TRUE(run_pass().ok());
+  EXPECT_EQ(count_files(kLogSuffix), 2);
+}
+
+TEST_F(CompactedLogs, APowerCutAtAnyStepOfAMergeLosesNothing) {
+  rules_.merged_bytes_max = 100'000;
+  for (int i = 0; i < 5; ++i) put(std::to_string(i), std::string(900, 'v'));
+  const Records written = contents_of(*log_).records;
+  const MemoryDisk::Image before = disk_.image();
+  const auto random = seeded_random(1);
+  bool completed = false;
+  for (uint64_t round = 0; !completed; ++round) {
+    SCOPED_TRACE(round);
+    log_.reset();
+    disk_.restore(before);
+    ASSERT_NO_FATAL_FAILURE(open({.recovery_point = Offset{5}}));
+    disk_.power_off_after(1 + round / 8);
+    completed = run_pass().ok();
+    disk_.crash(*random);
+    ASSERT_NO_FATAL_FAILURE(open({.recovery_point = Offset{round % 2 == 0 ? 5 : 0}}));
+    ASSERT_EQ(contents_of(*log_).records, written);
+    const int64_t segments = count_files(kLogSuffix);
+    ASSERT_TRUE(segments == 2 || segments == 5) << segments;
+  }
+}
+
+TEST_F(CompactedLogs, ASpentSegmentIsDeletedOnAFullDisk) {
+  put("k", std::string(900, 'v'));
+  disk_.set_capacity(0);
+  ASSERT_TRUE(log_->advance_start(log_->end()).ok());
+  ASSERT_TRUE(log_->roll_if_spent().ok());
+  flush();
+  EXPECT_EQ(remove_deleted(10), 1U);
+  disk_.set_capacity(1 << 20);
+  put("k", "v");
+  EXPECT_EQ(contents_of(*log_).records.size(), 1U);
+}
 
 TEST_F(CompactedLogs, ItBeginsWhenItPaysAndEndsBelowWhatIsTooYoung) {
   for (int i = 0; i < 40; ++i) put("k", std::string(100, 'v'), 1000 + i);

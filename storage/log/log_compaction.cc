@@ -1,5 +1,7 @@
 // Compaction, as far as the log has a part in it.
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <chrono>
 
@@ -68,6 +70,8 @@ absl::StatusOr<bool> SegmentedLog::replace_segment(const CompactionPlan& plan,
   RETURN_IF_ERROR(usable());
   const size_t at = segment_index(old.base);
   if (at + 1 >= segments_.size() || segments_[at]->base() != old.base) return false;
+  const size_t behind = segment_index(old.end);
+  CHECK_EQ(segments_[behind]->base(), old.end);
   // Now, while the old one is in its place: there may be no descriptor left.
   ASSIGN_OR_RETURN(
       const FilePtr file,
@@ -78,6 +82,16 @@ absl::StatusOr<bool> SegmentedLog::replace_segment(const CompactionPlan& plan,
     const std::string path = segments_[at]->path(suffix);
     const absl::Status renamed = disk_.rename(path + std::string(kTemporarySuffix), path);
     if (!renamed.ok()) return failed_halfway(renamed);
+  }
+  if (behind > at + 1) {
+    // The merged segment must be durable before those that it has absorbed go.
+    RETURN_IF_ERROR(
+        failed_halfway(disk_.sync_and_wait({.files = {}, .directories = {directory()}})));
+    for (size_t i = at + 1; i < behind; ++i) {
+      RETURN_IF_ERROR(failed_halfway(set_aside(*segments_[i])));
+    }
+    segments_.erase(segments_.begin() + static_cast<std::ptrdiff_t>(at + 1),
+                    segments_.begin() + static_cast<std::ptrdiff_t>(behind));
   }
   segments_[at] = std::make_unique<Segment>(home_, old.base, file->size());
   directory_dirty_ = true;

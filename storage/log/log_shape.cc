@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "common/probe.h"
 #include "common/status.h"
 #include "storage/log/file_names.h"
 #include "storage/log/segmented_log.h"
@@ -56,6 +57,8 @@ absl::Status SegmentedLog::failed_halfway(const absl::Status& status) {
 
 absl::Status SegmentedLog::restart_at(Offset at) {
   RETURN_IF_ERROR(usable());
+  // After a crash, this snapshot would pass for the state of the new, empty log.
+  if (std::ranges::binary_search(snapshots_, at)) RETURN_IF_ERROR(drop_snapshots());
   // The newest first: a crash in between leaves the beginning of the old log.
   while (!segments_.empty()) {
     RETURN_IF_ERROR(failed_halfway(set_aside(*segments_.back())));
@@ -146,7 +149,15 @@ absl::StatusOr<Offset> SegmentedLog::retention_start(const RetentionRules& rules
 absl::Status SegmentedLog::roll_if_spent() {
   RETURN_IF_ERROR(usable());
   if (active().size() == 0 || start_ < end_ || !name_is_durable(active())) return absl::OkStatus();
-  RETURN_IF_ERROR(failed_with(roll()));
+  const absl::Status rolled = failed_with(roll());
+  if (!absl::IsResourceExhausted(rolled) || planted("storage: a full disk keeps a spent segment")) {
+    RETURN_IF_ERROR(rolled);
+  } else if (active().size() > 0) {
+    // No space for the indexes of a segment that is about to be deleted.
+    segments_.push_back(std::make_unique<Segment>(home_, end_, 0));
+    active_since_.reset();
+    directory_dirty_ = true;
+  }
   // Made now, unlike other segments: its name is what will remember where the log goes on.
   const absl::StatusOr<FilePtr> file = active().file();
   if (!file.ok()) return failed_with(file.status());
@@ -272,6 +283,7 @@ absl::StatusOr<std::optional<std::pair<Offset, std::string>>> SegmentedLog::late
 
 absl::Status SegmentedLog::drop_snapshots() {
   RETURN_IF_ERROR(usable());
+  if (snapshots_.empty()) return absl::OkStatus();
   RETURN_IF_ERROR(failed_with(drop_snapshots_above(kNoOffset)));
   return failed_with(disk_.sync_and_wait({.files = {}, .directories = {directory()}}));
 }
