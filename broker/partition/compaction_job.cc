@@ -18,6 +18,13 @@ std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTrack
                 .lag_min_ms = replica.settings().min_compaction_lag_ms,
                 .lag_max_ms = replica.settings().max_compaction_lag_ms,
                 .tombstone_keep_ms = replica.settings().delete_retention_ms};
+  const metadata::TopicSettings& settings = replica.settings();
+  // Earlier releases cannot complete a merge that a crash has interrupted.
+  if (replica.verified_data()) {
+    job.rules_.merged_bytes_max = static_cast<uint64_t>(settings.segment_bytes);
+  }
+  job.rules_.merge_only_emptied =
+      settings.deletes && (settings.retention_ms >= 0 || settings.retention_bytes >= 0);
   // What is not committed may be cut off, and must have replaced nothing. Nor must what may yet be
   // aborted.
   Offset limit = replica.committed_end();
@@ -39,7 +46,16 @@ std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTrack
     return std::nullopt;
   }
   job.aborted_ = *std::move(aborted);
+  for (storage::ClosedSegment& segment : job.plan_.segments) {
+    segment.has_aborts = producers.has_aborts_in(segment.base);
+  }
   job.all_compacted_to_ = all_compacted_to;
+  // A replica that misses a tombstone would keep the deleted value. Followers report their progress
+  // from the level of transactions on.
+  if (replica.transactions_enabled() &&
+      !planted("partition: compaction removes a tombstone that a replica needs")) {
+    job.tombstones_go_below_ = all_compacted_to;
+  }
   job.producer_ends_ = producers.state().ends();
   return job;
 }
@@ -58,7 +74,8 @@ absl::StatusOr<storage::CompactionResult> CompactionJob::run(
                         .replace = replace,
                         .stopped = stopped,
                         .aborted = &aborted_,
-                        .all_compacted_to = all_compacted_to_});
+                        .all_compacted_to = all_compacted_to_,
+                        .tombstones_go_below = tombstones_go_below_});
   if (!done.ok() || done->compacted_to == kNoOffset) return done;
   LOG(INFO) << context << " is compacted up to offset " << done->compacted_to << ": "
             << done->bytes_before << " bytes became " << done->bytes_after;

@@ -50,6 +50,7 @@ class CompactionJob {
   absl::flat_hash_map<int64_t, Offset> producer_ends_;
   storage::AbortedLookup aborted_;
   Offset all_compacted_to_;
+  Offset tombstones_go_below_{INT64_MAX};
 };
 
 }  // namespace barnabas::partition

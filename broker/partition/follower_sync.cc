@@ -29,6 +29,18 @@ bool has_transactional_batch(std::string_view records) {
   return false;
 }
 
+bool is_coordinator_topic(std::string_view name) {
+  return name == "__consumer_offsets" || name == "__transaction_state" ||
+         name == "__share_group_state";
+}
+
+bool has_only_markers(std::string_view records) {
+  for (kafka::BatchStream batches(records); const auto batch = batches.next();) {
+    if (!batch->control()) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 bool FollowerSync::follows(BrokerId leader) const {
@@ -40,7 +52,42 @@ void FollowerSync::settle(Outcome& outcome) {
     reported_.reset();
     reported_compacted_to_ = all_compacted_to_ = Offset{0};
   }
+  if (core_.leader_epoch() != kNoLeaderEpoch) {
+    const bool missed_states =
+        !seen_epoch_.has_value() || core_.partition_epoch() > seen_epoch_->next();
+    seen_epoch_ = core_.partition_epoch();
+    // The replica may have been removed and added again. Compaction did not wait for it meanwhile.
+    if (outcome.effects.role_changed && missed_states &&
+        core_.state().is_adding(replica_.surroundings().self) &&
+        !planted("partition: a replica that is added again keeps its log")) {
+      compaction_in_doubt_ = true;
+    }
+  }
+  if (core_.leading() || core_.has_agreed()) compaction_in_doubt_ = false;
   if (outcome.effects.role_changed || outcome.follower_news) outcome.news = news_.lock();
+}
+
+bool FollowerSync::may_be_elected() const {
+  const BrokerId self = replica_.surroundings().self;
+  return core_.state().is_in_sync(self) || std::ranges::count(core_.state().eligible, self) > 0;
+}
+
+bool FollowerSync::missed_unclean_election() const {
+  return core_.lineage().value_or(Lineage{0}) < core_.state().lineage;
+}
+
+// Whether the log may differ from the leader's although their epochs agree.
+bool FollowerSync::must_discard() const {
+  if (core_.has_agreed() || may_be_elected()) return false;
+  const bool empty = log().start() == log().end();
+  if (empty && log().last_epoch() == kNoLeaderEpoch && producers_.state().size() == 0) return false;
+  const bool compacted = replica_.settings().compacted || log().compacted_to() > log().start();
+  // An empty log has no record to compare, but it still has producers and transactions.
+  const bool lost_history =
+      missed_unclean_election() &&
+      (compacted || (empty && !planted("partition: a follower never goes below its log start"))) &&
+      !planted("partition: only epochs are compared after an unclean election");
+  return lost_history || (compacted && compaction_in_doubt_);
 }
 
 std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const {
@@ -50,6 +97,8 @@ std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const
   FetchPosition position{
       core_.leader_epoch(),   log().end(),       log().epoch_before(log().end()), log().start(),
       core_.high_watermark(), core_.has_agreed()};
+  // Without an epoch the fetch proves nothing, so the leader cannot add this log to the ISR.
+  if (must_discard()) position.last_epoch = kNoLeaderEpoch;
   position.durable = core_.durable();
   position.on_disk = position.durable && position.agreed && !flush_.restart_pending() &&
                      log().durable_end() == log().end();
@@ -61,18 +110,26 @@ std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosi
   const bool fits =
       follows(leader) && core_.leader_epoch() == asked.leader_epoch && log().end() == asked.offset;
   if (!fits) return std::nullopt;
-  if (data.error == ErrorCode::kOffsetOutOfRange) {
-    return out_of_range(asked, data.log_start, outcome);
+  const bool beyond = data.error == ErrorCode::kOffsetOutOfRange;
+  if (data.error != ErrorCode::kNone && !beyond) return AfterFetch::kWait;
+  if (asked.last_epoch == kNoLeaderEpoch) {
+    if (must_discard()) {
+      return discard(data.log_start != kNoOffset ? data.log_start : log().start(),
+                     "it may differ after an unclean election or a move", outcome);
+    }
+    if (log().epoch_before(log().end()) != kNoLeaderEpoch) return std::nullopt;  // not compared
   }
-  if (data.error != ErrorCode::kNone) return AfterFetch::kWait;
-  if (data.diverging.has_value()) return truncate_to_agreement(*data.diverging, outcome);
+  if (beyond) return out_of_range(asked, data.log_start, outcome);
+  if (data.diverging.has_value()) return truncate_to_agreement(data, outcome);
+  // The checkpoint must not name the new lineage while a crash can bring the old log back.
+  if (flush_.restart_pending() && missed_unclean_election()) return AfterFetch::kWait;
   return append_fetched(asked, data, outcome);
 }
 
 // KIP-101 and KIP-279: the leader has said where the last epoch that it shares with us ends in its
 // log. Ours is cut there, or where our own largest epoch not above that one ends.
-AfterFetch FollowerSync::truncate_to_agreement(const storage::EpochEnd& leader_end,
-                                               Outcome& outcome) {
+AfterFetch FollowerSync::truncate_to_agreement(const FetchedData& data, Outcome& outcome) {
+  const storage::EpochEnd& leader_end = *data.diverging;
   const storage::EpochEnd own = log().epoch_end(leader_end.epoch);
   Offset to = leader_end.end;
   if (own.epoch == leader_end.epoch) {
@@ -80,8 +137,19 @@ AfterFetch FollowerSync::truncate_to_agreement(const storage::EpochEnd& leader_e
   } else if (own.end != kNoOffset) {
     to = own.end;
   }
-  to = std::max(to, log().start());
+  if (planted("partition: a follower never goes below its log start")) {
+    to = std::max(to, log().start());
+  }
   if (to >= log().end()) return AfterFetch::kWait;
+  if (to < core_.high_watermark() &&
+      !planted("partition: only epochs are compared after an unclean election")) {
+    compaction_in_doubt_ = true;
+  }
+  if (to < log().start()) {
+    if (!check_truncation(to, outcome).ok()) return AfterFetch::kWait;
+    return discard(data.log_start != kNoOffset ? data.log_start : to,
+                   "it diverges below its own log start", outcome);
+  }
   if (absl::Status status = truncate(to, outcome); !status.ok()) {
     if (core_.role() != Role::kFenced) replica_.log_failed(status, "truncating", outcome);
     return AfterFetch::kWait;
@@ -89,17 +157,20 @@ AfterFetch FollowerSync::truncate_to_agreement(const storage::EpochEnd& leader_e
   return AfterFetch::kGoOn;
 }
 
-absl::Status FollowerSync::truncate(Offset to, Outcome& outcome) {
+absl::Status FollowerSync::check_truncation(Offset to, Outcome& outcome) {
   CHECK(core_.role() == Role::kFollowing);
-  if (!core_.may_truncate(to)) {
-    std::string trouble = absl::StrCat(
-        "the leader of epoch ", core_.leader_epoch().value(), " has another record below offset ",
-        log().end().value(), " and truncation to ", to.value(),
-        " would drop committed records: the high watermark is ", core_.high_watermark().value(),
-        " and no unclean election has happened since");
-    replica_.fence(trouble, outcome);
-    return absl::FailedPreconditionError(trouble);
-  }
+  if (core_.may_truncate(to)) return absl::OkStatus();
+  std::string trouble =
+      absl::StrCat("the leader of epoch ", core_.leader_epoch().value(),
+                   " has another record below offset ", log().end().value(), " and truncation to ",
+                   to.value(), " would drop committed records: the high watermark is ",
+                   core_.high_watermark().value(), " and no unclean election has happened since");
+  replica_.fence(trouble, outcome);
+  return absl::FailedPreconditionError(trouble);
+}
+
+absl::Status FollowerSync::truncate(Offset to, Outcome& outcome) {
+  RETURN_IF_ERROR(check_truncation(to, outcome));
   // What recovery was promised to find whole is about to change.
   RETURN_IF_ERROR(recovery_point_.lower_for_truncation(to));
   LOG(INFO) << replica_.context() << ": truncating from " << log().end() << " to " << to
@@ -116,11 +187,25 @@ absl::Status FollowerSync::truncate(Offset to, Outcome& outcome) {
   return producers_.rebuild();
 }
 
+// False: the disk is below log.dirs.free.min.bytes. Markers and the coordinators' topics pass, as
+// they do on a leader.
+bool FollowerSync::take_room(std::string_view records) {
+  std::atomic<int64_t>* const room = replica_.surroundings().disk_room;
+  if (room == nullptr || planted("partition: a follower ignores the free-space floor")) return true;
+  if (room->load(std::memory_order_relaxed) <= 0) {
+    return is_coordinator_topic(replica_.context().topic) || has_only_markers(records);
+  }
+  room->fetch_sub(static_cast<int64_t>(records.size()), std::memory_order_relaxed);
+  return true;
+}
+
 AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const FetchedData& data,
                                         Outcome& outcome) {
   // First, as it can make the room that what comes next may lack.
   log_start_.want(data.log_start);
-  if (!data.records.empty()) {
+  // A follower without room keeps fetching, to learn the high watermark and the log start.
+  const bool no_room = !data.records.empty() && !take_room(data.records);
+  if (!data.records.empty() && !no_room) {
     // The leader may learn first that the level is finalized.
     if (!replica_.transactions_enabled() && has_transactional_batch(data.records)) {
       return AfterFetch::kWait;
@@ -158,33 +243,50 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
   // A new leader knows nothing: the first agreement in an epoch makes a report due even if nothing
   // is left to flush.
   if (!reported_.has_value() && core_.reports_durable_end()) outcome.follower_news = true;
+  if (no_room) return AfterFetch::kWait;
   return core_.durable() && came_alone(data.records) ? AfterFetch::kGoOnWhenFlushed
                                                      : AfterFetch::kGoOn;
 }
 
-// The leader no longer has what comes next here: all that this log holds has been deleted there.
-// Or it never had it, and this log is empty.
+// The leader cannot continue this log (must_start_again() in replica_reads.cc).
 AfterFetch FollowerSync::out_of_range(const FetchPosition& asked, Offset leader_start,
                                       Outcome& outcome) {
-  if (leader_start == kNoOffset || leader_start == asked.offset) return AfterFetch::kWait;
-  if (leader_start < asked.offset) {
-    // The leader ends below. With records here an epoch tells where the two part; with none it
-    // takes an unclean election to come to this, and the leader's log is what counts since.
-    if (log().start() < log().end() || !core_.may_truncate(leader_start)) return AfterFetch::kWait;
+  if (leader_start == kNoOffset) return AfterFetch::kWait;
+  if (leader_start > asked.offset) {
+    return discard(leader_start, "the leader has deleted the records that follow", outcome);
   }
+  // The leader's log is older than this one, and says nothing about it.
+  if (asked.last_epoch > asked.leader_epoch) return AfterFetch::kWait;
+  if (leader_start < log().start()) {
+    if (may_be_elected() && !core_.may_truncate(leader_start)) return AfterFetch::kWait;
+    return discard(leader_start, "the leader has records that were deleted here", outcome);
+  }
+  if (leader_start < asked.offset || log().start() == log().end()) return AfterFetch::kWait;
+  if (core_.high_watermark() >= log().end() && !missed_unclean_election()) {
+    // Everything here is committed, so its producers and transactions are still the leader's.
+    log_start_.want(leader_start);
+    return AfterFetch::kWait;
+  }
+  return discard(leader_start, "the leader has deleted the records to compare it with", outcome);
+}
+
+AfterFetch FollowerSync::discard(Offset leader_start, const char* why, Outcome& outcome) {
   LOG(INFO) << replica_.context() << ": starting anew at " << leader_start
-            << ", the leader's log start; this log ended at " << log().end();
+            << ", the leader's log start; this log held " << log().start() << " to " << log().end()
+            << ", and " << why;
   if (absl::Status status = start_anew(leader_start, outcome); !status.ok()) {
     replica_.log_failed(status, "starting anew", outcome);
     return AfterFetch::kWait;
   }
-  if (log().end() < asked.offset) core_.truncated(log().end());
   return AfterFetch::kGoOn;
 }
 
 absl::Status FollowerSync::start_anew(Offset at, Outcome& outcome) {
+  // A crash may leave the old log with the lower start. Its snapshots lack the transactions there.
+  if (at < log().start()) RETURN_IF_ERROR(log().drop_snapshots());
   RETURN_IF_ERROR(recovery_point_.lower_for_restart(at));
   RETURN_IF_ERROR(log().restart_at(at));
+  core_.truncated(at);
   producers_.log_restarted();
   reported_.reset();
   flush_.log_restarted(outcome);

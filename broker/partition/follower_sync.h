@@ -1,6 +1,9 @@
 // The follower's side of replication: appends the leader's records, truncates where the logs
 // diverge, and tracks which durable offset the leader has acknowledged.
 //
+// Where truncation cannot make the log equal to the leader's, the follower discards it and starts
+// again at the leader's log start (S32, docs/internals/decisions/0045).
+//
 // Not thread-safe: the caller holds the partition lock.
 
 #pragma once
@@ -59,9 +62,15 @@ class FollowerSync {
   storage::Log& log() const { return replica_.log(); }
   bool follows(BrokerId leader) const;
   bool has_compaction_news() const;
-  AfterFetch truncate_to_agreement(const storage::EpochEnd& leader_end, Outcome& outcome);
+  bool may_be_elected() const;
+  bool missed_unclean_election() const;
+  bool must_discard() const;
+  absl::Status check_truncation(Offset to, Outcome& outcome);
+  AfterFetch truncate_to_agreement(const FetchedData& data, Outcome& outcome);
+  bool take_room(std::string_view records);
   AfterFetch append_fetched(const FetchPosition& asked, const FetchedData& data, Outcome& outcome);
   AfterFetch out_of_range(const FetchPosition& asked, Offset leader_start, Outcome& outcome);
+  AfterFetch discard(Offset leader_start, const char* why, Outcome& outcome);
   absl::Status start_anew(Offset at, Outcome& outcome);
   absl::Status begin_with(std::string_view records, Outcome& outcome);
 
@@ -77,6 +86,11 @@ class FollowerSync {
   Offset reported_compacted_to_{0};
   Offset all_compacted_to_{0};
   std::weak_ptr<FollowerNews> news_;
+
+  std::optional<PartitionEpoch> seen_epoch_;
+  // Until the next agreement: compaction, here or on the leader, may have removed records that the
+  // other log needs. The leader epochs do not show that.
+  bool compaction_in_doubt_ = false;
 };
 
 }  // namespace barnabas::partition

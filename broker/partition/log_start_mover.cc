@@ -4,12 +4,23 @@
 
 #include <utility>
 
+#include "common/probe.h"
+
 namespace barnabas::partition {
 
 using kafka::ErrorCode;
 
 Offset LogStartMover::wanted_start() const {
   return std::max(log().start(), std::min(wanted_start_, replica_.committed_end()));
+}
+
+// An earlier leader deleted these records, and this one did not hear of it. The follower is in the
+// ISR or ELR (replica_reads.cc), so it cannot copy them again, and would delete them once elected.
+void LogStartMover::adopt(Offset start) {
+  if (start <= log().start() || !core_.leading() || start > core_.epoch_start()) return;
+  if (replica_.verified_data() && !planted("partition: a leader keeps what its ISR has deleted")) {
+    want(start);
+  }
 }
 
 void LogStartMover::ask_for_start(Outcome& outcome) {
@@ -36,7 +47,9 @@ bool LogStartMover::move(Offset to, Outcome& outcome) {
   recovery_point_.raise(to);
   producers_.before_log_start_moves(to);
   absl::Status status = log().advance_start(to);
-  if (status.ok() && std::exchange(roll_when_spent_, false)) status = log().roll_if_spent();
+  producers_.log_start_moved();
+  if (status.ok() && !planted("partition: a trim keeps the active segment"))
+    status = log().roll_if_spent();
   outcome.dirty = true;
   if (!status.ok()) replica_.log_failed(status, "dropping old records", outcome);
   // Consumers below it are to be told; followers are to follow.
@@ -49,7 +62,6 @@ void LogStartMover::settle(Outcome& outcome) {
   if (outcome.effects.role_changed) {
     // A new leader decides for itself, and a follower follows the new leader.
     wanted_start_ = asked_start_ = Offset{0};
-    roll_when_spent_ = false;
   }
   answer_deletes(outcome);
   if (!replica_.in_trouble()) ask_for_start(outcome);
@@ -80,7 +92,6 @@ void LogStartMover::look_at_retention(Outcome& outcome) {
                 << " are no longer kept (retention.ms=" << replica_.settings().retention_ms
                 << ", retention.bytes=" << replica_.settings().retention_bytes << ")";
       want(*to);
-      roll_when_spent_ = true;
     }
   }
 }

@@ -30,6 +30,8 @@ class LogStartMover {
         waiters_(waiters) {}
 
   void want(Offset start) { wanted_start_ = std::max(wanted_start_, start); }
+  // A fetch that the leader has served says where the follower's log starts.
+  void adopt(Offset start);
   void look_at_retention(Outcome& outcome);
   // As Partition::delete_records(). After nullopt, call fail_due() at the deadline.
   std::optional<DeleteRecordsAnswer> delete_records(Offset to, Instant deadline, Executor& loop,
@@ -60,7 +62,6 @@ class LogStartMover {
   // Where the log should start once it may: by retention, by a client, or as the leader's does.
   Offset wanted_start_{0};
   Offset asked_start_{0};  // for so much of it the broker has been told
-  bool roll_when_spent_ = false;
   ParkedDeletes deletes_;
 };
 

@@ -84,6 +84,8 @@ struct FetchArgs {
   // A consumer that knows that followers serve too (KIP-392), and the other replicas in its rack.
   bool any_replica = false;
   absl::InlinedVector<BrokerId, 3> nearby;
+  // A repair also wants the batches that compaction has emptied: they hold producers' sequences.
+  bool with_emptied = false;
   // If set, fetch() does not wait for records that are not in memory. It names them here instead,
   // and its response is void.
   storage::ColdBytes* cold = nullptr;

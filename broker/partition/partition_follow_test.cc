@@ -312,6 +312,7 @@ TEST_F(PartitionFollow, S13_AnEmptyLogGoesBackToALeaderThatWasElectedUncleanly) 
                               [](const DeleteRecordsAnswer&) {});
   ASSERT_EQ(a.partition->view().log_start, Offset{3});
   image.in_sync = {kOther};
+  image.eligible = {kSelf};
   lead(kOther);
   b.produce({}, 1);
   for (int i = 0; i < 4; ++i) {
@@ -319,6 +320,7 @@ TEST_F(PartitionFollow, S13_AnEmptyLogGoesBackToALeaderThatWasElectedUncleanly) 
     run();
   }
   EXPECT_EQ(a.partition->view().log_start, Offset{3});  // nothing has made that legal
+  image.eligible.clear();
   image.lineage = image.lineage.next();
   lead(kOther);
   for (int i = 0; i < 4; ++i) {

@@ -238,6 +238,7 @@ FetchAnswer PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* c
     if (!serve_fetch(replica_, producers_, args, cold, answer, outcome)) return answer;
     // A consumer's read changes nothing, unless it finds the log broken.
     if (!args.replica.has_value() && !outcome.effects.role_changed) return answer;
+    if (args.replica.has_value()) log_start_.adopt(args.log_start);
     settle(outcome);
   }
   carry_out(std::move(outcome));

@@ -90,6 +90,7 @@ class PartitionShell final : public Partition, public Follower {
   DurableReportAnswer report(const ReplicaIdentity& from, const DurableReport& report) override;
   void with_log(absl::FunctionRef<void(storage::Log&)> use) override;
   void change_log(absl::FunctionRef<absl::Status(storage::Log&)> use) override;
+  void patch_log(bool transactional, absl::FunctionRef<absl::Status(storage::Log&)> use) override;
   absl::Status close() override;
   void abandon() override;
   const metadata::TopicPartition& id() const override { return context_.id; }
@@ -115,7 +116,7 @@ class PartitionShell final : public Partition, public Follower {
   void look_at_retention();
   // Where the log is to start, if that is further than it does: to be written down, and then to be
   // carried out.
-  std::optional<Offset> start_due() const;
+  std::optional<Offset> start_due();
   void move_log_start(Offset to);
 
   // ---- Compaction (a thread that serves nobody) ----

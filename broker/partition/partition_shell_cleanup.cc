@@ -94,9 +94,11 @@ void PartitionShell::look_at_retention() {
   carry_out(std::move(outcome));
 }
 
-std::optional<Offset> PartitionShell::start_due() const {
+std::optional<Offset> PartitionShell::start_due() {
   MutexLock lock(mutex_);
-  return log_start_.due();
+  const std::optional<Offset> due = log_start_.due();
+  if (due.has_value()) recovery_point_.promise_start(*due);
+  return due;
 }
 
 void PartitionShell::move_log_start(Offset to) {

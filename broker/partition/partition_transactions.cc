@@ -57,6 +57,30 @@ ActiveProducers PartitionShell::describe_producers() {
   return {.producers = producers_.state().describe()};
 }
 
+// The snapshots go first: after a crash they would hide the transactions that the patch brings.
+void PartitionShell::patch_log(bool transactional,
+                               absl::FunctionRef<absl::Status(storage::Log&)> use) {
+  Outcome outcome;
+  {
+    MutexLock lock(mutex_);
+    if (replica_.in_trouble()) return;
+    const bool affected = producers_.is_affected_by_patch(transactional);
+    absl::Status status = affected ? replica_.log().drop_snapshots() : absl::OkStatus();
+    if (status.ok()) status = use(replica_.log());
+    if (!status.ok()) replica_.log_failed(status, "repairing", outcome);
+    if (affected && !replica_.in_trouble()) {
+      status = producers_.reread_transactions();
+      if (!status.ok()) replica_.read_failed(status, "reading transactions", outcome);
+      waiters_.wake_consumers(outcome);
+    } else {
+      read_repaired(outcome);
+    }
+    outcome.dirty = true;
+    settle(outcome);
+  }
+  carry_out(std::move(outcome));
+}
+
 void PartitionShell::read_repaired(Outcome& outcome) {
   if (replica_.in_trouble()) return;
   const absl::StatusOr<bool> looked = producers_.read_repaired();

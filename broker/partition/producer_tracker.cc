@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "common/probe.h"
 #include "common/status.h"
 
 namespace barnabas::partition {
@@ -33,6 +34,23 @@ absl::StatusOr<bool> ProducerTracker::read_repaired() {
   producers_owed_ = !read.ok();
   RETURN_IF_ERROR(read);
   return true;
+}
+
+bool ProducerTracker::is_affected_by_patch(bool transactional) const {
+  if (!replica_.settings().compacted || planted("transactions: a repair keeps the old state")) {
+    return false;
+  }
+  return transactional || state().has_transactional_producer();
+}
+
+absl::Status ProducerTracker::reread_transactions() {
+  log_truncated();
+  const ProducerState before = state();
+  const bool complete = !producers_owed_ && !derived_.has_skipped_damage();
+  RETURN_IF_ERROR(rebuild());
+  derived_.producers().keep_from(before, /*open_transactions=*/complete);
+  snapshot(log().end());
+  return absl::OkStatus();
 }
 
 absl::Status ProducerTracker::tick() {
@@ -112,6 +130,8 @@ uint64_t ProducerTracker::appended(std::string_view batches, Offset first, bool 
 
 void ProducerTracker::log_restarted() {
   derived_.clear();
+  producers_owed_ = false;
+  newest_snapshot_ = Offset{0};
   snapshot_base_ = log().active_segment_base();
 }
 

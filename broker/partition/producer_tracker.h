@@ -27,6 +27,11 @@ class ProducerTracker {
   absl::Status ensure_rebuilt() { return producers_owed_ ? rebuild() : absl::OkStatus(); }
   // Reads what has been repaired of damage that rebuild() skipped. True: there was such damage.
   absl::StatusOr<bool> read_repaired();
+  // Whether a patch from a replica that has compacted more, or less, may change which transactions
+  // the log holds. `transactional`: the patch has batches of transactions.
+  bool is_affected_by_patch(bool transactional) const;
+  // After such a patch, and Log::drop_snapshots(): reads the transactions from the whole log.
+  absl::Status reread_transactions();
   // Forgets silent producers, and rolls a segment with very many aborted transactions.
   absl::Status tick();
 
@@ -37,6 +42,7 @@ class ProducerTracker {
   // The aborted transactions that overlap [from, to).
   absl::StatusOr<storage::AbortedLookup> aborted(Offset from, Offset to);
   bool has_aborted() const { return !derived_.aborted().empty(); }
+  bool has_aborts_in(Offset segment) const { return derived_.aborted().has_segment(segment); }
   void note_verified(const TransactionGuard& guard) { derived_.producers().note_verified(guard); }
   // After every step.
   void settle();
@@ -50,6 +56,7 @@ class ProducerTracker {
   // Call rebuild() next.
   void log_truncated() { newest_snapshot_ = Offset{0}; }  // it may have gone
   void log_restarted();
+  void log_start_moved() { derived_.log_start_moved(log().start()); }
 
   // Each writes a snapshot if one is needed.
   void before_log_start_moves(Offset to);

@@ -21,12 +21,13 @@ CheckpointView RecoveryPoint::checkpoint(bool restart_pending) {
 }
 
 absl::Status RecoveryPoint::lower_for_truncation(Offset to) {
-  if (to >= promised_) return absl::OkStatus();
+  if (to >= std::max(promised_, promised_start_)) return absl::OkStatus();
   const Offset end = begin_of_batch(to);
   if (RecoveryPoints* points = replica_.surroundings().recovery_points; points != nullptr) {
     RETURN_IF_ERROR(points->lower(replica_.context().topic, replica_.context().id.index, end));
   }
-  promised_ = end;
+  promised_ = std::min(promised_, end);
+  promised_start_ = std::min(promised_start_, end);
   return absl::OkStatus();
 }
 
@@ -34,9 +35,10 @@ absl::Status RecoveryPoint::lower_for_restart(Offset at) {
   // A crash in the middle may leave any part of what was there.
   const Offset least = std::min(log().start(), at);
   RecoveryPoints* points = replica_.surroundings().recovery_points;
-  if (points != nullptr && (promised_ > least || at < log().start())) {
+  if (points != nullptr && (promised_ > least || at < std::max(log().start(), promised_start_))) {
     RETURN_IF_ERROR(points->lower(replica_.context().topic, replica_.context().id.index, least));
     promised_ = std::min(promised_, least);
+    promised_start_ = std::min(promised_start_, least);
   }
   return absl::OkStatus();
 }

@@ -27,6 +27,9 @@ class RecoveryPoint {
 
   void set(Offset to) { promised_ = to; }
   void raise(Offset to) { promised_ = std::max(promised_, to); }
+  // This log start is about to be checkpointed. The log may never move there, if its leader
+  // changes.
+  void promise_start(Offset start) { promised_start_ = std::max(promised_start_, start); }
   // Returns the values to checkpoint, and raises the point to match. `restart_pending`: see
   // FlushProgress.
   CheckpointView checkpoint(bool restart_pending);
@@ -41,6 +44,7 @@ class RecoveryPoint {
 
   const Replica& replica_;
   Offset promised_;  // the highest recovery point that was written down
+  Offset promised_start_{0};
 };
 
 }  // namespace barnabas::partition

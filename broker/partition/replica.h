@@ -51,6 +51,12 @@ class Replica {
     return enabled == nullptr || enabled->load(std::memory_order_acquire);
   }
 
+  // The same for checksums of data files and merges of segments.
+  bool verified_data() const {
+    const std::atomic<bool>* const enabled = surroundings().verified_data;
+    return enabled == nullptr || enabled->load(std::memory_order_acquire);
+  }
+
   // ---- Log ----
   // False after drop_log(), when the partition is deleted.
   bool has_log() const { return log_ != nullptr; }

@@ -1,5 +1,6 @@
 #include "broker/partition/replica_reads.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "broker/partition/aborted_reads.h"
@@ -43,10 +44,28 @@ bool agrees(const storage::Log& log, Offset end, LeaderEpoch epoch_before) {
   return end <= log.end() && log.epoch_before(end) == epoch_before;
 }
 
-// An empty replica holds nothing that could differ, and what it has let go of was committed. After
-// an unclean election that may have been in another history: then its first record tells.
-bool is_emptied(const Replica& replica, Offset end, Offset log_start) {
-  return end == log_start && end <= replica.log().end() && replica.core().lineage() == Lineage{0};
+// A member of the ISR or ELR has every committed record, so its log is ours below our log start.
+bool may_be_elected(const PartitionCore& core, BrokerId replica) {
+  return core.in_sync().in_maximal(replica) ||
+         std::ranges::count(core.state().eligible, replica) > 0;
+}
+
+// An empty replica holds nothing that could differ, and what it has deleted was committed.
+bool is_emptied(const Replica& replica, BrokerId follower, Offset end, Offset log_start) {
+  return end == log_start && end <= replica.log().end() && may_be_elected(replica.core(), follower);
+}
+
+// S32: the follower cannot become equal to this log by appending to its own. It lacks records that
+// are still here, or it ends at our log start with a record that we can no longer compare.
+bool must_start_again(const Replica& replica, const FetchArgs& args) {
+  const storage::Log& log = replica.log();
+  if (may_be_elected(replica.core(), args.replica->broker)) return false;
+  if (args.log_start > log.start()) {
+    return !planted("partition: a follower never goes below its log start");
+  }
+  if (args.offset != log.start() || args.last_fetched_epoch == kNoLeaderEpoch) return false;
+  return (args.last_fetched_epoch < log.first_epoch() || divergence(log, args).has_value()) &&
+         !planted("partition: a follower continues a log that cannot be compared");
 }
 
 // Compaction keeps a batch's last offset even if it removes the last records. A client that fetches
@@ -118,7 +137,7 @@ absl::Status look_into_log(const storage::Log& log, const FetchArgs& args, Offse
   } else if (args.offset < below && (args.max_bytes > 0 || args.at_least_one)) {
     ASSIGN_OR_RETURN(
         answer.records,
-        args.replica.has_value()
+        args.replica.has_value() || args.with_emptied
             ? log.read(args.offset, args.max_bytes, below, args.at_least_one, cold)
             : read_filled(log, args.offset, args.max_bytes, below, args.at_least_one, cold));
   }
@@ -150,14 +169,22 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   answer.high_watermark = core.high_watermark();
   answer.last_stable_offset = producers.last_stable();
   answer.log_start = log.start();
-  if (follower) core.follower_starts_at(args.replica->broker, args.log_start);
-  if (std::optional<storage::EpochEnd> diverging = divergence(log, args)) {
+  // A follower that ends in the deleted range has nothing to truncate that matters.
+  const bool in_deleted = follower && args.offset <= log.start();
+  if (const auto diverging = in_deleted ? std::nullopt : divergence(log, args)) {
     if (diverging->end == kNoOffset) return reject(ErrorCode::kOffsetOutOfRange);
     answer.diverging = diverging;
     return false;
   }
   if (args.offset < log.start() || args.offset > log.end()) {
     return reject(ErrorCode::kOffsetOutOfRange);
+  }
+  if (follower) {
+    if (must_start_again(replica, args)) {
+      core.forget_progress(args.replica->broker, replica.clock().now());
+      return reject(ErrorCode::kOffsetOutOfRange);
+    }
+    core.follower_starts_at(args.replica->broker, args.log_start);
   }
   if (core.leading() && !args.nearby.empty()) {
     answer.preferred = core.best_follower(args.nearby, args.offset);
@@ -185,7 +212,7 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   }
   if (follower && answer.error == ErrorCode::kNone) {
     const bool proved = args.last_fetched_epoch != kNoLeaderEpoch || args.offset <= log.start() ||
-                        is_emptied(replica, args.offset, args.log_start);
+                        is_emptied(replica, args.replica->broker, args.offset, args.log_start);
     core.follower_fetched(args.replica->broker, args.offset, proved, replica.log_view(),
                           replica.clock().now(), outcome.effects, args.asked);
     if (args.on_disk) {
@@ -218,7 +245,7 @@ bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableRe
   if (answer.error != ErrorCode::kNone) return false;
   core.follower_starts_at(from.broker, report.log_start);
   const bool same = agrees(replica.log(), report.durable_end, report.epoch_before_end) ||
-                    is_emptied(replica, report.durable_end, report.log_start);
+                    is_emptied(replica, from.broker, report.durable_end, report.log_start);
   if (!same) answer.error = ErrorCode::kOffsetOutOfRange;
   if (same && report.compacted_to != kNoOffset) {
     core.follower_compacted_to(from.broker, report.compacted_to);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/partition/partitions.h"
+#include "broker/partition/repair_fetch.h"
 #include "common/bytes.h"
 #include "common/status.h"
 #include "kafka/errors.h"
@@ -37,7 +38,7 @@ BufferChain fetch_request(const metadata::TopicPartition& id, LeaderEpoch epoch,
   kafka::RequestHeader header;
   header.request_api_key = kafka::FetchRequest::kApiKey;
   header.request_api_version = kFetchVersion;
-  header.client_id = "barnabas-repair";
+  header.client_id = partition::kRepairClientId;
   kafka::MessageWriter out(256);
   absl::Status written = header.write(out, kRequestHeader);
   if (written.ok()) written = request.write(out, kFetchVersion);

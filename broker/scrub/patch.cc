@@ -41,6 +41,7 @@ absl::Status Patch::add(std::string_view batches) {
     }
     fill_to(inside ? batch->base_offset() : end);
     if (inside) bytes_ += batch->bytes();
+    transactional_ |= inside && batch->transactional();
     end_ = end;
   }
   CHECK_LE(end_, gap_.end.offset);

@@ -33,6 +33,7 @@ class Patch {
   Offset end() const { return end_; }
   bool empty() const { return bytes_.empty(); }
   bool complete() const { return end_ == gap_.end.offset; }
+  bool has_transactional_batch() const { return transactional_; }
   // The first offset that discard_rest() gave up, or kNoOffset.
   Offset discarded_from() const { return discarded_from_; }
 
@@ -44,6 +45,7 @@ class Patch {
   Offset end_;
   Offset discarded_from_ = kNoOffset;
   std::string bytes_;
+  bool transactional_ = false;
 };
 
 }  // namespace barnabas::scrub

@@ -267,12 +267,18 @@ absl::Status Repairer::rewrite() {
   const absl::StatusOr<std::vector<storage::Gap>> left =
       write_repaired_copy(disk_, segment, attempt.patches, [this] { return stopped_.load(); });
   absl::StatusOr<bool> installed = false;
-  attempt.replica->change_log([&](storage::Log& log) {
+  const bool transactional = std::ranges::any_of(attempt.patches, &Patch::has_transactional_batch);
+  const auto install = [&](storage::Log& log) {
     if (!log.is_current(segment)) return absl::OkStatus();
     if (!left.ok()) return absl::IsDataLoss(left.status()) ? left.status() : absl::OkStatus();
     installed = install_repaired_copy(log, segment, *left);
     return installed.status();
-  });
+  };
+  if (left.ok() && !attempt.patches.empty()) {
+    attempt.replica->patch_log(transactional, install);
+  } else {
+    attempt.replica->change_log(install);
+  }
   remove_repaired_copy(disk_, segment);
   RETURN_IF_ERROR(left.status());
   RETURN_IF_ERROR(installed.status());

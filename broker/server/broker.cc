@@ -369,6 +369,8 @@ void Broker::look_at_space() {
     state->total_bytes = space->total_bytes;
     state->free_min_bytes = least;
     state->full = full;
+    const uint64_t room = full ? 0 : space->free_bytes - least;
+    state->room = static_cast<int64_t>(std::min<uint64_t>(room, INT64_MAX));
     if (full == was_full) return;
     LOG(WARNING) << (full ? "the disk is nearly full: produce is refused until there is room in "
                           : "there is room again, produce is accepted in ")

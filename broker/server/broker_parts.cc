@@ -112,6 +112,7 @@ void Broker::make_parts() {
   partitions.surroundings.flush_lag_max = config_.flush_lag_max;
   partitions.surroundings.unflushed_bytes_max = config_.unflushed_bytes_max;
   partitions.surroundings.producer_expiry = config_.producer_expiry;
+  partitions.surroundings.disk_room = &disk_state_->room;
   partitions.surroundings.damage = scrubber_.get();
   partitions.surroundings.disk = &seams_.disk;
   partitions.surroundings.tail_kept = &tail_kept_;

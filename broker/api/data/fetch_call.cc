@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/api/reader_pool.h"
+#include "broker/partition/repair_fetch.h"
 #include "broker/quota/client_throttle.h"
 #include "broker/replication/rate_limit.h"
 #include "kafka/records/batch.h"
@@ -69,6 +70,7 @@ FetchCall::FetchCall(Services& services, const Request& request, Responder respo
       version_(request.version),
       received_(request.received),
       responder_(std::move(responder)) {
+  by_repair_ = request.client_id == partition::kRepairClientId;
   if (request.client_id == replication::kThrottledClientId)
     throttle_ = services.partitions.leader_throttle();
 }

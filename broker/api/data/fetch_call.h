@@ -105,6 +105,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   const Instant received_;
   Responder responder_;
   bool by_follower_ = false;
+  bool by_repair_ = false;
   replication::RateLimit* throttle_ = nullptr;  // set for the fetches of throttled replicas
   bool exhausted_ = false;                      // by the throttle: no records may be sent
   bool read_committed_ = false;

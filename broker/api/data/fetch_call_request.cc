@@ -195,6 +195,7 @@ void FetchCall::find_replicas(size_t first) {
     find_replica(services_, item.at);
     item.args.asked = received_;
     item.args.read_committed = read_committed_;
+    item.args.with_emptied = by_repair_;
     item.args.any_replica = !replica_.has_value() && version_ >= 11;
   }
 }

@@ -255,6 +255,12 @@ void PartitionCore::follower_starts_at(BrokerId from, Offset log_start) {
   if (FollowerProgress* follower = progress_of(from)) follower->starts_at(log_start);
 }
 
+void PartitionCore::forget_progress(BrokerId from, Instant now) {
+  if (FollowerProgress* follower = progress_of(from)) {
+    *follower = FollowerProgress(from, follower->epoch(), limits_.flush_lag_max, now);
+  }
+}
+
 Offset PartitionCore::lowest_start(Offset own) const {
   Offset lowest = own;
   for (const FollowerProgress& follower : followers_) {

@@ -104,6 +104,8 @@ class PartitionCore {
                          Instant asked = Instant::max());
   // Where a replica's log starts, as it says in a request that check_replica() has passed.
   void follower_starts_at(BrokerId from, Offset log_start);
+  // A replica outside the ISR is told to discard its log, so what it has proved no longer holds.
+  void forget_progress(BrokerId from, Instant now);
   // The lowest log start of the in-sync replicas, `own` included; kNoOffset: somebody has not said.
   Offset lowest_start(Offset own) const;
   void follower_compacted_to(BrokerId from, Offset offset);

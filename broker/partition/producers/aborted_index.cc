@@ -50,6 +50,11 @@ size_t AbortedIndex::newest_count(Offset base) const {
   return !parts_.empty() && parts_.back().summary.base == base ? parts_.back().summary.count : 0;
 }
 
+bool AbortedIndex::has_segment(Offset base) const {
+  return std::ranges::binary_search(parts_, base, {},
+                                    [](const Part& part) { return part.summary.base; });
+}
+
 void AbortedIndex::drop_below(Offset log_start) {
   std::erase_if(parts_, [&](const Part& part) { return part.summary.last < log_start; });
 }
@@ -104,9 +109,7 @@ void AbortedIndex::evict(const Part* in_use) {
 
 absl::Status AbortedIndex::store(storage::Log& log) {
   for (const Offset base : log.txn_indexes()) {
-    const bool listed = std::ranges::binary_search(
-        parts_, base, {}, [](const Part& part) { return part.summary.base; });
-    if (!listed) RETURN_IF_ERROR(log.write_txn_index(base, ""));
+    if (!has_segment(base)) RETURN_IF_ERROR(log.write_txn_index(base, ""));
   }
   for (Part& part : parts_) {
     if (part.stored) continue;

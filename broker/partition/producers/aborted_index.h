@@ -33,6 +33,7 @@ class AbortedIndex {
 
   explicit AbortedIndex(size_t max_cached = kMaxCached) : max_cached_(max_cached) {}
 
+  bool has_segment(Offset base) const;
   bool empty() const { return parts_.empty(); }
   // `base`: of the marker's segment. Markers come in log order.
   void add(Offset base, const storage::AbortedTransaction& aborted);

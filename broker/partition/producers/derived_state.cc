@@ -25,6 +25,11 @@ void DerivedState::apply(const storage::Log& log, const kafka::BatchView& batch,
   }
 }
 
+void DerivedState::log_start_moved(Offset start) {
+  // Damage may hide a later batch of the transaction.
+  if (skipped_.empty()) producers_.forget_deleted_transactions(start);
+}
+
 void DerivedState::clear() {
   producers_.clear();
   aborted_.clear();
@@ -73,6 +78,7 @@ absl::Status DerivedState::replay(const storage::Log& log, Offset not_after, Wal
     if (at == before) break;  // compaction may leave nothing up to the end
   }
   producers_.expire_guards(log.end());
+  log_start_moved(log.start());
   return absl::OkStatus();
 }
 

@@ -37,6 +37,7 @@ class DerivedState {
   // A batch is in the log, its first record at `base`.
   void apply(const storage::Log& log, const kafka::BatchView& batch, Offset base, WallTime now,
              std::optional<LeaderEpoch> stamped = std::nullopt);
+  void log_start_moved(Offset start);
   void clear();
   // Below it, every readable transactional batch has a marker below `committed`.
   Offset last_stable(const storage::Log& log, Offset committed) const;

@@ -34,6 +34,7 @@ class OpenTransactions {
   void begin(Offset first, WallTime now) { open_.try_emplace(first, Open{now}); }
   // Markers come in log order.
   void end(Offset first, Offset marker);
+  void forget(Offset first) { open_.erase(first); }
   void forget_committed(Offset committed);
 
   bool empty() const { return open_.empty() && ended_.empty(); }

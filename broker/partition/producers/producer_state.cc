@@ -160,10 +160,45 @@ std::optional<storage::AbortedTransaction> ProducerState::end_transaction(
                                      transactions_.first_open().value_or(at.next())};
 }
 
+void ProducerState::forget_deleted_transactions(Offset log_start) {
+  if (transactions_.first_open().value_or(log_start) >= log_start ||
+      planted("transactions: a transaction stays open after its batches are deleted")) {
+    return;
+  }
+  for (auto& [id, producer] : producers_) {
+    if (!producer.in_transaction() || producer.newest >= log_start) continue;
+    transactions_.forget(std::exchange(producer.transaction_start, kNoOffset));
+  }
+}
+
 void ProducerState::clear() {
   producers_.clear();
   transactions_ = {};
   guards_from_ = Offset{0};
+}
+
+void ProducerState::keep_from(const ProducerState& earlier, bool open_transactions) {
+  for (const auto& [id, known] : earlier.producers_) {
+    Producer& producer = producers_[id];
+    Offset open_at = producer.transaction_start;
+    if (open_transactions && known.in_transaction() && !producer.in_transaction()) {
+      open_at = known.transaction_start;
+      transactions_.begin(open_at, earlier.transactions_.at(open_at).since);
+    }
+    const int32_t coordinator_epoch = std::max(producer.coordinator_epoch, known.coordinator_epoch);
+    if (std::pair(known.epoch, known.last_offset()) >=
+        std::pair(producer.epoch, producer.last_offset())) {
+      producer = known;
+    }
+    producer.transaction_start = open_at;
+    producer.coordinator_epoch = coordinator_epoch;
+  }
+}
+
+bool ProducerState::has_transactional_producer() const {
+  return std::any_of(producers_.begin(), producers_.end(), [](const auto& entry) {
+    return entry.second.in_transaction() || entry.second.coordinator_epoch >= 0;
+  });
 }
 
 void ProducerState::before_forgetting(const Producer& producer) {

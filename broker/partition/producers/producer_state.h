@@ -77,7 +77,14 @@ class ProducerState {
       std::optional<LeaderEpoch> stamped = std::nullopt);
   // Forgets producers that have been silent for `expiry`.
   void expire(WallTime now, std::chrono::milliseconds expiry);
+  // Forgets open transactions whose batches are all below `log_start`. A replica that copies the
+  // log cannot know of them either. The producer's next batch opens the transaction again.
+  void forget_deleted_transactions(Offset log_start);
   void clear();
+  // This state was read from a log that may lack some producers' last batches. Takes their
+  // sequences from `earlier`, and with `open_transactions` also the transactions that are open only
+  // there.
+  void keep_from(const ProducerState& earlier, bool open_transactions);
 
   // ---- Transactions (transaction_checks.cc) ----
   // Without the guard's position in the log, which the caller adds.
@@ -92,6 +99,7 @@ class ProducerState {
   OpenTransactions& transactions() { return transactions_; }
   const OpenTransactions& transactions() const { return transactions_; }
   std::vector<ActiveProducer> describe() const;
+  bool has_transactional_producer() const;
 
   size_t size() const { return producers_.size(); }
   // By producer id, where its last batch ends.

@@ -26,6 +26,10 @@ void ReplicationChecker::starts(BrokerId broker, Offset log_start) {
   shown_[broker].log_start = log_start;
 }
 
+void ReplicationChecker::may_start_again(BrokerId broker, Offset log_start) {
+  if (log_start < shown_[broker].log_start) starts(broker, log_start);
+}
+
 void ReplicationChecker::shows(BrokerId broker, const PartitionView& view, LeaderEpoch newest,
                                Read read) {
   Shown& before = shown_[broker];

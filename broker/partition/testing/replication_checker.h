@@ -41,6 +41,8 @@ class ReplicationChecker {
 
   // A broker starts; its log start was written down.
   void starts(BrokerId broker, Offset log_start);
+  // Before shows(), for a replica outside the ISR: it may start again at a lower log start (S32).
+  void may_start_again(BrokerId broker, Offset log_start);
   // Its replica at one moment. `newest`: the leader epoch that is committed.
   void shows(BrokerId broker, const PartitionView& view, LeaderEpoch newest, Read read);
 

@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <optional>
@@ -75,8 +76,10 @@ class Node {
     around.log_starts = log_starts;
     around.damage = damage;
     around.recovery_points = recovery_points;
+    around.verified_data = &verified_data;
+    around.disk_room = &disk_room;
     auto opened = PartitionShell::open(around, {}, "topic", *std::move(log), high_watermark,
-                                       std::nullopt, settings);
+                                       lineage, settings);
     ASSERT_TRUE(opened.ok()) << opened.status();
     partition = *std::move(opened);
   }
@@ -115,6 +118,9 @@ class Node {
   storage::RecoveryHints hints;
   size_t unflushed_max = size_t{256} << 20;
   metadata::TopicSettings settings;
+  std::optional<Lineage> lineage;  // of the high watermark that reopen() is given
+  std::atomic<bool> verified_data{true};
+  std::atomic<int64_t> disk_room{INT64_MAX};
   LogStarts* log_starts = nullptr;
   DamageListener* damage = nullptr;
   RecoveryPoints* recovery_points = nullptr;

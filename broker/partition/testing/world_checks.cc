@@ -56,6 +56,7 @@ void World::look_at(Node& node) {
             << view.leader_epoch << ": marks " << view.high_watermark << " " << view.durable_end
             << " " << view.log_end;
   }
+  if (!state_.is_in_sync(node.id)) checker.may_start_again(node.id, view.log_start);
   checker.shows(node.id, view, state_.leader_epoch, log_of(node));
 }
 

@@ -46,6 +46,7 @@ void Node::start() {
   around.replica_lag_max = milliseconds(400);
   around.flush_lag_max = milliseconds(150);
   around.log_starts = this;
+  around.recovery_points = this;
   auto opened = PartitionShell::open(around, world_partition(), "t", *std::move(log), Offset{0},
                                      Lineage{0}, settings);
   CHECK(opened.ok()) << opened.status();
@@ -108,6 +109,11 @@ void Node::wanted(const metadata::TopicPartition&) {
       if (up && incarnation == i) shell->move_log_start(*due);
     });
   });
+}
+
+absl::Status Node::lower(const std::string&, PartitionIndex, Offset to) {
+  if (written_start.has_value()) written_start = std::min(*written_start, to);
+  return absl::OkStatus();
 }
 
 void Node::tick() { shell->tick(); }

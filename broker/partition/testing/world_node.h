@@ -22,7 +22,7 @@ metadata::TopicPartition world_partition();
 
 class World;
 
-class Node final : public Proposer, public LogStarts {
+class Node final : public Proposer, public LogStarts, public RecoveryPoints {
  public:
   Node(World& world, int32_t id);
   void start();
@@ -31,6 +31,7 @@ class Node final : public Proposer, public LogStarts {
                 const std::map<BrokerId, BrokerEpoch>& epochs);
   void propose(InSyncProposal proposal) override;
   void wanted(const metadata::TopicPartition& id) override;
+  absl::Status lower(const std::string& topic, PartitionIndex index, Offset to) override;
   void tick();
 
   World& world_;

@@ -1,0 +1,232 @@
+// A replica that was away becomes equal to its leader (S32), and a follower keeps free space.
+// broker/scrub/convergence_test.cc draws random histories of the same steps.
+
+#include "broker/partition/testing/absent_nodes.h"
+
+namespace barnabas::partition {
+namespace {
+
+class PartitionAway : public AbsentNodes {
+ protected:
+  PartitionAway() { elect(kSelf); }
+
+  void put_all(const std::string& values) {
+    for (const char value : values) put(std::string(1, value), std::string(1, value));
+    run();
+  }
+  // Enough passes for the leader to remove every marker and tombstone that it may.
+  void compact_leader() {
+    for (int pass = 0; pass < 8; ++pass) {
+      const Batch filler{.producer = 99, .sequence = sequence_++, .value = std::string(300, 'v')};
+      ASSERT_EQ(leader().produce(filler, 1)->error, kafka::ErrorCode::kNone);
+      run();
+      compact(leader());
+    }
+  }
+  void expect_convergence() {
+    follower_returns();
+    ASSERT_TRUE(catch_up()) << view_of(follower()).trouble;
+    EXPECT_EQ(last_stable(follower()), last_stable(leader()));
+    EXPECT_EQ(table_of(follower()), table_of(leader()));
+  }
+
+  int32_t sequence_ = 0;
+};
+
+TEST_F(PartitionAway, S32_AnOldLeaderThatTrimmedKeepsTheRecordsOfTheNewOne) {
+  put_all("ab");
+  ASSERT_TRUE(catch_up());
+  follower_leaves();
+  put_all("cdef");
+  trim(Offset{4});
+  leader_fails();
+  put_all("uvwxyz");
+  expect_convergence();
+  EXPECT_EQ(consume(a, Offset{0}).values(), "abuvwxyz");
+}
+
+TEST_F(PartitionAway, S32_AnEmptiedReplicaJoinsALeaderThatMissedTheTrim) {
+  for (const char* more : {"", "cd"}) {
+    put_all("ab");
+    ASSERT_TRUE(catch_up());
+    follower_leaves();
+    put_all(more);
+    trim(kNoOffset);
+    leader_fails();
+    expect_convergence();
+    EXPECT_EQ(view_of(leader()).log_start, Offset{0});
+  }
+}
+
+TEST_F(PartitionAway, S32_ADivergedReplicaForgetsATransactionWhoseMarkerWasTrimmed) {
+  write(a, {7, 0, 0, "aborted"});
+  ASSERT_TRUE(catch_up());
+  write(a, {8, 0, 0, "never committed"});
+  put_all("abc");
+  leader_fails();
+  mark(b, marker_of(7, 0, /*commit=*/false));
+  trim(Offset{2});
+  put_all("z");
+  expect_convergence();
+  EXPECT_EQ(consume(a, Offset{2}).values(), "z");
+  EXPECT_TRUE(a.partition->describe_producers().producers.empty());
+}
+
+TEST_F(PartitionAway, S32_AReplicaThatOnlyMissedATrimKeepsItsProducers) {
+  a.produce({.producer = 5, .sequence = 0}, 1);
+  ASSERT_TRUE(catch_up());
+  follower_leaves();
+  trim(kNoOffset);
+  expect_convergence();
+  EXPECT_EQ(b.partition->describe_producers().producers.size(), 1U);
+}
+
+TEST_F(PartitionAway, S32_AnEmptiedReplicaForgetsTheProducersOfALostHistory) {
+  follower_leaves();
+  write(a, {7, 0, 0, "lost"});
+  trim(Offset{1});
+  leader_fails();
+  put_all("ab");
+  trim(Offset{1});
+  expect_convergence();
+  EXPECT_TRUE(a.partition->describe_producers().producers.empty());
+}
+
+TEST_F(PartitionAway, S32_ATransactionWithoutBatchesHoldsTheLastStableOffsetOfNoReplica) {
+  follower_leaves();
+  write(a, {7, 0, 0, "deleted"});
+  put_all("ab");
+  trim(Offset{2});
+  expect_convergence();
+  EXPECT_EQ(last_stable(a), 3);
+
+  EXPECT_EQ(write(a, {7, 0, 1, "aborted"}), kafka::ErrorCode::kNone);
+  ASSERT_TRUE(catch_up());
+  EXPECT_EQ(last_stable(a), 3);
+  mark(a, marker_of(7, 0, /*commit=*/false));
+  ASSERT_TRUE(catch_up());
+  for (Node* node : {&a, &b}) EXPECT_EQ(consume(*node, Offset{2}).values(), "b");
+}
+
+TEST_F(PartitionAway, S32_CompactionByRecordsThatAnUncleanElectionLostIsUndone) {
+  configure(compacted_settings(400));
+  put("k", "old");
+  put("other", "v");
+  ASSERT_TRUE(catch_up());
+  follower_leaves();
+  put("k", "lost");
+  compact_leader();
+  leader_fails();
+  expect_convergence();
+  EXPECT_EQ(table_of(a)["k"], "old");
+}
+
+TEST_F(PartitionAway, S32_AReplicaThatIsAddedAgainStartsEmpty) {
+  configure(compacted_settings(400));
+  write(a, {7, 0, 0, "aborted", "key"});
+  ASSERT_TRUE(catch_up());
+  follower_leaves();
+  mark(a, marker_of(7, 0, /*commit=*/false));
+  remove_follower();
+  compact_leader();
+  add_follower();
+  expect_convergence();
+}
+
+TEST_F(PartitionAway, S32_ATombstoneWaitsForAReplicaThatIsAway) {
+  configure(compacted_settings(400));
+  put("key", "deleted");
+  ASSERT_TRUE(catch_up());
+  follower_leaves();
+  put("key", std::nullopt);
+  compact_leader();
+  expect_convergence();
+
+  for (int i = 0; i < 3; ++i) exchange();
+  compact(b);
+  exchange();
+  compact_leader();
+  EXPECT_FALSE(consume(a, Offset{0}).records.contains(1)) << "the tombstone stays for ever";
+}
+
+TEST_F(PartitionAway, S32_ANewLeaderAdoptsTheLogStartOfItsIsr) {
+  put_all("abcd");
+  ASSERT_TRUE(catch_up());
+  trim(Offset{2});
+  b.verified_data = false;
+  elect(kOther);
+  for (int i = 0; i < 3; ++i) exchange();
+  EXPECT_EQ(view_of(b).log_start, Offset{0}) << "the follower's checkpoint has no checksum yet";
+  EXPECT_EQ(view_of(a).log_start, Offset{2}) << "an ISR member keeps its log";
+  b.verified_data = true;
+  ASSERT_TRUE(catch_up());
+  EXPECT_EQ(view_of(b).log_start, Offset{2});
+}
+
+TEST_F(PartitionAway, ATruncationLowersALogStartThatWasCheckpointedButNotReached) {
+  put_all("ab");
+  ASSERT_TRUE(catch_up());
+  follower_leaves();
+  put_all("cdef");
+  a.partition->delete_records(Offset{5}, Instant::max() - std::chrono::hours(1), a.loop,
+                              [](const DeleteRecordsAnswer&) {});
+  checkpoint_of(a).written.log_start = a.partition->start_due().value();
+  leader_fails();
+  put_all("uvwxyz");
+  expect_convergence();
+  EXPECT_LE(checkpoint_of(a).written.log_start, Offset{2});
+}
+
+TEST_F(PartitionAway, AFollowerBelowTheFreeSpaceFloorCopiesNoRecordsButFollowsATrim) {
+  b.disk_room = 1;
+  put_all("ab");
+  ASSERT_TRUE(catch_up());
+  image.in_sync = {kSelf};
+  publish();
+  put_all("cd");
+  EXPECT_EQ(copy(a, b), AfterFetch::kWait);
+  EXPECT_EQ(view_of(b).log_end, Offset{2});
+  trim(Offset{1});
+  exchange();
+  EXPECT_EQ(view_of(b).log_start, Offset{1});
+  b.disk_room = 1000;
+  EXPECT_TRUE(catch_up());
+}
+
+TEST_F(PartitionAway, AFollowerBelowTheFreeSpaceFloorCopiesMarkers) {
+  write(a, {7, 0, 0});
+  ASSERT_TRUE(catch_up());
+  b.disk_room = 0;
+  mark(a, marker_of(7, 0, /*commit=*/true));
+  EXPECT_TRUE(catch_up());
+}
+
+TEST_F(PartitionAway, ATrimToTheEndFreesTheActiveSegmentOfEachReplica) {
+  put_all("abcd");
+  ASSERT_TRUE(catch_up());
+  trim(kNoOffset);
+  ASSERT_TRUE(catch_up());
+  run();
+  b.partition->tick();
+  EXPECT_EQ(view_of(a).size_bytes, 0U);
+  EXPECT_EQ(view_of(b).size_bytes, 0U);
+}
+
+TEST_F(PartitionAway, SegmentsAreMergedOnlyOnceTheLevelIsFinalized) {
+  configure(compacted_settings(400));
+  follower_leaves();
+  const auto segments = [&] {
+    const std::vector<std::string> names = a.disk.list("/data/topic-0").value();
+    return std::ranges::count_if(names,
+                                 [](const std::string& name) { return name.ends_with(".log"); });
+  };
+  a.verified_data = false;
+  compact_leader();
+  EXPECT_EQ(segments(), 8);
+  a.verified_data = true;
+  compact_leader();
+  EXPECT_LE(segments(), 5);
+}
+
+}  // namespace
+}  // namespace barnabas::partition
