@@ -23,6 +23,16 @@ groups:
             They can neither be written nor read. Usual cause: all brokers that hold acknowledged
             records of them are down. Start these; barnabas topic describe names them.
 
+      - alert: ElectionWaiting
+        expr: max(barnabas_cluster_waiting_elections) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} partitions wait for a second replica before electing a leader"
+          description: >-
+            Their replicas restarted uncleanly, and no timer ends the wait. barnabas status names the
+            brokers to start. barnabas topic elect --unclean forces the election and may lose records.
+
       - alert: UnderMinIsr
         expr: sum(kafka_server_replicamanager_underminisrpartitioncount) > 0
         for: 1m
@@ -240,7 +250,7 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} keeps {{ $value }} logs from before a recovery"
+          summary: "{{ $labels.instance }} keeps {{ $value }} logs from before a recovery or an election"
           description: Read its *-kept directories with barnabas log dump, then delete them.
 
       - alert: MetadataBackupOld

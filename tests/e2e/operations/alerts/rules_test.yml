@@ -45,6 +45,23 @@ tests:
                 records of them are down. Start these; barnabas topic describe names them.
       - { eval_time: 15m, alertname: Offline, exp_alerts: [] }
 
+  - name: one broker returns from a full crash, and a second one ten minutes later
+    interval: 1m
+    input_series:
+      - series: barnabas_cluster_waiting_elections{instance="c"}
+        values: 0 4x10 0x10
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: ElectionWaiting
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: 4 partitions wait for a second replica before electing a leader
+              description: >-
+                Their replicas restarted uncleanly, and no timer ends the wait. barnabas status names the
+                brokers to start. barnabas topic elect --unclean forces the election and may lose records.
+      - { eval_time: 15m, alertname: ElectionWaiting, exp_alerts: [] }
+
   - name: one of three controllers is active, then none, then two
     interval: 1m
     input_series:
@@ -333,7 +350,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: late }
             exp_annotations:
-              summary: "late keeps 2 logs from before a recovery"
+              summary: "late keeps 2 logs from before a recovery or an election"
               description: Read its *-kept directories with barnabas log dump, then delete them.
 
   - name: the backup job stops after one hour
