@@ -43,8 +43,7 @@ absl::StatusOr<ReplicaState> read_replica(partition::Partition& replica, bool co
   for (const partition::ActiveProducer& producer : replica.describe_producers().producers) {
     state.producers[producer.id.value()] = {producer.epoch.value(), producer.last_sequence};
     if (producer.transaction_start == kNoOffset) continue;
-    state.open_transactions[producer.id.value()] =
-        std::max(producer.transaction_start, state.log_start);
+    state.open_transactions[producer.id.value()] = producer.transaction_start;
   }
   partition::FetchArgs args;
   args.max_bytes = 1 << 20;

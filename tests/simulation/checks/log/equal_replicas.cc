@@ -15,6 +15,19 @@ typename Map::key_type first_different_key(const Map& one, const Map& other) {
   return b == other.end() ? a->first : std::min(a->first, b->first);
 }
 
+// A replica that started over knows a partly trimmed transaction only from a later batch.
+bool has_trimmed_transaction(const ReplicaState& state) {
+  return std::ranges::any_of(state.open_transactions,
+                             [&](const auto& open) { return open.second < state.log_start; });
+}
+
+ReplicaState as_if_all_began_at_the_log_start(ReplicaState state) {
+  for (auto& [producer, first] : state.open_transactions) first = state.log_start;
+  state.last_stable = state.log_start;
+  state.records.clear();
+  return state;
+}
+
 std::string replica_difference(const ReplicaState& replica, const ReplicaState& leader) {
   const auto offsets = [](const ReplicaState& state) {
     return absl::StrCat("log start ", state.log_start.value(), ", last stable offset ",
@@ -52,7 +65,10 @@ void ReplicaState::keep_latest_of_each_key() {
 
 void judge_replica(const std::string& name, const ReplicaState& replica, const ReplicaState& leader,
                    Findings& findings) {
-  const std::string difference = replica_difference(replica, leader);
+  const std::string difference = has_trimmed_transaction(replica) || has_trimmed_transaction(leader)
+                                     ? replica_difference(as_if_all_began_at_the_log_start(replica),
+                                                          as_if_all_began_at_the_log_start(leader))
+                                     : replica_difference(replica, leader);
   if (difference.empty()) return;
   findings.report("I63 a replica ends up equal to its leader", absl::StrCat(name, " ", difference));
 }

@@ -40,6 +40,15 @@ TEST_F(EqualReplicasTest, ReportsALogStartATransactionAndARecord) {
   EXPECT_TRUE(difference().starts_with("r has log start 3,")) << difference();
 }
 
+TEST_F(EqualReplicasTest, APartlyTrimmedTransactionMayBeginLaterButMustBeKnown) {
+  leader_.open_transactions[1] = Offset(1);
+  leader_.last_stable = leader_.log_start;
+  leader_.records.clear();
+  EXPECT_EQ(difference(), "");
+  replica_.open_transactions.clear();
+  EXPECT_EQ(difference(), "r differs in the open transaction of producer 1");
+}
+
 TEST_F(EqualReplicasTest, CompactionMayRemoveReplacedRecordsAndTombstonesOnly) {
   leader_.records[Offset(6)] = {"b", std::nullopt};
   leader_.keep_latest_of_each_key();
