@@ -1,12 +1,16 @@
 // barnabas verify, and the walk behind barnabas log dump and log verify.
 
+#include <absl/strings/str_cat.h>
 #include <gtest/gtest.h>
 
+#include <map>
 #include <random>
 
 #include "cli/commands/log/log_files.h"
 #include "cli/commands/testing/verb_test.h"
+#include "common/bytes.h"
 #include "kafka/records/builder.h"
+#include "kafka/records/marker.h"
 #include "storage/testing/memory_disk.h"
 
 namespace barnabas::cli {
@@ -49,6 +53,74 @@ TEST_F(VerifyTest, ADifferentRecordIsNamedByBrokerAndOffset) {
   EXPECT_EQ(run({"verify", "t", "--format", "jsonl"}), 1);
   EXPECT_NE(out.str().find(R"("broker":1,"first_offset":17,"last_offset":17)"), std::string::npos)
       << out.str();
+}
+
+// One record a batch. As a broker does, it leaves out the batches that compaction has emptied.
+struct ServedLog {
+  std::map<int64_t, std::string> batches;
+
+  void put(int64_t offset, std::optional<std::string_view> key,
+           std::optional<std::string_view> value, bool transactional = false) {
+    kafka::BatchOptions options;
+    options.base_offset = Offset{offset};
+    options.leader_epoch = LeaderEpoch{0};
+    options.transactional = transactional;
+    if (transactional) options.producer_id = ProducerId{7};
+    kafka::BatchBuilder builder(options);
+    builder.append(1000, key, value);
+    batches[offset] = builder.finish();
+  }
+  void end_transaction(int64_t offset, bool commit) {
+    batches[offset] = kafka::marker_batch({ProducerId{7}, ProducerEpoch{0}, commit, 0}, 1000);
+    store_big_endian(batches[offset].data(), offset);
+  }
+  client::ReplicaRecords read(int64_t offset) const {
+    const auto next = batches.lower_bound(offset);
+    return {0, 0, batches.rbegin()->first + 1, next == batches.end() ? "" : next->second};
+  }
+};
+
+TEST_F(VerifyTest, AMissingRecordIsADifferenceUnlessCompactionExplainsIt) {
+  ServedLog full;
+  full.put(0, "replaced", "1");
+  full.put(1, "aborted", "1", /*transactional=*/true);
+  full.end_transaction(2, /*commit=*/false);
+  full.put(3, "committed", "1", /*transactional=*/true);
+  full.end_transaction(4, /*commit=*/true);
+  full.put(5, "deleted", "1");
+  full.put(6, "deleted", std::nullopt);
+  full.put(7, std::nullopt, "without a key");
+  full.put(8, "replaced", "2");
+  full.put(9, "replaced beyond the lowest high watermark", "1");
+  full.put(10, "last", "1");
+  for (int64_t missing = 0; missing < 10; ++missing) {
+    for (const int32_t lacking : {1, 2}) {
+      ServedLog compacted = full;
+      compacted.batches.erase(missing);
+      compacted.put(11, "replaced beyond the lowest high watermark", "2");
+      brokers.replica = [&](int32_t node, int64_t offset) {
+        return (node == lacking ? compacted : full).read(offset);
+      };
+      const bool lost = missing == 3 || missing == 7 || missing == 8;
+      out.str("");
+      EXPECT_EQ(run({"verify", "--format", "jsonl"}), lost ? 1 : 0) << missing << out.str();
+      const std::string finding =
+          absl::StrCat(R"("broker":)", lacking, R"(,"first_offset":)", missing);
+      EXPECT_EQ(out.str().find(finding) != std::string::npos, lost) << missing << out.str();
+    }
+  }
+}
+
+TEST_F(VerifyTest, ARecordThatAllReplicasRemoveDuringTheComparisonIsNoDifference) {
+  ServedLog compacted;
+  compacted.put(2, "last", "1");
+  ServedLog first = compacted;
+  first.put(0, "deleted", "1");
+  int reads = 0;
+  brokers.replica = [&](int32_t, int64_t offset) {
+    return (++reads == 1 ? first : compacted).read(offset);
+  };
+  EXPECT_EQ(run({"verify"}), 0) << out.str();
 }
 
 TEST_F(VerifyTest, AReplicaThatCannotBeReadIsNeverASuccess) {

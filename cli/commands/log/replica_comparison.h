@@ -1,8 +1,8 @@
 // Compares the committed records of one partition's replicas, a few megabytes at a time.
 //
 // Replicas apply retention and compaction at different times. So the comparison starts at the
-// highest log start offset and ends at the lowest high watermark, and a record that compaction
-// removed from one replica is no difference.
+// highest log start offset and ends at the lowest high watermark, and a record that only some
+// replicas have is a difference only if compaction cannot have removed it from the others.
 
 #pragma once
 
