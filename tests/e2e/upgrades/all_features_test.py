@@ -1,0 +1,98 @@
+"""Data of the release 31ae2deb opens whole, and gets its checksums when level 8 is finalized."""
+
+import glob
+import os
+import tarfile
+import unittest
+
+import all_features as released
+import confluent_kafka
+import harness
+from harness import wait_until
+
+
+def damages(data):
+    """Each kind of damage to a file's bytes; None: the file is missing."""
+    middle = len(data) // 2
+    yield "bit", data[:middle] + bytes([data[middle] ^ 1]) + data[middle + 1:]
+    yield "zeros", bytes(len(data))
+    yield "cut", data[:-1]
+    yield "missing", None
+
+
+class AllFeatures(unittest.TestCase):
+    def unpack(self, ending):
+        cluster = harness.Barnabas(1, released.BROKERS, released.SETTINGS)
+        self.addCleanup(lambda: [cluster.kill(node) for node in cluster.nodes])
+        with tarfile.open(released.archive_of(ending)) as archive:
+            archive.extractall(cluster.directory)
+        return cluster
+
+    def assert_whole(self, cluster):
+        for topic in ("events", "orders", "table", "moved"):
+            cluster.wait_in_sync(topic)
+        self.assertEqual(released.consume(cluster, "events"), released.EVENTS[released.TRIMMED:])
+        self.assertEqual(released.consume(cluster, "orders"), released.COMMITTED)
+        self.assertEqual(released.consume(cluster, "table", "%k=%v"), released.LATEST)
+        self.assertEqual(released.consume(cluster, "moved"), released.EVENTS)
+        self.assertEqual(cluster.partitions("moved")[0]["replicas"], [2])
+        for group, offset in released.GROUPS.items():
+            reader = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap,
+                                               "group.id": group})
+            committed = reader.committed([confluent_kafka.TopicPartition("events", 0)], 30)
+            reader.close()
+            self.assertEqual(committed[0].offset, offset)
+        wait_until("the share group has its lag", lambda: cluster.asked(
+            "share", "describe", "workers")["lag"] == len(released.EVENTS) - released.SHARED)
+        for command, expected in (("acl", "alice"), ("user", "SCRAM-SHA-512"), ("quota", "123456")):
+            self.assertIn(expected, str(cluster.asked(command, "list")))
+
+    def upgrade(self, ending):
+        cluster = self.unpack(ending)
+        brokers = [os.path.join(cluster.directory, node.name) for node in cluster.of("broker")]
+        cluster.up()
+        self.assert_whole(cluster)
+        self.assertEqual(cluster.asked("upgrade", "status")["finalized"], 7)
+        for pattern in ("*.copy", "topic-checkpoint", "*/*.crc"):
+            self.assertEqual(glob.glob(f"{cluster.directory}/broker-*/{pattern}"), [])
+        cluster.barnabas("upgrade", "finalize")
+        wait_until("the files have copies", lambda: all(
+            os.path.exists(f"{broker}/topic-checkpoint.copy") for broker in brokers))
+        self.assertEqual(cluster.stop(cluster.of("broker")), [])
+        cluster.barnabas("log", "verify", *brokers)
+        return cluster
+
+    def test_after_a_kill_it_opens_whole_before_and_after_the_upgrade_is_finalized(self):
+        cluster = self.upgrade("killed")
+        cluster.up()
+        self.assert_whole(cluster)
+
+    def test_after_a_stop_it_opens_whole_and_log_verify_finds_damage_to_each_file(self):
+        cluster = self.upgrade("stopped")
+        broker = os.path.join(cluster.directory, "broker-2")
+        patterns = ("meta.properties*", "broker-epoch*", "*-checkpoint*", ".kafka_cleanshutdown",
+                    "moved-0/*", "orders-0/*.txnindex")
+        for path in [path for pattern in patterns for path in glob.glob(f"{broker}/{pattern}")]:
+            with open(path, "rb") as file:
+                data = file.read()
+            for kind, damaged in damages(data) if data else ():
+                # A broker may lack these without any damage.
+                if damaged is None and path.endswith((".snapshot", "cleanshutdown")):
+                    continue
+                os.unlink(path)
+                if damaged is not None:
+                    with open(path, "wb") as file:
+                        file.write(damaged)
+                with self.subTest(path=path, kind=kind):
+                    ran = cluster.barnabas("log", "verify", broker, check=False)
+                    # A topic id needs no line end.
+                    sound = kind == "cut" and path.endswith("partition.metadata")
+                    self.assertEqual(ran.returncode, 0 if sound else 1, ran.stdout)
+                with open(path, "wb") as file:
+                    file.write(data)
+        cluster.up()
+        self.assert_whole(cluster)
+
+
+if __name__ == "__main__":
+    harness.main()
