@@ -28,7 +28,7 @@ absl::Status Checkpoints::load() {
     recovery_points_ = directory_.recovery_points();
   }
   lineages_.clear();
-  absl::StatusOr<std::string> text = storage::read_file(disk_, lineage_path());
+  absl::StatusOr<std::string> text = directory_.read_state(kLineageFile);
   if (absl::IsNotFound(text.status())) return absl::OkStatus();
   RETURN_IF_ERROR(text.status());
   std::istringstream in(*text);
@@ -147,7 +147,7 @@ absl::Status Checkpoints::write_lineages(LineageMarks marks) {
     absl::StrAppend(&text, name.first, " ", name.second, " ", mark.lineage.value(), " ",
                     mark.high_watermark.value(), "\n");
   }
-  RETURN_IF_ERROR(storage::replace_file(disk_, lineage_path(), text));
+  RETURN_IF_ERROR(directory_.write_state(kLineageFile, text));
   lineages_ = std::move(marks);
   return absl::OkStatus();
 }
@@ -168,15 +168,16 @@ absl::Status Checkpoints::forget(const std::set<Name>& names) {
     high_watermarks_ = std::move(marks);
   }
   MutexLock lock(mutex_);
-  if (knows_any(log_starts_)) {
-    storage::OffsetCheckpoint starts = without(log_starts_);
-    RETURN_IF_ERROR(directory_.write_log_starts(starts));
-    log_starts_ = std::move(starts);
-  }
+  // The recovery point first, as in lower().
   if (knows_any(recovery_points_)) {
     storage::OffsetCheckpoint points = without(recovery_points_);
     RETURN_IF_ERROR(directory_.write_recovery_points(points));
     recovery_points_ = std::move(points);
+  }
+  if (knows_any(log_starts_)) {
+    storage::OffsetCheckpoint starts = without(log_starts_);
+    RETURN_IF_ERROR(directory_.write_log_starts(starts));
+    log_starts_ = std::move(starts);
   }
   return absl::OkStatus();
 }
@@ -186,6 +187,14 @@ absl::Status Checkpoints::lower(const std::string& topic, PartitionIndex index, 
   MutexLock lock(mutex_);
   auto lowered = lowered_.try_emplace(name, to).first;
   lowered->second = std::min(lowered->second, to);
+  // The recovery point first: between the two, recovery expects to find segments.
+  if (auto point = recovery_points_.find(name);
+      point != recovery_points_.end() && point->second > to) {
+    storage::OffsetCheckpoint points = recovery_points_;
+    points[name] = to;
+    RETURN_IF_ERROR(directory_.write_recovery_points(points));
+    recovery_points_ = std::move(points);
+  }
   // A start above the new end would make a new log of what is left.
   if (auto start = log_starts_.find(name); start != log_starts_.end() && start->second > to) {
     storage::OffsetCheckpoint starts = log_starts_;
@@ -193,12 +202,6 @@ absl::Status Checkpoints::lower(const std::string& topic, PartitionIndex index, 
     RETURN_IF_ERROR(directory_.write_log_starts(starts));
     log_starts_ = std::move(starts);
   }
-  auto point = recovery_points_.find(name);
-  if (point == recovery_points_.end() || point->second <= to) return absl::OkStatus();
-  storage::OffsetCheckpoint points = recovery_points_;
-  points[name] = to;
-  RETURN_IF_ERROR(directory_.write_recovery_points(points));
-  recovery_points_ = std::move(points);
   return absl::OkStatus();
 }
 

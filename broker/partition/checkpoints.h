@@ -27,7 +27,6 @@
 #include "broker/partition/partition_shell.h"
 #include "common/mutex.h"
 #include "storage/directory/data_directory.h"
-#include "storage/disk/disk.h"
 
 namespace barnabas::partition {
 
@@ -35,8 +34,7 @@ class Checkpoints final : public RecoveryPoints {
  public:
   using Name = std::pair<std::string, int32_t>;  // topic, partition
 
-  Checkpoints(storage::Disk& disk, storage::DataDirectory& directory)
-      : disk_(disk), directory_(directory) {}
+  explicit Checkpoints(storage::DataDirectory& directory) : directory_(directory) {}
 
   // What the last run wrote.
   absl::Status load();
@@ -75,7 +73,6 @@ class Checkpoints final : public RecoveryPoints {
   std::string lineage_path() const;
   absl::Status write_lineages(LineageMarks marks);
 
-  storage::Disk& disk_;
   storage::DataDirectory& directory_;
   storage::OffsetCheckpoint high_watermarks_;
   LineageMarks lineages_;

@@ -17,7 +17,7 @@ TEST(Checkpoints, WhatCouldNotBeWrittenIsNotLowered) {
   auto directory = *storage::DataDirectory::open(disk, "/data", 1, *seeded_random(1));
   ASSERT_TRUE(directory->write_recovery_points({{name, Offset{50}}}).ok());
   ASSERT_TRUE(directory->write_log_starts({{name, Offset{40}}}).ok());
-  Checkpoints checkpoints(disk, *directory);
+  Checkpoints checkpoints(*directory);
   ASSERT_TRUE(checkpoints.load().ok());
   disk.set_capacity(1);
   for (int i = 0; i < 2; ++i) {

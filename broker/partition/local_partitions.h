@@ -2,6 +2,7 @@
 // fetchers from their leaders. Made by Partitions::make(); partitions.h says what is promised.
 //   partitions.cc         what a start finds, what the metadata says
 //   partitions_files.cc   creating and retiring the directories of replicas
+//   partitions_identity.cc  which topic a directory belongs to
 //   partitions_upkeep.cc  what is written down, deleted and moved while time passes
 
 #pragma once
@@ -40,13 +41,13 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   LocalPartitions(PartitionsOptions options, storage::Disk& disk, storage::DataDirectory& directory,
                   Transport& transport, Executor& loop, std::vector<Executor*> fetch_loops,
                   Random& random)
-      : options_(with_resources(std::move(options))),
+      : options_(with_resources(std::move(options), directory)),
         disk_(disk),
         directory_(directory),
         loop_(loop),
         random_(random.fork("partitions")),
         file_random_(random_->fork("files")),
-        checkpoints_(disk, directory),
+        checkpoints_(directory),
         throttles_(options_.surroundings.self),
         leaders_({options_.surroundings.self, options_.directory_id, options_.fetch_wait,
                   options_.fetch_bytes, options_.fetch_response_bytes, options_.lost_leaders,
@@ -66,6 +67,7 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   replication::RateLimit* leader_throttle() override { return &throttles_.outgoing(); }
   SizeReporter* size_reporter() override { return &sizes_; }
   bool lacks_replicas() const override { return !unmade_.empty(); }
+  uint64_t restore_files() override;
   void tick() override;
   absl::Status stop() override;
   void stop_compaction() override { *no_compaction_ = true; }
@@ -109,7 +111,10 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
     bool any_active = false;
   };
 
-  static PartitionsOptions with_resources(PartitionsOptions options) {
+  static PartitionsOptions with_resources(PartitionsOptions options,
+                                          const storage::DataDirectory& directory) {
+    options.surroundings.log_options.checksums = &directory.has_checksums();
+    options.surroundings.verified_data = &directory.has_checksums();
     if (options.surroundings.log_options.resources == nullptr) {
       options.surroundings.log_options.resources = std::make_shared<storage::LogResources>();
     }
@@ -119,7 +124,15 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   absl::StatusOr<Shell> open(const TopicPartition& id, const std::string& topic,
                              const std::string& path, Origin origin, Checkpoints::Known known,
                              const metadata::TopicSettings& settings);
+  absl::Status read_journals();
   absl::Status settle_journals();
+  bool was_sole_replica(const TopicPartition& id, const std::string& topic) const;
+  // Corrects the ids in `found`, and adds the sole replicas whose directories are gone.
+  absl::Status restore_identities(std::vector<Directory>& found);
+  void doubt_identities(const metadata::Image& image);
+  void check_last_epochs(const metadata::Image& image);
+  void update_topics(const metadata::Image& image, const metadata::Delta& delta, bool all);
+  void write_topics();
   Shell shell(const TopicPartition& id) const;
   Shells shells() const;
   // nullptr removes it.
@@ -204,6 +217,10 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   std::deque<Creation> to_create_;  // entries of both queues stay until their step is done
   std::deque<Retirement> to_retire_;
   std::map<TopicPartition, Fate> creating_;  // the ids in to_create_
+  storage::TopicCheckpoint topics_;
+  bool topics_stale_ = false;   // `topics_` is to be written before the next creation
+  bool topics_owed_ = false;    // the last write failed
+  uint64_t damaged_files_ = 0;  // constant after recover()
   uint64_t queued_ = 0;
   std::deque<std::pair<uint64_t, Task>> settle_waiters_;
   bool stepping_ = false;  // this and the next two: such a job is out

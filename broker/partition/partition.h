@@ -345,6 +345,9 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
                          absl::FunctionRef<absl::Status(storage::Log&)> use) {
     change_log(use);
   }
+  // Checks the segment's `.txnindex` and, with `whole_log`, the snapshots and the epoch checkpoint.
+  // Replaces the damaged ones, and returns their number.
+  virtual uint64_t restore_derived_files(Offset /*segment*/, bool /*whole_log*/) { return 0; }
 
   // ---- Stop ----
   // Flushes, writes producer snapshot and indexes; for a clean stop. Waits.

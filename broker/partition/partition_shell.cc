@@ -407,6 +407,21 @@ void PartitionShell::change_log(absl::FunctionRef<absl::Status(storage::Log&)> u
   carry_out(std::move(outcome));
 }
 
+uint64_t PartitionShell::restore_derived_files(Offset segment, bool whole_log) {
+  Outcome outcome;
+  absl::StatusOr<uint64_t> restored;
+  {
+    MutexLock lock(mutex_);
+    if (replica_.in_trouble()) return 0;
+    restored = producers_.restore_files(segment, whole_log);
+    if (!restored.ok()) replica_.read_failed(restored.status(), "checking files", outcome);
+    outcome.dirty = whole_log || restored.value_or(0) > 0;
+    settle(outcome);
+  }
+  carry_out(std::move(outcome));
+  return restored.value_or(0);
+}
+
 // ---- Stop ----
 
 absl::Status PartitionShell::close() {

@@ -91,6 +91,7 @@ class PartitionShell final : public Partition, public Follower {
   void with_log(absl::FunctionRef<void(storage::Log&)> use) override;
   void change_log(absl::FunctionRef<absl::Status(storage::Log&)> use) override;
   void patch_log(bool transactional, absl::FunctionRef<absl::Status(storage::Log&)> use) override;
+  uint64_t restore_derived_files(Offset segment, bool whole_log) override;
   absl::Status close() override;
   void abandon() override;
   const metadata::TopicPartition& id() const override { return context_.id; }

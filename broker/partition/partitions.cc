@@ -20,10 +20,11 @@ absl::StatusOr<LocalPartitions::Shell> LocalPartitions::open(
     Checkpoints::Known known, const metadata::TopicSettings& settings) {
   const bool clean = origin == Origin::kCleanStop;
   storage::LogOptions log_options = options_.surroundings.log_options;
-  storage::RecoveryHints hints{clean, known.recovery_point, known.log_start};
+  storage::RecoveryHints hints{clean, known.recovery_point, known.log_start.value_or(Offset{0})};
   hints.keep_gaps = options_.surroundings.damage != nullptr;
   hints.least_skipped_bytes = options_.surroundings.rescan_bytes;
   hints.just_created = origin == Origin::kJustCreated;
+  hints.sole_replica = was_sole_replica(id, topic) && !hints.just_created;
   const auto journaled = journaled_.find({id.topic, id.index});
   if (journaled != journaled_.end()) hints.journaled = &journaled->second;
   // Of a run before the last one, when this log could not be opened.
@@ -56,10 +57,9 @@ absl::StatusOr<LocalPartitions::Shell> LocalPartitions::open(
 
 absl::Status LocalPartitions::recover(bool clean) {
   RETURN_IF_ERROR(checkpoints_.load());
-  if (!clean) {
-    ASSIGN_OR_RETURN(journaled_, storage::read_journals(disk_, directory_.path()));
-  }
+  if (!clean) RETURN_IF_ERROR(read_journals());
   ASSIGN_OR_RETURN(std::vector<Directory> found, directory_.partitions());
+  RETURN_IF_ERROR(restore_identities(found));
   missing_ = checkpoints_.with_records();
   RecoveryProgress* const progress = options_.recovery;
   if (progress != nullptr) progress->found = static_cast<int64_t>(found.size());
@@ -106,6 +106,22 @@ absl::Status LocalPartitions::recover(bool clean) {
     LOG(INFO) << "recovered " << found.size() - damaged_.size() << " of " << found.size()
               << " partitions after " << (clean ? "a clean" : "an unclean") << " stop";
   }
+  return absl::OkStatus();
+}
+
+// From level 8, the controller compares the logs after an unclean stop, so a replica that lacks the
+// records of a damaged round cannot make the others drop them.
+absl::Status LocalPartitions::read_journals() {
+  std::set<std::string> damaged;
+  const bool skip =
+      directory_.has_checksums() && !planted("journal: a damaged round stops the broker");
+  ASSIGN_OR_RETURN(journaled_,
+                   storage::read_journals(disk_, directory_.path(), skip ? &damaged : nullptr));
+  for (const std::string& path : damaged) {
+    LOG(ERROR) << path << " is damaged, and the damaged rounds are skipped. After a power cut, "
+               << "this broker may lack their records. Check the device (dmesg, SMART)";
+  }
+  damaged_files_ += damaged.size();
   return absl::OkStatus();
 }
 
@@ -161,6 +177,8 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
   // The first image that counts makes up for all before it.
   const bool all = delta.whole || !judged_;
   if (!std::exchange(judged_, true)) {
+    doubt_identities(image);
+    check_last_epochs(image);
     set_nameless_aside();
     find_lost(image);
     keep_unassigned(image);
@@ -193,6 +211,7 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
     }
   }
 
+  update_topics(image, delta, all);
   update_settings(image, delta, all);
   epochs_.clear();
   for (const auto& [id, broker] : image.brokers()) epochs_[id] = broker.epoch;

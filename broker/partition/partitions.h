@@ -103,6 +103,10 @@ class Partitions {
   // Replicas that could not be made for want of space are missing: apply() tries again.
   virtual bool lacks_replicas() const { return false; }
 
+  // Rewrites the directory's damaged checkpoints and identity files. Returns how many of those this
+  // process has restored so far. Thread-safe; may wait for the disk.
+  virtual uint64_t restore_files() { return 0; }
+
   // Writes high watermark, recovery point and log start checkpoints; background deletion.
   virtual void tick() = 0;
   // A clean stop: closes every log, checkpoints; OK only if everything is on disk.

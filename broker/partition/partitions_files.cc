@@ -61,6 +61,7 @@ void LocalPartitions::run_settle_waiters() {
 void LocalPartitions::next_step() {
   if (stepping_) return;
   if (!to_retire_.empty()) return begin_retirements();
+  if (topics_stale_) return write_topics();
   while (!to_create_.empty() && fate_of(to_create_.front().id) != Fate::kWanted) {
     creating_.erase(to_create_.front().id);
     to_create_.pop_front();

@@ -44,6 +44,10 @@ void LocalPartitions::tick() {
       };
     });
   }
+  if (std::exchange(topics_owed_, false)) {
+    topics_stale_ = true;
+    next_step();
+  }
   write_checkpoints(here, now);
   look_at_compaction(here, now);
 }

@@ -7,6 +7,7 @@
 
 #include "common/probe.h"
 #include "common/status.h"
+#include "storage/log/file_names.h"
 
 namespace barnabas::partition {
 
@@ -18,8 +19,18 @@ ProducerTracker::ProducerTracker(const Replica& replica)
 
 absl::Status ProducerTracker::rebuild() {
   snapshot_base_ = log().active_segment_base();
-  const absl::Status rebuilt =
-      derived_.recover(log(), replica_.clock().wall(), replica_.transactions_enabled());
+  const auto recover = [this] {
+    return derived_.recover(log(), replica_.clock().wall(), replica_.transactions_enabled());
+  };
+  absl::Status rebuilt = recover();
+  // The log's own recovery reads only its end. Once damage is a gap, the replay goes around it.
+  while (absl::IsDataLoss(rebuilt) && !planted("partition: unknown damage stops the replay") &&
+         log().locate_damage().value_or(false)) {
+    if (DamageListener* listener = replica_.surroundings().damage) {
+      listener->read_failed(replica_.context().id);
+    }
+    rebuilt = recover();
+  }
   producers_owed_ = !rebuilt.ok();
   return rebuilt;
 }
@@ -51,6 +62,22 @@ absl::Status ProducerTracker::reread_transactions() {
   derived_.producers().keep_from(before, /*open_transactions=*/complete);
   snapshot(log().end());
   return absl::OkStatus();
+}
+
+absl::StatusOr<uint64_t> ProducerTracker::restore_files(Offset segment, bool whole_log) {
+  if (producers_owed_) return 0;
+  std::vector<std::string> damaged;
+  if (whole_log) {
+    ASSIGN_OR_RETURN(damaged, log().restore_side_files());
+  }
+  const AbortedIndex::FileState index = derived_.aborted().check_file(log(), segment);
+  if (index != AbortedIndex::FileState::kSound) {
+    damaged.push_back(storage::offset_path(log().directory(), segment, storage::kTxnIndexSuffix));
+  }
+  for (const std::string& path : damaged) LOG(WARNING) << path << " is damaged: it is replaced";
+  if (index == AbortedIndex::FileState::kLost) RETURN_IF_ERROR(rebuild());
+  if (!damaged.empty()) snapshot(log().end());
+  return damaged.size();
 }
 
 absl::Status ProducerTracker::tick() {

@@ -32,6 +32,8 @@ class ProducerTracker {
   bool is_affected_by_patch(bool transactional) const;
   // After such a patch, and Log::drop_snapshots(): reads the transactions from the whole log.
   absl::Status reread_transactions();
+  // As Partition::restore_derived_files().
+  absl::StatusOr<uint64_t> restore_files(Offset segment, bool whole_log);
   // Forgets silent producers, and rolls a segment with very many aborted transactions.
   absl::Status tick();
 

@@ -38,6 +38,9 @@ void DamageReport::collect(Exposition& into) const {
   counter("barnabas_damage_repaired_total", "Damaged offset ranges that were repaired", repaired);
   counter("barnabas_damage_discarded_total",
           "Damaged offset ranges that were given up (discard.damaged.offsets)", discarded);
+  counter("barnabas_damaged_files_total",
+          "Damaged checkpoints, indexes and other files without records that were replaced",
+          directory_files + replica_files);
   size_t count = 0;
   {
     MutexLock lock(mutex_);

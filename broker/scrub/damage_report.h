@@ -33,6 +33,9 @@ class DamageReport {
   std::atomic<uint64_t> passes{0};
   std::atomic<uint64_t> repaired{0};
   std::atomic<uint64_t> discarded{0};
+  // Damaged files without records, of the data directory and of its replicas.
+  std::atomic<uint64_t> directory_files{0};
+  std::atomic<uint64_t> replica_files{0};
 
  private:
   mutable Mutex mutex_;

@@ -22,10 +22,11 @@ void Scrubber::after(Duration delay, void (Scrubber::*step)()) {
   });
 }
 
-void Scrubber::start(const partition::Partitions& partitions) {
+void Scrubber::start(partition::Partitions& partitions) {
   loop_.post([this, &partitions, alive = std::weak_ptr<char>(alive_)] {
     if (alive.expired()) return;
     partitions_ = &partitions;
+    report_.directory_files = partitions.restore_files();
     adopt_known_gaps();
     continue_suspects();
     if (options_.bytes_per_second == 0) return;
@@ -53,6 +54,7 @@ void Scrubber::adopt_known_gaps() {
 
 void Scrubber::begin_pass() {
   unexplained_.clear();
+  report_.directory_files = partitions_->restore_files();
   for (const Replica& replica : partitions_->all()) pass_.push_back(replica->id());
   // A broker that restarts often must not check the same partitions every time.
   const auto now = static_cast<size_t>(loop_.clock().wall().time_since_epoch().count());
@@ -75,8 +77,9 @@ void Scrubber::continue_pass() {
     pass_offset_ = more ? segment->end.offset : Offset{0};
     if (!more) pass_.pop_front();
     if (!segment.has_value()) continue;
-    pass_check_ = {replica, std::make_unique<SegmentWalk>(disk_, *std::move(segment),
-                                                          SegmentWalk::Source::kDevice)};
+    pass_check_ = {replica, std::make_unique<storage::SegmentWalk>(
+                                disk_, *std::move(segment), storage::SegmentWalk::Source::kDevice)};
+    pass_check_.side_files = std::make_unique<SideFiles>(disk_, pass_check_.walk->segment());
     cost = kSegmentCostBytes;
   }
   if (pass_check_.walk == nullptr) {
@@ -126,8 +129,9 @@ void Scrubber::continue_suspects() {
       replica->with_log([&](const storage::Log& log) {
         std::optional<storage::SegmentSnapshot> segment = log.segment_at(key.second);
         if (!segment.has_value()) return;
-        suspect_check_ = {replica, std::make_unique<SegmentWalk>(disk_, *std::move(segment),
-                                                                 SegmentWalk::Source::kPageCache)};
+        suspect_check_ = {
+            replica, std::make_unique<storage::SegmentWalk>(
+                         disk_, *std::move(segment), storage::SegmentWalk::Source::kPageCache)};
       });
     }
   }
@@ -138,11 +142,16 @@ void Scrubber::continue_suspects() {
 // ---- One segment ----
 
 uint64_t Scrubber::step(Check& check, bool suspect) {
-  SegmentWalk& walk = *check.walk;
+  storage::SegmentWalk& walk = *check.walk;
   const uint64_t from = walk.position();
   absl::Status status;
   while (status.ok() && !walk.done() && walk.position() - from < kStepBytes) {
-    status = walk.next().status();
+    const uint64_t position = walk.position();
+    const absl::StatusOr<std::optional<kafka::BatchView>> batch = walk.next();
+    status = batch.status();
+    if (batch.ok() && batch->has_value() && check.side_files != nullptr) {
+      check.side_files->see(**batch, position);
+    }
   }
   const uint64_t bytes = walk.position() - from;
   report_.checked_bytes += bytes;
@@ -164,6 +173,9 @@ void Scrubber::finish(Check& check, bool suspect) {
   const Check done = std::exchange(check, {});
   const storage::SegmentSnapshot& segment = done.walk->segment();
   const std::vector<storage::Gap>& gaps = done.walk->gaps();
+  if (done.side_files != nullptr) {
+    report_.replica_files += done.side_files->restore(*done.replica, !gaps.empty());
+  }
   const bool as_known = std::ranges::equal(gaps, segment.gaps, [](const auto& a, const auto& b) {
     return a.begin == b.begin && a.end == b.end;
   });
@@ -171,7 +183,9 @@ void Scrubber::finish(Check& check, bool suspect) {
   if (!suspect && !done.confirming) {
     // Reads use the page cache, which may still hold the only good copy.
     check = {done.replica,
-             std::make_unique<SegmentWalk>(disk_, segment, SegmentWalk::Source::kPageCache), true};
+             std::make_unique<storage::SegmentWalk>(disk_, segment,
+                                                    storage::SegmentWalk::Source::kPageCache),
+             true};
     return;
   }
   if (suspect && !as_known) unexplained_.erase(done.replica->id());

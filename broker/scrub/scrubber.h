@@ -1,4 +1,5 @@
 // Checks every segment on this broker at a limited rate, and passes damage on to the Repairer.
+// Each pass also restores the damaged files that hold no records (side_files.h).
 // A segment in which a read has failed is checked at once and without that limit.
 //
 // Runs on the background loop, in steps of about kStepBytes.
@@ -16,9 +17,10 @@
 #include "broker/scrub/damage_report.h"
 #include "broker/scrub/peers.h"
 #include "broker/scrub/repairer.h"
-#include "broker/scrub/segment_walk.h"
+#include "broker/scrub/side_files.h"
 #include "common/executor.h"
 #include "common/mutex.h"
+#include "storage/log/segment_walk.h"
 
 namespace barnabas::scrub {
 
@@ -40,7 +42,7 @@ class Scrubber final : public partition::DamageListener {
   Scrubber(ScrubOptions options, storage::Disk& disk, std::unique_ptr<Peers> peers, Executor& loop);
 
   // All of these are thread-safe. `partitions` must outlive the loop's last task.
-  void start(const partition::Partitions& partitions);
+  void start(partition::Partitions& partitions);
   void stop() { stopped_ = true; }
   void read_failed(const metadata::TopicPartition& id) override;
   const DamageReport& report() const { return report_; }
@@ -49,8 +51,9 @@ class Scrubber final : public partition::DamageListener {
   using Replica = std::shared_ptr<partition::Partition>;
   struct Check {
     Replica replica;
-    std::unique_ptr<SegmentWalk> walk;
+    std::unique_ptr<storage::SegmentWalk> walk;
     bool confirming = false;  // through the page cache, after the device returned damage
+    std::unique_ptr<SideFiles> side_files = nullptr;  // in a pass
   };
 
   void after(Duration delay, void (Scrubber::*step)());
@@ -66,7 +69,7 @@ class Scrubber final : public partition::DamageListener {
   storage::Disk& disk_;
   Executor& loop_;
   const std::unique_ptr<Peers> peers_;
-  const partition::Partitions* partitions_ = nullptr;
+  partition::Partitions* partitions_ = nullptr;
   std::atomic<bool> stopped_{false};
   DamageReport report_;
   Repairer repairer_;

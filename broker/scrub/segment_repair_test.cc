@@ -7,8 +7,8 @@
 
 #include "broker/scrub/patch.h"
 #include "broker/scrub/segment_rewrite.h"
-#include "broker/scrub/segment_walk.h"
 #include "common/random.h"
+#include "storage/log/segment_walk.h"
 #include "storage/log/testing/log_fixture.h"
 
 namespace barnabas::scrub {
@@ -34,7 +34,7 @@ class SegmentRepair : public storage::Logs {
 
   SegmentSnapshot segment(int64_t offset) { return *log_->segment_at(Offset{offset}); }
   SegmentSnapshot check(int64_t offset) {
-    SegmentWalk walk(disk_, segment(offset), SegmentWalk::Source::kDevice);
+    storage::SegmentWalk walk(disk_, segment(offset), storage::SegmentWalk::Source::kDevice);
     while (!walk.done()) CHECK(walk.next().ok());
     log_->set_gaps(walk.segment().base, walk.gaps());
     return segment(offset);

@@ -8,10 +8,10 @@
 #include <string>
 #include <utility>
 
-#include "broker/scrub/segment_walk.h"
 #include "common/status.h"
 #include "storage/log/file_names.h"
 #include "storage/log/segment_index.h"
+#include "storage/log/segment_walk.h"
 
 namespace barnabas::scrub {
 namespace {
@@ -128,7 +128,7 @@ absl::StatusOr<std::vector<storage::Gap>> write_repaired_copy(
   CHECK(segment.closed);
   SegmentCopy copy(disk, segment);
   RETURN_IF_ERROR(copy.open());
-  SegmentWalk walk(disk, segment, SegmentWalk::Source::kPageCache);
+  storage::SegmentWalk walk(disk, segment, storage::SegmentWalk::Source::kPageCache);
   while (!walk.done()) {
     if (stopped()) return absl::CancelledError("the broker is stopping");
     ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, walk.next());

@@ -7,29 +7,43 @@
 namespace barnabas::broker {
 namespace {
 
-// The only level so far that changes a broker's files.
-constexpr auto kRecordedLevel = static_cast<int32_t>(metadata::Level::kTransactions);
+using metadata::Level;
+
+static_assert(static_cast<int32_t>(Level::kVerifiedData) == storage::kLevelWithChecksums);
+
+// The highest finalized level that changes a broker's files; 0: none.
+int32_t level_to_record(const metadata::Image& image) {
+  for (const Level level : {Level::kVerifiedData, Level::kTransactions}) {
+    if (metadata::is_finalized(image, level)) return static_cast<int32_t>(level);
+  }
+  return 0;
+}
 
 }  // namespace
 
 void RecordedLevel::read(const storage::DataDirectory& directory) {
-  transactions_ = directory.identity().metadata_version >= kRecordedLevel;
+  recorded_ = directory.identity().metadata_version;
+  transactions_ = recorded_ >= static_cast<int32_t>(Level::kTransactions);
 }
 
 void RecordedLevel::update(const metadata::Image& image, storage::DataDirectory& directory,
                            partition::FileWorker& files) {
-  if (transactions_ || writing_ || !metadata::is_finalized(image, metadata::Level::kTransactions)) {
-    return;
-  }
+  const int32_t level = level_to_record(image);
+  if (writing_ || level <= recorded_) return;
   writing_ = true;
-  files.run([this, &directory]() -> Task {
-    const absl::Status status = directory.record_metadata_version(kRecordedLevel);
-    transactions_ = status.ok();
-    if (!status.ok()) {
-      LOG_EVERY_N(WARNING, 60) << "cannot record metadata.version in " << directory.path() << ": "
-                               << status.message() << "; transactions wait until a retry succeeds";
+  files.run([this, &directory, level]() -> Task {
+    const absl::Status status = directory.record_metadata_version(level);
+    if (status.ok()) {
+      transactions_ = true;
+    } else {
+      LOG_EVERY_N(WARNING, 60) << "cannot record metadata.version " << level << " in "
+                               << directory.path() << ": " << status.message()
+                               << "; the broker does not use that level until a retry succeeds";
     }
-    return [this] { writing_ = false; };
+    return [this, level, done = status.ok()] {
+      writing_ = false;
+      if (done) recorded_ = level;
+    };
   });
 }
 

@@ -24,6 +24,7 @@ class RecordedLevel {
 
  private:
   std::atomic<bool> transactions_{false};
+  int32_t recorded_ = 0;
   bool writing_ = false;
 };
 

@@ -9,6 +9,7 @@
 #include "storage/directory/apache_kafka.h"
 #include "storage/directory/checkpoint_text.h"
 #include "storage/directory/data_directory.h"
+#include "storage/directory/state_files.h"
 #include "storage/disk/posix_disk.h"
 
 namespace barnabas::cli::server {
@@ -34,8 +35,8 @@ absl::Status inspect_directory(storage::Disk& disk, int32_t node, NodeDirectory&
   RETURN_IF_ERROR(storage::refuse_apache_kafka_directory(disk, directory.path));
   RETURN_IF_ERROR(check_role(disk, directory));
   const std::string file = directory.path + "/meta.properties";
-  if (!disk.exists(file)) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const std::string text, storage::read_file(disk, file));
+  if (!disk.exists(file) && !disk.exists(file + storage::kCopySuffix)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const std::string text, storage::read_state_file(disk, file));
   auto identity = storage::parse_properties(text);
   if (!identity.ok()) return annotate(identity.status(), "read " + file);
   directory.identity = *std::move(identity);

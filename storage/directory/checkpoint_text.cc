@@ -63,6 +63,38 @@ absl::StatusOr<OffsetCheckpoint> parse_offset_checkpoint(std::string_view text) 
   return checkpoint;
 }
 
+std::string topic_checkpoint_text(const TopicCheckpoint& topics) {
+  std::string text = "0\n";
+  for (const auto& [name, topic] : topics) {
+    absl::StrAppend(&text, name, " ", topic.id.text());
+    for (const int32_t partition : topic.sole_replicas) absl::StrAppend(&text, " ", partition);
+    text += '\n';
+  }
+  return text;
+}
+
+absl::StatusOr<TopicCheckpoint> parse_topic_checkpoint(std::string_view text) {
+  ASSIGN_OR_RETURN(const Lines lines, lines_of(text));
+  if (lines[0] != "0") return unexpected(lines[0]);
+  TopicCheckpoint topics;
+  for (size_t i = 1; i < lines.size(); ++i) {
+    const Lines fields = absl::StrSplit(lines[i], ' ');
+    if (fields.size() < 2 || fields[0].empty()) return unexpected(lines[i]);
+    const absl::StatusOr<Uuid> id = Uuid::parse(std::string(fields[1]));
+    const auto [topic, is_new] = topics.try_emplace(std::string(fields[0]));
+    if (!id.ok() || !is_new) return unexpected(lines[i]);
+    topic->second.id = *id;
+    for (size_t field = 2; field < fields.size(); ++field) {
+      int32_t partition = -1;
+      if (!absl::SimpleAtoi(fields[field], &partition) || partition < 0) {
+        return unexpected(lines[i]);
+      }
+      topic->second.sole_replicas.insert(partition);
+    }
+  }
+  return topics;
+}
+
 std::string properties_text(const Properties& properties) {
   std::string text;
   for (const auto& [key, value] : properties) absl::StrAppend(&text, key, "=", value, "\n");

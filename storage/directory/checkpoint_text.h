@@ -18,6 +18,10 @@ namespace barnabas::storage {
 std::string offset_checkpoint_text(const OffsetCheckpoint& checkpoint);
 absl::StatusOr<OffsetCheckpoint> parse_offset_checkpoint(std::string_view text);
 
+// "0", then "topic id partition..." lines with the sole replicas. (Ours.)
+std::string topic_checkpoint_text(const TopicCheckpoint& topics);
+absl::StatusOr<TopicCheckpoint> parse_topic_checkpoint(std::string_view text);
+
 // key=value lines; '#' begins a comment.
 using Properties = std::map<std::string, std::string>;
 std::string properties_text(const Properties& properties);

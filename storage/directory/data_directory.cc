@@ -13,6 +13,7 @@
 #include "storage/directory/apache_kafka.h"
 #include "storage/directory/checkpoint_text.h"
 #include "storage/directory/leftovers.h"
+#include "storage/directory/state_files.h"
 #include "storage/disk/error_policy.h"
 
 namespace barnabas::storage {
@@ -33,7 +34,8 @@ constexpr size_t kMaxNameBytes = 255;  // of every usual file system
 
 class RealDataDirectory final : public DataDirectory {
  public:
-  RealDataDirectory(Disk& disk, std::string path) : disk_(disk), path_(std::move(path)) {}
+  RealDataDirectory(Disk& disk, std::string path)
+      : disk_(disk), path_(std::move(path)), files_(disk, path_) {}
 
   absl::Status open(int32_t node_id, Random& random) {
     RETURN_IF_ERROR(refuse_apache_kafka_directory(disk_, path_));
@@ -50,9 +52,13 @@ class RealDataDirectory final : public DataDirectory {
     RETURN_IF_ERROR(load(kLogStartsName, parse_offset_checkpoint, log_starts_).status());
     RETURN_IF_ERROR(load(kHighWatermarksName, parse_offset_checkpoint, high_watermarks_).status());
     RETURN_IF_ERROR(load(kBrokerEpochName, parse_broker_epoch, broker_epoch_).status());
+    RETURN_IF_ERROR(load(kTopicCheckpointName, parse_topic_checkpoint, topics_).status());
+    written_topics_ = topics_;
     const absl::Status told = load(kControllersName, parse_controllers, controllers_).status();
     // Only a help to find them: the configuration names some, and they say it anew.
     LOG_IF(WARNING, !told.ok()) << "not used: " << told.message();
+    const absl::Status copied = start_checksums();
+    if (!copied.ok() && !absl::IsResourceExhausted(copied)) return copied;
     return take_clean_stop_marker();
   }
 
@@ -76,12 +82,12 @@ class RealDataDirectory final : public DataDirectory {
   }
 
   absl::Status record_metadata_version(int32_t level) override {
-    if (level <= identity_.metadata_version) return absl::OkStatus();
+    if (level <= identity_.metadata_version) return start_checksums();
     DirectoryIdentity raised = identity_;
     raised.metadata_version = level;
     RETURN_IF_ERROR(write_identity(raised));
     identity_.metadata_version = level;
-    return absl::OkStatus();
+    return start_checksums();
   }
 
   bool was_clean() const override { return was_clean_; }
@@ -101,7 +107,9 @@ class RealDataDirectory final : public DataDirectory {
   }
   absl::Status mark_clean() override {
     if (!may_mark_) return absl::OkStatus();
-    return replace(kCleanStopName, clean_stop_text(broker_epoch_));
+    // No copy: a damaged marker does not match the broker epoch, and the stop counts as unclean.
+    return using_reserve(
+        [&] { return replace_file(disk_, file(kCleanStopName), clean_stop_text(broker_epoch_)); });
   }
 
   OffsetCheckpoint recovery_points() const override { return recovery_points_; }
@@ -116,6 +124,31 @@ class RealDataDirectory final : public DataDirectory {
   absl::Status write_high_watermarks(const OffsetCheckpoint& marks) override {
     return write(kHighWatermarksName, marks, high_watermarks_);
   }
+
+  const TopicCheckpoint& topics() const override { return topics_; }
+  absl::Status write_topics(const TopicCheckpoint& topics) override {
+    if (!has_checksums()) return absl::FailedPreconditionError("the level is not recorded yet");
+    if (topics == written_topics_) return absl::OkStatus();
+    const bool recreated = std::ranges::any_of(topics, [&](const auto& topic) {
+      const auto before = written_topics_.find(topic.first);
+      return before != written_topics_.end() && before->second.id != topic.second.id;
+    });
+    // A crash must not bring the old topic's directories back beside the new id.
+    if (recreated) RETURN_IF_ERROR(disk_.sync_and_wait({.files = {}, .directories = {path_}}));
+    RETURN_IF_ERROR(files_.write(kTopicCheckpointName, topic_checkpoint_text(topics)));
+    written_topics_ = topics;
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<std::string> read_state(const std::string& name) override {
+    return files_.read(name);
+  }
+  absl::Status write_state(const std::string& name, const std::string& content) override {
+    return files_.write(name, content);
+  }
+  const std::atomic<bool>& has_checksums() const override { return files_.has_copies(); }
+  absl::Status restore_files() override { return files_.restore_all(); }
+  uint64_t restored_files() const override { return files_.restored(); }
 
   absl::StatusOr<std::vector<PartitionDirectory>> partitions() const override {
     ASSIGN_OR_RETURN(const std::vector<std::string> names, disk_.list(path_));
@@ -170,11 +203,19 @@ class RealDataDirectory final : public DataDirectory {
 
   absl::StatusOr<bool> remove_leftovers(WallTime now, Duration stray_keep,
                                         size_t at_most) override {
-    return remove_leftovers_in(disk_, path_, now, stray_keep, at_most);
+    return remove_leftovers_in(disk_, path_, now, stray_keep, at_most, has_checksums());
   }
 
  private:
   std::string file(const std::string& name) const { return absl::StrCat(path_, "/", name); }
+
+  // Only a broker's directory has a broker epoch.
+  absl::Status start_checksums() {
+    if (identity_.metadata_version < kLevelWithChecksums || broker_epoch_ == kNoBrokerEpoch) {
+      return absl::OkStatus();
+    }
+    return files_.start_copies();
+  }
 
   absl::Status set_aside(const PartitionDirectory& directory, const char* suffix, Random& random) {
     const std::string end = absl::StrCat(".", Uuid::make(random).text(), suffix);
@@ -184,23 +225,37 @@ class RealDataDirectory final : public DataDirectory {
 
   // A full disk must not be in the way of what makes room: the start that is written down before
   // old records go, and the epoch of a broker that was restarted. So there is a file that may go.
-  absl::Status replace(const char* name, const std::string& text) {
-    absl::Status written = replace_file(disk_, file(name), text);
+  absl::Status using_reserve(absl::FunctionRef<absl::Status()> attempt) {
+    absl::Status written = attempt();
     if (!lacks_room(written) || !give_reserve_up()) return written;
-    return replace_file(disk_, file(name), text);
+    return attempt();
+  }
+  absl::Status replace(const char* name, const std::string& text) {
+    return using_reserve([&] { return files_.write(name, text); });
   }
   bool give_reserve_up() {
-    return disk_.exists(file(kReserveName)) && disk_.unlink(file(kReserveName)).ok();
+    if (!disk_.exists(file(kReserveName)) || !disk_.unlink(file(kReserveName)).ok()) return false;
+    reserve_owed_ = true;
+    return true;
   }
+  // A reserve that was given up is taken back however little is free. Otherwise appends would take
+  // that space, and the next trim could not write its log start.
   void keep_reserve() {
     constexpr uint64_t kPlenty = 64 * kReserveBytes;
-    if (disk_.exists(file(kReserveName))) return;
-    const absl::StatusOr<Space> space = disk_.space(path_);
-    if (!space.ok() || space->free_bytes < kPlenty) return;
+    const bool owed = reserve_owed_.exchange(false);
+    if (!owed) {
+      const absl::StatusOr<FilePtr> reserve = disk_.open(file(kReserveName), OpenMode::kRead);
+      if (reserve.ok() && (*reserve)->size() >= kReserveBytes) return;
+      const absl::StatusOr<Space> space = disk_.space(path_);
+      if (!space.ok() || space->free_bytes < kPlenty) return;
+    }
     const absl::StatusOr<FilePtr> made = disk_.open(file(kReserveName), OpenMode::kCreate);
-    const std::string zeros(kReserveBytes, '\0');
+    if (!made.ok()) return;
+    const std::string zeros(owed ? kBlockBytes : kReserveBytes, '\0');
     const std::array<std::string_view, 1> pieces = {zeros};
-    if (made.ok()) (*made)->write(0, pieces).IgnoreError();  // then there is less to give
+    for (uint64_t at = 0; at < kReserveBytes; at += zeros.size()) {
+      if (!(*made)->write(at, pieces).ok()) return;  // then there is less to give
+    }
   }
 
   absl::Status write_partition_metadata(const std::string& path, const Uuid& topic_id) {
@@ -213,7 +268,7 @@ class RealDataDirectory final : public DataDirectory {
   // True if the file is there; then `value` is what it says.
   template <class T, class Parse>
   absl::StatusOr<bool> load(const char* name, Parse parse, T& value) {
-    const absl::StatusOr<std::string> text = read_file(disk_, file(name));
+    const absl::StatusOr<std::string> text = files_.read(name);
     if (absl::IsNotFound(text.status())) return false;
     if (!text.ok()) return text.status();
     absl::StatusOr<T> parsed = parse(*text);
@@ -304,18 +359,31 @@ class RealDataDirectory final : public DataDirectory {
 
   Disk& disk_;
   const std::string path_;
+  StateFiles files_;
   std::unique_ptr<Lock> lock_;
   DirectoryIdentity identity_;
   bool was_clean_ = false;
   bool may_mark_ = false;
+  std::atomic<bool> reserve_owed_{false};
   std::vector<Endpoint> controllers_;
   BrokerEpoch broker_epoch_ = kNoBrokerEpoch;
   OffsetCheckpoint recovery_points_;
   OffsetCheckpoint log_starts_;
   OffsetCheckpoint high_watermarks_;
+  TopicCheckpoint topics_;
+  TopicCheckpoint written_topics_;
 };
 
 }  // namespace
+
+bool is_damaged_id(const Uuid& found, const Uuid& id) {
+  if (found.is_none()) return true;
+  const std::string_view a = found.view();
+  const std::string_view b = id.view();
+  size_t equal = 0;
+  for (size_t i = 0; i < a.size(); ++i) equal += a[i] == b[i] ? 1U : 0U;
+  return equal >= a.size() * 3 / 4 && equal < a.size();
+}
 
 absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::open(Disk& disk, std::string path,
                                                                    int32_t node_id,

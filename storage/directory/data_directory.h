@@ -2,9 +2,11 @@
 // checkpoints beside the partitions. Kafka's file names (docs/reference/formats.md):
 //   .lock  meta.properties  .kafka_cleanshutdown  recovery-point-offset-checkpoint
 //   log-start-offset-checkpoint  replication-offset-checkpoint  broker-epoch  controllers  reserve
+//   topic-checkpoint
 //
 // Checkpoints and identity are replaced as whole files, durably: every call that writes waits for
-// the medium, and a file that cannot be read is damage, not absence. Not thread-safe.
+// the medium, and a file that cannot be read is damage, not absence. From kLevelWithChecksums on,
+// a broker's files have copies with a checksum (state_files.h). Not thread-safe, unless stated.
 //
 // A directory that belongs to another cluster or node is refused, with both ids in the message.
 
@@ -13,9 +15,11 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -38,9 +42,24 @@ struct DirectoryIdentity {
 // The `version` of a meta.properties that holds `metadata.version`. The first release accepts only
 // version 1, so it refuses such a directory.
 inline constexpr int32_t kIdentityWithLevel = 2;
+// The `metadata.version` from which a broker's files have checksums.
+inline constexpr int32_t kLevelWithChecksums = 8;
 
 // "topic partition" -> offset, as checkpoint files hold it.
 using OffsetCheckpoint = std::map<std::pair<std::string, int32_t>, Offset>;
+
+// What a broker must know about a topic to open damaged replicas before it has the metadata.
+struct StoredTopic {
+  Uuid id;
+  std::set<int32_t> sole_replicas;  // partitions that have no replica on another broker
+  friend bool operator==(const StoredTopic&, const StoredTopic&) = default;
+};
+using TopicCheckpoint = std::map<std::string, StoredTopic>;
+inline constexpr char kTopicCheckpointName[] = "topic-checkpoint";
+
+// Whether `found`, from a partition.metadata, is a damaged form of `id`. Topic ids are random, so
+// the ids of two topics have hardly any byte in common.
+bool is_damaged_id(const Uuid& found, const Uuid& id);
 
 class DataDirectory {
  public:
@@ -78,6 +97,21 @@ class DataDirectory {
   virtual absl::Status write_recovery_points(const OffsetCheckpoint& points) = 0;
   virtual absl::Status write_log_starts(const OffsetCheckpoint& starts) = 0;
   virtual absl::Status write_high_watermarks(const OffsetCheckpoint& marks) = 0;
+
+  // As of open().
+  virtual const TopicCheckpoint& topics() const = 0;
+  // After the directories of deleted topics are retired, and before those of new ones are made.
+  // kFailedPrecondition: the directory has not recorded kLevelWithChecksums.
+  virtual absl::Status write_topics(const TopicCheckpoint& topics) = 0;
+
+  // ---- Thread-safe ----
+  // Other files that are replaced as a whole, and protected like the checkpoints.
+  virtual absl::StatusOr<std::string> read_state(const std::string& name) = 0;
+  virtual absl::Status write_state(const std::string& name, const std::string& content) = 0;
+  virtual const std::atomic<bool>& has_checksums() const = 0;
+  // Rewrites the files above that were damaged since open().
+  virtual absl::Status restore_files() = 0;
+  virtual uint64_t restored_files() const = 0;  // by open() too
 
   struct PartitionDirectory {
     std::string name;  // "<topic>-<partition>"

@@ -9,36 +9,31 @@
 #include <vector>
 
 #include "common/status.h"
+#include "storage/directory/state_files.h"
 
 namespace barnabas::storage {
 namespace {
 
 constexpr absl::string_view kVersionLine = "0\n";
 
-std::optional<WallTime> parse_since(const std::string& text) {
-  absl::string_view rest = text;
-  int64_t milliseconds = 0;
-  if (rest.substr(0, kVersionLine.size()) != kVersionLine) return std::nullopt;
-  if (!absl::SimpleAtoi(rest.substr(kVersionLine.size()), &milliseconds)) return std::nullopt;
-  return WallTime(std::chrono::milliseconds(milliseconds));
-}
-
-absl::Status write_since(Disk& disk, const std::string& file, WallTime now) {
+absl::Status write_since(Disk& disk, const std::string& file, WallTime now, bool checksums) {
   ASSIGN_OR_RETURN(const FilePtr to, disk.open(file, OpenMode::kCreate));
   RETURN_IF_ERROR(to->truncate(0));
-  const std::string text =
-      absl::StrCat(std::string(kVersionLine), now.time_since_epoch().count(), "\n");
+  std::string text = absl::StrCat(std::string(kVersionLine), now.time_since_epoch().count(), "\n");
+  if (checksums) text = copy_text(text);
   const std::array<std::string_view, 1> pieces = {text};
   return to->write(0, pieces);
 }
 
-absl::StatusOr<bool> is_due(Disk& disk, const std::string& stray, WallTime now, Duration keep) {
+absl::StatusOr<bool> is_due(Disk& disk, const std::string& stray, WallTime now, Duration keep,
+                            bool checksums) {
   const std::string file = absl::StrCat(stray, "/", kStraySinceName);
   const absl::StatusOr<std::string> text = read_file(disk, file);
   if (!text.ok() && !absl::IsNotFound(text.status())) return text.status();
-  const std::optional<WallTime> since = text.ok() ? parse_since(*text) : std::nullopt;
+  const std::optional<WallTime> since =
+      text.ok() ? parse_stray_since(*text, checksums) : std::nullopt;
   if (!since.has_value() || *since > now) {
-    absl::Status written = write_since(disk, file, now);
+    absl::Status written = write_since(disk, file, now, checksums);
     // Its time begins once there is space, and until then it keeps nobody else from making some.
     if (!written.ok() && !absl::IsResourceExhausted(written)) return written;
     return keep == Duration::zero();
@@ -60,14 +55,23 @@ absl::StatusOr<bool> remove_some(Disk& disk, const std::string& directory, size_
 
 }  // namespace
 
+std::optional<WallTime> parse_stray_since(const std::string& text, bool checksums) {
+  const std::string content = checksums ? parse_copy(text).value_or("") : text;
+  const absl::string_view rest = content;
+  int64_t milliseconds = 0;
+  if (rest.substr(0, kVersionLine.size()) != kVersionLine) return std::nullopt;
+  if (!absl::SimpleAtoi(rest.substr(kVersionLine.size()), &milliseconds)) return std::nullopt;
+  return WallTime(std::chrono::milliseconds(milliseconds));
+}
+
 absl::StatusOr<bool> remove_leftovers_in(Disk& disk, const std::string& path, WallTime now,
-                                         Duration stray_keep, size_t at_most) {
+                                         Duration stray_keep, size_t at_most, bool checksums) {
   ASSIGN_OR_RETURN(const std::vector<std::string> names, disk.list(path));
   size_t left = at_most;
   for (const std::string& name : names) {
     std::string directory = absl::StrCat(path, "/", name);
     if (name.ends_with(kStraySuffix)) {
-      ASSIGN_OR_RETURN(const bool due, is_due(disk, directory, now, stray_keep));
+      ASSIGN_OR_RETURN(const bool due, is_due(disk, directory, now, stray_keep, checksums));
       if (!due) continue;
       LOG(INFO) << directory << " has been kept aside for long enough: it is removed";
       // Whatever interrupts the removal, nobody takes what is left for a replica.

@@ -3,12 +3,14 @@
 // large one may take milliseconds.
 //
 // Since when a stray is kept stands in a file in it, `stray-since`: "0", the time in milliseconds.
-// One without such a file, or with a time that is still to come, is kept from now on.
+// One without such a file, or with a time that is still to come, is kept from now on. With
+// `checksums` the file has the form of a copy (state_files.h), and any other form counts as absent.
 
 #pragma once
 
 #include <absl/status/statusor.h>
 
+#include <optional>
 #include <string>
 
 #include "common/clock.h"
@@ -21,9 +23,13 @@ inline constexpr char kStraySuffix[] = "-stray";
 inline constexpr char kKeptSuffix[] = "-kept";  // never removed
 inline constexpr char kStraySinceName[] = "stray-since";
 
+// nullopt: `text` is no stray-since file.
+std::optional<WallTime> parse_stray_since(const std::string& text, bool checksums);
+
 // Of the directories in `path`. Removes at most `at_most` files; true if there is more to remove
 // now. Waits for the file system, not for the medium: what a crash brings back goes another time.
 absl::StatusOr<bool> remove_leftovers_in(Disk& disk, const std::string& path, WallTime now,
-                                         Duration stray_keep, size_t at_most);
+                                         Duration stray_keep, size_t at_most,
+                                         bool checksums = false);
 
 }  // namespace barnabas::storage

@@ -8,10 +8,12 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "common/probe.h"
 #include "common/status.h"
 #include "kafka/records/batch.h"
 #include "storage/directory/checkpoint_text.h"
 #include "storage/directory/data_directory.h"
+#include "storage/directory/state_files.h"
 #include "storage/journal/replay.h"
 #include "storage/log/file_names.h"
 
@@ -44,7 +46,7 @@ absl::Status check_binary(const std::string& path, const char* what, int found, 
 
 absl::Status check_identity(Disk& disk, const std::string& path, int32_t newest_level) {
   const absl::StatusOr<Properties> properties =
-      parse_properties(read_file(disk, path).value_or(""));
+      parse_properties(read_state_file(disk, path).value_or(""));
   if (!properties.ok()) return absl::OkStatus();
   for (const auto& [key, newest] :
        {std::pair("metadata.version", newest_level), std::pair("version", kIdentityWithLevel)}) {
@@ -129,6 +131,10 @@ absl::Status check_formats(Disk& disk, const std::string& path, int32_t newest_l
   const absl::StatusOr<std::vector<std::string>> names = disk.list(path);
   if (!names.ok()) return absl::OkStatus();
   RETURN_IF_ERROR(check_identity(disk, path + "/meta.properties", newest_level));
+  if (disk.exists(path + "/meta.properties" + kCopySuffix) ||
+      disk.exists(path + "/broker-epoch" + kCopySuffix)) {
+    if (!planted("storage: a bad version digit counts as a newer format")) return absl::OkStatus();
+  }
   for (const std::string& name : *names) {
     const std::string file = absl::StrCat(path, "/", name);
     if (name.ends_with("-checkpoint") || name == "broker-epoch" || name == "controllers") {

@@ -22,14 +22,15 @@ constexpr char kSuffix[] = ".journal";
 
 // Rounds are written one after the other, each when the last one was on disk. So one that does not
 // hold together is where the power went, unless another one follows it.
-bool another_follows(const Buffer& bytes, size_t position, const RoundNumber& expected) {
+std::optional<size_t> find_later_round(const Buffer& bytes, size_t position,
+                                       const RoundNumber& expected) {
   for (size_t at = position + kBlockBytes; at < bytes.size(); at += kBlockBytes) {
     const ParsedRound round = parse_round(bytes.slice(at));
     if (round.size > 0 && round.number.use == expected.use && round.number.round > expected.round) {
-      return true;
+      return at;
     }
   }
-  return false;
+  return std::nullopt;
 }
 
 struct ReadFile {
@@ -49,19 +50,27 @@ absl::Status damaged(const ReadFile& file) {
 }
 
 absl::StatusOr<ReadFile> read_rounds(Disk& disk, const std::string& path, const JournalUse& use,
-                                     JournaledTails& tails) {
+                                     JournaledTails& tails,
+                                     std::set<std::string>* damaged_files = nullptr) {
   ASSIGN_OR_RETURN(std::string text, read_file(disk, path));
   const Buffer bytes = Buffer::own(std::move(text));
   ReadFile file{.path = path, .before = {}, .size = bytes.size()};
   while (file.end < bytes.size()) {
     const ParsedRound round = parse_round(bytes.slice(file.end));
-    if (round.size == 0 || round.number != RoundNumber{use, file.rounds}) break;
+    if (round.size == 0 || round.number != RoundNumber{use, file.rounds}) {
+      const std::optional<size_t> later = find_later_round(bytes, file.end, {use, file.rounds});
+      if (!later.has_value()) break;
+      if (damaged_files == nullptr) return damaged(file);
+      damaged_files->insert(path);
+      file.end = *later;
+      file.rounds = parse_round(bytes.slice(file.end)).number.round;
+      continue;
+    }
     for (const JournalEntry& entry : round.entries) tails[entry.log].add(entry);
     file.before = round.before;
     file.end += round.size;
     ++file.rounds;
   }
-  if (another_follows(bytes, file.end, {use, file.rounds})) return damaged(file);
   return file;
 }
 
@@ -127,16 +136,19 @@ absl::StatusOr<std::vector<JournalUse>> journal_files(Disk& disk, const std::str
   return files;
 }
 
-absl::StatusOr<JournaledTails> read_journals(Disk& disk, const std::string& directory) {
+absl::StatusOr<JournaledTails> read_journals(Disk& disk, const std::string& directory,
+                                             std::set<std::string>* damaged_files) {
   ASSIGN_OR_RETURN(const std::vector<JournalUse> uses, journal_files(disk, directory));
   JournaledTails tails;
   std::map<uint64_t, ReadFile> files;
   for (const JournalUse& use : uses) {
-    ASSIGN_OR_RETURN(ReadFile file, read_rounds(disk, journal_path(directory, use), use, tails));
+    ASSIGN_OR_RETURN(ReadFile file,
+                     read_rounds(disk, journal_path(directory, use), use, tails, damaged_files));
     // A later file proves how far an earlier one went.
     const auto before = files.find(file.before.number);
     if (before != files.end() && before->second.rounds < file.before.rounds) {
-      return damaged(before->second);
+      if (damaged_files == nullptr) return damaged(before->second);
+      damaged_files->insert(before->second.path);
     }
     files.emplace(use.number, std::move(file));
   }

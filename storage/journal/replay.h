@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -42,7 +43,10 @@ absl::StatusOr<std::vector<JournalUse>> journal_files(Disk& disk, const std::str
 
 // kDataLoss: a round before the last one does not hold together, so that nobody knows what is
 // missing. kFailedPrecondition: there is one that another version has written.
-absl::StatusOr<JournaledTails> read_journals(Disk& disk, const std::string& directory);
+// With `damaged_files`, such a round is skipped and its file is added there. Replay checks each
+// batch against its predecessor, so the later rounds are still safe to use.
+absl::StatusOr<JournaledTails> read_journals(Disk& disk, const std::string& directory,
+                                             std::set<std::string>* damaged_files = nullptr);
 // Once all that they hold is on disk in the logs. Durable before it returns.
 absl::Status remove_journals(Disk& disk, const std::string& directory);
 

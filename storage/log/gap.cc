@@ -69,7 +69,8 @@ absl::StatusOr<std::optional<UncheckedHeader>> read_unchecked_header(ReadAt read
     return std::nullopt;
   }
   return UncheckedHeader{{at.position + *length, advance(at.offset, int64_t{delta} + 1)},
-                         LeaderEpoch{load_big_endian<int32_t>(header.data() + kEpochField)}};
+                         LeaderEpoch{load_big_endian<int32_t>(header.data() + kEpochField)},
+                         header[kMagicField] == kafka::kBatchMagic};
 }
 
 absl::StatusOr<std::optional<Boundary>> find_intact_batch(

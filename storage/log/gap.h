@@ -61,6 +61,7 @@ using ReadAt = absl::FunctionRef<absl::StatusOr<size_t>(uint64_t at, absl::Span<
 struct UncheckedHeader {
   Boundary end;
   LeaderEpoch epoch;
+  bool has_magic = true;  // so a torn write did not end before it
 };
 // nullopt if the header at `at` names another offset, or a length beyond `size`.
 absl::StatusOr<std::optional<UncheckedHeader>> read_unchecked_header(ReadAt read, Boundary at,

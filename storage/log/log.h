@@ -25,6 +25,7 @@
 #include <absl/status/statusor.h>
 #include <absl/types/span.h>
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -44,6 +45,7 @@
 
 namespace barnabas::storage {
 
+class SegmentIndex;
 class LogResources;  // storage/log/resources.h: descriptors and tail caches under common limits
 
 struct LogOptions {
@@ -71,6 +73,8 @@ struct LogOptions {
   bool segments_go_in_order = false;
   // Shared by the logs of one disk; nullptr: of this log's own.
   std::shared_ptr<LogResources> resources = nullptr;
+  // True once the epoch checkpoint may get a checksum; nullptr: never. Outlives the log.
+  const std::atomic<bool>* checksums = nullptr;
 };
 
 // What a start knows about the last stop. Below the recovery point everything is known to be
@@ -87,11 +91,14 @@ struct RecoveryHints {
   // What the disk's journal holds of this log; after an unclean stop it is put behind what the
   // files hold, where it continues them (S23).
   const JournaledTail* journaled = nullptr;
-  // Damage below the recovery point becomes a gap (gap.h), if its offsets and epoch are certain.
+  // Damage becomes a gap (gap.h), if its offsets and epoch are certain and it cannot be a torn
+  // write. With `log_start`, a missing first segment counts as damage too.
   bool keep_gaps = false;
   // The scan skips the part of a segment that save_index() has covered, if it is at least so long.
   uint64_t least_skipped_bytes = UINT64_MAX;
   bool just_created = false;  // this process has made the directory, and nothing has been synced
+  // With keep_gaps: no other replica exists, so every sound batch is kept and any damage is a gap.
+  bool sole_replica = false;
 };
 
 // What open() found, for owners that have promised something about the tail (S6, S10).
@@ -259,6 +266,17 @@ class Log {
   virtual std::optional<Gap> next_gap(Offset from) const = 0;
   // Closes the active segment, unless it is empty or has never been flushed.
   virtual absl::Status roll_now() = 0;
+  // Reads the suspect segments now and sets their gaps. They stay suspect. True: a gap is new.
+  virtual absl::StatusOr<bool> locate_damage() = 0;
+  // No batch can have `epoch` or a later one. If recovery took such an epoch from the last batch
+  // alone, where no checksum covers it, that batch becomes a gap.
+  virtual absl::Status reject_epochs_from(LeaderEpoch epoch) = 0;
+  // Stores `index`, which is sealed and covers the whole closed segment, if that is still current.
+  virtual absl::Status replace_index(const SegmentSnapshot& snapshot,
+                                     const SegmentIndex& index) = 0;
+  // Removes damaged producer snapshots and brings the epoch checkpoint up to date. Returns the
+  // paths of the damaged files.
+  virtual absl::StatusOr<std::vector<std::string>> restore_side_files() = 0;
 
   // ---- Durability (see FlushScheduler) ----
   // `journal_room`: what is small, and nothing but records, may go into the journal. Whoever calls

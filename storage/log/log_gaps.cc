@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/probe.h"
 #include "common/status.h"
 #include "storage/log/file_names.h"
+#include "storage/log/segment_walk.h"
 #include "storage/log/segmented_log.h"
 
 namespace barnabas::storage {
@@ -60,6 +62,56 @@ std::optional<Gap> SegmentedLog::next_gap(Offset from) const {
     }
   }
   return std::nullopt;
+}
+
+absl::StatusOr<bool> SegmentedLog::locate_damage() {
+  if (!keeps_gaps_) return false;
+  bool found = false;
+  for (const Offset base : take_suspects()) {
+    suspect(base);
+    std::optional<SegmentSnapshot> snapshot = segment_at(base);
+    if (!snapshot.has_value() || snapshot->base != base) continue;
+    SegmentWalk walk(disk_, *std::move(snapshot), SegmentWalk::Source::kPageCache);
+    while (!walk.done()) RETURN_IF_ERROR(walk.next().status());
+    const auto same = [](const Gap& a, const Gap& b) {
+      return a.begin == b.begin && a.end == b.end;
+    };
+    if (std::ranges::equal(walk.gaps(), walk.segment().gaps, same)) continue;
+    set_gaps(base, walk.gaps());
+    found = true;
+  }
+  return found;
+}
+
+absl::Status SegmentedLog::reject_epochs_from(LeaderEpoch epoch) {
+  const std::optional<Boundary> batch = std::exchange(lone_epoch_, std::nullopt);
+  if (!batch.has_value() || last_epoch() < epoch || epochs_.last_start() != batch->offset ||
+      planted("storage: the epoch of the last batch is believed")) {
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(usable());
+  Segment& segment = *segments_[segment_index(batch->offset)];
+  std::vector<Gap> gaps = segment.gaps();
+  gaps.push_back({*batch, {segment.size(), end_}});
+  set_gaps(segment.base(), std::move(gaps));
+  epochs_.truncate_end(batch->offset);
+  RETURN_IF_ERROR(write_epochs_after_cut());
+  return roll_now();
+}
+
+absl::StatusOr<Boundary> SegmentedLog::find_cut(Segment& segment, Offset to) {
+  for (bool located = false;; located = true) {
+    for (const Gap& gap : segment.gaps()) {
+      if (gap.begin.offset <= to && to < gap.end.offset) return gap.begin;
+    }
+    const absl::StatusOr<std::optional<Segment::Found>> found = segment.find(to);
+    if (found.ok()) {
+      return found->has_value() ? Boundary{(*found)->position, (*found)->base}
+                                : Boundary{segment.size(), std::min(to, end_)};
+    }
+    if (located || !absl::IsDataLoss(found.status())) return found.status();
+    RETURN_IF_ERROR(locate_damage().status());
+  }
 }
 
 absl::Status SegmentedLog::roll_now() {

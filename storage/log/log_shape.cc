@@ -19,19 +19,20 @@ absl::Status SegmentedLog::truncate(Offset to) {
   if (to < segments_.front()->base()) return restart_at(to);
   const size_t keep = segment_index(to);
   Segment& last = *segments_[keep];
-  ASSIGN_OR_RETURN(const std::optional<Segment::Found> found, last.find(to));
+  ASSIGN_OR_RETURN(const Boundary at, find_cut(last, to));
   // From here on the files change: a failure leaves a log that nobody may use.
   for (size_t i = segments_.size(); i-- > keep + 1;) {
     RETURN_IF_ERROR(failed_halfway(set_aside(*segments_[i])));
     segments_.pop_back();
   }
-  const Offset new_end = found.has_value() ? found->base : std::min(to, end_);
-  const uint64_t size = found.has_value() ? found->position : last.size();
-  const absl::StatusOr<Offset> cut = last.truncate(size);
+  const Offset new_end = at.offset;
+  const absl::StatusOr<Offset> cut = last.truncate(at.position);
   if (!cut.ok()) return failed_halfway(cut.status());
   const absl::StatusOr<FilePtr> file = last.file();
   if (!file.ok()) return failed_halfway(file.status());
   mark_dirty(*file);
+  // A segment with gaps takes no appends.
+  if (!last.active()) segments_.push_back(std::make_unique<Segment>(home_, new_end, 0));
   dropped_tail(new_end);
   start_ = std::min(start_, new_end);
   epochs_.truncate_end(new_end);
@@ -135,8 +136,14 @@ absl::StatusOr<Offset> SegmentedLog::retention_start(const RetentionRules& rules
     facts.base = segment.base();
     facts.end = i + 1 < segments_.size() ? segments_[i + 1]->base() : end_;
     facts.bytes = segment.size();
+    // In place of a missing file. It goes with the next segment.
+    if (segment.size() == 0 && i + 1 < segments_.size()) continue;
     if (retention.asks_for_age() && segment.size() > 0) {
       ASSIGN_OR_RETURN(facts.newest_ms, newest_record_ms(segment));
+      if (now.time_since_epoch().count() - facts.newest_ms > rules.keep_ms) {
+        RETURN_IF_ERROR(segment.verify_largest_timestamp());
+        ASSIGN_OR_RETURN(facts.newest_ms, newest_record_ms(segment));
+      }
       // What compaction has emptied is a file of today, and goes with what lies behind it.
       if (facts.newest_ms < 0 && i + 1 < segments_.size()) continue;
     }
@@ -246,8 +253,10 @@ absl::Status SegmentedLog::write_side_file(const std::string& path, std::string_
 }
 
 absl::Status SegmentedLog::write_epochs() {
+  const std::string text = epochs_.text();
   RETURN_IF_ERROR(
-      write_side_file(absl::StrCat(directory(), "/", kEpochCheckpointName.data()), epochs_.text()));
+      write_side_file(absl::StrCat(directory(), "/", kEpochCheckpointName.data()), text));
+  RETURN_IF_ERROR(write_epoch_checksum(text));
   epochs_dirty_ = epochs_owed_ = false;
   return absl::OkStatus();
 }

@@ -9,20 +9,32 @@
 
 #include "common/probe.h"
 #include "common/status.h"
+#include "storage/log/file_checks.h"
 #include "storage/log/file_names.h"
+#include "storage/log/salvage.h"
 #include "storage/log/scan_start.h"
+#include "storage/log/segment_merge.h"
 
 namespace barnabas::storage {
 namespace {
 
 class Recovery {
  public:
-  Recovery(const SegmentHome& home, const RecoveryHints& hints) : home_(home), hints_(hints) {}
+  Recovery(const SegmentHome& home, const RecoveryHints& hints)
+      : home_(home),
+        hints_(hints),
+        sole_(hints.keep_gaps && hints.sole_replica),
+        synced_end_(hints.recovery_point) {}
 
   absl::StatusOr<RecoveredLog> run() {
     RETURN_IF_ERROR(list_files());
     if (!hints_.clean && !hints_.just_created) RETURN_IF_ERROR(write_identity_again());
     RETURN_IF_ERROR(load_epochs());
+    // A clean stop syncs everything, and usually leaves a snapshot at the log end.
+    if (hints_.clean && hints_.keep_gaps && !log_.snapshots.empty()) {
+      synced_end_ = std::max(synced_end_, log_.snapshots.back());
+    }
+    RETURN_IF_ERROR(check_first_segment());
     if (log_.segments.empty()) return start_empty();
     RETURN_IF_ERROR(finish_deletion());
     absl::Status opened = hints_.clean ? open_clean() : scan_from_recovery_point();
@@ -30,9 +42,7 @@ class Recovery {
     if (rescan) opened = scan_from_recovery_point();
     if (!opened.ok()) return opened;
     if (!hints_.clean && hints_.journaled != nullptr) RETURN_IF_ERROR(continue_from_journal());
-    if (log_.end < hints_.recovery_point) {
-      return damage(absl::StrCat("ends at offset ", log_.end.value()));
-    }
+    if (log_.end < synced_end_) return ends_too_early();
     log_.start = std::max(log_.segments.front()->base(), hints_.log_start.value_or(Offset{0}));
     if (log_.start > log_.end) RETURN_IF_ERROR(start_over());
     RETURN_IF_ERROR(close_damaged_segment());
@@ -45,9 +55,13 @@ class Recovery {
   absl::Status damage(absl::string_view what) const {
     return absl::DataLossError(absl::StrCat(
         "the log ", home_.directory, " ", what, ", but everything below offset ",
-        hints_.recovery_point.value(),
+        synced_end_.value(),
         " was on disk once; usual cause: a failing device, or files that were removed or restored "
         "by hand. This replica must be rebuilt from another one"));
+  }
+
+  absl::Status ends_too_early() const {
+    return damage(absl::StrCat("ends at offset ", log_.end.value()));
   }
 
   absl::Status list_files() {
@@ -57,6 +71,7 @@ class Recovery {
     }
     ASSIGN_OR_RETURN(std::vector<std::string> names, home_.disk.list(home_.directory));
     RETURN_IF_ERROR(publish_staged(names));
+    RETURN_IF_ERROR(finish_merges(home_.disk, home_.directory, names));
     for (const std::string& name : names) {
       if (name.ends_with(kDeletedSuffix) || name.ends_with(kTemporarySuffix)) {
         RETURN_IF_ERROR(home_.disk.unlink(absl::StrCat(home_.directory, "/", name)));
@@ -68,9 +83,51 @@ class Recovery {
         log_.snapshots.push_back(*at);
       } else if (const auto of = parse_offset_name(name, kTxnIndexSuffix)) {
         log_.txn_indexes.push_back(*of);
+      } else if (const auto indexed = parse_offset_name(name, kOffsetIndexSuffix)) {
+        indexes_.push_back(*indexed);
+      } else if (is_epoch_checksum_name(name)) {
+        if (!log_.epoch_checksum.empty()) {
+          RETURN_IF_ERROR(home_.disk.unlink(absl::StrCat(home_.directory, "/", name)));
+        } else {
+          log_.epoch_checksum = name;
+        }
       }
     }
     return absl::OkStatus();
+  }
+
+  // A log without its first segment looks trimmed, and as leader it would make the other replicas
+  // delete those records too. A follower that restarts its log also begins above the checkpointed
+  // start, but it lowers the recovery point first, and removes the old indexes before it appends.
+  absl::Status check_first_segment() {
+    if (!hints_.keep_gaps || !hints_.log_start.has_value() ||
+        planted("storage: a missing first segment counts as trimmed")) {
+      return absl::OkStatus();
+    }
+    const Offset start = *hints_.log_start;
+    if (log_.segments.empty()) {
+      const bool journaled = hints_.journaled != nullptr && !hints_.journaled->pieces().empty();
+      return sole_ && (synced_end_ > start || journaled) ? add_first_segment(start)
+                                                         : absl::OkStatus();
+    }
+    const Offset first = log_.segments.front()->base();
+    const bool orphan = !indexes_.empty() && indexes_.front() <= start;
+    if (first > start &&
+        (hints_.recovery_point > start || (orphan && log_.segments.front()->size() > 0))) {
+      if (!sole_) return damage(absl::StrCat("lacks the segments below offset ", first.value()));
+      RETURN_IF_ERROR(add_first_segment(start));
+      log_.segments.front()->set_gaps({{{0, start}, {0, first}}});
+      return absl::OkStatus();
+    }
+    for (const Offset base : indexes_) {
+      if (base < first) RETURN_IF_ERROR(remove(Segment(home_, base, 0)));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status add_first_segment(Offset base) {
+    log_.segments.insert(log_.segments.begin(), std::make_unique<Segment>(home_, base, 0));
+    return log_.segments.front()->file().status();
   }
 
   // Staged segments continue the log if its first segment survived. Otherwise they are removed like
@@ -115,8 +172,13 @@ class Recovery {
     if (!text.ok() && !absl::IsNotFound(text.status())) return text.status();
     absl::StatusOr<EpochCache> epochs =
         text.ok() ? EpochCache::parse(*text) : absl::StatusOr<EpochCache>(text.status());
-    epochs_known_ = epochs.ok();
-    if (epochs.ok()) log_.epochs = stored_epochs_ = *std::move(epochs);
+    epochs_known_ =
+        epochs.ok() &&
+        (log_.epoch_checksum.empty() || log_.epoch_checksum == epoch_checksum_name(*text) ||
+         planted("storage: the epoch checkpoint is believed unverified"));
+    log_.epochs_derived = !epochs_known_ && !log_.segments.empty();
+    if (epochs.ok()) stored_epochs_ = *std::move(epochs);
+    if (epochs_known_) log_.epochs = stored_epochs_;
     // Written lazily, the file may speak of what a truncation took or a crash lost.
     if (!hints_.clean) log_.epochs.truncate_end(hints_.recovery_point);
     return absl::OkStatus();
@@ -124,7 +186,7 @@ class Recovery {
 
   absl::StatusOr<RecoveredLog> start_empty() {
     log_.start = log_.end = hints_.log_start.value_or(Offset{0});
-    if (log_.end < hints_.recovery_point) return damage("has no segments");
+    if (log_.end < synced_end_) return damage("has no segments");
     log_.segments.push_back(std::make_unique<Segment>(home_, log_.end, 0));
     log_.epochs.clear();
     if (log_.end > Offset{0}) RETURN_IF_ERROR(log_.segments.back()->file().status());
@@ -168,6 +230,7 @@ class Recovery {
 
   absl::Status open_clean() {
     ASSIGN_OR_RETURN(log_.end, log_.segments.back()->activate());
+    if (log_.end < synced_end_) return ends_too_early();
     return derive_epochs(log_.segments.size());
   }
 
@@ -189,8 +252,7 @@ class Recovery {
             cut_segments(i, absl::StrCat("has a gap up to segment ", segment.base().value())));
         break;
       }
-      const Segment* next = i + 1 < log_.segments.size() ? log_.segments[i + 1].get() : nullptr;
-      ASSIGN_OR_RETURN(const bool whole, scan(segment, next));
+      ASSIGN_OR_RETURN(const bool whole, scan(i));
       if (!whole) {
         RETURN_IF_ERROR(cut_segments(i + 1, "is damaged"));
         break;
@@ -207,7 +269,10 @@ class Recovery {
   }
 
   // False: the segment was cut.
-  absl::StatusOr<bool> scan(Segment& segment, const Segment* next) {
+  absl::StatusOr<bool> scan(size_t number) {
+    Segment& segment = *log_.segments[number];
+    const Segment* next = next_segment(number);
+    segment.set_gaps({});
     const std::string path = segment.path(kLogSuffix);
     const auto read = [&](uint64_t at, absl::Span<char> into) {
       return home_.disk.read_uncached(path, at, into);
@@ -226,29 +291,43 @@ class Recovery {
     }
     ASSIGN_OR_RETURN(FilePtr file, segment.file());
     to_sync_.files.push_back(std::move(file));
+    const auto take = [&](const kafka::BatchView& batch, uint64_t position) {
+      if (!first_timestamp.has_value()) first_timestamp = batch.max_timestamp();
+      index.add(batch, batch.base_offset(), position, home_.index_interval_bytes);
+      note(batch, position);
+    };
     absl::Status wrong;
+    bool spare = false;
     while (true) {
       const absl::StatusOr<std::optional<kafka::BatchView>> batch = batches.next();
       wrong = batch.status();
       if (!wrong.ok() && !absl::IsOutOfRange(wrong) && !absl::IsDataLoss(wrong)) return wrong;
-      if (wrong.ok() && batch->has_value()) wrong = check(**batch);
-      if (!wrong.ok() || !batch->has_value()) {
-        ASSIGN_OR_RETURN(const bool passed, pass_gap(read, batches, segment, next));
-        if (passed) continue;
+      if (wrong.ok() && batch->has_value()) {
+        wrong = check(**batch);
+        if (wrong.ok() && is_outlier(**batch, number, batches.next_position())) {
+          wrong = absl::DataLossError("an epoch that the next batches contradict");
+        }
+        if (wrong.ok()) {
+          take(**batch, batches.position());
+          continue;
+        }
+      }
+      const Boundary begin{batches.position(), log_.end};
+      ASSIGN_OR_RETURN(spare, only_zeros_behind(begin.position, segment));
+      const bool complete = next != nullptr ? log_.end >= next->base() : log_.end >= synced_end_;
+      if (!hints_.keep_gaps || (complete && spare)) break;
+      if (complete && next != nullptr) {
+        spare = true;
         break;
       }
-      if (!first_timestamp.has_value()) first_timestamp = (*batch)->max_timestamp();
-      index.add(**batch, (*batch)->base_offset(), batches.position(), home_.index_interval_bytes);
-      if ((*batch)->leader_epoch() > log_.epochs.last()) {
-        log_.epochs.begin((*batch)->leader_epoch(), (*batch)->base_offset());
-      }
-      log_.end = (*batch)->next_offset();
-      last_ = link_of(**batch);
+      ASSIGN_OR_RETURN(const std::optional<uint64_t> resume,
+                       pass_damage(read, begin, segment, next, take));
+      if (!resume.has_value()) break;
+      batches.skip_to(*resume);
     }
     segment.adopt(std::move(index), first_timestamp);
     if (wrong.ok()) return true;
     const uint64_t good_bytes = batches.position();
-    ASSIGN_OR_RETURN(const bool spare, only_zeros_behind(good_bytes, segment));
     if (spare) {
       reached("storage: recovery found room that was never used");
       RETURN_IF_ERROR(segment.cut_file(good_bytes));
@@ -256,7 +335,7 @@ class Recovery {
     }
     const std::string where = absl::StrCat("is damaged at byte ", good_bytes, " of ", path,
                                            " (offset ", log_.end.value(), "): ", wrong.message());
-    if (hints_.clean || log_.end < hints_.recovery_point) return damage(where);
+    if (!may_cut()) return damage(where);
     reached("storage: recovery cut a torn tail");
     log_.report.cut_at = log_.end;
     log_.report.cut_bytes = segment.size() - good_bytes;
@@ -265,33 +344,113 @@ class Recovery {
     return false;
   }
 
+  const Segment* next_segment(size_t number) const {
+    return number + 1 < log_.segments.size() ? log_.segments[number + 1].get() : nullptr;
+  }
+
+  bool may_cut() const { return log_.end >= synced_end_ && (!hints_.clean || sole_); }
+
+  // `batch`, at `position` in its segment, continues the log.
+  void note(const kafka::BatchView& batch, uint64_t position) {
+    log_.lone_epoch.reset();
+    if (batch.leader_epoch() > log_.epochs.last()) {
+      log_.epochs.begin(batch.leader_epoch(), batch.base_offset());
+      log_.lone_epoch = {position, batch.base_offset()};
+    }
+    log_.end = batch.next_offset();
+    last_ = link_of(batch);
+  }
+
+  // An epoch is outside the batch's checksum. Given the epochs 0 4 0 0, the 4 is damaged; given
+  // 0 4 0 4, the second 0 is. `behind`: the position of the next batch in segment `number`.
+  bool is_outlier(const kafka::BatchView& batch, size_t number, uint64_t behind) const {
+    if (!hints_.keep_gaps || batch.leader_epoch() <= log_.epochs.last()) return false;
+    Boundary at{behind, batch.next_offset()};
+    int lower = 0;
+    while (lower < 2) {
+      if (const Segment* next = next_segment(number);
+          next != nullptr && next->base() == at.offset) {
+        ++number;
+        at.position = 0;
+      }
+      const Segment& segment = *log_.segments[number];
+      const auto read = [&](uint64_t from, absl::Span<char> into) -> absl::StatusOr<size_t> {
+        ASSIGN_OR_RETURN(const FilePtr file, segment.file());
+        return file->read(from, into);
+      };
+      const auto header = read_unchecked_header(read, at, segment.size()).value_or(std::nullopt);
+      if (!header.has_value() || !header->has_magic) break;
+      if (header->epoch >= batch.leader_epoch() || header->epoch < log_.epochs.last() ||
+          header->epoch < LeaderEpoch{0}) {
+        return false;
+      }
+      ++lower;
+      at = header->end;
+    }
+    return lower > 0;
+  }
+
   // Where the log continues after damage, and in which epoch.
   struct Resumption {
     Boundary at;
     LeaderEpoch epoch;
+    bool at_batch = false;  // of the same segment
   };
 
   absl::StatusOr<std::optional<Resumption>> find_resumption(
       ReadAt read, Boundary begin, const std::optional<UncheckedHeader>& header,
       const Segment& segment, const Segment* next) const {
-    const Offset limit = std::min(hints_.recovery_point, next ? next->base() : Offset{INT64_MAX});
+    // Batches behind a torn write were never acknowledged. Only a sole replica keeps them, because
+    // it cannot tell a torn write from a zeroed block, and no other replica has them.
+    bool keeps_all = sole_ || hints_.clean;
+    if (!keeps_all) {
+      ASSIGN_OR_RETURN(const bool torn, looks_torn(read, begin, segment.size()));
+      keeps_all = !torn;
+    }
+    if (planted("storage: recovery cuts sound batches behind damage")) keeps_all = false;
+    if (!keeps_all && begin.offset >= synced_end_) return std::nullopt;
+    const Offset end = next != nullptr ? next->base() : Offset{INT64_MAX};
+    const Offset limit = keeps_all ? end : std::min(synced_end_, end);
     LeaderEpoch epoch = kNoLeaderEpoch;
+    const auto fits = [&](Offset at, LeaderEpoch of) {
+      epoch = of;
+      return at <= limit && distance(segment.base(), at) <= INT32_MAX &&
+             of >= log_.epochs.epoch_at(at);
+    };
     ASSIGN_OR_RETURN(const std::optional<Boundary> intact,
-                     find_intact_batch(read, begin, segment.size(), [&](Offset at, LeaderEpoch of) {
-                       epoch = of;
-                       return at <= limit && of >= log_.epochs.epoch_at(at);
-                     }));
-    if (intact.has_value()) return Resumption{*intact, epoch};
-    if (next != nullptr && next->base() == limit) {
+                     begin.offset < synced_end_
+                         ? find_intact_batch(read, begin, segment.size(), fits)
+                         : find_batch_behind(read, begin, segment.size(), fits));
+    if (intact.has_value()) return Resumption{*intact, epoch, /*at_batch=*/true};
+    const bool goes_on = end <= synced_end_ || (keeps_all && has_batches_from(end));
+    if (next != nullptr && goes_on) {
       ASSIGN_OR_RETURN(epoch, first_epoch(*next));
       if (next->size() == 0 && header.has_value()) epoch = header->epoch;
-      return Resumption{{segment.size(), limit}, epoch};
+      return Resumption{{segment.size(), end}, epoch};
     }
+    if (sole_ && keeps_all) return resume_after_last_batch(read, begin, segment, end);
     // The last durable batch. Journaled batches after it could not be linked to it.
-    if (!header.has_value() || header->end.offset != limit || journal_goes_beyond(limit)) {
+    if (!header.has_value() || header->end.offset != synced_end_ ||
+        journal_goes_beyond(synced_end_)) {
       return std::nullopt;
     }
     return Resumption{header->end, header->epoch};
+  }
+
+  absl::StatusOr<std::optional<Resumption>> resume_after_last_batch(ReadAt read, Boundary begin,
+                                                                    const Segment& segment,
+                                                                    Offset limit) const {
+    ASSIGN_OR_RETURN(const auto batch, measure_damaged_batch(read, begin, segment.size()));
+    if (batch.has_value() && batch->end.offset <= limit)
+      return Resumption{batch->end, batch->epoch};
+    if (begin.offset >= synced_end_) return std::nullopt;
+    return Resumption{{segment.size(), synced_end_}, kNoLeaderEpoch};
+  }
+
+  bool has_batches_from(Offset base) const {
+    return std::ranges::any_of(log_.segments, [&](const std::unique_ptr<Segment>& segment) {
+      return segment->base() >= base && segment->size() > 0;
+    });
   }
 
   bool journal_goes_beyond(Offset offset) const {
@@ -305,36 +464,83 @@ class Recovery {
     return false;
   }
 
-  // Moves `batches` past damage below the recovery point. False: it cannot be passed.
-  absl::StatusOr<bool> pass_gap(ReadAt read, BatchScanner& batches, Segment& segment,
-                                const Segment* next) {
-    if (!hints_.keep_gaps || log_.end >= hints_.recovery_point ||
-        (next != nullptr && log_.end >= next->base())) {
-      return false;
-    }
-    const Boundary begin{batches.position(), log_.end};
+  using TakeBatch = absl::FunctionRef<void(const kafka::BatchView&, uint64_t position)>;
+
+  // Restores the batches at `begin` from the journal, or makes a gap of them. Returns the position
+  // at which the scan goes on; nullopt: the damage cannot be passed.
+  absl::StatusOr<std::optional<uint64_t>> pass_damage(ReadAt read, Boundary begin, Segment& segment,
+                                                      const Segment* next, TakeBatch take) {
     ASSIGN_OR_RETURN(const auto header, read_unchecked_header(read, begin, segment.size()));
     ASSIGN_OR_RETURN(const auto resumed, find_resumption(read, begin, header, segment, next));
-    if (!resumed.has_value()) return false;
+    if (!resumed.has_value()) return std::nullopt;
+    // The journal of another replica may hold batches of a history that a truncation has ended.
+    if (sole_) {
+      ASSIGN_OR_RETURN(const uint64_t end, restore_from_journal(begin, *resumed, segment, take));
+      if (end > begin.position) return end;
+    }
     // The checkpoint is written lazily, so an epoch may have begun in the gap.
     const bool known = (hints_.clean && epochs_known_) ||
                        resumed->at.offset <= log_.epochs.last_start() ||
                        resumed->epoch == log_.epochs.last();
     if (!known) {
-      if (!header.has_value() || header->epoch != resumed->epoch ||
-          header->epoch < log_.epochs.last()) {
-        return false;
-      }
-      log_.epochs.begin(header->epoch, begin.offset);
+      const bool confirmed = header.has_value() && header->epoch == resumed->epoch &&
+                             header->epoch >= log_.epochs.last();
+      if (!confirmed && !sole_) return std::nullopt;
+      // A sole replica puts the gap into the previous epoch, unless a sound batch confirms another.
+      if (confirmed && (resumed->at_batch || !sole_))
+        log_.epochs.begin(header->epoch, begin.offset);
     }
+    add_gap(segment, {begin, resumed->at});
+    return resumed->at.position;
+  }
+
+  void add_gap(Segment& segment, const Gap& gap) {
     reached("storage: recovery passed a gap");
     std::vector<Gap> gaps = segment.gaps();
-    gaps.push_back({begin, resumed->at});
+    if (!gaps.empty() && gaps.back().end == gap.begin) {
+      gaps.back().end = gap.end;
+    } else {
+      gaps.push_back(gap);
+    }
     segment.set_gaps(std::move(gaps));
-    batches.skip_to(resumed->at.position);
-    log_.end = resumed->at.offset;
+    log_.end = gap.end.offset;
+    log_.lone_epoch.reset();
     last_.reset();
-    return true;
+  }
+
+  // Calls `visit` for each journaled batch, with whether it may follow the log's last batch.
+  absl::Status visit_journal(
+      absl::FunctionRef<absl::Status(const kafka::BatchView&, bool linked)> visit) const {
+    if (hints_.journaled == nullptr) return absl::OkStatus();
+    for (const JournaledTail::Piece& piece : hints_.journaled->pieces()) {
+      BatchLink before = piece.before;
+      kafka::BatchStream batches(piece.batches.view());
+      while (const auto batch = batches.next()) {
+        RETURN_IF_ERROR(visit(*batch, last_ == before || (sole_ && !last_.has_value())));
+        before = link_of(*batch);
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  // A power cut leaves holes in a segment whose batches only the journal has synced. Returns the
+  // position behind the restored batches.
+  absl::StatusOr<uint64_t> restore_from_journal(Boundary begin, const Resumption& resumed,
+                                                Segment& segment, TakeBatch take) {
+    uint64_t position = begin.position;
+    RETURN_IF_ERROR(visit_journal([&](const kafka::BatchView& batch, bool linked) {
+      const Boundary end{position + batch.size(), batch.next_offset()};
+      const bool fits = resumed.at_batch ? end == resumed.at || (end.offset < resumed.at.offset &&
+                                                                 end.position < resumed.at.position)
+                                         : end.offset <= resumed.at.offset;
+      if (!linked || !fits || batch.base_offset() != log_.end || !check(batch).ok()) {
+        return absl::OkStatus();
+      }
+      RETURN_IF_ERROR(segment.overwrite(position, batch.bytes()));
+      take(batch, std::exchange(position, end.position));
+      return absl::OkStatus();
+    }));
+    return position;
   }
 
   // Appends go to a new segment: one with gaps cannot be activated again.
@@ -343,39 +549,38 @@ class Recovery {
     ASSIGN_OR_RETURN(const std::vector<FilePtr> stored, log_.segments.back()->close());
     to_sync_.files.insert(to_sync_.files.end(), stored.begin(), stored.end());
     log_.segments.push_back(std::make_unique<Segment>(home_, log_.end, 0));
-    return log_.segments.back()->file().status();
+    ASSIGN_OR_RETURN(FilePtr file, log_.segments.back()->file());
+    to_sync_.files.push_back(std::move(file));
+    return absl::OkStatus();
   }
 
   // S23: what was acknowledged from the journal follows what the files hold, or is there already.
   // Other batches at the same offsets are of a history that has ended, and follow something else.
   absl::Status continue_from_journal() {
     if (planted("journal: a start leaves it unread")) return absl::OkStatus();
-    for (const JournaledTail::Piece& piece : hints_.journaled->pieces()) {
-      BatchLink before = piece.before;
-      kafka::BatchStream batches(piece.batches.view());
-      while (const auto batch = batches.next()) {
-        const bool follows =
-            batch->base_offset() == log_.end &&
-            (last_ == before || planted("journal: any batch at the end of a log continues it"));
-        if (follows && check(*batch).ok()) RETURN_IF_ERROR(append(*batch));
-        before = link_of(*batch);
+    return visit_journal([&](const kafka::BatchView& batch, bool linked) {
+      // The log was durable up to this batch, so the records in between are lost.
+      if (sole_ && batch.base_offset() > log_.end && batch.leader_epoch() >= log_.epochs.last()) {
+        Segment& last = *log_.segments.back();
+        add_gap(last, {{last.size(), log_.end}, {last.size(), batch.base_offset()}});
+        linked = true;
       }
-    }
-    return absl::OkStatus();
+      const bool follows =
+          batch.base_offset() == log_.end &&
+          (linked || planted("journal: any batch at the end of a log continues it"));
+      return follows && check(batch).ok() ? append(batch) : absl::OkStatus();
+    });
   }
 
   absl::Status append(const kafka::BatchView& batch) {
     reached("journal: a start brought records back");
+    RETURN_IF_ERROR(close_damaged_segment());
     Segment& segment = *log_.segments.back();
     const uint64_t position = segment.size();
     const std::array<std::string_view, 1> pieces = {batch.bytes()};
     RETURN_IF_ERROR(segment.write(pieces));
     segment.added(batch, batch.base_offset(), position);
-    if (batch.leader_epoch() > log_.epochs.last()) {
-      log_.epochs.begin(batch.leader_epoch(), batch.base_offset());
-    }
-    log_.end = batch.next_offset();
-    last_ = link_of(batch);
+    note(batch, position);
     return absl::OkStatus();
   }
 
@@ -420,7 +625,7 @@ class Recovery {
 
   absl::Status cut_segments(size_t from, const std::string& what) {
     if (from >= log_.segments.size()) return absl::OkStatus();
-    if (hints_.clean || log_.end < hints_.recovery_point) return damage(what);
+    if (!may_cut()) return damage(what);
     if (log_.report.cut_at == kNoOffset) log_.report.cut_at = log_.end;
     for (size_t i = from; i < log_.segments.size(); ++i) {
       log_.report.cut_bytes += log_.segments[i]->size();
@@ -450,16 +655,39 @@ class Recovery {
         ASSIGN_OR_RETURN(const LeaderEpoch next, first_epoch(*log_.segments[i + 1]));
         if (next == log_.epochs.last()) continue;
       }
-      BatchScanner batches = log_.segments[i]->scan(0);
-      while (true) {
-        ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, batches.next());
-        if (!batch.has_value()) break;
-        if (batch->leader_epoch() > log_.epochs.last()) {
-          log_.epochs.begin(batch->leader_epoch(), batch->base_offset());
-        }
-      }
+      RETURN_IF_ERROR(derive_epochs_in(i));
     }
     return absl::OkStatus();
+  }
+
+  // Skips damage, which reads and the scrubber report.
+  absl::Status derive_epochs_in(size_t number) {
+    const Segment& segment = *log_.segments[number];
+    ASSIGN_OR_RETURN(const FilePtr file, segment.file());
+    const auto read = [&](uint64_t at, absl::Span<char> into) { return file->read(at, into); };
+    BatchScanner batches = segment.scan(0);
+    Offset expected = segment.base();
+    while (true) {
+      const absl::StatusOr<std::optional<kafka::BatchView>> batch = batches.next();
+      if (batch.ok() && !batch->has_value()) return absl::OkStatus();
+      const bool broken = absl::IsOutOfRange(batch.status()) || absl::IsDataLoss(batch.status());
+      if (!batch.ok() && !(broken && hints_.keep_gaps)) return batch.status();
+      if (!hints_.keep_gaps ||
+          (!broken && (*batch)->base_offset() == expected && (*batch)->crc_matches())) {
+        if ((*batch)->leader_epoch() > log_.epochs.last() &&
+            !is_outlier(**batch, number, batches.next_position())) {
+          log_.epochs.begin((*batch)->leader_epoch(), (*batch)->base_offset());
+        }
+        expected = (*batch)->next_offset();
+        continue;
+      }
+      ASSIGN_OR_RETURN(const std::optional<Boundary> intact,
+                       find_intact_batch(read, {batches.position(), expected}, segment.size(),
+                                         [](Offset, LeaderEpoch) { return true; }));
+      if (!intact.has_value()) return absl::OkStatus();
+      batches.skip_to(intact->position);
+      expected = intact->offset;
+    }
   }
 
   absl::StatusOr<LeaderEpoch> first_epoch(const Segment& segment) const {
@@ -497,6 +725,9 @@ class Recovery {
 
   const SegmentHome& home_;
   const RecoveryHints& hints_;
+  const bool sole_;
+  Offset synced_end_;            // everything below was on disk
+  std::vector<Offset> indexes_;  // base offsets of the .index files, ascending
   RecoveredLog log_;
   SyncSet to_sync_;
   EpochCache stored_epochs_;

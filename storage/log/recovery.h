@@ -7,14 +7,23 @@
 //                  older than the one before. Then files and directory are synced (S18), and
 //                  with them whose log it is, written again if the medium does not have it.
 //
-// Below the recovery point nothing is ever cut: what does not hold together there is damage, and
-// open() fails with kDataLoss (P18).
+// Below the recovery point nothing is ever cut (P18). With RecoveryHints::keep_gaps:
+//
+//   damage                                  sole replica    one of several replicas
+//   before a sound batch                    gap             gap; cut if it may be a torn write
+//   in the last batch, above that point     gap, or cut     cut
+//                                           if it is torn
+//   a missing first segment or synced tail  gap             kDataLoss
+//
+// A gap whose leader epoch is uncertain is kept only by a sole replica.
 
 #pragma once
 
 #include <absl/status/statusor.h>
 
 #include <memory>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "storage/log/epoch_cache.h"
@@ -33,6 +42,10 @@ struct RecoveredLog {
   Offset end;                   // all of it is on disk
   bool names_unsynced = false;  // the directory is new: it goes with the first round
   bool epochs_owed = false;     // there was no room for the checkpoint: before the next append
+  bool epochs_derived = false;  // the checkpoint is missing or damaged
+  std::string epoch_checksum;   // the name of that file; empty: there is none
+  // The last batch, if only its own header says that it begins an epoch.
+  std::optional<Boundary> lone_epoch;
   RecoveryReport report;
 };
 

@@ -13,7 +13,12 @@
 namespace barnabas::storage {
 
 Segment::Segment(const SegmentHome& home, Offset base, uint64_t size)
-    : home_(home), base_(base), size_(size), file_size_(size), seen_size_(size) {
+    : home_(home),
+      base_(base),
+      size_(size),
+      file_size_(size),
+      seen_size_(size),
+      largest_is_certain_(size == 0) {
   if (size == 0) index_.emplace(base);
 }
 
@@ -154,7 +159,7 @@ BatchScanner Segment::scan(uint64_t from, size_t read_bytes) const {
       from, size_, read_bytes);
 }
 
-absl::StatusOr<bool> Segment::restore_index(SegmentIndex& index) const {
+absl::StatusOr<bool> Segment::restore_index(SegmentIndex& index) {
   absl::StatusOr<std::string> offsets = read_file(home_.disk, path(kOffsetIndexSuffix));
   absl::StatusOr<std::string> times = read_file(home_.disk, path(kTimeIndexSuffix));
   for (const absl::Status& status : {offsets.status(), times.status()}) {
@@ -163,7 +168,18 @@ absl::StatusOr<bool> Segment::restore_index(SegmentIndex& index) const {
   }
   if (!index.restore(*offsets, *times, size_)) return false;
   const std::optional<OffsetEntry> last = index.last_offset_entry();
-  return !last.has_value() || entry_fits(*last).value_or(false);
+  largest_is_certain_ = index_from_files_ = true;
+  if (!last.has_value()) return true;
+  if (!entry_fits(*last).value_or(false)) return false;
+  // The caller adds the batches from the last entry on again. The time index must cover the others.
+  const std::optional<OffsetEntry> entry =
+      index.floor_offset(distance(base_, index.largest().offset));
+  if (entry.has_value() && entry != last && !entry_fits(*entry).value_or(false)) return false;
+  const auto from = static_cast<uint64_t>(entry.has_value() ? entry->position : 0);
+  const uint64_t to = std::min(static_cast<uint64_t>(last->position), from + kQuickCheckBytes);
+  if (!confirms(index.largest(), from, to).value_or(false)) return false;
+  largest_is_certain_ = std::cmp_equal(to, last->position);
+  return true;
 }
 
 absl::StatusOr<Offset> Segment::activate() {
@@ -190,7 +206,7 @@ absl::StatusOr<Offset> Segment::activate_from(SegmentIndex index) {
     if (!(*batch)->crc_matches()) {
       return damaged(batches.position(), "a batch whose checksum does not match");
     }
-    if (batches.position() > 0 && end != base_ && (*batch)->base_offset() != end) {
+    if ((batches.position() == 0 || end != base_) && (*batch)->base_offset() != end) {
       return damaged(batches.position(),
                      absl::StrCat("a batch at offset ", (*batch)->base_offset().value(), " where ",
                                   end.value(), " should follow"));
@@ -227,9 +243,22 @@ absl::Status Segment::cut_file(uint64_t size) {
   return absl::OkStatus();
 }
 
+absl::Status Segment::overwrite(uint64_t position, std::string_view batch) {
+  ASSIGN_OR_RETURN(const FilePtr log, file());
+  RETURN_IF_ERROR(log->write(position, std::array<std::string_view, 1>{batch}));
+  size_ = file_size_ = seen_size_ = std::max(size_, position + batch.size());
+  return absl::OkStatus();
+}
+
 absl::StatusOr<Offset> Segment::truncate(uint64_t size) {
-  if (!gaps_.empty()) return gap_error(path(kLogSuffix), gaps_.front());
+  std::erase_if(gaps_, [&](const Gap& gap) { return gap.begin.position >= size; });
   RETURN_IF_ERROR(cut_file(size));
+  if (!gaps_.empty()) {
+    index_.reset();
+    largest_.reset();
+    RETURN_IF_ERROR(remove_indexes());
+    return kNoOffset;
+  }
   if (size == 0) first_timestamp_.reset();
   SegmentIndex index(base_);
   bool known = false;
@@ -239,14 +268,19 @@ absl::StatusOr<Offset> Segment::truncate(uint64_t size) {
     ASSIGN_OR_RETURN(known, restore_index(index));
   }
   ASSIGN_OR_RETURN(const Offset end, activate_from(known ? std::move(index) : SegmentIndex(base_)));
-  // They speak of what is gone, and the batches that come next may deceive a later start.
+  RETURN_IF_ERROR(remove_indexes());
+  return end;
+}
+
+// They speak of what is gone, and the batches that come next may deceive a later start.
+absl::Status Segment::remove_indexes() {
   home_.files.forget(offset_index_slot_);
   home_.files.forget(time_index_slot_);
   for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix}) {
     absl::Status removed = home_.disk.unlink(path(suffix));
     if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
   }
-  return end;
+  return absl::OkStatus();
 }
 
 void Segment::adopt(SegmentIndex index, std::optional<int64_t> first_timestamp) {
@@ -255,6 +289,13 @@ void Segment::adopt(SegmentIndex index, std::optional<int64_t> first_timestamp) 
   saved_ = {};
   first_timestamp_ = first_timestamp;
   largest_.reset();
+  largest_is_certain_ = index_from_files_ = true;
+}
+
+absl::StatusOr<std::vector<FilePtr>> Segment::replace_index(const SegmentIndex& index) {
+  largest_ = index.largest();
+  largest_is_certain_ = true;
+  return store(index);
 }
 
 absl::StatusOr<SegmentIndex> Segment::rebuild_index() {
@@ -271,10 +312,13 @@ absl::StatusOr<SegmentIndex> Segment::rebuild_index() {
     if (!batch.has_value()) break;
     index.add(*batch, batch->base_offset(), batches.position(), home_.index_interval_bytes);
   }
+  if (active()) {
+    adopt(index, first_timestamp_);
+    return index;
+  }
   index.seal();
-  largest_ = index.largest();
   // Without room for the files, reads go on: the next one makes the index again.
-  (void)store(index);
+  (void)replace_index(index);
   return index;
 }
 

@@ -89,11 +89,15 @@ class Segment {
   // Makes a closed segment the active one: loads its indexes and walks from their last entry to
   // the end. Gives the offset behind the last batch. kDataLoss: the end is not whole.
   absl::StatusOr<Offset> activate();
-  // Cuts the file at `size`, the end of a batch, and activates.
+  // Cuts the file at `size`, the end of a batch. The segment is then active, unless a gap remains.
   absl::StatusOr<Offset> truncate(uint64_t size);
   // After a scan that verified the whole: the indexes it made.
   void adopt(SegmentIndex index, std::optional<int64_t> first_timestamp);
   absl::Status cut_file(uint64_t size);
+  // For recovery, which restores a batch from the journal.
+  absl::Status overwrite(uint64_t position, std::string_view batch);
+  // Of a closed segment. Gives the files, as close() does.
+  absl::StatusOr<std::vector<FilePtr>> replace_index(const SegmentIndex& index);
 
   // ---- Reading ----
   // Position of the batch that holds `offset`, or of one before it.
@@ -129,7 +133,10 @@ class Segment {
     bool is_all = false;  // no other batch is behind it
   };
   absl::StatusOr<Head> head() const;  // not of an empty segment
+  // The first call checks the time index against up to kQuickCheckBytes of batches.
   absl::StatusOr<LargestTimestamp> largest_timestamp();
+  // Completes that check, before the segment is deleted for its age.
+  absl::Status verify_largest_timestamp();
   // The same of the batches that end in [from, below). Reads what the index does not know: usually
   // only what lies between its last entry below `below` and there.
   absl::StatusOr<LargestTimestamp> largest_timestamp_within(Offset from, Offset below);
@@ -144,6 +151,9 @@ class Segment {
   bool take_suspicion() { return std::exchange(suspect_, false); }
 
  private:
+  // Named limit: a lookup or a start reads so much to check the last entry of a time index.
+  static constexpr uint64_t kQuickCheckBytes = uint64_t{16} << 20;
+
   struct Walk;
   struct Stretch {
     Boundary begin;
@@ -156,15 +166,24 @@ class Segment {
   absl::StatusOr<Stretch> intact_around(Offset offset) const;
   absl::StatusOr<uint64_t> indexed_position(Offset offset);
 
-  absl::StatusOr<std::optional<OffsetEntry>> stored_floor(Offset offset);
+  absl::StatusOr<std::optional<OffsetEntry>> checked_floor(Offset offset);
   absl::StatusOr<std::optional<TimeEntry>> floor_time(TimeColumn column, int64_t most);
-  // From the batches; stored too, if the disk has room.
+  LargestTimestamp claim_of(const TimeEntry& entry) const {
+    return {entry.timestamp, advance(base_, int64_t{entry.relative_offset})};
+  }
+  // Whether the batch that `claimed` names lies at or after byte `from`, and no batch up to there,
+  // or up to byte `to`, has a larger timestamp.
+  absl::StatusOr<bool> confirms(LargestTimestamp claimed, uint64_t from, uint64_t to) const;
+  // Rebuilds the indexes unless the batches confirm `claimed`.
+  absl::Status check_largest(LargestTimestamp claimed, uint64_t most_bytes);
+  // From the batches. A closed segment also stores it, if the disk has room.
   absl::StatusOr<SegmentIndex> rebuild_index();
   absl::StatusOr<Offset> activate_from(SegmentIndex index);
   absl::StatusOr<std::vector<FilePtr>> store(const SegmentIndex& index);
   absl::StatusOr<FilePtr> index_file(FileCache::Slot& slot, std::string_view suffix) const;
   absl::StatusOr<bool> entry_fits(const OffsetEntry& entry) const;
-  absl::StatusOr<bool> restore_index(SegmentIndex& index) const;
+  absl::StatusOr<bool> restore_index(SegmentIndex& index);
+  absl::Status remove_indexes();
   // `expected`: the first batch's base offset, if known.
   Walk walk(std::string_view bytes, uint64_t position, std::optional<Offset> expected,
             const ReadRequest& request, const EpochCache& epochs) const;
@@ -188,12 +207,14 @@ class Segment {
     uint32_t offset_bytes = 0;
     uint32_t time_bytes = 0;
   } saved_;
+  bool index_from_files_ = false;  // `index_` may hold entries that were read from there
   bool staged_ = false;
   const uint64_t id_ = next_id();
   std::vector<Gap> gaps_;         // in order
   mutable bool suspect_ = false;  // a read has met damage outside gaps_
   std::optional<int64_t> first_timestamp_;
   std::optional<LargestTimestamp> largest_;  // if closed and asked for
+  bool largest_is_certain_;                  // it does not rest on an unchecked index file
   mutable FileCache::Slot log_slot_;
   mutable FileCache::Slot offset_index_slot_;
   mutable FileCache::Slot time_index_slot_;

@@ -45,10 +45,15 @@ absl::StatusOr<bool> Segment::entry_fits(const OffsetEntry& entry) const {
   return last == base_.value() + entry.relative_last_offset;
 }
 
-absl::StatusOr<std::optional<OffsetEntry>> Segment::stored_floor(Offset offset) {
-  ASSIGN_OR_RETURN(const FilePtr index, index_file(offset_index_slot_, kOffsetIndexSuffix));
-  ASSIGN_OR_RETURN(const std::optional<OffsetEntry> entry,
-                   floor_in_offset_index(*index, distance(base_, offset)));
+// An index in memory may come from its file, so it is checked too.
+absl::StatusOr<std::optional<OffsetEntry>> Segment::checked_floor(Offset offset) {
+  std::optional<OffsetEntry> entry;
+  if (index_.has_value()) {
+    entry = index_->floor_offset(distance(base_, offset));
+  } else {
+    ASSIGN_OR_RETURN(const FilePtr index, index_file(offset_index_slot_, kOffsetIndexSuffix));
+    ASSIGN_OR_RETURN(entry, floor_in_offset_index(*index, distance(base_, offset)));
+  }
   if (!entry.has_value()) return entry;
   ASSIGN_OR_RETURN(const bool fits, entry_fits(*entry));
   if (!fits) return absl::DataLossError("an index entry points at no such batch");
@@ -56,15 +61,7 @@ absl::StatusOr<std::optional<OffsetEntry>> Segment::stored_floor(Offset offset) 
 }
 
 absl::StatusOr<uint64_t> Segment::indexed_position(Offset offset) {
-  if (index_.has_value()) {
-    const auto entry = index_->floor_offset(distance(base_, offset));
-    if (!entry.has_value()) return 0;
-    const auto position = static_cast<uint64_t>(entry->position);
-    ASSIGN_OR_RETURN(const bool fits, entry_fits(*entry));
-    if (!fits) return damaged(position, "a batch that is not the one that was written there");
-    return position;
-  }
-  absl::StatusOr<std::optional<OffsetEntry>> entry = stored_floor(offset);
+  absl::StatusOr<std::optional<OffsetEntry>> entry = checked_floor(offset);
   if (absl::IsNotFound(entry.status()) || absl::IsDataLoss(entry.status())) {
     ASSIGN_OR_RETURN(const SegmentIndex rebuilt, rebuild_index());
     entry = rebuilt.floor_offset(distance(base_, offset));
@@ -228,21 +225,6 @@ absl::StatusOr<Segment::Slice> Segment::read(const ReadRequest& request, uint64_
   return damaged(size_, absl::StrCat("it ends without the offset ", request.from.value()));
 }
 
-absl::StatusOr<LargestTimestamp> Segment::largest_timestamp() {
-  if (index_.has_value()) return index_->largest();
-  if (!largest_.has_value()) {
-    absl::StatusOr<FilePtr> index = index_file(time_index_slot_, kTimeIndexSuffix);
-    absl::StatusOr<std::optional<TimeEntry>> last =
-        index.ok() ? last_of_time_index(**index) : index.status();
-    if (last.ok() && last->has_value()) {
-      largest_ = {(*last)->timestamp, advance(base_, int64_t{(*last)->relative_offset})};
-    } else {
-      RETURN_IF_ERROR(rebuild_index().status());
-    }
-  }
-  return *largest_;
-}
-
 absl::StatusOr<LargestTimestamp> Segment::largest_timestamp_within(Offset from, Offset below) {
   ASSIGN_OR_RETURN(LargestTimestamp largest, largest_timestamp());
   if (largest.timestamp < 0 || (largest.offset >= from && largest.offset < below)) return largest;
@@ -266,16 +248,6 @@ absl::StatusOr<LargestTimestamp> Segment::largest_timestamp_within(Offset from, 
       largest = {batch->max_timestamp(), batch->last_offset()};
     }
   }
-}
-
-absl::StatusOr<std::optional<TimeEntry>> Segment::floor_time(TimeColumn column, int64_t most) {
-  if (index_.has_value()) return index_->floor_time(column, most);
-  const absl::StatusOr<FilePtr> index = index_file(time_index_slot_, kTimeIndexSuffix);
-  absl::StatusOr<std::optional<TimeEntry>> stored =
-      index.ok() ? floor_in_time_index(**index, column, most) : index.status();
-  if (!absl::IsNotFound(stored.status()) && !absl::IsDataLoss(stored.status())) return stored;
-  ASSIGN_OR_RETURN(const SegmentIndex rebuilt, rebuild_index());
-  return rebuilt.floor_time(column, most);
 }
 
 absl::StatusOr<uint64_t> Segment::position_for_timestamp(int64_t timestamp) {

@@ -68,11 +68,15 @@ absl::Status SegmentedLog::recover(const RecoveryHints& hints) {
   ASSIGN_OR_RETURN(RecoveredLog found, recover_log(home_, hints));
   segments_ = std::move(found.segments);
   epochs_ = std::move(found.epochs);
-  epochs_dirty_ = !hints.clean;
+  epoch_checksum_ = std::move(found.epoch_checksum);
+  lone_epoch_ = found.lone_epoch;
+  epochs_dirty_ = !hints.clean || found.epochs_derived ||
+                  (wants_checksums() && epoch_checksum_.empty() && !epochs_.empty());
   epochs_owed_ = found.epochs_owed;
   snapshots_ = std::move(found.snapshots);
   txn_indexes_.insert(found.txn_indexes.begin(), found.txn_indexes.end());
   report_ = found.report;
+  keeps_gaps_ = hints.keep_gaps;
   start_ = found.start;
   end_ = durable_end_ = settled_end_ = found.end;
   directory_dirty_ = parent_dirty_ = found.names_unsynced;
@@ -229,10 +233,15 @@ absl::Status SegmentedLog::append(const Batches& batches, absl::Span<const std::
   RETURN_IF_ERROR(failed_with(mark_identity_dirty()));
   RETURN_IF_ERROR(failed_with(settle_truncation()));
   RETURN_IF_ERROR(failed_with(roll_before(batches, size, now)));
+  if (!active().active()) {
+    absl::Status activated = active().activate().status();
+    // Its tail was damaged while it was idle. The next read or scrub reports that.
+    if (absl::IsDataLoss(activated) && keeps_gaps_) activated = roll();
+    RETURN_IF_ERROR(failed_with(activated));
+  }
   active_since_ = active().size() == 0 ? now : active_since(now);
   appended_ = true;
   Segment& segment = active();
-  if (!segment.active()) RETURN_IF_ERROR(failed_with(segment.activate().status()));
   const bool first_write = segment.size() == 0;
   uint64_t position = segment.size();
   absl::StatusOr<FilePtr> file = segment.file();

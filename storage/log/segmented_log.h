@@ -90,6 +90,10 @@ class SegmentedLog final : public Log {
   void set_gaps(Offset base, std::vector<Gap> gaps) override;
   std::optional<Gap> next_gap(Offset from) const override;
   absl::Status roll_now() override;
+  absl::StatusOr<bool> locate_damage() override;
+  absl::Status reject_epochs_from(LeaderEpoch epoch) override;
+  absl::Status replace_index(const SegmentSnapshot& snapshot, const SegmentIndex& index) override;
+  absl::StatusOr<std::vector<std::string>> restore_side_files() override;
 
   std::optional<FlushWork> begin_flush(size_t journal_room) override;
   bool complete_flush(const FlushTicket& ticket, const absl::Status& status) override;
@@ -149,6 +153,10 @@ class SegmentedLog final : public Log {
   absl::Status write_side_file(const std::string& path, std::string_view bytes);
   absl::Status remove_txn_index(Offset base);
   absl::Status write_epochs();
+  bool wants_checksums() const;
+  absl::Status write_epoch_checksum(std::string_view checkpoint);
+  // Where truncate(to) cuts its segment: at the batch or the gap that holds `to`.
+  absl::StatusOr<Boundary> find_cut(Segment& segment, Offset to);
   absl::Status write_epochs_after_cut();
   absl::Status failed_halfway(const absl::Status& status);
   absl::Status drop_snapshots_above(Offset offset);
@@ -170,7 +178,9 @@ class SegmentedLog final : public Log {
   bool appended_ = false;                           // since the last drop_idle_index()
   EpochCache epochs_;
   bool epochs_dirty_ = false;
-  bool epochs_owed_ = false;  // before the next append: the file names epochs that were cut off
+  bool epochs_owed_ = false;    // before the next append: the file names epochs that were cut off
+  std::string epoch_checksum_;  // the name of that file; empty: there is none
+  std::optional<Boundary> lone_epoch_;  // see RecoveredLog
   std::vector<Offset> snapshots_;
   std::set<Offset> txn_indexes_;
   struct Aside {
@@ -200,6 +210,7 @@ class SegmentedLog final : public Log {
   std::optional<Offset> void_from_;
   absl::Status failure_;
   bool closed_ = false;
+  bool keeps_gaps_ = false;  // see RecoveryHints
 
   const uint64_t incarnation_;
   uint64_t generation_ = 0;

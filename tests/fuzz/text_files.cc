@@ -4,6 +4,7 @@
 
 #include "common/config/properties.h"
 #include "storage/directory/checkpoint_text.h"
+#include "storage/directory/state_files.h"
 #include "tests/fuzz/fuzzer.h"
 
 namespace barnabas::fuzz {
@@ -14,6 +15,8 @@ Seeds text_file_seeds() {
           std::string("\xff\xfek\0=\0v\0\n\0", 10),
           storage::properties_text({{"node.id", "1"}, {"version", "1"}}),
           storage::offset_checkpoint_text({{{"topic", 0}, Offset{7}}}),
+          storage::topic_checkpoint_text({{"topic", {Uuid{}, {0, 2}}}}),
+          storage::copy_text("0\n7\n"),
           storage::clean_stop_text(BrokerEpoch{7}),
           storage::broker_epoch_text(BrokerEpoch{7}),
           storage::partition_metadata_text(Uuid{}),
@@ -37,6 +40,11 @@ bool run_text_file(std::string_view input) {
   bool accepted = first_errors(findings).ok();
   accepted |= storage::parse_properties(input).ok();
   accepted |= round_trips(input, storage::parse_offset_checkpoint, storage::offset_checkpoint_text);
+  accepted |= round_trips(input, storage::parse_topic_checkpoint, storage::topic_checkpoint_text);
+  if (const auto content = storage::parse_copy(input)) {
+    CHECK_EQ(storage::copy_text(*content), input);
+    accepted = true;
+  }
   accepted |= round_trips(input, storage::parse_clean_stop, storage::clean_stop_text);
   accepted |= round_trips(input, storage::parse_broker_epoch, storage::broker_epoch_text);
   accepted |= round_trips(input, storage::parse_controllers, storage::controllers_text);

@@ -97,6 +97,20 @@ absl::Status AbortedIndex::load(const storage::Log& log, Part& part) {
   return absl::OkStatus();
 }
 
+AbortedIndex::FileState AbortedIndex::check_file(const storage::Log& log, Offset base) {
+  const auto part =
+      std::ranges::find(parts_, base, [](const Part& one) { return one.summary.base; });
+  if (part == parts_.end() || !part->stored) return FileState::kSound;
+  const absl::StatusOr<std::string> file = log.read_txn_index(base);
+  // Another error says nothing about the file.
+  if (file.ok() ? crc32c(*file) == part->summary.crc : !absl::IsNotFound(file.status())) {
+    return FileState::kSound;
+  }
+  if (part->entries.empty()) return FileState::kLost;
+  part->stored = false;
+  return FileState::kRestorable;
+}
+
 // The oldest go first: most consumers read near the end of the log.
 void AbortedIndex::evict(const Part* in_use) {
   size_t cached = 0;

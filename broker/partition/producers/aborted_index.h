@@ -51,6 +51,9 @@ class AbortedIndex {
   std::vector<Summary> summaries() const;
   // Replaces everything, and checks every file. kDataLoss: one is damaged or missing.
   absl::Status restore(const storage::Log& log, const std::vector<Summary>& summaries);
+  // kRestorable: the file is damaged, and the next store() rewrites it from memory.
+  enum class FileState { kSound, kRestorable, kLost };
+  FileState check_file(const storage::Log& log, Offset base);
   // Makes the log's files equal to this index.
   absl::Status store(storage::Log& log);
 

@@ -18,13 +18,6 @@ std::optional<Offset> segment_base(const std::string& name) {
   return storage::parse_offset_name(name, storage::kLogSuffix);
 }
 
-LogFiles log_in(storage::Disk& disk, const std::string& directory) {
-  LogFiles log{directory, disk.list(directory).value_or(std::vector<std::string>())};
-  std::erase_if(log.segments, [](const std::string& name) { return !segment_base(name); });
-  log.may_be_torn = !disk.exists(directory + "/../.kafka_cleanshutdown");
-  return log;
-}
-
 class LogWalk {
  public:
   LogWalk(storage::Disk& disk, VisitBatch visit) : disk_(disk), visit_(visit) {}
@@ -154,6 +147,21 @@ class LogWalk {
 
 }  // namespace
 
+LogFiles log_in(storage::Disk& disk, const std::string& directory) {
+  LogFiles log{directory, disk.list(directory).value_or(std::vector<std::string>())};
+  std::erase_if(log.segments, [](const std::string& name) { return !segment_base(name); });
+  log.may_be_torn = !disk.exists(directory + "/../.kafka_cleanshutdown");
+  return log;
+}
+
+LogDamage file_damage(std::string file, std::string reason) {
+  return {std::move(file), 0, -1, std::nullopt, std::move(reason)};
+}
+
+std::string read_problem(const absl::Status& status) {
+  return absl::IsNotFound(status) ? "it is missing" : std::string(status.message());
+}
+
 Result<std::vector<LogFiles>> find_logs(storage::Disk& disk, const std::string& path) {
   Problem problem{ExitCode::kNotFound, absl::StrCat("read ", path), "it has no partition log", "",
                   "name a data directory, a partition's directory or a .log segment"};
@@ -162,6 +170,7 @@ Result<std::vector<LogFiles>> find_logs(storage::Disk& disk, const std::string& 
     LogFiles log = log_in(disk, storage::parent_directory(path));
     log.may_be_torn = log.may_be_torn && !log.segments.empty() && log.segments.back() == name;
     log.segments = {name};
+    log.whole = false;
     return std::vector{log};
   }
   const absl::StatusOr<std::vector<std::string>> names = disk.list(path);
@@ -197,6 +206,7 @@ std::vector<LogDamage> walk_log(storage::Disk& disk, const LogFiles& log, VisitB
 }
 
 std::string damage_text(const LogDamage& damage) {
+  if (damage.first_offset < 0) return escape_text(absl::StrCat(damage.file, ": ", damage.reason));
   return escape_text(absl::StrCat(
       "offsets ", damage.first_offset, " to ",
       damage.last_offset.has_value() ? absl::StrCat(*damage.last_offset) : "the end", " (",

@@ -6,7 +6,9 @@
 #include <iterator>
 
 #include "cli/commands/log/batch_records.h"
+#include "cli/commands/log/directory_check.h"
 #include "cli/commands/log/log_files.h"
+#include "cli/commands/log/replica_check.h"
 #include "cli/commands/log/txn_index_check.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
@@ -25,36 +27,49 @@ std::string log_damage_json(const LogDamage& damage) {
       .text();
 }
 
+std::vector<LogDamage> check_log(storage::Disk& disk, const LogFiles& log, int64_t& records) {
+  TxnIndexCheck transactions;
+  ReplicaCheck files(disk, log);
+  std::vector<LogDamage> problems =
+      walk_log(disk, log, [&](const kafka::BatchView& batch, uint64_t position) {
+        transactions.see(batch);
+        const std::string epoch = files.see(batch, position);
+        const std::string content =
+            for_each_record(batch, [&](const kafka::RecordView& /*record*/) { ++records; });
+        return content.empty() ? epoch : content;
+      });
+  std::vector<LogDamage> others = files.finish(problems);
+  // A damaged batch may be a marker.
+  if (std::ranges::all_of(problems, &LogDamage::torn)) {
+    std::ranges::move(transactions.check(disk, log), std::back_inserter(problems));
+  }
+  std::ranges::move(others, std::back_inserter(problems));
+  return problems;
+}
+
 int verify_logs(const Output& output, const std::vector<std::string>& paths) {
   storage::PosixDisk disk(nullptr);
   int64_t logs = 0;
   int64_t records = 0;
   std::vector<std::string> damaged;
-  TxnIndexCheck transactions;
-  const auto count = [&](const kafka::BatchView& batch, uint64_t /*position*/) {
-    transactions.see(batch);
-    return for_each_record(batch, [&](const kafka::RecordView& /*record*/) { ++records; });
+  const auto report = [&](const std::vector<LogDamage>& problems) {
+    for (const LogDamage& damage : problems) {
+      if (damage.torn) {
+        output.note(damage_text(damage));
+        continue;
+      }
+      damaged.push_back(log_damage_json(damage));
+      if (!output.data()) output.out << "damaged: " << damage_text(damage) << '\n';
+    }
   };
   for (const std::string& path : paths) {
     const auto found = find_logs(disk, path);
     if (!found.ok()) return output.fail(found.problem());
     for (const LogFiles& log : found.value()) {
       ++logs;
-      transactions = {};
-      std::vector<LogDamage> problems = walk_log(disk, log, count);
-      // A damaged batch may be a marker.
-      if (std::ranges::all_of(problems, &LogDamage::torn)) {
-        std::ranges::move(transactions.check(disk, log), std::back_inserter(problems));
-      }
-      for (const LogDamage& damage : problems) {
-        if (damage.torn) {
-          output.note(damage_text(damage));
-          continue;
-        }
-        damaged.push_back(log_damage_json(damage));
-        if (!output.data()) output.out << "damaged: " << damage_text(damage) << '\n';
-      }
+      report(check_log(disk, log, records));
     }
+    if (is_broker_directory(disk, path)) report(check_directory(disk, path));
   }
   if (output.data()) {
     output.print_data(JsonObject()

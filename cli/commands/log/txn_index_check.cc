@@ -7,6 +7,7 @@
 #include <set>
 
 #include "kafka/records/marker.h"
+#include "storage/directory/state_files.h"
 #include "storage/log/file_names.h"
 
 namespace barnabas::cli {
@@ -15,7 +16,7 @@ namespace {
 // The index need not list what lies below it.
 Offset checkpointed_start(storage::Disk& disk, const std::string& directory) {
   const std::string text =
-      storage::read_file(disk, directory + "/../log-start-offset-checkpoint").value_or("");
+      storage::read_state_file(disk, directory + "/../log-start-offset-checkpoint").value_or("");
   const std::vector<std::string> path = absl::StrSplit(directory, '/', absl::SkipEmpty());
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     const std::vector<std::string> words = absl::StrSplit(line, ' ');

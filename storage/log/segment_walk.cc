@@ -1,4 +1,4 @@
-#include "broker/scrub/segment_walk.h"
+#include "storage/log/segment_walk.h"
 
 #include <absl/strings/str_cat.h>
 
@@ -7,9 +7,9 @@
 
 #include "common/status.h"
 
-namespace barnabas::scrub {
+namespace barnabas::storage {
 
-SegmentWalk::SegmentWalk(storage::Disk& disk, storage::SegmentSnapshot segment, Source source)
+SegmentWalk::SegmentWalk(Disk& disk, SegmentSnapshot segment, Source source)
     : disk_(disk), segment_(std::move(segment)), source_(source), at_{0, segment_.base} {
   restart_scanner();
 }
@@ -22,7 +22,7 @@ void SegmentWalk::restart_scanner() {
 absl::StatusOr<size_t> SegmentWalk::read_strictly(uint64_t at, absl::Span<char> into) {
   if (source_ == Source::kDevice) return disk_.read_uncached(segment_.path, at, into);
   if (file_ == nullptr) {
-    ASSIGN_OR_RETURN(file_, disk_.open(segment_.path, storage::OpenMode::kRead));
+    ASSIGN_OR_RETURN(file_, disk_.open(segment_.path, OpenMode::kRead));
   }
   return file_->read(at, into);
 }
@@ -35,8 +35,7 @@ absl::StatusOr<size_t> SegmentWalk::read(uint64_t at, absl::Span<char> into) {
   size_t done = 0;
   size_t unreadable = 0;
   while (done < into.size()) {
-    const absl::Span<char> block =
-        into.subspan(done, storage::kBlockBytes - (at + done) % storage::kBlockBytes);
+    const absl::Span<char> block = into.subspan(done, kBlockBytes - (at + done) % kBlockBytes);
     const absl::StatusOr<size_t> got = read_strictly(at + done, block);
     if (got.ok() && *got < block.size()) return done + *got;
     if (!got.ok()) {
@@ -46,7 +45,7 @@ absl::StatusOr<size_t> SegmentWalk::read(uint64_t at, absl::Span<char> into) {
     done += block.size();
   }
   // More than bad sectors: the device may be gone.
-  if (unreadable >= std::min<uint64_t>(storage::BatchScanner::kReadBytes, segment_.end.position)) {
+  if (unreadable >= std::min<uint64_t>(BatchScanner::kReadBytes, segment_.end.position)) {
     return whole;
   }
   return done;
@@ -54,7 +53,8 @@ absl::StatusOr<size_t> SegmentWalk::read(uint64_t at, absl::Span<char> into) {
 
 // The epoch checkpoint may begin at the log start offset, in the middle of a batch.
 bool SegmentWalk::epoch_fits(Offset offset, LeaderEpoch epoch) const {
-  return offset < segment_.log_start || segment_.epochs.epoch_at(offset) == epoch;
+  const LeaderEpoch known = segment_.epochs.epoch_at(offset);
+  return known == epoch || (known == kNoLeaderEpoch && offset < segment_.log_start);
 }
 
 absl::StatusOr<std::optional<kafka::BatchView>> SegmentWalk::next() {
@@ -84,17 +84,17 @@ absl::Status SegmentWalk::pass_gap() {
     return absl::DataLossError(
         absl::StrCat(segment_.path, " is damaged in more than ", kMaxGaps, " places"));
   }
-  ASSIGN_OR_RETURN(const std::optional<storage::Boundary> intact,
-                   storage::find_intact_batch(
-                       [this](uint64_t at, absl::Span<char> into) { return read(at, into); }, at_,
-                       segment_.end.position,
-                       [this](Offset base, LeaderEpoch epoch) {
-                         return base < segment_.end.offset && epoch_fits(base, epoch);
-                       }));
+  ASSIGN_OR_RETURN(
+      const std::optional<Boundary> intact,
+      find_intact_batch([this](uint64_t at, absl::Span<char> into) { return read(at, into); }, at_,
+                        segment_.end.position,
+                        [this](Offset base, LeaderEpoch epoch) {
+                          return base < segment_.end.offset && epoch_fits(base, epoch);
+                        }));
   gaps_.push_back({at_, intact.value_or(segment_.end)});
   at_ = gaps_.back().end;
   restart_scanner();
   return absl::OkStatus();
 }
 
-}  // namespace barnabas::scrub
+}  // namespace barnabas::storage

@@ -14,7 +14,7 @@
 #include "storage/log/batch_scanner.h"
 #include "storage/log/gap.h"
 
-namespace barnabas::scrub {
+namespace barnabas::storage {
 
 class SegmentWalk {
  public:
@@ -24,7 +24,7 @@ class SegmentWalk {
   // kDevice bypasses the page cache for everything that has been synced.
   enum class Source { kDevice, kPageCache };
 
-  SegmentWalk(storage::Disk& disk, storage::SegmentSnapshot segment, Source source);
+  SegmentWalk(Disk& disk, SegmentSnapshot segment, Source source);
   SegmentWalk(const SegmentWalk&) = delete;
   SegmentWalk& operator=(const SegmentWalk&) = delete;
 
@@ -33,8 +33,8 @@ class SegmentWalk {
   absl::StatusOr<std::optional<kafka::BatchView>> next();
   bool done() const { return at_.offset >= segment_.end.offset; }
 
-  const storage::SegmentSnapshot& segment() const { return segment_; }
-  const std::vector<storage::Gap>& gaps() const { return gaps_; }
+  const SegmentSnapshot& segment() const { return segment_; }
+  const std::vector<Gap>& gaps() const { return gaps_; }
   uint64_t position() const { return at_.position; }
 
  private:
@@ -44,13 +44,13 @@ class SegmentWalk {
   absl::StatusOr<size_t> read(uint64_t at, absl::Span<char> into);
   absl::StatusOr<size_t> read_strictly(uint64_t at, absl::Span<char> into);
 
-  storage::Disk& disk_;
-  const storage::SegmentSnapshot segment_;
+  Disk& disk_;
+  const SegmentSnapshot segment_;
   Source source_;
-  storage::FilePtr file_;
-  storage::Boundary at_;
-  std::optional<storage::BatchScanner> batches_;
-  std::vector<storage::Gap> gaps_;
+  FilePtr file_;
+  Boundary at_;
+  std::optional<BatchScanner> batches_;
+  std::vector<Gap> gaps_;
 };
 
-}  // namespace barnabas::scrub
+}  // namespace barnabas::storage
