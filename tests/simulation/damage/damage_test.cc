@@ -216,7 +216,7 @@ TEST_F(DamageSchedule, S35_ADamagedJournalDoesNotStopTheBroker) {
     if (path.ends_with(".journal")) Damage{path, Kind::kBit, 60}.apply(trial.disk());
   }
   trial.start();
-  EXPECT_EQ(trial.judge(), "");
+  ASSERT_EQ(trial.judge(), "");
   EXPECT_EQ(trial.damaged_files(), 1U);
 }
 
