@@ -39,6 +39,7 @@ class LoopShards {
   // Sends the command to every shard of this loop.
   void ask_each(const Command& command, AllDone done);
   void topic_deleted(const std::string& topic);
+  void levels_changed();
 
   Facts facts() const;
 
@@ -117,6 +118,11 @@ void LoopShards<Machine>::ask_each(const Command& command, AllDone done) {
 template <class Machine>
 void LoopShards<Machine>::topic_deleted(const std::string& topic) {
   for (const auto& [partition, shard] : shards_) shard->topic_deleted(topic);
+}
+
+template <class Machine>
+void LoopShards<Machine>::levels_changed() {
+  for (const auto& [partition, shard] : shards_) shard->levels_changed();
 }
 
 template <class Machine>

@@ -135,6 +135,9 @@ void Runtime<Machine>::image_changed(const metadata::Image& image, const metadat
   for (const auto* deleted : {&delta.removed_topics, &delta.missed_topics}) {
     for (const auto& [id, name] : *deleted) topic_deleted(name);
   }
+  if ((delta.features || delta.whole) && !led_.empty()) {
+    for (const Shards& shards : loops_) shards->loop().post([shards] { shards->levels_changed(); });
+  }
   const metadata::TopicImage* topic = image.topic_by_name(Machine::kNames.topic);
   if (topic == nullptr) return;
   const auto count = static_cast<int32_t>(topic->partitions.size());
@@ -170,12 +173,6 @@ void Runtime<Machine>::follow(const metadata::Image& image, const metadata::Topi
   }
   led_.insert(partition);
   auto options = options_.runner;
-  options.topic_exists = [&session = session_](const std::string& name) {
-    bool exists = false;
-    session.with_image(
-        [&](const metadata::Image& now) { exists = now.topic_by_name(name) != nullptr; });
-    return exists;
-  };
   const auto most = static_cast<size_t>(
       metadata::topic_settings(image, topic.name, options_.self).max_message_bytes);
   const size_t max_append_bytes = most > 2 * kAroundRecords ? most - kAroundRecords : most / 2;

@@ -42,9 +42,6 @@ template <class MachineOptions>
 struct RunnerOptions {
   MachineOptions shard;
   Duration commit_timeout{std::chrono::seconds(5)};
-  // By an image that is as new as the leadership: then a topic for which something is committed,
-  // and which is not there, has been deleted. Asked on the runner's loop.
-  TopicExists topic_exists = [](const std::string&) { return true; };
 };
 
 // Encodes the records as one record batch.
@@ -71,6 +68,7 @@ class ShardRunner final : public partition::Waiter,
   void ask(Command command, Done done);
   // A topic is gone, and with it what was committed for it.
   void topic_deleted(const std::string& topic);
+  void levels_changed();
   void resign();
   void limit_appends(size_t bytes) { shard_.limit_appends(bytes); }
 
@@ -237,11 +235,13 @@ void ShardRunner<Machine>::loaded() {
   }
   Effects effects;
   shard_.loaded(now(), effects);
+  for (const std::string& topic : std::exchange(deleted_meanwhile_, {})) {
+    shard_.topic_deleted(topic, now(), effects);
+  }
   // After a failure only once the log has taken something: what it refuses has everything read
   // anew, again and again, and no read could be served meanwhile.
-  if (failures_ == 0) shard_.drop_deleted_topics(options_.topic_exists, now(), effects);
+  if (failures_ == 0) shard_.reconcile_topics(now(), effects);
   carry_out(std::move(effects));
-  for (const std::string& topic : std::exchange(deleted_meanwhile_, {})) topic_deleted(topic);
 }
 
 // ---- Commands ----
@@ -287,6 +287,14 @@ void ShardRunner<Machine>::topic_deleted(const std::string& topic) {
   }
   Effects effects;
   shard_.topic_deleted(topic, now(), effects);
+  carry_out(std::move(effects));
+}
+
+template <class Machine>
+void ShardRunner<Machine>::levels_changed() {
+  if (phase_ != Phase::kServing || failures_ > 0) return;
+  Effects effects;
+  shard_.reconcile_topics(now(), effects);
   carry_out(std::move(effects));
 }
 
@@ -370,8 +378,7 @@ void ShardRunner<Machine>::appended(AppendId id, kafka::ErrorCode error, const s
   if (error == kafka::ErrorCode::kNone) {
     last_committed_ = std::max(last_committed_, id);
     shard_.committed(id, now(), consequences);
-    if (std::exchange(failures_, 0) > 0)
-      shard_.drop_deleted_topics(options_.topic_exists, now(), consequences);
+    if (std::exchange(failures_, 0) > 0) shard_.reconcile_topics(now(), consequences);
     return;
   }
   LOG_EVERY_N(WARNING, 20) << "what was decided about " << kSubject << " could not be written to "

@@ -24,7 +24,6 @@
 #include <absl/status/status.h>
 
 #include <cstddef>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -35,8 +34,6 @@
 #include "kafka/errors.h"
 
 namespace barnabas::coordinator {
-
-using TopicExists = std::function<bool(const std::string& topic)>;
 
 // EffectsType is Effects<Result> or derives from it. FactsType holds the metrics, and has a member
 // function `void add(const FactsType&)`.
@@ -90,8 +87,8 @@ class StateMachine {
   // A topic was deleted. The runtime defers this call while loading.
   virtual void topic_deleted(const std::string&, Now, Effects&) {}
   // Catches up on missed deletions. Called after a load or, if an append has failed, after the next
-  // commit.
-  virtual void drop_deleted_topics(const TopicExists&, Now, Effects&) {}
+  // commit; and when a feature level changes.
+  virtual void reconcile_topics(Now, Effects&) {}
   // Carries out the members that EffectsType adds, before the runtime appends and answers.
   virtual void perform(const Effects&) {}
   // Adds this shard's metrics. The runtime keeps the values from after resign(), so that counters

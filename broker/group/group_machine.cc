@@ -2,7 +2,6 @@
 
 #include <glog/logging.h>
 
-#include <set>
 #include <utility>
 
 #include "common/escape.h"
@@ -49,16 +48,8 @@ void GroupMachine::topic_deleted(const std::string& topic, Now now, Effects& eff
   shard_.partitions_deleted({topic, {}}, now, effects);
 }
 
-void GroupMachine::drop_deleted_topics(const coordinator::TopicExists& exists, Now now,
-                                       Effects& effects) {
-  std::set<std::string, std::less<>> topics;
-  shard_.each_offset([&](std::string_view, std::string_view topic, int32_t, int64_t) {
-    if (!topics.contains(topic)) topics.emplace(topic);
-  });
-  shard_.each_pending_topic([&](const std::string& topic) { topics.insert(topic); });
-  for (const std::string& topic : topics) {
-    if (!exists(topic)) topic_deleted(topic, now, effects);
-  }
+void GroupMachine::reconcile_topics(Now now, Effects& effects) {
+  shard_.reconcile_topics(now, effects);
 }
 
 void GroupMachine::perform(const Effects& effects) {

@@ -82,8 +82,7 @@ class GroupMachine final : public coordinator::StateMachine<Command, Effects, Co
   void tick(Now now, Effects& effects) override { shard_.tick(now, effects); }
   void limit_appends(size_t bytes) override { shard_.limit_appends(bytes); }
   void topic_deleted(const std::string& topic, Now now, Effects& effects) override;
-  void drop_deleted_topics(const coordinator::TopicExists& exists, Now now,
-                           Effects& effects) override;
+  void reconcile_topics(Now now, Effects& effects) override;
   // Logs the rebalances.
   void perform(const Effects& effects) override;
   void add_facts(CoordinatorFacts& facts) const override;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "metadata/feature_levels.h"
+
 namespace barnabas::group {
 namespace {
 
@@ -41,6 +43,14 @@ void ImageCatalog::each_topic(absl::FunctionRef<void(const std::string& name)> v
   session_.with_image([&](const metadata::Image& image) {
     for (const auto& [name, id] : image.topics_by_name()) visit(name);
   });
+}
+
+bool ImageCatalog::offsets_have_topic_ids() const {
+  bool finalized = false;
+  session_.with_image([&](const metadata::Image& image) {
+    finalized = metadata::is_finalized(image, metadata::Level::kVerifiedData);
+  });
+  return finalized;
 }
 
 metadata::ConsumerGroupSettings ImageCatalog::consumer_settings(std::string_view group) const {

@@ -238,6 +238,10 @@ void Shard::partitions_deleted(const TopicPartitions& deleted, Now now, Effects&
     kind->topic_deleted(deleted.topic, now, effects);
 }
 
+void Shard::reconcile_topics(Now now, Effects& effects) {
+  if (active()) coordination_->offsets.reconcile(now, effects);
+}
+
 // ---- The log ----
 
 void Shard::committed(AppendId id, Now now, Effects& effects) {
@@ -284,6 +288,7 @@ void Shard::tick(Now now, Effects& effects) {
       continue;
     }
     coordination_->offsets.expire(now, effects);
+    coordination_->offsets.reconcile(now, effects);
     table.timers.set(*coordination_->retention,
                      now.steady + table.options.retention_check_interval);
   }
@@ -340,11 +345,6 @@ void Shard::each_offset(absl::FunctionRef<void(std::string_view group, std::stri
   }
 }
 
-void Shard::each_pending_topic(absl::FunctionRef<void(const std::string& topic)> visit) const {
-  coordination_->table.pending_offsets.each_of_all(
-      [&](const std::string&, const std::string& topic, int32_t) { visit(topic); });
-}
-
 std::string Shard::stored_state() const {
   std::string out;
   for (const auto& [name, group] : coordination_->table.groups()) {
@@ -352,7 +352,8 @@ std::string Shard::stored_state() const {
       for (const auto& [partition, offset] : partitions) {
         absl::StrAppend(&out, "offset ", name, " ", topic, "-", partition, " ", offset.offset, " ",
                         offset.leader_epoch, " '", absl::CHexEscape(offset.metadata), "' ",
-                        offset.commit_timestamp_ms, " ", offset.expire_timestamp_ms, "\n");
+                        offset.commit_timestamp_ms, " ", offset.expire_timestamp_ms,
+                        offset.topic_id.is_none() ? "" : " " + offset.topic_id.text(), "\n");
       }
     }
     const bool settled = group->state == GroupState::kStable || group->state == GroupState::kEmpty;

@@ -90,6 +90,8 @@ class Shard {
   // These partitions are no more: what is committed for them goes too. No partitions: all of the
   // topic. Nobody is answered.
   void partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects);
+  // Does the same for deletions that the shard has missed, by its catalog.
+  void reconcile_topics(Now now, Effects& effects);
 
   // ---- The log ----
   // The batch, and so every one before it, is committed. Ids of an earlier life are ignored.
@@ -120,8 +122,6 @@ class Shard {
   void each_offset(absl::FunctionRef<void(std::string_view group, std::string_view topic,
                                           int32_t partition, int64_t offset)>
                        visit) const;
-  // The topic of every offset that waits for a transaction marker.
-  void each_pending_topic(absl::FunctionRef<void(const std::string& topic)> visit) const;
   // All that a later replay must give again, as text: one line per offset and group, in order. Of
   // a group whose rebalance is under way only its offsets: its members are not stored yet.
   std::string stored_state() const;

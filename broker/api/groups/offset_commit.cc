@@ -62,7 +62,7 @@ group::CommitOffsetsCommand CommitCall::sort(const metadata::Image& image) {
     const metadata::TopicImage* known =
         by_id ? image.topic(topic.topic_id) : image.topic_by_name(topic.name);
     group::TopicOffsetsToCommit offsets;
-    if (known != nullptr) offsets.topic = known->name;
+    if (known != nullptr) offsets = {known->name, {}, known->id};
     answer.partitions.resize(topic.partitions.size());
     for (size_t p = 0; p < topic.partitions.size(); ++p) {
       const auto& partition = topic.partitions[p];

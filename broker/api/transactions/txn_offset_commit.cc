@@ -99,7 +99,7 @@ void TxnCommitCall::build_command(const metadata::Image& image) {
                          partition.committed_leader_epoch,
                          std::string(partition.committed_metadata.value_or(""))});
     }
-    if (!offsets.empty()) command_.topics.push_back({std::string(topic.name), std::move(offsets)});
+    if (!offsets.empty()) command_.topics.push_back({known->name, std::move(offsets), known->id});
   }
 }
 

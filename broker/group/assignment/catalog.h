@@ -36,6 +36,8 @@ class Catalog {
   virtual std::optional<TopicInfo> topic(const Uuid& id) const = 0;
   // In the order of the names. `visit` must not call the catalog.
   virtual void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const = 0;
+  // Whether the finalized level lets committed offsets be stored with their topic's id.
+  virtual bool offsets_have_topic_ids() const = 0;
   // The group's own settings over this broker's defaults. The group need not exist.
   virtual metadata::ConsumerGroupSettings consumer_settings(std::string_view group) const = 0;
   virtual metadata::ShareGroupSettings share_settings(std::string_view group) const = 0;

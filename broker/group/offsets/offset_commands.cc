@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <map>
 #include <utility>
 
 #include "broker/group/state/refusals.h"
@@ -16,12 +17,38 @@ using kafka::ErrorCode;
 // Kafka's own limit; whether there is such a topic, the handler has checked.
 constexpr size_t kMaxTopicName = 249;
 
-FetchedOffset fetched(const Group* group, const std::string& topic, int32_t partition) {
+// Looks up each topic name in the catalog once. Without a catalog, every offset is current.
+class CurrentTopics {
+ public:
+  explicit CurrentTopics(const GroupTable& table) : catalog_(table.options.catalog.get()) {}
+
+  // None: no topic has the name.
+  const Uuid& id_of(const std::string& topic) {
+    const auto [entry, added] = ids_.try_emplace(topic);
+    if (added && catalog_ != nullptr) {
+      entry->second = catalog_->topic_by_name(topic).value_or(TopicInfo()).id;
+    }
+    return entry->second;
+  }
+  // True if `id` is known, and its topic was deleted.
+  bool was_deleted(const std::string& topic, const Uuid& id) {
+    return catalog_ != nullptr && !id.is_none() && id != id_of(topic) &&
+           !planted("group: offsets belong to a topic's name");
+  }
+
+ private:
+  const Catalog* const catalog_;
+  std::map<std::string, Uuid> ids_;
+};
+
+FetchedOffset fetched(const Group* group, const std::string& topic, int32_t partition,
+                      CurrentTopics& current) {
   FetchedOffset out;
   out.partition = partition;
   const StoredOffset* stored =
       group == nullptr ? nullptr : group->offsets.find_committed(topic, partition);
-  if (stored == nullptr) return out;
+  // The tombstone of a deleted topic's offset may not be committed yet.
+  if (stored == nullptr || current.was_deleted(topic, stored->topic_id)) return out;
   out.offset = stored->offset;
   out.leader_epoch = stored->leader_epoch;
   out.metadata = stored->metadata;
@@ -82,21 +109,29 @@ void OffsetCommands::commit(Token token, CommitOffsetsCommand command, Now now, 
   std::vector<OffsetChange> changes;
   std::vector<LogRecord> records;
   size_t bytes = 0;
+  CurrentTopics current(table_);
+  const Catalog* const catalog = table_.options.catalog.get();
+  const bool with_ids = catalog != nullptr && catalog->offsets_have_topic_ids();
   for (size_t i = 0; i < command.topics.size(); ++i) {
     TopicOffsetsToCommit& topic = command.topics[i];
+    // The request may have waited, as a transactional one does for its verification.
+    const bool deleted = current.was_deleted(topic.topic, topic.topic_id);
     for (size_t j = 0; j < topic.partitions.size(); ++j) {
       OffsetToCommit& offset = topic.partitions[j];
       ErrorCode& partition_error = answer.topics[i].partitions[j].error;
       if (topic.topic.size() > kMaxTopicName) {
         partition_error = ErrorCode::kInvalidTopicException;
+      } else if (deleted) {
+        partition_error = ErrorCode::kUnknownTopicOrPartition;
       } else if (utf16_length(offset.metadata) > table_.options.offset_metadata_max_bytes ||
                  offset.metadata.size() > kMaxStoredText) {
         partition_error = ErrorCode::kOffsetMetadataTooLarge;
       }
       if (partition_error != ErrorCode::kNone) continue;
-      changes.push_back({topic.topic, offset.partition,
-                         StoredOffset{offset.offset, offset.leader_epoch,
-                                      std::move(offset.metadata), wall, expiry}});
+      changes.push_back(
+          {topic.topic, offset.partition,
+           StoredOffset{offset.offset, offset.leader_epoch, std::move(offset.metadata), wall,
+                        expiry, with_ids ? topic.topic_id : Uuid()}});
       records.push_back(offset_record(command.group, changes.back()));
       bytes += size_in_batch(records.back());
     }
@@ -131,12 +166,13 @@ void OffsetCommands::fetch(Token token, const FetchOffsetsCommand& command, Effe
       return table_.reply(group, token, std::move(answer), effects);
     }
   }
+  CurrentTopics current(table_);
   if (command.topics.has_value()) {
     for (const TopicPartitions& asked : *command.topics) {
       FetchedTopic& topic = answer.topics.emplace_back();
       topic.topic = asked.topic;
       for (const int32_t partition : asked.partitions) {
-        topic.partitions.push_back(fetched(group, asked.topic, partition));
+        topic.partitions.push_back(fetched(group, asked.topic, partition, current));
       }
     }
   } else if (group != nullptr) {
@@ -144,8 +180,10 @@ void OffsetCommands::fetch(Token token, const FetchOffsetsCommand& command, Effe
       FetchedTopic& topic = answer.topics.emplace_back();
       topic.topic = name;
       for (const auto& [partition, offset] : partitions) {
-        topic.partitions.push_back(fetched(group, name, partition));
+        if (current.was_deleted(name, offset.topic_id)) continue;
+        topic.partitions.push_back(fetched(group, name, partition, current));
       }
+      if (topic.partitions.empty()) answer.topics.pop_back();
     }
   }
   if (command.require_stable) transactional_.hide_unstable(command.group, answer);
@@ -193,26 +231,79 @@ void OffsetCommands::remove(Token token, const DeleteOffsetsCommand& command, No
       }
     }
   }
-  table_.append_tombstones(*group, std::move(deleted), false, now, effects);
+  table_.append_changes(*group, std::move(deleted), false, now, effects);
   // Also for what others have deleted and is not committed yet.
   table_.uncommitted.answer_after(group->last_append, {token, std::move(answer)}, effects);
 }
 
 void OffsetCommands::partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects) {
-  const auto is_deleted = [&](const std::string& topic, int32_t partition) {
-    return topic == deleted.topic &&
-           (deleted.partitions.empty() ||
-            std::ranges::find(deleted.partitions, partition) != deleted.partitions.end());
+  CurrentTopics current(table_);
+  const auto is_deleted = [&](const std::string& topic, int32_t partition,
+                              const StoredOffset& offset) {
+    if (topic != deleted.topic) return false;
+    if (!deleted.partitions.empty()) {
+      return std::ranges::find(deleted.partitions, partition) != deleted.partitions.end();
+    }
+    // An offset of the next topic with this name may have arrived before this call.
+    return offset.topic_id.is_none() || offset.topic_id != current.id_of(topic);
   };
+  drop_obsolete(is_deleted, now, effects);
+}
+
+void OffsetCommands::reconcile(Now now, Effects& effects) {
+  const Catalog* const catalog = table_.options.catalog.get();
+  if (catalog == nullptr) return;
+  CurrentTopics current(table_);
+  drop_obsolete(
+      [&](const std::string& topic, int32_t, const StoredOffset& offset) {
+        return current.id_of(topic).is_none() || current.was_deleted(topic, offset.topic_id);
+      },
+      now, effects);
+  if (!catalog->offsets_have_topic_ids()) return;
   for (const auto& [name, group] : table_.groups()) {
+    // A new record would supersede the offsets of an open transaction. The next call retries.
+    if (transactional_.involves(name)) continue;
     std::vector<OffsetChange> changes;
     group->offsets.each_working(
-        [&](const std::string& topic, int32_t partition, const StoredOffset&) {
-          if (is_deleted(topic, partition)) changes.push_back({topic, partition, std::nullopt});
+        [&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
+          if (!offset.topic_id.is_none()) return;
+          changes.push_back({topic, partition, offset});
+          changes.back().value->topic_id = current.id_of(topic);
         });
-    table_.append_tombstones(*group, std::move(changes), false, now, effects);
+    table_.append_changes(*group, std::move(changes), false, now, effects);
   }
-  transactional_.delete_pending(is_deleted, now, effects);
+}
+
+// A tombstone deletes a partition's committed and pending offsets alike. So it is written only if
+// all of them are obsolete.
+void OffsetCommands::drop_obsolete(IsObsolete is_obsolete, Now now, Effects& effects) {
+  using Place = std::pair<std::string, int32_t>;
+  std::map<std::string, std::map<Place, bool>> verdicts;  // by group
+  transactional_.each_open([&](const std::string& group, const std::string& topic,
+                               int32_t partition, const StoredOffset& offset) {
+    bool& obsolete = verdicts[group].try_emplace({topic, partition}, true).first->second;
+    obsolete = obsolete && is_obsolete(topic, partition, offset);
+  });
+  for (const auto& [name, group] : table_.groups()) {
+    const std::string& id = name;
+    const bool has_open = verdicts.contains(id);
+    group->offsets.each_working(
+        [&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
+          if (is_obsolete(topic, partition, offset)) {
+            verdicts[id].try_emplace({topic, partition}, true);
+          } else if (has_open) {
+            verdicts[id].erase({topic, partition});
+          }
+        });
+  }
+  for (const auto& [group, places] : verdicts) {
+    std::vector<OffsetChange> deleted;
+    for (const auto& [place, obsolete] : places) {
+      if (obsolete) deleted.push_back({place.first, place.second, std::nullopt});
+    }
+    if (deleted.empty()) continue;
+    table_.append_changes(table_.lookup_or_create(group), std::move(deleted), false, now, effects);
+  }
 }
 
 void OffsetCommands::expire(Now now, Effects& effects) {
@@ -254,10 +345,10 @@ void OffsetCommands::expire_group(Group& group, Now now, Effects& effects) {
     group.deleted = true;
     group.forget_membership();
     group.record_committed = true;
-    table_.append_tombstones(group, std::move(expired), true, now, effects);
+    table_.append_changes(group, std::move(expired), true, now, effects);
     return;
   }
-  table_.append_tombstones(group, std::move(expired), false, now, effects);
+  table_.append_changes(group, std::move(expired), false, now, effects);
   if (whole_group) table_.erase_if_unused(group);
 }
 

@@ -3,8 +3,13 @@
 //
 // An offset is acknowledged when its record is committed, and read from what is committed (S26): so
 // what a client has read or was told is never taken back, whoever coordinates next.
+//
+// An offset belongs to a topic id. One without an id belongs to the topic that has its name, and is
+// stored again with that topic's id as soon as the finalized level allows it.
 
 #pragma once
+
+#include <absl/functional/function_ref.h>
 
 #include <optional>
 #include <vector>
@@ -26,11 +31,16 @@ class OffsetCommands {
   void fetch(Token token, const FetchOffsetsCommand& command, Effects& effects);
   void remove(Token token, const DeleteOffsetsCommand& command, Now now, Effects& effects);
   void partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects);
+  // Catches up on deletions that this shard has missed, and gives ids to offsets without one.
+  void reconcile(Now now, Effects& effects);
   // Forgets what is older than the retention and, with their last offset, groups without members.
   void expire(Now now, Effects& effects);
 
  private:
   kafka::ErrorCode check_commit(const CommitOffsetsCommand& command, Group* group) const;
+  using IsObsolete = absl::FunctionRef<bool(const std::string& topic, int32_t partition,
+                                            const StoredOffset& offset)>;
+  void drop_obsolete(IsObsolete is_obsolete, Now now, Effects& effects);
   void expire_group(Group& group, Now now, Effects& effects);
 
   GroupTable& table_;

@@ -1,8 +1,6 @@
 #include "broker/group/offsets/transactional_offsets.h"
 
 #include <algorithm>
-#include <map>
-#include <set>
 #include <utility>
 
 #include "broker/group/state/refusals.h"
@@ -69,26 +67,12 @@ bool TransactionalOffsets::involves(const std::string& group) const {
          std::ranges::find(in_flight_, group, &InFlight::group) != in_flight_.end();
 }
 
-void TransactionalOffsets::delete_pending(
-    absl::FunctionRef<bool(const std::string& topic, int32_t partition)> is_deleted, Now now,
-    Effects& effects) {
-  std::map<std::string, std::set<std::pair<std::string, int32_t>>> by_group;
-  const auto collect = [&](const std::string& group, const std::string& topic, int32_t partition) {
-    if (is_deleted(topic, partition)) by_group[group].emplace(topic, partition);
-  };
-  table_.pending_offsets.each_of_all(collect);
+void TransactionalOffsets::each_open(PendingOffsets::Visit visit) const {
+  table_.pending_offsets.each_of_all(visit);
   for (const InFlight& commit : in_flight_) {
     for (const OffsetChange& change : commit.changes) {
-      collect(commit.group, change.topic, change.partition);
+      visit(commit.group, change.topic, change.partition, *change.value);
     }
-  }
-  for (const auto& [group, partitions] : by_group) {
-    std::vector<OffsetChange> deleted;
-    for (const auto& [topic, partition] : partitions) {
-      deleted.push_back({topic, partition, std::nullopt});
-    }
-    table_.append_tombstones(table_.lookup_or_create(group), std::move(deleted), false, now,
-                             effects);
   }
 }
 

@@ -34,10 +34,8 @@ class TransactionalOffsets {
   void hide_unstable(const std::string& group, FetchOffsetsAnswer& answer) const;
   // True if the group has an offset that is pending, or on its way to the log.
   bool involves(const std::string& group) const;
-  // Appends a tombstone for each such offset of a deleted partition.
-  void delete_pending(
-      absl::FunctionRef<bool(const std::string& topic, int32_t partition)> is_deleted, Now now,
-      Effects& effects);
+  // Visits all such offsets.
+  void each_open(PendingOffsets::Visit visit) const;
   void clear() { in_flight_.clear(); }
 
  private:

@@ -18,6 +18,7 @@
 #include "broker/group/state/rebalance_reason.h"
 #include "broker/group/state/share_commands.h"
 #include "common/clock.h"
+#include "common/uuid.h"
 #include "kafka/errors.h"
 
 namespace barnabas::group {
@@ -137,6 +138,7 @@ struct OffsetToCommit {
 struct TopicOffsetsToCommit {
   std::string topic;
   std::vector<OffsetToCommit> partitions;
+  Uuid topic_id{};  // of the topic that had the name when the request arrived
 };
 
 struct CommitOffsetsCommand {

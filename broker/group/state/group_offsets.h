@@ -20,6 +20,7 @@
 #include <utility>
 
 #include "broker/group/state/commands.h"
+#include "common/uuid.h"
 
 namespace barnabas::group {
 
@@ -29,6 +30,7 @@ struct StoredOffset {
   std::string metadata;
   int64_t commit_timestamp_ms = -1;
   int64_t expire_timestamp_ms = -1;  // -1: by the broker's retention
+  Uuid topic_id{};                   // none: stored before metadata.version 8
 
   friend bool operator==(const StoredOffset&, const StoredOffset&) = default;
 };

@@ -11,6 +11,8 @@ namespace {
 
 constexpr int16_t kOffsetValueVersion = 3;
 constexpr int16_t kOffsetValueWithExpiryVersion = 1;
+constexpr int16_t kOffsetValueWithTopicIdVersion = 4;
+constexpr uint32_t kExpiryTag = 15'000;  // Kafka's version 4 has no field for it
 constexpr int16_t kGroupValueVersion = 3;
 // Lengths, deltas and attributes around a record's key and value: varints of five bytes at most.
 constexpr size_t kRecordOverhead = 32;
@@ -28,9 +30,14 @@ absl::StatusOr<DecodedRecord> decode_offset(ByteReader& key,
     kafka::OffsetCommitValue offset;
     status = decode_message(in, version, "committed offset", offset);
     if (!status.ok()) return status;
+    for (const kafka::UnknownTag& tag : offset.unknown_tags.all()) {
+      if (tag.tag == kExpiryTag && tag.bytes.size() == sizeof(int64_t)) {
+        offset.expire_timestamp = ByteReader(tag.bytes).read_int64();
+      }
+    }
     record.change.value =
-        StoredOffset{offset.offset, offset.leader_epoch, std::string(offset.metadata),
-                     offset.commit_timestamp, offset.expire_timestamp};
+        StoredOffset{offset.offset,           offset.leader_epoch,     std::string(offset.metadata),
+                     offset.commit_timestamp, offset.expire_timestamp, offset.topic_id};
   }
   return DecodedRecord(std::move(record));
 }
@@ -81,8 +88,17 @@ LogRecord offset_record(std::string_view group, const OffsetChange& change) {
   value.metadata = change.value->metadata;
   value.commit_timestamp = change.value->commit_timestamp_ms;
   value.expire_timestamp = change.value->expire_timestamp_ms;
-  const int16_t version =
-      value.expire_timestamp < 0 ? kOffsetValueVersion : kOffsetValueWithExpiryVersion;
+  value.topic_id = change.value->topic_id;
+  const bool expires = value.expire_timestamp >= 0;
+  int16_t version = expires ? kOffsetValueWithExpiryVersion : kOffsetValueVersion;
+  ByteWriter expiry;
+  if (!value.topic_id.is_none()) {
+    version = kOffsetValueWithTopicIdVersion;
+    if (expires) {
+      expiry.write_int64(value.expire_timestamp);
+      value.unknown_tags.add({kExpiryTag, expiry.view()});
+    }
+  }
   record.value = encode_value(value, version);
   return record;
 }

@@ -1,7 +1,7 @@
 // The coordinator's records in Kafka's own formats, as they stand in __consumer_offsets: offset
-// commits (key version 1, value version 3; version 1 if they carry an expiry of their own) and
-// group metadata (key version 2, value version 3). Lag tools read these; docs/reference/formats.md
-// says more.
+// commits (key version 1; value version 4 with a topic id, else 3, or 1 with an expiry of their
+// own) and group metadata (key version 2, value version 3). Lag tools read these;
+// docs/reference/formats.md says more.
 
 #pragma once
 

@@ -82,12 +82,12 @@ AppendId GroupTable::append_records(std::vector<LogRecord> records, Now now, Eff
   return uncommitted.append(std::move(batch), now.wall, std::move(apply), effects);
 }
 
-void GroupTable::append_tombstones(Group& group, std::vector<OffsetChange> deleted,
-                                   bool whole_group, Now now, Effects& effects) {
+void GroupTable::append_changes(Group& group, std::vector<OffsetChange> all, bool whole_group,
+                                Now now, Effects& effects) {
   std::vector<OffsetChange> changes;
   std::vector<LogRecord> records;
   size_t bytes = 0;
-  for (OffsetChange& change : deleted) {
+  for (OffsetChange& change : all) {
     LogRecord record = offset_record(group.id(), change);
     const size_t size = size_in_batch(record);
     if (!records.empty() && bytes + size > options.max_append_bytes) {

@@ -69,9 +69,10 @@ class GroupTable {
   AppendId append_records(
       std::vector<LogRecord> records, Now now, Effects& effects,
       coordinator::Uncommitted<Effects>::Apply apply = [](Now, Effects&) {});
-  // Offsets of a group and, last, the group's own tombstone, in as many batches as needed.
-  void append_tombstones(Group& group, std::vector<OffsetChange> deleted, bool whole_group, Now now,
-                         Effects& effects);
+  // Changes of a group's offsets and, last, the group's own tombstone, in as many batches as
+  // needed.
+  void append_changes(Group& group, std::vector<OffsetChange> all, bool whole_group, Now now,
+                      Effects& effects);
   AppendId append_offsets(Group& group, std::vector<OffsetChange> changes,
                           std::vector<LogRecord> records, bool whole_group, Now now,
                           Effects& effects);

@@ -52,10 +52,12 @@ void PendingOffsets::each(
   }
 }
 
-void PendingOffsets::each_of_all(
-    absl::FunctionRef<void(const std::string& group, const std::string& topic, int32_t partition)>
-        visit) const {
-  for (const auto& [key, offsets] : by_key_) std::apply(visit, key);
+void PendingOffsets::each_of_all(Visit visit) const {
+  for (const auto& [key, offsets] : by_key_) {
+    const auto& [group, topic, partition] = key;
+    for (const Pending& one : offsets)
+      visit(group, topic, partition, one.value.value_or(StoredOffset()));
+  }
 }
 
 void PendingOffsets::clear() {

@@ -34,9 +34,9 @@ class PendingOffsets {
   }
   void each(const std::string& group,
             absl::FunctionRef<void(const std::string& topic, int32_t partition)> visit) const;
-  void each_of_all(
-      absl::FunctionRef<void(const std::string& group, const std::string& topic, int32_t partition)>
-          visit) const;
+  using Visit = absl::FunctionRef<void(const std::string& group, const std::string& topic,
+                                       int32_t partition, const StoredOffset& offset)>;
+  void each_of_all(Visit visit) const;
   void clear();
 
  private:

@@ -55,10 +55,13 @@ class FakeCatalog final : public Catalog {
   void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const override {
     for (const auto& [name, info] : topics_) visit(name);
   }
+  bool offsets_have_topic_ids() const override { return topic_ids; }
   metadata::ConsumerGroupSettings consumer_settings(std::string_view) const override {
     return consumer_;
   }
   metadata::ShareGroupSettings share_settings(std::string_view) const override { return share_; }
+
+  bool topic_ids = true;
 
  private:
   std::map<std::string, TopicInfo, std::less<>> topics_;

@@ -332,7 +332,7 @@ class LiveCluster(Tools):
             "--topic", "__consumer_offsets", "--from-beginning", "--timeout-ms", "3000",
             "--formatter", "org.apache.kafka.tools.consumer.OffsetsMessageFormatter"]))
         self.assertIn('{"key":{"type":1,"data":{"group":"fills-the-internal-topic","topic":"omega","partition":0}},'
-                      '"value":{"version":3,"data":{"offset":1,', ran.stdout, ran.stderr)
+                      '"value":{"version":4,"data":{"offset":1,', ran.stdout, ran.stderr)
 
     def test_what_is_not_a_number_of_that_size_is_no_record_to_print(self):
         self.cluster.create("psi")

@@ -1,0 +1,161 @@
+// Committed offsets belong to a topic id, also if the shard misses the topic's deletion.
+
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/group/group_machine.h"
+#include "broker/group/state/group_records.h"
+#include "broker/group/testing/fake_catalog.h"
+
+namespace barnabas::group {
+namespace {
+
+class OffsetTopicIds : public ::testing::Test {
+ protected:
+  OffsetTopicIds() { reload(); }
+
+  // Another broker becomes the coordinator.
+  void reload() {
+    machine.emplace(Options{.catalog = catalog}, *random);
+    for (const Append& append : log) {
+      const auto* guard = std::get_if<partition::TransactionGuard>(&append.transaction);
+      for (const auto& [key, value] : append.records) {
+        ASSERT_TRUE((guard == nullptr ? machine->replay(key, value)
+                                      : machine->replay_transactional(guard->producer, key, value))
+                        .ok());
+      }
+      if (const auto* end = std::get_if<partition::MarkerArgs>(&append.transaction)) {
+        machine->replay_marker(end->marker.producer, end->marker.commit);
+      }
+    }
+    Effects effects;
+    machine->loaded(now, effects);
+    reconcile();
+  }
+  void reconcile() {
+    Effects effects;
+    machine->reconcile_topics(now, effects);
+    store(effects);
+  }
+  void store(Effects& effects) {
+    for (Append& append : std::exchange(effects.appends, {})) {
+      log.push_back(std::move(append));
+      machine->committed(log.back().id, now, effects);
+    }
+  }
+  Result run(Command command) {
+    Effects effects;
+    machine->handle(1, std::move(command), now, effects);
+    store(effects);
+    return effects.answers.at(0).result;
+  }
+  kafka::ErrorCode commit(int64_t offset, bool transactional = false, int64_t retention_ms = -1) {
+    CommitOffsetsCommand command;
+    command.group = "g";
+    command.retention_ms = retention_ms;
+    command.topics = {{"t", {{0, offset, -1, ""}}, topic_id}};
+    if (transactional) command.transaction = partition::TransactionGuard{.producer = ProducerId{4}};
+    return std::get<CommitOffsetsAnswer>(run(command)).topics.at(0).partitions.at(0).error;
+  }
+  void commit_transaction() {
+    run(MarkerCommand{{.marker = {ProducerId{4}, ProducerEpoch{0}, true, 0}}});
+  }
+  int64_t fetch() {
+    const std::vector<TopicPartitions> topics = {{"t", {0}}};
+    const int64_t offset =
+        std::get<FetchOffsetsAnswer>(run(FetchOffsetsCommand{"g", topics, false}))
+            .topics.at(0)
+            .partitions.at(0)
+            .offset;
+    EXPECT_EQ(std::get<FetchOffsetsAnswer>(run(FetchOffsetsCommand{"g", std::nullopt, false}))
+                  .topics.empty(),
+              offset == -1);
+    return offset;
+  }
+  Uuid recreate() {
+    catalog->delete_topic("t");
+    return catalog->set_topic("t", 1);
+  }
+  std::optional<StoredOffset> last_record() const {
+    const LogRecord& record = log.back().records.at(0);
+    return std::get<OffsetRecord>(decode_record(record.key, record.value).value()).change.value;
+  }
+
+  const std::shared_ptr<FakeCatalog> catalog = std::make_shared<FakeCatalog>();
+  Uuid topic_id = catalog->set_topic("t", 1);
+  const std::unique_ptr<Random> random = seeded_random(1);
+  const Now now{Instant(), WallTime(std::chrono::milliseconds(1000))};
+  std::vector<Append> log;
+  std::optional<GroupMachine> machine;
+};
+
+TEST_F(OffsetTopicIds, ATopicThatWasRecreatedDuringAFailoverHasNoOffsets) {
+  for (const int64_t retention_ms : {-1, 5000}) {
+    commit(100, false, retention_ms);
+    EXPECT_EQ(last_record()->expire_timestamp_ms, retention_ms < 0 ? -1 : 6000);
+    reload();
+    EXPECT_EQ(fetch(), 100);
+    topic_id = recreate();
+    EXPECT_EQ(fetch(), -1) << "even before the tombstone";
+    reload();
+    EXPECT_EQ(fetch(), -1);
+    EXPECT_FALSE(last_record().has_value());
+  }
+}
+
+TEST_F(OffsetTopicIds, ATransactionCannotCommitTheOffsetOfADeletedTopic) {
+  commit(100, /*transactional=*/true);
+  recreate();
+  reload();
+  commit_transaction();
+  EXPECT_EQ(fetch(), -1);
+  EXPECT_EQ(commit(101, /*transactional=*/true), kafka::ErrorCode::kUnknownTopicOrPartition);
+}
+
+TEST_F(OffsetTopicIds, ALateDeletionSparesTheOffsetsOfTheNewTopic) {
+  for (const bool transactional : {false, true}) {
+    commit(100);
+    topic_id = recreate();
+    commit(7, transactional);
+    Effects effects;
+    machine->topic_deleted("t", now, effects);
+    store(effects);
+    commit_transaction();
+    reload();
+    EXPECT_EQ(fetch(), 7);
+  }
+}
+
+TEST_F(OffsetTopicIds, AnOffsetWithoutAnIdGetsOneWhenTheLevelAllowsIt) {
+  catalog->topic_ids = false;
+  commit(100);
+  reload();
+  StoredOffset expected = last_record().value();
+  EXPECT_TRUE(expected.topic_id.is_none());
+  catalog->topic_ids = true;
+  reconcile();
+  expected.topic_id = topic_id;
+  EXPECT_EQ(last_record(), expected);
+  recreate();
+  reload();
+  EXPECT_EQ(fetch(), -1);
+}
+
+TEST_F(OffsetTopicIds, GivingIdsDoesNotOverrideAnOpenTransaction) {
+  catalog->topic_ids = false;
+  commit(100);
+  commit(200, /*transactional=*/true);
+  catalog->topic_ids = true;
+  reconcile();
+  commit_transaction();
+  reload();
+  EXPECT_EQ(fetch(), 200);
+  EXPECT_EQ(last_record()->topic_id, topic_id);
+}
+
+}  // namespace
+}  // namespace barnabas::group
