@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "kafka/java_hash.h"
+#include "metadata/internal_topics.h"
 #include "proto/admin.pb.h"
 
 namespace barnabas::coordinator {
@@ -94,11 +95,10 @@ void InternalTopic::ask() {
   topic.set_name(std::string(names_.topic));
   topic.set_partitions(options_.partitions);
   topic.set_replication_factor(replication);
-  add_config(topic, "cleanup.policy", "compact");
-  add_config(topic, "compression.type", "producer");
-  add_config(topic, "segment.bytes", std::to_string(options_.segment_bytes));
-  add_config(topic, "max.message.bytes", std::to_string(options_.max_batch_bytes));
-  for (const auto& [key, value] : options_.configs) add_config(topic, key.c_str(), value);
+  metadata::ConfigMap configs = metadata::internal_topic_configs(names_.topic);
+  configs["segment.bytes"] = std::to_string(options_.segment_bytes);
+  for (const auto& [key, value] : options_.configs) configs[key] = value;
+  for (const auto& [key, value] : configs) add_config(topic, key.c_str(), value);
   session_.admin(
       std::move(request), kDeadline,
       [this, replication](absl::StatusOr<proto::AdminAnswer> answer) {

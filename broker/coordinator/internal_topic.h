@@ -36,8 +36,7 @@ struct InternalTopicOptions {
   int32_t partitions = 50;
   int32_t replication = 3;
   int64_t segment_bytes = 104'857'600;
-  int64_t max_batch_bytes = 16'777'216;  // the members of one large group go into one record
-  std::vector<std::pair<std::string, std::string>> configs{};  // further topic settings
+  std::vector<std::pair<std::string, std::string>> configs{};  // over internal_topic_configs()
 };
 
 // The partition that stores a key. COORDINATOR_NOT_AVAILABLE: no such topic, or no leader.

@@ -286,6 +286,9 @@ std::optional<DeadLetter> parse_dead_letter(StoredRecord record) {
       letter.origin.partition < 0 || letter.offset < 0) {
     return std::nullopt;
   }
+  const std::string generated = text(names::kGeneratedHeader);
+  if (!generated.empty()) record.key.reset();
+  if (generated == names::kGeneratedKeyAndValue) record.value.reset();
   if (record.key.has_value() || record.value.has_value() || !record.headers.empty()) {
     letter.copy = std::move(record);
   }

@@ -31,6 +31,16 @@ TEST(DeadLetters, ACopyKeepsOnlyItsOwnHeaders) {
   EXPECT_EQ(letter.copy.value().headers, (decltype(record.headers){{"trace", std::nullopt}}));
 }
 
+TEST(DeadLetters, GeneratedPartsAreNoCopy) {
+  StoredRecord record = dead_letter_of("2", "7");
+  record.key = "generated";
+  record.value = "";
+  record.headers.emplace_back("__dlq.errors.generated", "key");
+  EXPECT_FALSE(parse_dead_letter(record).value().copy.value().key.has_value());
+  record.headers.back().second = "key,value";
+  EXPECT_FALSE(parse_dead_letter(record).value().copy.has_value());
+}
+
 TEST(DeadLetters, NeedValidHeaders) {
   EXPECT_FALSE(parse_dead_letter({.value = "plain"}).has_value());
   EXPECT_FALSE(parse_dead_letter(dead_letter_of("-1", "7")).has_value());

@@ -13,6 +13,7 @@
 #include "controller/decide/partition_sweep.h"
 #include "metadata/advertised.h"
 #include "metadata/config_keys.h"
+#include "metadata/dead_letter_settings.h"
 #include "metadata/default_layers.h"
 #include "metadata/discarded_offsets.h"
 #include "metadata/feature_levels.h"
@@ -184,8 +185,11 @@ Failure check_together(const Image& image, const Resource& resource, const Confi
     return of_topic ? metadata::topic_settings(of_resource, defaults)
                     : metadata::topic_settings({}, of_resource);
   };
-  const absl::Status status =
+  absl::Status status =
       metadata::check_together(settings(current(image, resource)), settings(values));
+  if (status.ok() && of_topic) {
+    status = metadata::check_dead_letters_of_topic(image, resource.second, values);
+  }
   return status.ok() ? Failure()
                      : Failure{ErrorCode::kInvalidConfig, std::string(status.message())};
 }

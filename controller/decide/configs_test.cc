@@ -96,6 +96,35 @@ TEST_F(ConfigsTest, GroupSettingsNeedTheirLevelAndRespectBoundsAndALimit) {
   EXPECT_EQ(set(32, "g", "share.delivery.count.limit", "4"), 0);
 }
 
+TEST_F(ConfigsTest, SettingsUnderWhichNoDeadLetterFitsAreRefusedInAnyOrder) {
+  const auto set = [&](int type, const std::string& name, const char* key, const char* value) {
+    change(resource(type, name), key, value);
+    return code();
+  };
+  const auto create = [&](const char* name, const char* key, const char* bytes) {
+    return cluster_.create(name, {{1}}, {{metadata::kDeadLetterEnableKey, "true"}, {key, bytes}})
+        .error()
+        .code();
+  };
+  proto::Decision finalize;
+  proto::FeatureLevel& level = *finalize.add_records()->mutable_feature_level();
+  level.set_name(metadata::kMetadataVersion);
+  level.set_level(metadata::kNewestMetadataVersion);
+  cluster_.commit(finalize);
+  const std::string group(200, 'g');
+  EXPECT_EQ(create("dlq.a", "max.message.bytes", "200"), 40);
+  EXPECT_EQ(create("dlq.a", "segment.bytes", "200"), 40);
+  EXPECT_EQ(create("__dlq", "max.message.bytes", "9000"), 40);
+  EXPECT_EQ(create("dlq.a", "max.message.bytes", "400"), 0);
+  EXPECT_EQ(set(32, group, metadata::kDeadLetterTopicKey, "dlq.a"), 40);
+  EXPECT_EQ(set(2, "dlq.a", "max.message.bytes", "600"), 0);
+  EXPECT_EQ(set(32, group, metadata::kDeadLetterTopicKey, "dlq.a"), 0);
+  EXPECT_EQ(set(2, "dlq.a", "max.message.bytes", "400"), 40);
+  EXPECT_EQ(set(2, "dlq.a", "cleanup.policy", "compact"), 40);
+  EXPECT_EQ(set(32, group, metadata::kDeadLetterTopicKey, "dlq.later"), 0);
+  EXPECT_EQ(create("dlq.later", "max.message.bytes", "400"), 40);
+}
+
 TEST_F(ConfigsTest, WhatClientsAreToldOfABrokerIsThatBrokersOwn) {
   const auto told = [&] {
     return cluster_.image()

@@ -11,6 +11,7 @@
 #include "controller/decide/new_partitions.h"
 #include "controller/decide/topic_name.h"
 #include "metadata/config_keys.h"
+#include "metadata/dead_letter_settings.h"
 #include "metadata/default_layers.h"
 #include "metadata/discarded_offsets.h"
 #include "metadata/group_settings.h"
@@ -99,8 +100,9 @@ Failure check_configs(const Image& image, const proto::NewTopic& asked, ConfigMa
     out[entry.key()] = value;
   }
   const ConfigMap defaults = metadata::cluster_defaults(image.all_configs());
-  const absl::Status status = metadata::check_together(metadata::topic_settings({}, defaults),
-                                                       metadata::topic_settings(out, defaults));
+  absl::Status status = metadata::check_together(metadata::topic_settings({}, defaults),
+                                                 metadata::topic_settings(out, defaults));
+  if (status.ok()) status = metadata::check_dead_letters_of_topic(image, asked.name(), out);
   if (!status.ok()) return {ErrorCode::kInvalidConfig, std::string(status.message())};
   return {};
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "metadata/dead_letter_settings.h"
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
@@ -42,10 +43,9 @@ Failure GroupConfigChecker::admit(const std::string& group, const metadata::Conf
         configs, [](const auto& entry) { return entry.first.first == ResourceType::kGroup; }));
   }
   const metadata::ConfigMap& before = metadata::configs_of(configs, ResourceType::kGroup, group);
-  if (const absl::Status status = metadata::check_group_settings(before, values, *defaults_);
-      !status.ok()) {
-    return {ErrorCode::kInvalidConfig, std::string(status.message())};
-  }
+  absl::Status status = metadata::check_group_settings(before, values, *defaults_);
+  if (status.ok()) status = metadata::check_dead_letters_of_group(image_, group, values);
+  if (!status.ok()) return {ErrorCode::kInvalidConfig, std::string(status.message())};
   if (before.empty() && !values.empty() && ++configured_groups_ > metadata::kMaxConfiguredGroups) {
     return {ErrorCode::kPolicyViolation,
             absl::StrCat("At most ", metadata::kMaxConfiguredGroups, " groups can have settings.")};

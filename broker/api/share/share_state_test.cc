@@ -111,6 +111,42 @@ TEST_F(ShareStateTest, NewSessionSeesAReset) {
   EXPECT_EQ(ShareMember(port, "two").fetch(), "2-3#1");
 }
 
+TEST_F(ShareStateTest, RecordsThatReplaceATruncatedTailAreDelivered) {
+  const auto replica = port.partitions.find(port.job(0));
+  // An unclean election: the log loses the offsets from 4 on, and then grows past its old end.
+  const auto lose_tail = [&] {
+    port.lead(port.job(0), -1);
+    replica->change_log([](storage::Log& log) { return log.truncate(Offset{4}); });
+    proto::PartitionChange change;
+    change.set_lineage(port.session.image.partition(port.job(0))->lineage.value() + 1);
+    port.change_partition(port.job(0), change);
+    port.lead(port.job(0), 1);
+    port.produce(20);
+    port.lead(port.job(0), 1);
+  };
+  port.produce(4);
+  port.produce(6);
+  ASSERT_EQ(one.fetch(), "0-9#1");
+  ASSERT_EQ(one.acknowledge({{0, 9, {1}}}), "NONE");
+  lose_tail();
+  for (int second = 0; second < 10; ++second) {
+    port.shares.tick();
+    port.simulation.run_for(std::chrono::seconds(1));
+  }
+  EXPECT_EQ(port.summary().lag, 20) << "even without a fetch";
+  EXPECT_EQ(one.fetch(), "4-23#1");
+
+  // The same for a start offset that an operator has set, and that no leader has read.
+  bool done = false;
+  port.broker.post([&] {
+    port.services.share_states->reset("workers", {{port.job(0), Offset{24}}}, port.broker,
+                                      [&](const auto&) { done = true; });
+  });
+  ASSERT_TRUE(port.until([&] { return done; }));
+  lose_tail();
+  EXPECT_EQ(ShareMember(port, "two").fetch(), "4-23#1");
+}
+
 TEST_F(ShareStateTest, DeadLetterIsKeptUntilItsTopicTakesIt) {
   port.set(metadata::kDeadLetterTopicKey, "dlq.jobs");
   port.produce(3);

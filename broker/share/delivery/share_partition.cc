@@ -356,7 +356,8 @@ std::vector<DeadLetters> SharePartition::dead_letters(int64_t from, int64_t max)
   return out;
 }
 
-void SharePartition::retire(std::span<const DeadLetters> letters) {
+void SharePartition::retire(std::span<const DeadLetters> letters, int64_t gaps) {
+  counters_.dead_letters -= gaps;
   for (const DeadLetters& some : letters) {
     ranges_.for_each(some.first, some.end, [&](const Range& part) {
       CHECK(part.value.phase == Phase::kArchiving) << "offset " << part.first;

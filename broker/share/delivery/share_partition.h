@@ -141,8 +141,8 @@ class SharePartition {
   void stored(std::span<const StateBatch> changes);
   // Up to `max` Archiving offsets from `from` on or, if there are none, from the start.
   std::vector<DeadLetters> dead_letters(int64_t from, int64_t max) const;
-  // These are durable in the dead letter topic.
-  void retire(std::span<const DeadLetters> letters);
+  // These are durable in the dead letter topic, except for `gaps` offsets that hold no record.
+  void retire(std::span<const DeadLetters> letters, int64_t gaps = 0);
 
   // ---- Observation ----
 

@@ -1,5 +1,7 @@
 #include "broker/share/delivery/stored_state.h"
 
+#include <algorithm>
+
 #include "common/probe.h"
 
 namespace barnabas::share {
@@ -23,6 +25,16 @@ void StoredState::merge(int64_t start, std::span<const StateBatch> batches) {
   }
   const auto head = ranges_.at(ranges_.start());
   if (head.value.stage == Progress::Stage::kComplete) ranges_.drop_before(head.end);
+}
+
+bool StoredState::truncate(int64_t end) {
+  std::vector<StateBatch> kept = batches();
+  if ((kept.empty() ? start() : kept.back().end) <= end) return false;
+  std::erase_if(kept, [&](const StateBatch& batch) { return batch.first >= end; });
+  if (!kept.empty()) kept.back().end = std::min(kept.back().end, end);
+  *this = StoredState(std::min(start(), end));
+  merge(start(), kept);
+  return true;
 }
 
 }  // namespace barnabas::share

@@ -2,6 +2,7 @@
 //
 // The state of an offset only moves forward, and merge() keeps the later of two states. So changes
 // may be repeated or arrive in any order, and a delayed write cannot undo an acknowledgement.
+// Only truncate() goes back, when a new leader has fenced all earlier writes.
 
 #pragma once
 
@@ -54,6 +55,8 @@ class StoredState {
   std::vector<StateBatch> batches() const;
 
   void merge(int64_t start, std::span<const StateBatch> batches);
+  // Forgets the offsets from `end` on, whose records the log has lost. False: none had a state.
+  bool truncate(int64_t end);
 
  private:
   OffsetRanges<Progress> ranges_;

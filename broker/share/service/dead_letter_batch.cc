@@ -1,11 +1,15 @@
 #include "broker/share/service/dead_letter_batch.h"
 
+#include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 #include <utility>
 
+#include "broker/partition/produce_validation.h"
+#include "common/probe.h"
 #include "common/status.h"
 #include "kafka/extensions/dead_letters.h"
 #include "kafka/records/builder.h"
@@ -14,6 +18,11 @@
 namespace barnabas::share {
 namespace {
 
+namespace names = kafka::dead_letter;
+
+// Before compression. The first record of a batch may exceed it.
+constexpr size_t kMaxDeadLetterBatchBytes = size_t{1} << 20;
+
 // Finds the records at ascending offsets, and decompresses each batch once.
 class RecordFinder {
  public:
@@ -21,7 +30,8 @@ class RecordFinder {
 
   // Null: there is no such record. Valid until the next call.
   absl::StatusOr<const kafka::RecordView*> find(int64_t offset) {
-    if (offset >= batch_end_) RETURN_IF_ERROR(open_batch(offset));
+    if (offset >= batch_end_) batch_status_ = open_batch(offset);
+    RETURN_IF_ERROR(batch_status_);
     if (!reader_.has_value()) return nullptr;
     while (record_.has_value() && record_->offset.value() < offset) record_ = reader_->next();
     RETURN_IF_ERROR(reader_->status());
@@ -60,18 +70,25 @@ class RecordFinder {
   Buffer bytes_;
   kafka::BatchStream batches_{std::string_view()};
   int64_t batch_end_ = 0;
+  absl::Status batch_status_;
   kafka::Codec codec_ = kafka::Codec::kNone;
   std::string plain_;
   std::optional<kafka::RecordReader> reader_;
   std::optional<kafka::RecordView> record_;
 };
 
+// `omitted`: why there is no `original`, although the group asks for copies.
 void append_dead_letter(kafka::BatchBuilder& builder, const DeadLetterOrigin& origin,
                         const DeadLetters& letter, int64_t offset,
-                        const kafka::RecordView* original) {
-  namespace names = kafka::dead_letter;
+                        const kafka::RecordView* original, std::string_view omitted) {
   std::vector<kafka::RecordHeaderView> headers;
-  if (original != nullptr) headers = original->headers();
+  std::optional<std::string_view> key;
+  std::optional<std::string_view> value;
+  if (original != nullptr) {
+    headers = original->headers();
+    key = original->key;
+    value = original->value;
+  }
   // A record that was redriven, or whose producer forged them, has such headers already.
   std::erase_if(headers,
                 [](const auto& header) { return header.key.starts_with(names::kHeaderPrefix); });
@@ -85,8 +102,85 @@ void append_dead_letter(kafka::BatchBuilder& builder, const DeadLetterOrigin& or
   headers.push_back({names::kDeliveryCountHeader, count});
   headers.push_back({names::kMessageHeader,
                      letter.cause == Cause::kRejected ? names::kRejected : names::kExhausted});
-  builder.append(origin.timestamp_ms, original != nullptr ? original->key : std::nullopt,
-                 original != nullptr ? original->value : std::nullopt, headers);
+  if (!omitted.empty()) headers.push_back({names::kOmittedHeader, omitted});
+  std::string generated_key;
+  if (!key.has_value() &&
+      std::ranges::any_of(origin.targets, &metadata::TopicSettings::compacted) &&
+      !planted("share: a dead letter for a compacted topic has no key")) {
+    generated_key =
+        absl::StrCat(origin.group, ":", origin.topic_id.text(), ":", partition, ":", offset_text);
+    headers.push_back({names::kGeneratedHeader,
+                       value.has_value() ? names::kGeneratedKey : names::kGeneratedKeyAndValue});
+    key = generated_key;
+    value = value.value_or("");
+  }
+  builder.append(origin.timestamp_ms, key, value, headers);
+}
+
+struct Draft {
+  DeadLetterBatch batch;
+  int32_t records = 0;
+};
+
+// With `omit`, no record is copied, for that reason.
+absl::StatusOr<Draft> draft_batch(const DeadLetterOrigin& origin,
+                                  std::span<const DeadLetters> letters, ReadLog read,
+                                  int32_t max_records, std::string_view omit) {
+  size_t max_bytes = kMaxDeadLetterBatchBytes;
+  for (const metadata::TopicSettings& target : origin.targets) {
+    max_bytes = std::min(max_bytes, static_cast<size_t>(target.max_message_bytes));
+  }
+  const size_t context_bytes = 448 + 2 * origin.group.size() + origin.topic.size();  // at most
+  RecordFinder finder(read);
+  std::optional<kafka::BatchBuilder> builder;
+  Draft out;
+  bool full = false;
+  for (auto letter = letters.begin(); letter != letters.end() && !full; ++letter) {
+    int64_t offset = letter->first;
+    for (; offset < letter->end; ++offset) {
+      const absl::StatusOr<const kafka::RecordView*> found = finder.find(offset);
+      const bool later = absl::IsUnavailable(found.status());
+      if (later && offset == letters.front().first) return found.status();
+      if (found.ok() && *found == nullptr && !planted("share: a gap gets a dead letter")) {
+        ++out.batch.gaps;
+        continue;
+      }
+      std::string_view omitted = omit;
+      if (origin.copy && !found.ok()) {
+        omitted = absl::IsOutOfRange(found.status()) ? names::kDeleted : names::kUnreadable;
+      }
+      const kafka::RecordView* const original = origin.copy && omitted.empty() ? *found : nullptr;
+      const size_t size = context_bytes + (original != nullptr ? original->size : 0);
+      full = later || out.records == max_records ||
+             (builder.has_value() && builder->size() + size > max_bytes);
+      if (full) break;
+      if (!builder.has_value()) {
+        // A record that fitted its topic only when compressed needs that here too.
+        builder.emplace(kafka::BatchOptions{.codec = original != nullptr ? finder.codec()
+                                                                         : kafka::Codec::kNone});
+      }
+      append_dead_letter(*builder, origin, *letter, offset, original, omitted);
+      ++out.records;
+    }
+    if (offset > letter->first) {
+      out.batch.letters.push_back({letter->first, offset, letter->delivery_count, letter->cause});
+    }
+  }
+  if (builder.has_value()) out.batch.bytes = Buffer::own(builder->finish());
+  return out;
+}
+
+// The response that the batch would get because of its content.
+std::optional<partition::ProduceAnswer> find_refusal(const DeadLetterOrigin& origin,
+                                                     const Buffer& batch) {
+  const WallTime now{std::chrono::milliseconds(origin.timestamp_ms)};
+  for (const metadata::TopicSettings& target : origin.targets) {
+    partition::CheckedBatch checked;
+    if (auto refusal = partition::validate_produce(batch.view(), target, now, checked)) {
+      return refusal;
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -94,36 +188,26 @@ void append_dead_letter(kafka::BatchBuilder& builder, const DeadLetterOrigin& or
 absl::StatusOr<DeadLetterBatch> build_dead_letter_batch(const DeadLetterOrigin& origin,
                                                         std::span<const DeadLetters> letters,
                                                         ReadLog read) {
+  using kafka::ErrorCode;
   CHECK(!letters.empty());
-  const size_t context_bytes = 320 + origin.group.size() + origin.topic.size();  // at most
-  RecordFinder finder(read);
-  std::optional<kafka::BatchBuilder> builder;
-  DeadLetterBatch out;
-  bool full = false;
-  for (auto letter = letters.begin(); letter != letters.end() && !full; ++letter) {
-    int64_t offset = letter->first;
-    for (; offset < letter->end; ++offset) {
-      absl::StatusOr<const kafka::RecordView*> record = nullptr;
-      if (origin.copy) record = finder.find(offset);
-      if (builder.has_value()) {
-        // The next batch begins with this record, and reports its error.
-        full = !record.ok() ||
-               builder->size() + context_bytes + (*record != nullptr ? (*record)->size : 0) >
-                   origin.max_bytes;
-        if (full) break;
-      } else {
-        RETURN_IF_ERROR(record.status());
-        // A record that fitted its topic only when compressed needs that here too.
-        builder.emplace(kafka::BatchOptions{.codec = finder.codec()});
-      }
-      append_dead_letter(*builder, origin, *letter, offset, *record);
+  int32_t max_records = INT32_MAX;
+  std::string_view omit;
+  while (true) {
+    ASSIGN_OR_RETURN(Draft draft, draft_batch(origin, letters, read, max_records, omit));
+    const auto refusal =
+        draft.records == 0 ? std::nullopt : find_refusal(origin, draft.batch.bytes);
+    if (!refusal.has_value()) return std::move(draft.batch);
+    max_records = std::max(1, draft.records / 2);
+    if (draft.records > 1) continue;
+    if (!origin.copy || !omit.empty() ||
+        planted("share: a dead letter that cannot fit is retried")) {
+      return absl::FailedPreconditionError(
+          absl::StrCat(std::string(kafka::error_name(refusal->error)), ": ", refusal->message));
     }
-    if (offset > letter->first) {
-      out.letters.push_back({letter->first, offset, letter->delivery_count, letter->cause});
-    }
+    const bool too_large = refusal->error == ErrorCode::kMessageTooLarge ||
+                           refusal->error == ErrorCode::kRecordListTooLarge;
+    omit = too_large ? names::kTooLarge : names::kInvalid;
   }
-  out.bytes = Buffer::own(builder->finish());
-  return out;
 }
 
 }  // namespace barnabas::share

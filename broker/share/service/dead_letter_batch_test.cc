@@ -4,13 +4,16 @@
 
 #include "kafka/records/builder.h"
 #include "kafka/records/compression.h"
+#include "metadata/dead_letter_settings.h"
+#include "metadata/group_settings.h"
 
 namespace barnabas::share {
 namespace {
 
 // Offsets 10 and 12; compaction has removed 11.
 absl::StatusOr<Buffer> read_source(int64_t offset) {
-  if (offset < 10) return Buffer();
+  if (offset < 10) return absl::OutOfRangeError("deleted");
+  if (offset > 13) return absl::UnavailableError("not the leader");
   if (offset > 12) return absl::DataLossError("damaged");
   kafka::BatchBuilder builder({.base_offset = Offset{10}, .codec = kafka::Codec::kGzip});
   const kafka::RecordHeaderView headers[] = {{"trace", "t"}, {"__dlq.errors.group", "forged"}};
@@ -34,8 +37,31 @@ std::vector<std::string> describe_letters(const DeadLetterBatch& built) {
   return out;
 }
 
-DeadLetterOrigin jobs_origin(bool copy, size_t max_bytes = 1 << 20) {
-  return {"workers", "jobs", 3, copy, max_bytes, 5};
+DeadLetterOrigin jobs_origin(bool copy, const metadata::ConfigMap& target = {}) {
+  return {"workers", "jobs", 3, copy, 5, Uuid(), {metadata::topic_settings(target, {})}};
+}
+
+std::string rejected_context(int offset) {
+  return "topic=jobs,partition=3,offset=" + std::to_string(offset) +
+         ",group=workers,count=1,message=Offset rejected by client.,";
+}
+
+// Builds batches until the rejected offsets [first, end) are covered.
+std::vector<std::string> all_letters(const DeadLetterOrigin& origin, int64_t first, int64_t end) {
+  std::vector<std::string> out;
+  while (first < end) {
+    const DeadLetters letters[] = {{first, end, 1, Cause::kRejected}};
+    const auto batch = build_dead_letter_batch(origin, letters, read_source);
+    if (!batch.ok()) return {std::string(batch.status().message())};
+    const size_t before = out.size();
+    if (!batch->bytes.empty()) {
+      for (const std::string& letter : describe_letters(*batch)) out.push_back(letter);
+    }
+    EXPECT_EQ(static_cast<int64_t>(out.size() - before) + batch->gaps,
+              batch->letters.back().end - first);
+    first = batch->letters.back().end;
+  }
+  return out;
 }
 
 TEST(DeadLetterBatch, HasOnlyContextHeadersByDefault) {
@@ -45,26 +71,69 @@ TEST(DeadLetterBatch, HasOnlyContextHeadersByDefault) {
                                      "message=Offset delivery count exceeded the threshold.,"});
 }
 
-TEST(DeadLetterBatch, CopiesTheRecordsThatStillExist) {
-  const DeadLetters letters[] = {{9, 13, 1, Cause::kRejected}};
-  const auto context = [](const char* offset) {
-    return std::string("topic=jobs,partition=3,offset=") + offset +
-           ",group=workers,count=1,message=Offset rejected by client.,";
-  };
-  EXPECT_EQ(describe_letters(*build_dead_letter_batch(jobs_origin(true), letters, read_source)),
-            (std::vector{"-|-|" + context("9"), "k|2000|trace=t," + context("10"),
-                         "-|-|" + context("11"), "-|4|" + context("12")}));
+TEST(DeadLetterBatch, CopiesTheRecordsThatCanBeRead) {
+  EXPECT_EQ(all_letters(jobs_origin(true), 9, 14),
+            (std::vector{"-|-|" + rejected_context(9) + "omitted=deleted,",
+                         "k|2000|trace=t," + rejected_context(10), "-|4|" + rejected_context(12),
+                         "-|-|" + rejected_context(13) + "omitted=unreadable,"}));
 }
 
-TEST(DeadLetterBatch, EndsAtTheSizeLimitAndBeforeAnUnreadableRecord) {
-  const DeadLetters letters[] = {{10, 14, 1, Cause::kRejected}};
-  const auto small = build_dead_letter_batch(jobs_origin(true, 1000), letters, read_source);
-  EXPECT_EQ(small->letters.at(0).end, 11);
-  EXPECT_LT(small->bytes.size(), 1000u) << "it keeps the source's compression";
+TEST(DeadLetterBatch, AnOffsetWithoutARecordGetsNone) {
+  for (const bool copy : {false, true}) {
+    EXPECT_EQ(all_letters(jobs_origin(copy), 10, 13).size(), 2u);
+    EXPECT_TRUE(all_letters(jobs_origin(copy), 11, 12).empty());
+  }
+}
+
+TEST(DeadLetterBatch, EndsAtTheSizeLimitAndBeforeARecordThatMayBeReadLater) {
+  const DeadLetters letters[] = {{10, 15, 1, Cause::kRejected}};
+  const auto small = build_dead_letter_batch(jobs_origin(true, {{"max.message.bytes", "1000"}}),
+                                             letters, read_source);
+  EXPECT_EQ(describe_letters(*small), std::vector{"k|2000|trace=t," + rejected_context(10)})
+      << "it keeps the source's compression";
   EXPECT_EQ(build_dead_letter_batch(jobs_origin(true), letters, read_source)->letters.at(0).end,
-            13);
-  const DeadLetters damaged[] = {{13, 14, 1, Cause::kRejected}};
-  EXPECT_FALSE(build_dead_letter_batch(jobs_origin(true), damaged, read_source).ok());
+            14);
+  EXPECT_EQ(all_letters(jobs_origin(true), 14, 15), std::vector<std::string>{"not the leader"});
+}
+
+TEST(DeadLetterBatch, OmitsACopyThatDoesNotFitAsTheTopicStoresIt) {
+  for (int limit = 320; limit < 2600; limit += 7) {
+    const auto letters =
+        all_letters(jobs_origin(true, {{"max.message.bytes", std::to_string(limit)},
+                                       {"compression.type", "uncompressed"}}),
+                    10, 13);
+    ASSERT_EQ(letters.size(), 2u) << limit << ": " << letters.at(0);
+    const bool omitted = letters[0] == "-|-|" + rejected_context(10) + "omitted=too large,";
+    EXPECT_TRUE(omitted ? limit < 2300 : letters[0].starts_with("k|2000|") && limit > 2200)
+        << limit;
+    EXPECT_EQ(letters[1], "-|4|" + rejected_context(12));
+  }
+}
+
+TEST(DeadLetterBatch, ACompactedTopicGetsDistinctKeysAndNoTombstones) {
+  const metadata::ConfigMap compacted = {{"cleanup.policy", "compact"}};
+  const std::string key = "workers:" + Uuid().text() + ":3:";
+  EXPECT_EQ(all_letters(jobs_origin(true, compacted), 10, 13),
+            (std::vector{"k|2000|trace=t," + rejected_context(10),
+                         key + "12|4|" + rejected_context(12) + "generated=key,"}));
+  EXPECT_EQ(all_letters(jobs_origin(false, compacted), 10, 11),
+            std::vector{key + "10|0|" + rejected_context(10) + "generated=key,value,"});
+}
+
+TEST(DeadLetterBatch, TheSmallestAllowedTopicIsAboutTheSizeOfTheSmallestLetter) {
+  const DeadLetters letters[] = {{9, 10, 2, Cause::kExhausted}};
+  for (const char* policy : {"delete", "compact"}) {
+    metadata::ConfigMap topic = {{metadata::kDeadLetterEnableKey, "true"},
+                                 {"cleanup.policy", policy}};
+    const size_t size = build_dead_letter_batch(
+                            {"g", "t", 0, false, 5, Uuid(), {metadata::topic_settings(topic, {})}},
+                            letters, read_source)
+                            ->bytes.size();
+    topic["max.message.bytes"] = std::to_string(size);
+    EXPECT_TRUE(metadata::check_dead_letters_of_topic({}, "dlq.t", topic).ok()) << size;
+    topic["max.message.bytes"] = std::to_string(size - 4);
+    EXPECT_FALSE(metadata::check_dead_letters_of_topic({}, "dlq.t", topic).ok()) << size;
+  }
 }
 
 }  // namespace

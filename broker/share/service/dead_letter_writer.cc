@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <algorithm>
+#include <set>
 #include <utility>
 
 #include "broker/share/service/dead_letter_batch.h"
@@ -12,7 +12,6 @@
 namespace barnabas::share {
 namespace {
 
-constexpr size_t kMaxDeadLetterBatchBytes = size_t{1} << 20;
 constexpr size_t kSourceReadBytes = size_t{64} << 10;
 
 struct Attempt {
@@ -26,8 +25,11 @@ struct Attempt {
       const partition::PartitionView log = job.source->view();
       const Offset offset{at};
       if (!log.leading) return absl::UnavailableError("this broker is no longer its leader");
-      if (offset < log.log_start || offset >= log.log_end) return Buffer();
-      return job.source->read_log(offset, kSourceReadBytes, log.log_end);
+      if (offset < log.log_start) return absl::OutOfRangeError("it is below the log start");
+      if (offset >= log.log_end) return Buffer();
+      absl::StatusOr<Buffer> bytes = job.source->read_log(offset, kSourceReadBytes, log.log_end);
+      if (bytes.ok() || absl::IsDataLoss(bytes.status())) return bytes;
+      return absl::UnavailableError(bytes.status().message());
     });
   }
 };
@@ -42,11 +44,16 @@ void write_dead_letters(const std::shared_ptr<Links>& links, DeadLetterJob job,
   }
   const api::Services& services = links->services();
   absl::Status usable;
-  size_t max_bytes = 0;
+  std::vector<metadata::TopicSettings> targets;
   services.session.with_image([&](const metadata::Image& image) {
     usable = metadata::check_dead_letter_topic(image, job.topic);
-    max_bytes = static_cast<size_t>(
-        metadata::topic_settings(image, job.topic, services.options.self).max_message_bytes);
+    if (!usable.ok()) return;
+    std::set<BrokerId> leaders;
+    for (const metadata::PartitionImage& state : image.topic_by_name(job.topic)->partitions) {
+      if (state.leader == kNoBroker || !leaders.insert(state.leader).second) continue;
+      metadata::TopicSettings settings = metadata::topic_settings(image, job.topic, state.leader);
+      if (targets.empty() || targets.back() != settings) targets.push_back(std::move(settings));
+    }
   });
   if (!usable.ok()) return done({std::move(job.letters), std::string(usable.message())});
 
@@ -54,8 +61,9 @@ void write_dead_letters(const std::shared_ptr<Links>& links, DeadLetterJob job,
                           job.source->topic(),
                           job.source->id().index.value(),
                           job.copy,
-                          std::min(max_bytes, kMaxDeadLetterBatchBytes),
-                          links->loop().clock().wall().time_since_epoch().count()};
+                          links->loop().clock().wall().time_since_epoch().count(),
+                          job.source->id().topic,
+                          std::move(targets)};
   const auto attempt = std::make_shared<Attempt>(Attempt{std::move(job), std::move(origin)});
   // Links keeps itself alive while it runs a callback.
   auto produce = [&links = *links, attempt, done = std::move(done)]() mutable {
@@ -63,20 +71,23 @@ void write_dead_letters(const std::shared_ptr<Links>& links, DeadLetterJob job,
     if (!attempt->batch.ok()) {
       DeadLetters first = attempt->job.letters.front();
       first.end = first.first + 1;
-      return done(
-          {{first},
-           absl::StrCat("cannot read offset ", first.first, " to copy it to dead letter topic ",
-                        topic, ": ", attempt->batch.status().message())});
+      return done({{first},
+                   absl::StrCat("cannot write to dead letter topic ", topic, ": offset ",
+                                first.first, ": ", attempt->batch.status().message())});
     }
-    links.produce(topic, attempt->origin.partition, std::move(attempt->batch->bytes),
-                  [attempt, done = std::move(done)](std::string error) mutable {
-                    if (planted("share: a failed dead letter counts as written")) error.clear();
-                    if (!error.empty()) {
-                      error = absl::StrCat("cannot write to dead letter topic ", attempt->job.topic,
-                                           ": ", error);
-                    }
-                    done({std::move(attempt->batch->letters), std::move(error)});
-                  });
+    if (attempt->batch->bytes.empty()) {
+      return done({std::move(attempt->batch->letters), "", attempt->batch->gaps});
+    }
+    links.produce(
+        topic, attempt->origin.partition, std::move(attempt->batch->bytes),
+        [attempt, done = std::move(done)](std::string error) mutable {
+          if (planted("share: a failed dead letter counts as written")) error.clear();
+          if (!error.empty()) {
+            error =
+                absl::StrCat("cannot write to dead letter topic ", attempt->job.topic, ": ", error);
+          }
+          done({std::move(attempt->batch->letters), std::move(error), attempt->batch->gaps});
+        });
   };
   links->off_loop([attempt] { attempt->build(); }, std::move(produce));
 }

@@ -24,6 +24,7 @@ struct DeadLetterJob {
 struct DeadLetterOutcome {
   std::vector<DeadLetters> letters;  // those that the attempt covered; never empty
   std::string error;                 // for the operator; empty: they may be retired
+  int64_t gaps = 0;  // offsets among them that hold no record, and so got no dead letter
 };
 
 // On the loop of `links`. `done` runs there, possibly from inside.

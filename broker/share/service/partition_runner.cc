@@ -8,6 +8,7 @@
 #include "common/escape.h"
 #include "common/log_limit.h"
 #include "common/probe.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::share {
 
@@ -126,12 +127,31 @@ void PartitionRunner::add_facts(DeliveryFacts& facts) const {
 
 // ---- Loading ----
 
+ErrorCode PartitionRunner::list_boundaries(std::vector<EpochBoundary>& into) const {
+  bool allowed = false;
+  links_->services().session.with_image([&](const metadata::Image& image) {
+    allowed = metadata::is_finalized(image, metadata::Level::kVerifiedData);
+  });
+  for (int32_t epoch = epoch_.value() - 1;
+       allowed && epoch >= 0 && into.size() < kMaxEpochBoundaries;) {
+    const auto [error, found] = replica_->epoch_end(LeaderEpoch{epoch}, epoch_);
+    if (error != ErrorCode::kNone) return error;
+    // The log gives the same offset for all epochs before its first.
+    if (found.end == kNoOffset || (!into.empty() && found.end.value() >= into.back().end)) break;
+    into.push_back({std::max(found.epoch.value(), 0), found.end.value()});
+    epoch = into.back().epoch - 1;
+  }
+  return ErrorCode::kNone;
+}
+
 void PartitionRunner::load() {
   Command command(Command::Kind::kRead, key_);
   command.leader_epoch = epoch_.value();
+  const ErrorCode error = list_boundaries(command.boundaries);
   Links::StateDone done;
   {
     MutexLock lock(mutex_);
+    if (error != ErrorCode::kNone) return retry_load(error);
     done = while_current([sent = loop_.now()](PartitionRunner& self, Result result) {
       self.read_returned(std::move(result), sent);
     });
@@ -328,7 +348,7 @@ void PartitionRunner::dead_letters_returned(DeadLetterOutcome outcome) {
   active.writing = false;
   active.cursor = outcome.letters.back().end;
   if (outcome.error.empty()) {
-    active.partition.retire(outcome.letters);
+    active.partition.retire(outcome.letters, outcome.gaps);
     active.backoff = kFirstRetry;
     if (active.partition.phase(active.error_offset) != Phase::kArchiving) active.error.clear();
     return settle();

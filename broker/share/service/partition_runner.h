@@ -129,6 +129,7 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   auto while_current(Function function) REQUIRES(mutex_);
   void refresh_settings();
   void load();
+  kafka::ErrorCode list_boundaries(std::vector<EpochBoundary>& into) const;
   void read_returned(Result result, Instant sent);
   void find_start(int32_t state_epoch);
   void retry_load(kafka::ErrorCode error) REQUIRES(mutex_);

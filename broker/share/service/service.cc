@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "broker/api/replicas.h"
+#include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
 
 namespace barnabas::share {
@@ -18,10 +19,7 @@ Coordinator::Options coordinator_options(const broker::ShareSettings& settings,
   out.topic.partitions = settings.log_partitions;
   out.topic.replication = settings.log_replication;
   out.topic.segment_bytes = settings.log_segment_bytes;
-  // Whatever the cluster's defaults: a confirmed acknowledgement must survive a power cut.
-  out.topic.configs = {{"acks.durability", "durable"},
-                       {"min.insync.replicas", std::to_string(settings.log_min_isr)},
-                       {"unclean.leader.election.enable", "false"}};
+  out.topic.configs = {{"min.insync.replicas", std::to_string(settings.log_min_isr)}};
   out.runner.commit_timeout = settings.write_timeout;
   out.runner.shard.max_states = static_cast<size_t>(settings.max_stored);
   out.runner.shard.partition_exists = [&session =
@@ -30,6 +28,17 @@ Coordinator::Options coordinator_options(const broker::ShareSettings& settings,
     session.with_image(
         [&](const metadata::Image& image) { exists = image.partition(id) != nullptr; });
     return exists;
+  };
+  out.runner.shard.leader_epoch = [&session =
+                                       services.session](const metadata::TopicPartition& id) {
+    LeaderEpoch epoch = kNoLeaderEpoch;
+    session.with_image([&](const metadata::Image& image) {
+      const metadata::PartitionImage* state = image.partition(id);
+      if (state != nullptr && metadata::is_finalized(image, metadata::Level::kVerifiedData)) {
+        epoch = state->leader_epoch;
+      }
+    });
+    return epoch.value();
   };
   return out;
 }
@@ -122,20 +131,23 @@ void Service::image_changed(const metadata::Image& image, const metadata::Delta&
 }
 
 // A leader loads a share partition for a fetch. Dead letters that its predecessor left must not
-// wait for one, because retention would remove their records.
-void Service::resume_dead_letters() {
+// wait for one, because retention would remove their records. Nor must a state that an
+// unclean election may have outdated: it shows too little lag until it is loaded.
+void Service::load_unattended() {
   bool in_use = false;
   services_.session.with_image(
       [&](const metadata::Image& image) { in_use = image.topic_by_name(kStateTopic) != nullptr; });
   if (!in_use) return;
   for (const StateFacts::Position& position : coordinator_.facts().positions) {
-    if (position.pending_dead_letters == 0) continue;
+    bool due = position.pending_dead_letters > 0;
     partition::LeaderHint now;
     services_.session.with_image([&](const metadata::Image& image) {
       const metadata::TopicPartition& id = position.key.partition;
       now = api::seek(image.topic(id.topic), id.index.value()).leader;
+      const metadata::PartitionImage* state = image.partition(id);
+      due = due || (state != nullptr && state->lineage > Lineage{0});
     });
-    if (now.leader == kNoBroker || now.epoch.value() <= position.leader_epoch) continue;
+    if (!due || now.leader == kNoBroker || now.epoch.value() <= position.leader_epoch) continue;
     if (now.leader == services_.options.self) {
       runner(position.key, now.epoch);
     } else {
@@ -148,7 +160,7 @@ void Service::resume_dead_letters() {
 void Service::tick() {
   if (++ticks_ < kTicksPerSweep) return;
   ticks_ = 0;
-  resume_dead_letters();
+  load_unattended();
   MutexLock lock(mutex_);
   for (auto next = runners_.begin(); next != runners_.end();) {
     next = next->second->evict_if_idle() ? remove(next) : std::next(next);

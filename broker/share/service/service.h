@@ -54,7 +54,7 @@ class Service {
   using Runners = std::map<Key, std::shared_ptr<PartitionRunner>>;
 
   std::shared_ptr<Links> links_of(const Executor& loop) const;
-  void resume_dead_letters();
+  void load_unattended();
   Runners::iterator remove(Runners::iterator runner) REQUIRES(mutex_);
 
   const broker::ShareSettings settings_;

@@ -27,13 +27,21 @@ struct Key {
   friend auto operator<=>(const Key&, const Key&) = default;
 };
 
+// In a leader's log, all records from `end` on have a leader epoch above `epoch`.
+struct EpochBoundary {
+  int32_t epoch = 0;
+  int64_t end = 0;
+  friend bool operator==(const EpochBoundary&, const EpochBoundary&) = default;
+};
+inline constexpr size_t kMaxEpochBoundaries = 256;
+
 struct Command {
   enum class Kind {
     // Without `start`: creates the state if there is none. With it: replaces the state, unless
     // `state_epoch` is not above the stored one (FENCED_STATE_EPOCH).
     kInitialize,
     // Returns the state and fences earlier leaders. FENCED_LEADER_EPOCH: there is a later one.
-    // GROUP_ID_NOT_FOUND: there is no state.
+    // GROUP_ID_NOT_FOUND: there is no state. First truncates the state by `boundaries`.
     kRead,
     // Merges the changes. FENCED_LEADER_EPOCH as above. FENCED_STATE_EPOCH: the state was replaced
     // or deleted since this leader read it.
@@ -53,6 +61,9 @@ struct Command {
   int64_t start = -1;
   std::vector<StateBatch> batches;
   std::string dead_letter_error;
+  // Of kRead, by descending epoch. An entry also holds for the epochs up to the previous entry's,
+  // and the last one for all lower epochs.
+  std::vector<EpochBoundary> boundaries;
 };
 
 struct Result {

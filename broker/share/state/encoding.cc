@@ -60,4 +60,25 @@ std::optional<StateBatch> decode_batch(int64_t first, int64_t last, int8_t state
   }
 }
 
+std::string encode_boundaries(const std::vector<EpochBoundary>& boundaries) {
+  ByteWriter out;
+  for (const EpochBoundary& boundary : boundaries) {
+    out.write_int32(boundary.epoch);
+    out.write_int64(boundary.end);
+  }
+  return out.take();
+}
+
+bool decode_boundaries(std::string_view bytes, std::vector<EpochBoundary>& into) {
+  for (ByteReader in(bytes); !in.at_end();) {
+    const EpochBoundary next{.epoch = in.read_int32(), .end = in.read_int64()};
+    if (!in.ok() || next.epoch < 0 || next.end < 0 || into.size() == kMaxEpochBoundaries)
+      return false;
+    if (!into.empty() && (next.epoch >= into.back().epoch || next.end > into.back().end))
+      return false;
+    into.push_back(next);
+  }
+  return true;
+}
+
 }  // namespace barnabas::share

@@ -28,6 +28,10 @@ int8_t encode_progress(const Progress& progress, kafka::UnknownTags& tags, Stora
 std::optional<StateBatch> decode_batch(int64_t first, int64_t last, int8_t state, int16_t count,
                                        const kafka::UnknownTags& tags);
 
+std::string encode_boundaries(const std::vector<EpochBoundary>& boundaries);
+// False: they are malformed, too many, or do not descend.
+bool decode_boundaries(std::string_view bytes, std::vector<EpochBoundary>& into);
+
 template <class Batch>
 void encode_batches(const std::vector<StateBatch>& batches, std::vector<Batch>& into,
                     Storage& storage) {
@@ -66,6 +70,9 @@ void add_command(const Command& command, Request& request, Storage& storage) {
   if constexpr (requires { out.state_epoch; }) out.state_epoch = command.state_epoch;
   if constexpr (requires { out.leader_epoch; }) out.leader_epoch = command.leader_epoch;
   if constexpr (requires { out.start_offset; }) out.start_offset = command.start;
+  if (!command.boundaries.empty()) {
+    out.unknown_tags.add({kShareTag, storage.emplace_back(encode_boundaries(command.boundaries))});
+  }
   if constexpr (requires { out.state_batches; }) {
     encode_batches(command.batches, out.state_batches, storage);
     if (!command.dead_letter_error.empty()) {
@@ -88,6 +95,10 @@ std::optional<Command> read_command(Command::Kind kind, std::string_view request
     if (!decode_batches(in.state_batches, command.batches)) return std::nullopt;
     command.dead_letter_error =
         find_share_tag(in.unknown_tags).value_or("").substr(0, kafka::kMaxDeadLetterErrorBytes);
+  }
+  if (kind == Command::Kind::kRead &&
+      !decode_boundaries(find_share_tag(in.unknown_tags).value_or(""), command.boundaries)) {
+    return std::nullopt;
   }
   return command;
 }

@@ -39,6 +39,17 @@ void Machine::Entry::merge(int64_t start, const std::vector<StateBatch>& batches
   since_snapshot.merge(state.start(), batches);
 }
 
+// After clean elections this changes nothing: the state covers only committed records, and every
+// later epoch begins behind those.
+void Machine::Entry::truncate(const std::vector<EpochBoundary>& boundaries) {
+  if (boundaries.empty() || !started || leader_epoch < 0) return;
+  if (planted("share: the state outlives a truncation of the log")) return;
+  const auto boundary = std::find_if(boundaries.begin(), boundaries.end() - 1,
+                                     [&](const auto& one) { return one.epoch <= leader_epoch; });
+  // An update cannot move the state back, so the next record must be a snapshot.
+  if (state.truncate(boundary->end)) update_cost = state.size();
+}
+
 // ---- The log ----
 
 absl::Status Machine::replay(std::string_view key, std::optional<std::string_view> value) {
@@ -136,10 +147,7 @@ void Machine::topic_deleted(const std::string& /*topic*/, Now now, Effects& effe
   }
 }
 
-void Machine::drop_deleted_topics(const coordinator::TopicExists& /*by_name*/, Now now,
-                                  Effects& effects) {
-  topic_deleted("", now, effects);
-}
+void Machine::reconcile_topics(Now now, Effects& effects) { topic_deleted("", now, effects); }
 
 // ---- Commands ----
 
@@ -163,6 +171,7 @@ Result Machine::run(Command& command, Now now, Effects& effects) {
       if (command.leader_epoch < entry->leader_epoch) {
         return {.error = ErrorCode::kFencedLeaderEpoch};
       }
+      if (command.leader_epoch > entry->leader_epoch) entry->truncate(command.boundaries);
       entry->leader_epoch = command.leader_epoch;
       store(command.key, *entry, now, effects);
       return {.state_epoch = entry->state_epoch,
@@ -196,6 +205,7 @@ ErrorCode Machine::initialize(const Command& command, Now now, Effects& effects)
   }
   Entry& entry = entries_[command.key];
   entry = {.state_epoch = std::max(epoch, command.state_epoch),
+           .leader_epoch = command.start < 0 ? -1 : options_.leader_epoch(command.key.partition),
            .snapshot_epoch = entry.snapshot_epoch,
            .created_ms = now.wall.time_since_epoch().count()};
   entry.merge(command.start, {});

@@ -6,6 +6,8 @@
 //     that this is still the coordinator, and so that no later leader has read the state.
 //   - An update holds all changes since its snapshot. So compaction, which keeps the last snapshot
 //     and the last update of a share partition, loses nothing.
+//   - A state describes the log of the leader epoch that it stores. A later leader's read drops the
+//     offsets that later epochs have written, in the record that stores the new epoch.
 
 #pragma once
 
@@ -28,12 +30,16 @@ struct MachineOptions {
   size_t max_states = 100'000;
   // By the broker's image. Called on the machine's loop.
   std::function<bool(const metadata::TopicPartition&)> partition_exists;
+  // Likewise. The epoch of the log to which a reset's start offset refers; -1: not known.
+  std::function<int32_t(const metadata::TopicPartition&)> leader_epoch = [](const auto&) {
+    return -1;
+  };
 };
 
 struct StateFacts {
   struct Position {
     Key key;
-    int32_t leader_epoch = -1;  // of the last leader that loaded it
+    int32_t leader_epoch = -1;  // at the last read or reset
     int64_t start = 0;
     int64_t complete = 0;  // offsets above `start`
     int64_t pending_dead_letters = 0;
@@ -68,13 +74,13 @@ class Machine final
   void append_failed(coordinator::AppendId id, kafka::ErrorCode error, Effects& effects) override;
   void resign(Effects& effects) override;
   void topic_deleted(const std::string&, Now now, Effects& effects) override;
-  void drop_deleted_topics(const coordinator::TopicExists&, Now now, Effects& effects) override;
+  void reconcile_topics(Now now, Effects& effects) override;
   void add_facts(StateFacts& facts) const override;
 
  private:
   struct Entry {
     int32_t state_epoch = 0;
-    int32_t leader_epoch = -1;  // of the last read
+    int32_t leader_epoch = -1;  // of the last read or reset
     int32_t snapshot_epoch = 0;
     int64_t created_ms = 0;
     bool started = false;  // `state` has a start offset
@@ -85,6 +91,7 @@ class Machine final
 
     int64_t start() const { return started ? state.start() : -1; }
     void merge(int64_t start, const std::vector<StateBatch>& batches);
+    void truncate(const std::vector<EpochBoundary>& boundaries);
   };
   using Entries = std::map<Key, Entry>;
 

@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include "broker/share/state/encoding.h"
 #include "broker/share/state/records.h"
 #include "common/sim/probes.h"
 
@@ -59,8 +60,9 @@ class ShareCoordinatorTest : public ::testing::Test {
     command.state_epoch = epoch;
     return run(command).error;
   }
-  Result read(int32_t leader_epoch) {
+  Result read(int32_t leader_epoch, std::vector<EpochBoundary> boundaries = {}) {
     Command command(Kind::kRead, kKey);
+    command.boundaries = std::move(boundaries);
     command.leader_epoch = leader_epoch;
     return run(command);
   }
@@ -227,6 +229,52 @@ TEST(ShareRecords, DamagedRecordsAreRefusedOrLoadSafely) {
     outcomes.insert(Machine({}, *random).replay(sound.key, value).ok());
   }
   EXPECT_EQ(outcomes.size(), 2u);
+}
+
+TEST_F(ShareCoordinatorTest, ANewLeaderDropsTheStateOfOffsetsThatLaterEpochsWrote) {
+  for (uint64_t seed = 1; seed <= 200; ++seed) {
+    SCOPED_TRACE(seed);
+    const auto dice = seeded_random(seed);
+    log.clear();
+    reload();
+    ASSERT_EQ(initialize(0), ErrorCode::kNone);
+    const Result old = read(3);
+    const auto start = static_cast<int64_t>(dice->below(20));
+    const auto cut = static_cast<int64_t>(dice->below(60));
+    std::vector<StateBatch> kept;
+    for (int64_t first = start + 1; first < 50; first += 4) {
+      ASSERT_EQ(run(change(old, start, {{first, first + 2, kComplete}})).error, ErrorCode::kNone);
+      if (first < cut) kept.push_back({first, std::min(first + 2, cut), kComplete});
+    }
+    // Epoch 3 ends at `cut`. The log has grown since, in epochs 4 to 7.
+    const int32_t known = dice->chance(50) ? 2 : 4;
+    const std::vector<EpochBoundary> boundaries = {{6, 900}, {known, cut}};
+    EXPECT_EQ(read(8, boundaries).batches, kept);
+    EXPECT_EQ(run(change(old, 55)).error, ErrorCode::kFencedLeaderEpoch);
+    log = compacted(log, dice->below(log.size() + 1));
+    reload();
+    const Result current = read(8, boundaries);
+    EXPECT_EQ(current.start, std::min(start, cut));
+    EXPECT_EQ(current.batches, kept);
+    // Its own progress survives a repeated read and a clean election.
+    ASSERT_EQ(run(change(current, 950)).error, ErrorCode::kNone);
+    EXPECT_EQ(read(8, boundaries).start, 950);
+    EXPECT_EQ(read(9, {{8, 950}, {6, 900}, {known, cut}}).start, 950);
+  }
+}
+
+TEST(EpochBoundaries, RoundTripAndAreValidated) {
+  const auto decodes = [](const std::string& bytes) {
+    std::vector<EpochBoundary> read;
+    return decode_boundaries(bytes, read) && encode_boundaries(read) == bytes;
+  };
+  const std::string bytes = encode_boundaries({{7, 90}, {0, 0}});
+  for (size_t size = 0; size <= bytes.size(); ++size) {
+    EXPECT_EQ(decodes(bytes.substr(0, size)), size % 12 == 0) << size;
+  }
+  EXPECT_FALSE(decodes(encode_boundaries({{1, 5}, {2, 4}})));
+  EXPECT_FALSE(decodes(encode_boundaries({{2, 4}, {1, 5}})));
+  EXPECT_FALSE(decodes(encode_boundaries({{2, -1}})));
 }
 
 }  // namespace

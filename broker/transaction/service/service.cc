@@ -23,10 +23,7 @@ CoordinatorOptions coordinator_options(const broker::TransactionSettings& settin
   out.topic.partitions = settings.log_partitions;
   out.topic.replication = settings.log_replication;
   out.topic.segment_bytes = settings.log_segment_bytes;
-  // Whatever the cluster's defaults: a lost decision would leave a transaction half committed.
-  out.topic.configs = {{"acks.durability", "durable"},
-                       {"min.insync.replicas", std::to_string(settings.log_min_isr)},
-                       {"unclean.leader.election.enable", "false"}};
+  out.topic.configs = {{"min.insync.replicas", std::to_string(settings.log_min_isr)}};
   MachineOptions& machine = out.runner.shard;
   machine.max_timeout = settings.max_timeout;
   machine.id_expiration = settings.id_expiration;
