@@ -13,6 +13,10 @@ inline constexpr char kRecoveryResource[] = "recovery";
 inline constexpr char kRecoveryStateKey[] = "state";
 inline constexpr char kRecoveryPending[] = "pending";
 inline constexpr char kRecoveryDone[] = "done";
+// From metadata.version 8: the Raft index of the metadata that was recovered, and the ids of the
+// brokers that it showed as fenced, separated by commas.
+inline constexpr char kRecoverySourceIndexKey[] = "source.index";
+inline constexpr char kRecoverySourceFencedKey[] = "source.fenced";
 
 // A recovery raises the Raft index, and so every broker epoch, by at least this much.
 inline constexpr int64_t kRecoveryIndexGap = int64_t{1} << 32;

@@ -13,6 +13,7 @@
 #include "controller/recovery/resume.h"
 #include "metadata/config_keys.h"
 #include "metadata/feature_levels.h"
+#include "metadata/internal_topics.h"
 #include "storage/testing/memory_disk.h"
 
 namespace barnabas::controller {
@@ -47,11 +48,23 @@ struct Recovered {
     log.set_end(end);
     return log;
   }
+  proto::TopicCatalog& catalog(int32_t broker, int64_t index) {
+    report(broker).mutable_catalog()->set_index(index);
+    return *report(broker).mutable_catalog();
+  }
+  proto::TopicCatalog::Topic& list(int32_t broker, int64_t index, const Uuid& id,
+                                   int32_t partitions) {
+    proto::TopicCatalog::Topic& topic = *catalog(broker, index).add_topics();
+    topic.set_id(id.bytes());
+    topic.set_partitions(partitions);
+    return topic;
+  }
   void commit(const proto::Decision& decision) { image.apply(image.index().next(), decision); }
 
   // Resumes, starts the brokers that reported, and returns the plan as "topic outcome count".
   std::set<std::string> resume(size_t max_changes = 10'000) {
     proto::ResumeClusterRequest request;
+    if (!revive.empty()) request.add_revive(revive);
     request.set_validate_only(true);
     const auto plan = decide_resume(image, inventories, request, {});
     EXPECT_TRUE(plan.decision.records().empty());
@@ -81,6 +94,7 @@ struct Recovered {
   Uuid old_id;
   metadata::Image image;
   Inventories inventories;
+  std::string revive;
 };
 
 using Outcomes = std::set<std::string>;
@@ -194,7 +208,11 @@ TEST(Resume, ANamesakeReplacesATopicOnlyIfNoBrokerHasIt) {
     Recovered state;
     const Uuid id = Uuid::make(state.cluster.random());
     state.report(1, "old", id, 0, 0, 1);
-    state.report(2, "__consumer_offsets", Uuid::make(state.cluster.random()), 0, 0, 1);
+    const Uuid offsets = Uuid::make(state.cluster.random());
+    state.report(2, "__consumer_offsets", offsets, 0, 0, 1);
+    state.list(1, 900, id, 1);
+    state.list(2, 900, offsets, 1);
+    if (old_exists) state.list(2, 900, state.old_id, 2);
     if (old_exists) state.report(2, "old", state.old_id, 0, 0, 1);
     EXPECT_EQ(state.resume(),
               old_exists ? (Outcomes{"__consumer_offsets adopted 1", "old empty 1", "old kept 1"})
@@ -203,6 +221,150 @@ TEST(Resume, ANamesakeReplacesATopicOnlyIfNoBrokerHasIt) {
     EXPECT_EQ(metadata::topic_settings(state.image, "old").retention_ms == -1, !old_exists);
     EXPECT_TRUE(metadata::topic_settings(state.image, "__consumer_offsets").compacted);
   }
+}
+
+TEST(Resume, TheNewestHistoryLeadsWhateverTheLogStarts) {
+  struct Log {
+    int32_t epoch;
+    int64_t start;
+    int64_t end;
+    int32_t lineage = 0;
+  };
+  struct Case {
+    const char* name;
+    Log winner;
+    Log loser;
+    bool untrimmed = false;
+  };
+  const Case cases[] = {
+      {"missed a full trim", {-1, 100, 100}, {0, 0, 100}},
+      {"missed a partial trim", {0, 50, 100}, {0, 0, 100}},
+      {"missed records and a trim", {-1, 100, 100}, {0, 0, 40}},
+      {"trimmed, then deposed uncleanly", {1, 0, 60, 1}, {0, 90, 100}},
+      {"emptied, then deposed uncleanly", {1, 0, 60, 1}, {-1, 100, 100}},
+      {"the same, and only the catalog has the lineage", {9, 0, 60}, {-1, 100, 100}},
+      {"emptied after an unclean election", {-1, 30, 30, 1}, {0, 0, 100}},
+      {"both emptied", {-1, 30, 30, 1}, {-1, 100, 100}},
+      {"wrote behind the trim before a checkpoint", {1, 30, 40}, {-1, 30, 30, 1}},
+      {"has records behind a trim that it missed", {0, 0, 120}, {-1, 100, 100}, true},
+      {"recreated empty", {0, 0, 10}, {-1, 0, 0, 1}},
+  };
+  for (const Case& one : cases) {
+    for (const int32_t winner : {1, 2}) {
+      SCOPED_TRACE(one.name);
+      Recovered state;
+      for (const int32_t broker : {1, 2}) {
+        const Log& log = broker == winner ? one.winner : one.loser;
+        proto::Inventory::Log& reported =
+            state.report(broker, "old", state.old_id, 0, log.epoch, log.end);
+        reported.set_start(log.start);
+        reported.set_lineage(log.lineage);
+      }
+      auto& since = *state.list(winner, 900, state.old_id, 2).add_lineages();
+      since.set_lineage(1);
+      since.set_leader_epoch(9);
+      EXPECT_EQ(state.resume().contains("old untrimmed 1"), one.untrimmed);
+      EXPECT_EQ(state.partition("old", 0).leader, BrokerId{winner});
+    }
+  }
+}
+
+TEST(Resume, PartitionCountsComeFromTheCatalogs) {
+  for (size_t step = 1; step <= 8; ++step) {
+    Recovered state;
+    const Uuid id = Uuid::make(state.cluster.random());
+    state.report(1, "new", id, 1, 0, 5);
+    state.report(2);
+    state.list(1, 900, id, 4);
+    state.list(2, 901, id, 6);
+    state.list(2, 901, state.old_id, 3);
+    EXPECT_EQ(state.resume(step),
+              (Outcomes{"new adopted 6", "new empty 5", "old empty 3", "old grown 1"}));
+    EXPECT_EQ(state.image.topic(id)->partitions.size(), 6u);
+    EXPECT_EQ(state.image.topic(state.old_id)->partitions.size(), 3u);
+    EXPECT_EQ(broken_invariant(state.image, state.image, /*at_rest=*/true), "");
+  }
+}
+
+TEST(Resume, InternalTopicsKeepTheirSettings) {
+  Recovered state;
+  const Uuid listed = Uuid::make(state.cluster.random());
+  state.report(1, "__transaction_state", Uuid::make(state.cluster.random()), 0, 0, 1);
+  state.report(1, "__consumer_offsets", listed, 0, 0, 1);
+  proto::Config& config = *state.list(1, 900, listed, 1).add_configs();
+  config.set_key("segment.bytes");
+  config.set_value("2000000");
+  state.resume();
+  EXPECT_EQ(metadata::topic_settings(state.image, "__consumer_offsets").segment_bytes, 2'000'000);
+  EXPECT_EQ(*state.image.configs(metadata::ResourceType::kTopic, "__transaction_state"),
+            metadata::internal_topic_configs("__transaction_state"));
+}
+
+TEST(Resume, ATopicThatWasDeletedWhileABrokerWasDownStaysDeleted) {
+  for (size_t step = 1; step <= 6; ++step) {
+    for (const bool revive : {false, true}) {
+      Recovered state;
+      const Uuid newer = Uuid::make(state.cluster.random());
+      for (const auto& [name, id] : {std::pair("old", state.old_id), std::pair("new", newer)}) {
+        state.report(2, name, id, 0, 0, 5);
+        state.list(2, 900, id, 1);
+        state.catalog(1, 950).add_deleted(id.bytes());
+      }
+      state.revive = revive ? "new" : "";
+      EXPECT_EQ(state.resume(step),
+                revive ? (Outcomes{"old deleted 1", "new revived 1", "new adopted 1"})
+                       : (Outcomes{"old deleted 1", "new deleted 1"}));
+      EXPECT_EQ(state.image.topic_by_name("old"), nullptr);
+      EXPECT_EQ(state.image.topic_by_name("new") != nullptr, revive);
+    }
+  }
+}
+
+TEST(Resume, ADeletedTopicYieldsItsNameAndOnlyADeletedOneCanBeRevived) {
+  Recovered state;
+  const Uuid namesake = Uuid::make(state.cluster.random());
+  state.report(3);
+  state.report(2, "old", state.old_id, 0, 0, 5);
+  state.report(1, "old", namesake, 0, 0, 1);
+  state.list(1, 950, namesake, 1);
+  state.catalog(1, 950).add_deleted(state.old_id.bytes());
+  proto::ResumeClusterRequest request;
+  request.set_validate_only(true);
+  request.add_revive("typo");
+  EXPECT_TRUE(decide_resume(state.image, state.inventories, request, {}).failure.failed());
+  EXPECT_EQ(state.resume(), (Outcomes{"old deleted 1", "old replaced 1"}));
+  EXPECT_EQ(state.image.topic_by_name("old")->id, namesake);
+}
+
+TEST(Resume, NewerMetadataThatLacksAFencedBrokersTopicProvesItsDeletion) {
+  for (const int32_t holder : {2, 3}) {
+    for (const int64_t age : {-1, 1}) {
+      Recovered state;
+      proto::Decision finalize;
+      proto::FeatureLevel& level = *finalize.add_records()->mutable_feature_level();
+      level.set_name(metadata::kMetadataVersion);
+      level.set_level(metadata::kNewestMetadataVersion);
+      state.cluster.commit(finalize);
+      state.cluster.fence(3);
+      // A backup of a pending recovery must give the same result.
+      state.image =
+          prepare_recovery(prepare_recovery(state.backup(), kDisasterTime), kDisasterTime).image;
+      const Uuid id = Uuid::make(state.cluster.random());
+      state.report(holder, "gone", id, 0, 0, 5);
+      state.list(holder, state.cluster.image().index().value() - age, id, 1);
+      EXPECT_EQ(state.resume().contains("gone deleted 1"), holder == 3 && age > 0);
+    }
+  }
+}
+
+TEST(Resume, WithoutCatalogsThePlanNamesTopicsThatSomeBrokersLack) {
+  Recovered state;
+  const Uuid everywhere = Uuid::make(state.cluster.random());
+  for (const int32_t broker : {1, 2, 3}) state.report(broker, "all", everywhere, 0, 0, 5);
+  state.report(2, "old", state.old_id, 0, 0, 5);
+  state.report(2, "new", Uuid::make(state.cluster.random()), 0, 0, 5);
+  EXPECT_EQ(state.resume(), (Outcomes{"all adopted 1", "new adopted 1", "new uncertain 1",
+                                      "old empty 1", "old uncertain 1"}));
 }
 
 TEST(Resume, AnyLogsInStepsOfAnySizeAreAssignedAndLedByTheNewest) {

@@ -1,12 +1,14 @@
 #include "controller/recovery/restore.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
 #include <system_error>
+#include <vector>
 
 #include "common/status.h"
 #include "controller/state/store_rows.h"
@@ -130,11 +132,24 @@ Backup prepare_recovery(const Backup& source, WallTime now) {
     level.set_name(metadata::kMetadataVersion);
     level.set_level(static_cast<int32_t>(metadata::Level::kReassignments));
   }
-  proto::Config& state = *out.add_records()->mutable_config();
-  state.set_type(proto::RESOURCE_BROKER_FILE);
-  state.set_name(metadata::kRecoveryResource);
-  state.set_key(metadata::kRecoveryStateKey);
-  state.set_value(metadata::kRecoveryPending);
+  const auto set = [&](const char* key, const std::string& value) {
+    proto::Config& config = *out.add_records()->mutable_config();
+    config.set_type(proto::RESOURCE_BROKER_FILE);
+    config.set_name(metadata::kRecoveryResource);
+    config.set_key(key);
+    config.set_value(value);
+  };
+  set(metadata::kRecoveryStateKey, metadata::kRecoveryPending);
+  // The index of a pending recovery has jumped, and says nothing about the age of its topics.
+  if (metadata::is_finalized(source.image, metadata::Level::kVerifiedData) &&
+      !metadata::is_recovery_pending(source.image)) {
+    std::vector<int32_t> fenced;
+    for (const auto& [id, broker] : source.image.brokers()) {
+      if (broker.fenced) fenced.push_back(id.value());
+    }
+    set(metadata::kRecoverySourceIndexKey, absl::StrCat(source.image.index().value()));
+    set(metadata::kRecoverySourceFencedKey, absl::StrJoin(fenced, ","));
+  }
   return {source.cluster_id, now, Term{source.term.value() + kRecoveryTermGap},
           metadata::Image::from_proto(out)};
 }

@@ -5,14 +5,19 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 #include <utility>
 #include <vector>
 
+#include "common/probe.h"
 #include "controller/decide/registration.h"
 #include "controller/decide/topic_name.h"
+#include "controller/recovery/catalogs.h"
+#include "controller/recovery/newest_log.h"
 #include "controller/recovery/restore.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
+#include "metadata/internal_topics.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
 
@@ -20,8 +25,7 @@ namespace barnabas::controller {
 namespace {
 
 using metadata::PartitionImage;
-using ReportedLog = proto::Inventory::Log;
-using Holders = std::map<BrokerId, const ReportedLog*>;
+using Holders = ReportedLogs;
 
 constexpr size_t kMaxReports = 10'000;
 // Logs beyond these limits are not adopted; their brokers keep the directories.
@@ -34,18 +38,23 @@ struct ReportedTopic {
   size_t logs = 0;
 };
 
-std::map<Uuid, ReportedTopic> reported_topics(const Inventories& inventories) {
+std::map<Uuid, ReportedTopic> reported_topics(const Inventories& inventories,
+                                              const Catalogs& catalogs) {
   std::map<Uuid, ReportedTopic> out;
   for (const auto& [broker, command] : inventories) {
     for (const proto::Inventory::Topic& topic : command.inventory().topics()) {
       const Uuid id = Uuid::from_bytes(topic.id()).value_or(Uuid());
       if (id.is_none() || check_topic_name(topic.name()).failed()) continue;
-      for (const ReportedLog& log : topic.logs()) {
+      for (const proto::Inventory::Log& log : topic.logs()) {
         if (log.partition() < 0 || log.partition() >= kMaxAdoptedPartitions) continue;
-        if (std::max(log.last_epoch(), log.lineage()) > kMaxAdoptedEpoch) continue;
+        // A broker's own checkpoint of the lineage may be some seconds behind its log.
+        const int32_t lineage =
+            std::max(log.lineage(), catalogs.lineage_at(id, log.partition(), log.last_epoch()));
+        if (std::max(log.last_epoch(), lineage) > kMaxAdoptedEpoch) continue;
         ReportedTopic& reported = out[id];
         reported.name = topic.name();
-        reported.partitions[log.partition()][broker] = &log;
+        reported.partitions[log.partition()][broker] = {log.last_epoch(), log.start(), log.end(),
+                                                        lineage};
         ++reported.logs;
       }
     }
@@ -53,39 +62,34 @@ std::map<Uuid, ReportedTopic> reported_topics(const Inventories& inventories) {
   return out;
 }
 
-// The replicas whose logs end furthest in the highest leader epoch. A log that retention has
-// emptied has no epoch, but its start still shows that logs which end earlier are outdated.
-std::vector<BrokerId> newest_replicas(const std::vector<BrokerId>& replicas,
-                                      const Holders& holders) {
-  int64_t start = 0;
-  for (const auto& [broker, log] : holders) start = std::max(start, log->start());
-  const auto rank = [&](const ReportedLog* log) {
-    return std::tuple(log->end() >= start, log->last_epoch(), log->end());
-  };
-  auto best = rank(holders.begin()->second);
-  for (const auto& [broker, log] : holders) best = std::max(best, rank(log));
-  std::vector<BrokerId> out;
-  for (const BrokerId broker : replicas) {
-    if (holders.contains(broker) && rank(holders.at(broker)) == best) out.push_back(broker);
-  }
-  return out;
-}
-
 class ResumePlanner {
  public:
-  ResumePlanner(const metadata::Image& image, const Inventories& inventories, size_t max_records,
+  ResumePlanner(const metadata::Image& image, const Inventories& inventories,
+                const proto::ResumeClusterRequest& request, size_t max_records,
                 proto::Decision& decision)
-      : image_(image), inventories_(inventories), max_records_(max_records), decision_(decision) {}
+      : image_(image),
+        inventories_(inventories),
+        catalogs_(image, inventories),
+        revive_(request.revive().begin(), request.revive().end()),
+        max_records_(max_records),
+        decision_(decision) {}
 
   // False: the decision is full and more remains.
   bool plan(proto::ResumeClusterAnswer& answer) {
     register_brokers();
-    const std::map<Uuid, ReportedTopic> reported = reported_topics(inventories_);
+    std::map<Uuid, ReportedTopic> reported = reported_topics(inventories_, catalogs_);
+    const std::set<Uuid> deleted = drop_deleted(reported);
     const std::map<std::string, Uuid> adopted = choose_adopted(reported);
     for (const auto& [name, id] : image_.topics_by_name()) {
       if (adopted.contains(name)) continue;
+      if (deleted.contains(id)) {
+        if (!outcomes_.contains({name, "deleted"})) note(name, "deleted", 0);
+        if (has_room()) decision_.add_records()->mutable_remove_topic()->set_id(id.bytes());
+        continue;
+      }
       const auto found = reported.find(id);
-      resume_topic(*image_.topic(id), found == reported.end() ? ReportedTopic() : found->second);
+      resume_topic(*image_.topic(id),
+                   found == reported.end() ? ReportedTopic{name, {}} : found->second);
     }
     for (const auto& [name, id] : adopted) adopt_topic(id, reported.at(id));
     for (const auto& [key, count] : outcomes_) {
@@ -117,6 +121,48 @@ class ResumePlanner {
     }
   }
 
+  // Returns the topics that stay deleted, and forgets their logs. Brokers keep the directories.
+  std::set<Uuid> drop_deleted(std::map<Uuid, ReportedTopic>& reported) {
+    std::map<Uuid, std::string> names;
+    for (const auto& [name, id] : image_.topics_by_name()) names[id] = name;
+    for (const auto& [id, topic] : reported) names.try_emplace(id, topic.name);
+    std::set<Uuid> deleted;
+    for (const auto& [id, name] : names) {
+      if (!catalogs_.was_deleted(id)) continue;
+      const size_t found = reported.contains(id) ? reported.at(id).partitions.size() : 0;
+      if (revive_.contains(name)) {
+        note(name, "revived", found);
+        continue;
+      }
+      deleted.insert(id);
+      if (reported.erase(id) > 0) note(name, "deleted", found);
+    }
+    return deleted;
+  }
+
+  // Without a catalog, a topic that was deleted while one broker was down looks like one whose
+  // other brokers have lost it. And its last partitions may be on a missing broker.
+  bool is_uncertain(const Uuid& id, const ReportedTopic& reported) const {
+    if (reported.logs == 0 || catalogs_.partitions(id) > 0) return false;
+    std::set<BrokerId> holders;
+    for (const auto& [index, logs] : reported.partitions) {
+      for (const auto& [broker, log] : logs) holders.insert(broker);
+    }
+    const auto lacks = [&](const auto& broker) { return !holders.contains(broker.first); };
+    const metadata::TopicImage* known = image_.topic(id);
+    if (known == nullptr) {
+      return std::ranges::any_of(image_.brokers(), lacks) ||
+             std::ranges::any_of(inventories_, lacks);
+    }
+    bool absent = false;
+    for (const PartitionImage& partition : known->partitions) {
+      for (const BrokerId broker : partition.eligible) {
+        absent = absent || (has_reported(broker) && !holders.contains(broker));
+      }
+    }
+    return absent;
+  }
+
   // Of unknown topics with one name, the one with the most logs. A known topic keeps its name as
   // long as any broker has a log of it.
   std::map<std::string, Uuid> choose_adopted(const std::map<Uuid, ReportedTopic>& reported) {
@@ -146,7 +192,7 @@ class ResumePlanner {
         note(topic.name, resume_without_logs(next) ? "empty" : "offline");
       } else {
         if (follow_move(next, found->second)) note(topic.name, "moved");
-        resume_from_logs(next, found->second);
+        resume_from_logs(topic.name, next, found->second);
       }
       set_directories(next, topic.partitions[i]);
       if (next != topic.partitions[i] && has_room()) {
@@ -156,13 +202,18 @@ class ResumePlanner {
     const size_t added = add_partitions(topic.id, topic.partitions.size(), reported,
                                         metadata::topic_settings(image_, topic.name).durability);
     if (added > 0) note(topic.name, "grown", added);
+    if (is_uncertain(topic.id, reported)) note(topic.name, "uncertain", reported.partitions.size());
   }
 
   void adopt_topic(const Uuid& id, const ReportedTopic& reported) {
     const metadata::TopicImage* replaced = image_.topic_by_name(reported.name);
     // The topic's configs are lost, and the default retention could delete its records.
-    metadata::ConfigMap configs = {{"retention.bytes", "-1"}, {"retention.ms", "-1"}};
-    configs["cleanup.policy"] = is_internal_topic(reported.name) ? "compact" : "delete";
+    metadata::ConfigMap configs = {
+        {"cleanup.policy", "delete"}, {"retention.bytes", "-1"}, {"retention.ms", "-1"}};
+    if (is_internal_topic(reported.name) &&
+        !planted("recovery: internal topics get the defaults")) {
+      configs = catalogs_.configs(id).value_or(metadata::internal_topic_configs(reported.name));
+    }
     if (has_room()) {
       if (replaced != nullptr) {
         decision_.add_records()->mutable_remove_topic()->set_id(replaced->id.bytes());
@@ -182,23 +233,43 @@ class ResumePlanner {
         metadata::topic_settings(configs, metadata::cluster_defaults(image_.all_configs()));
     note(reported.name, replaced == nullptr ? "adopted" : "replaced",
          add_partitions(id, 0, reported, settings.durability));
+    if (is_uncertain(id, reported)) note(reported.name, "uncertain", reported.partitions.size());
   }
 
-  // Creates the partitions from `first` to the highest reported one, and returns their number.
-  // One without a log starts empty, on the brokers of the next one.
+  // The brokers for a new partition: its holders, else those of the next or the last one with logs.
+  std::vector<BrokerId> place_partition(const Uuid& topic, const ReportedTopic& reported,
+                                        int32_t index) const {
+    std::vector<BrokerId> out;
+    if (reported.partitions.empty()) {
+      for (const auto& [broker, command] : inventories_) out.push_back(broker);
+      std::rotate(out.begin(), out.begin() + index % std::ssize(out), out.end());
+      out.resize(std::min(out.size(), image_.topic(topic)->partitions[0].replication_factor()));
+      return out;
+    }
+    const auto at =
+        reported.partitions.lower_bound(std::min(index, reported.partitions.rbegin()->first));
+    for (const auto& [broker, log] : at->second) out.push_back(broker);
+    return out;
+  }
+
+  // Creates the partitions from `first` to the highest one that a log or a catalog shows, and
+  // returns their number. One without a log starts empty.
   size_t add_partitions(const Uuid& topic, size_t first, const ReportedTopic& reported,
                         metadata::Durability durability) {
+    int32_t count = reported.partitions.empty() ? 0 : reported.partitions.rbegin()->first + 1;
+    if (!planted("recovery: counts only the partitions that have logs")) {
+      count = std::max(count, std::min(catalogs_.partitions(topic), kMaxAdoptedPartitions));
+    }
     auto index = static_cast<int32_t>(first);
-    for (auto at = reported.partitions.lower_bound(index); at != reported.partitions.end();
-         ++index) {
+    for (; index < count; ++index) {
       PartitionImage next;
-      for (const auto& [broker, log] : at->second) next.replicas.push_back(broker);
+      next.replicas = place_partition(topic, reported, index);
       // Spreads the preferred leaders.
       std::rotate(next.replicas.begin(), next.replicas.begin() + index % std::ssize(next.replicas),
                   next.replicas.end());
       next.durability = next.durability_wanted = durability;
-      if (at->first == index) {
-        resume_from_logs(next, (at++)->second);
+      if (const auto at = reported.partitions.find(index); at != reported.partitions.end()) {
+        resume_from_logs(reported.name, next, at->second);
       } else {
         next.leader_epoch = LeaderEpoch{kRecoveryEpochGap};
         next.lineage = Lineage{1};
@@ -239,14 +310,23 @@ class ResumePlanner {
   }
 
   // The first eligible broker to be unfenced leads. The new lineage lets the others truncate to it.
-  static void resume_from_logs(PartitionImage& partition, const Holders& holders) {
-    partition.eligible = newest_replicas(partition.replicas, holders);
+  void resume_from_logs(const std::string& topic, PartitionImage& partition,
+                        const Holders& holders) {
+    const ReportedLog& newest = newest_log(holders);
+    partition.eligible.clear();
     partition.last_known_eligible.clear();
+    for (const BrokerId broker : partition.replicas) {
+      if (holders.contains(broker) && holders.at(broker).matches(newest))
+        partition.eligible.push_back(broker);
+    }
+    bool untrimmed = false;
     for (const auto& [broker, log] : holders) {
       partition.leader_epoch =
-          std::max(partition.leader_epoch, LeaderEpoch{log->last_epoch() + kRecoveryEpochGap});
-      partition.lineage = std::max(partition.lineage, Lineage{log->lineage() + 1});
+          std::max(partition.leader_epoch, LeaderEpoch{log.last_epoch + kRecoveryEpochGap});
+      partition.lineage = std::max(partition.lineage, Lineage{log.lineage + 1});
+      untrimmed = untrimmed || (log.lineage >= newest.lineage && log.start > newest.start);
     }
+    if (untrimmed) note(topic, "untrimmed");
   }
 
   // True: the partition starts empty. Otherwise it waits for a broker that has not reported.
@@ -293,6 +373,8 @@ class ResumePlanner {
 
   const metadata::Image& image_;
   const Inventories& inventories_;
+  const Catalogs catalogs_;
+  const std::set<std::string> revive_;
   const size_t max_records_;
   proto::Decision& decision_;
   bool complete_ = true;
@@ -351,9 +433,17 @@ DecidedOrRefused<proto::ResumeClusterAnswer> decide_resume(
     return out;
   }
   const bool complete =
-      ResumePlanner(image, inventories, limits.max_changes, out.decision).plan(out.answer);
+      ResumePlanner(image, inventories, request, limits.max_changes, out.decision).plan(out.answer);
   if (request.validate_only()) {
     out.decision.Clear();
+    for (const std::string& name : request.revive()) {
+      const bool revived = std::ranges::any_of(out.answer.topics(), [&](const auto& topic) {
+        return topic.name() == name && topic.outcome() == "revived";
+      });
+      if (revived || !awaited.empty()) continue;
+      out.failure = {ErrorCode::kUnknownTopicOrPartition,
+                     absl::StrCat("The plan has no deleted topic '", name, "' to revive.")};
+    }
     return out;
   }
   out.answer.clear_topics();  // this response is committed with the records, so it must be small

@@ -52,6 +52,11 @@ std::string meaning_of(const std::string& outcome) {
       {"moved", "found on other brokers, which become the replicas"},
       {"empty", "no broker has a log; they start empty"},
       {"offline", "no log was reported; they wait for a missing broker"},
+      {"deleted", "it stays deleted, unless --revive names it; its logs go to *-kept directories"},
+      {"revived", "it was deleted, and returns with the logs that remain"},
+      {"uncertain",
+       "some brokers have none of its logs; it may have been deleted, or have had more partitions"},
+      {"untrimmed", "the newest log has missed a trim; deleted records are readable again"},
       {"kept", "another topic has the name; brokers keep the logs in *-kept directories"}};
   const auto found = kMeanings.find(outcome);
   return found == kMeanings.end() ? "" : found->second;
@@ -121,6 +126,9 @@ void define_quorum_resume(Command& command) {
   auto& options = command.store<ResumeOptions>();
   auto& without = command.store<std::vector<std::string>>();
   command.option("--without", without, "ID of a broker that is lost; repeatable");
+  auto& revive = command.store<std::vector<std::string>>();
+  command.option("--revive", revive,
+                 "Deleted topic to bring back from its remaining logs; repeatable");
   command.option("--dry-run", options.dry_run, "Show the plan, and change nothing");
   command.option("-y,--yes", options.yes, "Do not ask for confirmation");
   command.validate([&](const Input&) -> std::optional<Problem> {
@@ -132,6 +140,7 @@ void define_quorum_resume(Command& command) {
       }
       options.request.add_without(id);
     }
+    for (const std::string& topic : revive) options.request.add_revive(topic);
     return std::nullopt;
   });
   command.reports_progress = true;

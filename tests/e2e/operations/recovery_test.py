@@ -172,6 +172,34 @@ class WholeCluster(Disaster):
         self.run_cli("verify", "orders")
 
 
+class DeletedTopics(Disaster):
+    controllers, brokers = 1, 2
+
+    def test_a_broker_that_missed_a_deletion_revives_nothing(self):
+        self.run_cli("topic", "create", "known", "--assign", "0=1,2")
+        self.run_cli("quorum", "backup", self.path("old.backup"))
+        for topic in ("unknown", "wanted"):
+            self.run_cli("topic", "create", topic, "--assign", "0=1,2")
+        for topic in ("known", "unknown", "wanted"):
+            self.write(topic, 0, 3)
+        self.cluster.stop([self.broker(2)])
+        for topic in ("known", "unknown", "wanted"):
+            self.run_cli("topic", "delete", topic, "--yes")
+        self.run_cli("topic", "create", "last", "--assign", "0=1")
+        self.write("last", 0, 1)
+        self.cluster.down()
+        self.recover("--from", self.path("old.backup"), "--yes")
+        for node in self.cluster.nodes:
+            self.cluster.start(node)
+        self.wait_reports(1, 2)
+        self.assertEqual(self.resume("--revive", "wanted"), {
+            ("known", "deleted"), ("unknown", "deleted"), ("wanted", "revived"), ("wanted", "adopted"),
+            ("last", "adopted")})
+        self.assert_records("wanted", 3)
+        self.assertEqual(self.run_cli("topic", "list", "-q").split(), ["last", "wanted"])
+        wait_until("broker 2 keeps their logs", lambda: len(glob.glob(self.path("broker-2/*known-0.*-kept"))) == 2)
+
+
 class LateBroker(Disaster):
     controllers, brokers = 1, 2
 

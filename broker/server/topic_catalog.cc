@@ -1,0 +1,148 @@
+#include "broker/server/topic_catalog.h"
+
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+
+#include <vector>
+
+#include "broker/api/internal_topics.h"
+#include "metadata/default_layers.h"
+#include "metadata/feature_levels.h"
+#include "storage/directory/topic_catalog_file.h"
+
+namespace barnabas::broker {
+
+TopicCatalog::TopicCatalog(storage::Disk& disk, const std::string& directory,
+                           partition::FileWorker& files)
+    : disk_(disk), path_(absl::StrCat(directory, "/", storage::kTopicCatalogFile)), files_(files) {}
+
+void TopicCatalog::load() {
+  absl::StatusOr<std::string> bytes = storage::read_file(disk_, path_);
+  if (absl::IsNotFound(bytes.status())) return;
+  if (bytes.ok()) bytes = storage::unseal_topic_catalog(*bytes);
+  proto::TopicCatalog stored;
+  if (!bytes.ok() || !stored.ParseFromString(*bytes)) {
+    LOG(WARNING) << path_ << " is damaged and is rebuilt from the metadata: "
+                 << (bytes.ok() ? "it cannot be parsed" : bytes.status().message());
+    return;
+  }
+  index_ = stored.index();
+  for (const proto::TopicCatalog::Topic& topic : stored.topics()) {
+    Entry& entry = topics_[Uuid::from_bytes(topic.id()).value_or(Uuid())];
+    entry.partitions = static_cast<size_t>(topic.partitions());
+    for (const proto::Config& config : topic.configs())
+      entry.configs[config.key()] = config.value();
+    for (const auto& one : topic.lineages()) {
+      entry.lineages[one.partition()] = {Lineage{one.lineage()}, LeaderEpoch{one.leader_epoch()}};
+    }
+  }
+  for (const std::string& id : stored.deleted()) {
+    deleted_.push_back(Uuid::from_bytes(id).value_or(Uuid()));
+  }
+}
+
+void TopicCatalog::image_changed(const metadata::Image& image, const metadata::Delta& delta) {
+  if (!metadata::is_finalized(image, metadata::Level::kVerifiedData)) return;
+  if (!std::exchange(following_, true) || delta.whole) {
+    outdated_ = outdated_ || index_ == 0;
+    std::vector<Uuid> missing;
+    for (const auto& [id, entry] : topics_) {
+      if (image.topic(id) == nullptr) missing.push_back(id);
+    }
+    for (const Uuid& id : missing) record_deletion(id);
+    // A disaster recovery can bring a topic back.
+    if (std::erase_if(deleted_, [&](const Uuid& id) { return image.topic(id) != nullptr; }) > 0) {
+      outdated_ = true;
+    }
+    for (const auto& [name, id] : image.topics_by_name()) record_topic(image, *image.topic(id));
+  } else {
+    for (const auto& [id, name] : delta.removed_topics) record_deletion(id);
+    for (const metadata::TopicPartition& id : delta.partitions) {
+      record_partition(*image.topic(id.topic), id.index.value());
+    }
+    for (const auto& [type, name] : delta.configs) {
+      if (type != metadata::ResourceType::kTopic || !api::is_internal_topic(name)) continue;
+      if (const metadata::TopicImage* topic = image.topic_by_name(name))
+        record_topic(image, *topic);
+    }
+  }
+  index_ = image.index().value();
+  save();
+}
+
+void TopicCatalog::record_topic(const metadata::Image& image, const metadata::TopicImage& topic) {
+  for (size_t index = 0; index < topic.partitions.size(); ++index) {
+    record_partition(topic, static_cast<int32_t>(index));
+  }
+  if (!api::is_internal_topic(topic.name)) return;
+  const metadata::ConfigMap& configs =
+      metadata::configs_of(image.all_configs(), metadata::ResourceType::kTopic, topic.name);
+  if (std::exchange(topics_[topic.id].configs, configs) != configs) outdated_ = true;
+}
+
+void TopicCatalog::record_partition(const metadata::TopicImage& topic, int32_t index) {
+  Entry& entry = topics_[topic.id];
+  const size_t count = topic.partitions.size();
+  if (std::exchange(entry.partitions, count) != count) outdated_ = true;
+  const metadata::PartitionImage& state = topic.partitions[static_cast<size_t>(index)];
+  if (state.lineage == Lineage{0}) return;
+  const auto known = entry.lineages.find(index);
+  if (known != entry.lineages.end() && known->second.first == state.lineage) return;
+  entry.lineages[index] = {state.lineage, state.leader_epoch};
+  outdated_ = true;
+}
+
+void TopicCatalog::record_deletion(const Uuid& id) {
+  topics_.erase(id);
+  deleted_.push_back(id);
+  if (deleted_.size() > kMaxDeletedTopics) deleted_.pop_front();
+  outdated_ = true;
+}
+
+proto::TopicCatalog TopicCatalog::to_proto() const {
+  proto::TopicCatalog out;
+  out.set_index(index_);
+  for (const auto& [id, entry] : topics_) {
+    proto::TopicCatalog::Topic& topic = *out.add_topics();
+    topic.set_id(id.bytes());
+    topic.set_partitions(static_cast<int32_t>(entry.partitions));
+    for (const auto& [key, value] : entry.configs) {
+      proto::Config& config = *topic.add_configs();
+      config.set_key(key);
+      config.set_value(value);
+    }
+    for (const auto& [partition, since] : entry.lineages) {
+      auto& one = *topic.add_lineages();
+      one.set_partition(partition);
+      one.set_lineage(since.first.value());
+      one.set_leader_epoch(since.second.value());
+    }
+  }
+  for (const Uuid& id : deleted_) out.add_deleted(id.bytes());
+  return out;
+}
+
+// Changes that arrive during a write share the next one.
+void TopicCatalog::save() {
+  if (writing_ || !std::exchange(outdated_, false)) return;
+  writing_ = true;
+  files_.run([this, catalog = to_proto()]() -> Task {
+    const absl::Status status = storage::replace_file(
+        disk_, path_, storage::seal_topic_catalog(catalog.SerializeAsString()));
+    if (!status.ok()) {
+      LOG_EVERY_N(WARNING, 60) << "cannot write " << path_ << ": " << status.message()
+                               << "; retrying";
+    }
+    return [this, written = status.ok()] {
+      writing_ = false;
+      if (written) return save();
+      outdated_ = true;
+    };
+  });
+}
+
+void TopicCatalog::add_to(proto::Inventory& inventory) const {
+  if (index_ > 0) *inventory.mutable_catalog() = to_proto();
+}
+
+}  // namespace barnabas::broker

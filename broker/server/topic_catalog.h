@@ -1,0 +1,60 @@
+// A broker's record of the cluster's topics, in the file `topic-catalog`. It holds the facts that a
+// disaster recovery cannot derive from logs: partition counts, deletions, unclean elections and the
+// settings of internal topics (decision 0046). Nothing else reads it, and no write waits for it.
+//
+// All functions but load() run on the metadata loop.
+
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "broker/partition/file_worker.h"
+#include "metadata/image.h"
+#include "proto/session.pb.h"
+#include "storage/disk/disk.h"
+
+namespace barnabas::broker {
+
+class TopicCatalog {
+ public:
+  static constexpr size_t kMaxDeletedTopics = 10'000;
+
+  // `disk` and `files` outlive the catalog's writes.
+  TopicCatalog(storage::Disk& disk, const std::string& directory, partition::FileWorker& files);
+
+  // A damaged file is ignored, and replaced after the next image.
+  void load();
+  // For each image from this incarnation's registration on.
+  void image_changed(const metadata::Image& image, const metadata::Delta& delta);
+  // Writes the file if it is outdated. Call it periodically to retry a failed write.
+  void save();
+  void add_to(proto::Inventory& inventory) const;
+
+ private:
+  struct Entry {
+    size_t partitions = 0;
+    metadata::ConfigMap configs;
+    std::map<int32_t, std::pair<Lineage, LeaderEpoch>> lineages;  // by partition; those above 0
+  };
+
+  void record_topic(const metadata::Image& image, const metadata::TopicImage& topic);
+  void record_partition(const metadata::TopicImage& topic, int32_t index);
+  void record_deletion(const Uuid& id);
+  proto::TopicCatalog to_proto() const;
+
+  storage::Disk& disk_;
+  const std::string path_;
+  partition::FileWorker& files_;
+  int64_t index_ = 0;  // of the metadata; 0: there is no catalog
+  std::map<Uuid, Entry> topics_;
+  std::deque<Uuid> deleted_;  // oldest first
+  bool following_ = false;    // the previous image was recorded
+  bool outdated_ = false;
+  bool writing_ = false;
+};
+
+}  // namespace barnabas::broker

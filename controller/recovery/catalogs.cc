@@ -1,0 +1,82 @@
+#include "controller/recovery/catalogs.h"
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+
+#include "common/probe.h"
+#include "metadata/config_keys.h"
+#include "metadata/default_layers.h"
+#include "metadata/recovery.h"
+
+namespace barnabas::controller {
+
+Catalogs::Catalogs(const metadata::Image& image, const Inventories& inventories) : image_(image) {
+  metadata::ConfigMap source = metadata::configs_of(
+      image.all_configs(), metadata::ResourceType::kBrokerFile, metadata::kRecoveryResource);
+  if (!absl::SimpleAtoi(source[metadata::kRecoverySourceIndexKey], &source_index_))
+    source_index_ = -1;
+  const std::set<std::string> fenced =
+      absl::StrSplit(source[metadata::kRecoverySourceFencedKey], ',');
+  for (const auto& [broker, command] : inventories) {
+    const proto::TopicCatalog& catalog = command.inventory().catalog();
+    const bool live = !fenced.contains(absl::StrCat(broker.value()));
+    for (const proto::TopicCatalog::Topic& topic : catalog.topics()) {
+      Facts& facts = topics_[Uuid::from_bytes(topic.id()).value_or(Uuid())];
+      if (catalog.index() > facts.listed_at) {
+        facts.listed_at = catalog.index();
+        facts.newest = &topic;
+      }
+      facts.listed_by_live_broker = facts.listed_by_live_broker || live;
+      facts.partitions = std::max(facts.partitions, topic.partitions());
+      for (const auto& one : topic.lineages()) facts.lineages.emplace(one.partition(), &one);
+    }
+    for (const std::string& id : catalog.deleted()) {
+      Facts& facts = topics_[Uuid::from_bytes(id).value_or(Uuid())];
+      facts.deleted_at = std::max(facts.deleted_at, catalog.index());
+    }
+  }
+}
+
+const Catalogs::Facts& Catalogs::facts_of(const Uuid& topic) const {
+  const auto found = topics_.find(topic);
+  return found == topics_.end() ? none_ : found->second;
+}
+
+int32_t Catalogs::partitions(const Uuid& topic) const { return facts_of(topic).partitions; }
+
+std::optional<metadata::ConfigMap> Catalogs::configs(const Uuid& topic) const {
+  const proto::TopicCatalog::Topic* const newest = facts_of(topic).newest;
+  if (newest == nullptr || newest->configs().empty()) return std::nullopt;
+  metadata::ConfigMap out;
+  for (const proto::Config& config : newest->configs()) {
+    if (metadata::check_topic_config(config.key(), config.value()).ok())
+      out[config.key()] = config.value();
+  }
+  return out;
+}
+
+bool Catalogs::was_deleted(const Uuid& topic) const {
+  if (planted("recovery: revives a deleted topic")) return false;
+  const Facts& facts = facts_of(topic);
+  if (image_.topic(topic) != nullptr)
+    return facts.deleted_at > std::max(facts.listed_at, source_index_);
+  if (facts.deleted_at > facts.listed_at) return true;
+  // The recovered metadata is newer than the brokers that list the topic, and lacks it. Its index
+  // alone does not prove that, because a survivor's last entries may never have been committed.
+  return facts.listed_at >= 0 && facts.listed_at < source_index_ && !facts.listed_by_live_broker;
+}
+
+int32_t Catalogs::lineage_at(const Uuid& topic, int32_t partition, int32_t epoch) const {
+  int32_t lineage = 0;
+  for (auto [next, end] = facts_of(topic).lineages.equal_range(partition); next != end; ++next) {
+    if (next->second->leader_epoch() <= epoch) lineage = std::max(lineage, next->second->lineage());
+  }
+  return lineage;
+}
+
+}  // namespace barnabas::controller

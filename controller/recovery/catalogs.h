@@ -1,0 +1,46 @@
+// The combined topic catalogs of the brokers that have reported (decision 0046). Where they
+// disagree, the one with the highest metadata index is right.
+
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "controller/recovery/resume.h"
+#include "metadata/image.h"
+
+namespace barnabas::controller {
+
+class Catalogs {
+ public:
+  // Both outlive this object.
+  Catalogs(const metadata::Image& image, const Inventories& inventories);
+
+  // The most that any catalog has; 0: none lists the topic.
+  int32_t partitions(const Uuid& topic) const;
+  // The valid settings of an internal topic; nullopt: no catalog has any.
+  std::optional<metadata::ConfigMap> configs(const Uuid& topic) const;
+  // Gives the same result after any step of the resumption.
+  bool was_deleted(const Uuid& topic) const;
+  // The lineage in which the leader of `epoch` wrote, or a lower one.
+  int32_t lineage_at(const Uuid& topic, int32_t partition, int32_t epoch) const;
+
+ private:
+  struct Facts {
+    int64_t listed_at = -1;  // metadata indexes
+    int64_t deleted_at = -1;
+    bool listed_by_live_broker = false;  // not fenced in the recovered metadata
+    int32_t partitions = 0;
+    const proto::TopicCatalog::Topic* newest = nullptr;
+    std::multimap<int32_t, const proto::TopicCatalog::Lineage*> lineages;  // by partition
+  };
+  const Facts& facts_of(const Uuid& topic) const;
+
+  const metadata::Image& image_;
+  int64_t source_index_ = -1;
+  std::map<Uuid, Facts> topics_;
+  const Facts none_{};
+};
+
+}  // namespace barnabas::controller
