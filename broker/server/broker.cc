@@ -110,6 +110,7 @@ absl::Status Broker::open_directory() {
   directory_ = *std::move(directory);
   recorded_level_.read(*directory_);
   options_.cluster_id = directory_->identity().cluster_id;
+  catalog_.load();
   flusher_ = std::make_unique<storage::FlushScheduler>(seams_.disk, seams_.disk_loop);
   if (seams_.io_can_write) flusher_->serve(seams_.io_loops);
   return absl::OkStatus();
@@ -200,6 +201,7 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
     LOG(INFO) << "stopping: broker " << config_.node << " has been decommissioned";
     return close_connections();
   }
+  if (image_counts_) catalog_.image_changed(image, delta);
   groups_->image_changed(image, delta, image_counts_);
   quotas_->image_changed(image, delta);
   transactions().image_changed(image, delta, image_counts_);
@@ -403,6 +405,7 @@ void Broker::tick() {
   if (image_counts_) recorded_level_.update(session_->image(), *directory_, files_);
   partitions_->tick();
   shares_->tick();
+  catalog_.save();
   tick_timer_ = seams_.metadata_loop.after(kTick, [this] { tick(); });
 }
 

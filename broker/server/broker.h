@@ -37,6 +37,7 @@
 #include "broker/server/disk_watch.h"
 #include "broker/server/log_reporter.h"
 #include "broker/server/recorded_level.h"
+#include "broker/server/topic_catalog.h"
 #include "broker/session/session.h"
 #include "broker/transaction/service/service.h"
 #include "common/executor.h"
@@ -176,6 +177,7 @@ class Broker final : public SessionEvents {
   std::unique_ptr<storage::DataDirectory> directory_;
   RecordedLevel recorded_level_;
   partition::FileWorker files_{seams_.files_loop, seams_.metadata_loop};
+  TopicCatalog catalog_{seams_.disk, config_.directory, files_};
   std::unique_ptr<storage::FlushScheduler> flusher_;
   std::unique_ptr<Session> session_;
   std::unique_ptr<scrub::Scrubber> scrubber_;

@@ -56,7 +56,10 @@ void Broker::make_parts() {
   session.last_epoch = directory_->last_broker_epoch();
   session.clean_stop = directory_->was_clean();
   session.software = kVersion;
-  session.inventory = [this](proto::Inventory& out) { take_inventory(*partitions_, out); };
+  session.inventory = [this](proto::Inventory& out) {
+    take_inventory(*partitions_, out);
+    catalog_.add_to(out);
+  };
   session.attached = [this] {
     partitions_->size_reporter()->restart();
     log_reporter_.restart();

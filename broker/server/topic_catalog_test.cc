@@ -53,6 +53,9 @@ class TopicCatalogTest : public ::testing::Test {
       proto::Partition& partition = *decision.add_records()->mutable_partition();
       partition.set_topic_id(topic.id());
       partition.set_index(index);
+      partition.add_replicas(1);
+      partition.add_directories(std::string(16, 'd'));
+      partition.add_eligible(1);
       partition.set_leader(-1);
       partition.set_leader_epoch(7);
       partition.set_lineage(index);
