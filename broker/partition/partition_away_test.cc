@@ -149,6 +149,19 @@ TEST_F(PartitionAway, S32_ATombstoneWaitsForAReplicaThatIsAway) {
   EXPECT_FALSE(consume(a, Offset{0}).records.contains(1)) << "the tombstone stays for ever";
 }
 
+TEST_F(PartitionAway, S32_CompactionKeepsTheLastCommittedSequenceOfAProducer) {
+  configure(compacted_settings(400));
+  a.produce({.producer = 5, .sequence = 0}, 1);
+  for (int i = 0; i < 2; ++i) put("k", std::string(300, 'v'));
+  ASSERT_TRUE(catch_up());
+  a.produce({.producer = 5, .sequence = 1}, 1);
+  compact(a);
+  elect(kOther);
+  ASSERT_TRUE(catch_up());
+  const Buffer first = a.partition->read_log(Offset{0}, 1, Offset{3}).value();
+  EXPECT_EQ(kafka::BatchView::parse(first.view())->producer_id(), ProducerId{5});
+}
+
 TEST_F(PartitionAway, S32_ANewLeaderAdoptsTheLogStartOfItsIsr) {
   put_all("abcd");
   ASSERT_TRUE(catch_up());

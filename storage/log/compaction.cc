@@ -232,6 +232,9 @@ class Compactor {
         ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, batches.next());
         if (!batch.has_value()) break;
         if (batch->last_offset() < to) continue;
+        if (!batch->control() && job_.producer_ends.contains(batch->producer_id().value())) {
+          last_seen_[batch->producer_id().value()] = batch->last_offset();
+        }
         const Contents contents(*batch);
         if (contents.readable() && !batch->control() && !is_aborted(*batch)) {
           for (const kafka::RecordView& record : contents.records()) {
@@ -374,8 +377,14 @@ class Compactor {
 
   bool ends_producer(const kafka::BatchView& batch) const {
     const auto end = job_.producer_ends.find(batch.producer_id().value());
-    return batch.has_producer() && end != job_.producer_ends.end() &&
-           end->second == batch.last_offset();
+    if (!batch.has_producer() || end == job_.producer_ends.end()) return false;
+    if (end->second < job_.plan.segments.back().end ||
+        planted("storage: compaction relies on an uncommitted batch")) {
+      return end->second == batch.last_offset();
+    }
+    // A truncation may take the producer's later batches, so its last one here stays too.
+    const auto seen = last_seen_.find(end->first);
+    return seen == last_seen_.end() || batch.last_offset() >= seen->second;
   }
 
   static std::string rewritten(const kafka::BatchView& batch,
@@ -429,6 +438,7 @@ class Compactor {
 
   const CompactionJob& job_;
   LatestOffsets latest_;
+  absl::flat_hash_map<int64_t, Offset> last_seen_;  // by producer: its last batch that was read
   std::optional<Gap> gap_;
   bool changed_ = false;     // the segment at hand loses something
   bool kept_abort_ = false;  // it keeps an ABORT marker
