@@ -12,6 +12,7 @@
 #include "storage/directory/checkpoint_text.h"
 #include "storage/directory/leftovers.h"
 #include "storage/directory/state_files.h"
+#include "storage/directory/topic_catalog_file.h"
 #include "storage/journal/replay.h"
 
 namespace barnabas::cli {
@@ -83,6 +84,10 @@ std::vector<LogDamage> check_directory(storage::Disk& disk, const std::string& p
       state_files.insert(name.substr(0, name.rfind('.')));
     } else if (name.ends_with("-checkpoint") || name == "controllers") {
       state_files.insert(name);
+    } else if (name == storage::kTopicCatalogFile) {
+      if (!storage::unseal_topic_catalog(storage::read_file(disk, child).value_or("")).ok()) {
+        add(file_damage(child, "checksum mismatch; the broker rebuilds it from the metadata"));
+      }
     } else if (name.ends_with(storage::kStraySuffix)) {
       const std::string file = absl::StrCat(child, "/", storage::kStraySinceName);
       const absl::StatusOr<std::string> text = storage::read_file(disk, file);
