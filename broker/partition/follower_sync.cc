@@ -145,6 +145,7 @@ AfterFetch FollowerSync::truncate_to_agreement(const FetchedData& data, Outcome&
       !planted("partition: only epochs are compared after an unclean election")) {
     compaction_in_doubt_ = true;
   }
+  if (const auto later = keep_tail(to, outcome)) return *later;
   if (to < log().start()) {
     if (!check_truncation(to, outcome).ok()) return AfterFetch::kWait;
     return discard(data.log_start != kNoOffset ? data.log_start : to,
@@ -155,6 +156,13 @@ AfterFetch FollowerSync::truncate_to_agreement(const FetchedData& data, Outcome&
     return AfterFetch::kWait;
   }
   return AfterFetch::kGoOn;
+}
+
+std::optional<AfterFetch> FollowerSync::keep_tail(Offset from, Outcome& outcome) {
+  const absl::StatusOr<bool> kept = kept_tail_.keep(from);
+  if (kept.ok()) return *kept ? std::nullopt : std::optional(AfterFetch::kGoOn);
+  replica_.log_failed(kept.status(), "keeping a copy of truncated records", outcome);
+  return AfterFetch::kWait;
 }
 
 absl::Status FollowerSync::check_truncation(Offset to, Outcome& outcome) {
@@ -271,6 +279,7 @@ AfterFetch FollowerSync::out_of_range(const FetchPosition& asked, Offset leader_
 }
 
 AfterFetch FollowerSync::discard(Offset leader_start, const char* why, Outcome& outcome) {
+  if (const auto later = keep_tail(leader_start, outcome)) return *later;
   LOG(INFO) << replica_.context() << ": starting anew at " << leader_start
             << ", the leader's log start; this log held " << log().start() << " to " << log().end()
             << ", and " << why;

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "broker/partition/flush_progress.h"
+#include "broker/partition/kept_tail.h"
 #include "broker/partition/log_start_mover.h"
 #include "broker/partition/outcome.h"
 #include "broker/partition/producer_tracker.h"
@@ -65,6 +66,8 @@ class FollowerSync {
   bool may_be_elected() const;
   bool missed_unclean_election() const;
   bool must_discard() const;
+  // nullopt: the records from `from` on may be dropped now (S31).
+  std::optional<AfterFetch> keep_tail(Offset from, Outcome& outcome);
   absl::Status check_truncation(Offset to, Outcome& outcome);
   AfterFetch truncate_to_agreement(const FetchedData& data, Outcome& outcome);
   bool take_room(std::string_view records);
@@ -80,6 +83,7 @@ class FollowerSync {
   FlushProgress& flush_;
   RecoveryPoint& recovery_point_;
   LogStartMover& log_start_;
+  KeptTail kept_tail_{replica_};
 
   // What the leader of this epoch has acknowledged.
   std::optional<DurableReport> reported_;

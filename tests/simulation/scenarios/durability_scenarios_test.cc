@@ -76,6 +76,7 @@ TEST_F(DurabilityScenario, S11_AMemberThatLacksWhatWasAcknowledgedInMemoryIsNotT
   cluster().start(behind);
   pass(seconds(8));
   EXPECT_NE(leader_of(0), behind);
+  EXPECT_TRUE(partition(0)->unconfirmed.empty()) << "it must not even stay a candidate";
   for (const std::string& name : others) cluster().resume(name);
   finish();
   EXPECT_EQ(partition(0)->durability, Durability::kDurable);
