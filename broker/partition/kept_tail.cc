@@ -30,7 +30,6 @@ absl::StatusOr<bool> KeptTail::keep(Offset from) {
   next_ = std::max(next_, log.start());
   if (next_ < wanted.end) RETURN_IF_ERROR(copy_step());
   if (next_ < wanted.end) return false;
-  reached("partition: a longer copy is kept");
   LOG(WARNING) << replica_.context() << ": the leader of epoch " << uncompared
                << " was elected without a comparison of logs and lacks offsets " << wanted.from
                << " to " << wanted.end.value() - 1
