@@ -48,7 +48,11 @@ std::string replica_difference(const ReplicaState& replica, const ReplicaState& 
     const auto own = replica.producers.find(id);
     if (!leader.writers.contains(id)) continue;
     if (own != replica.producers.end() && own->second == position) continue;
-    return absl::StrCat("differs in the epoch or the last sequence of producer ", id);
+    const auto text = [](const auto& at) {
+      return absl::StrCat("epoch ", at.first, ", sequence ", at.second);
+    };
+    return absl::StrCat("has ", own == replica.producers.end() ? "nothing" : text(own->second),
+                        " for producer ", id, "; the leader has ", text(position));
   }
   return "";
 }

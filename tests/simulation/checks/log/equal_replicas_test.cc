@@ -28,7 +28,7 @@ TEST_F(EqualReplicasTest, AProducerBelowTheLogStartMayBeUnknown) {
   replica_.producers.erase(2);
   EXPECT_EQ(difference(), "");
   replica_.producers.erase(1);
-  EXPECT_EQ(difference(), "r differs in the epoch or the last sequence of producer 1");
+  EXPECT_EQ(difference(), "r has nothing for producer 1; the leader has epoch 0, sequence 4");
 }
 
 TEST_F(EqualReplicasTest, ReportsALogStartATransactionAndARecord) {
