@@ -144,6 +144,10 @@ absl::Status look_into_log(const storage::Log& log, const FetchArgs& args, Offse
   return absl::OkStatus();
 }
 
+bool may_be_elected(const metadata::PartitionImage& state, BrokerId broker) {
+  return state.is_in_sync(broker) || std::ranges::count(state.eligible, broker) > 0;
+}
+
 bool starts_in_gap(const storage::Log& log, Offset offset) {
   const std::optional<storage::Gap> gap = log.next_gap(offset);
   return gap.has_value() && gap->begin.offset <= offset;
@@ -201,9 +205,10 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
     status = name_aborted(producers, answer);
   }
   if (!status.ok()) {
-    // An ISR member lacks these records, so they are not committed and a new leader may drop them.
+    // A member of the ISR or ELR lacks these records, so they are not committed and a new leader
+    // may drop them.
     if (follower && absl::IsDataLoss(status) && args.offset >= core.high_watermark() &&
-        core.state().is_in_sync(args.replica->broker) && starts_in_gap(log, args.offset)) {
+        may_be_elected(core.state(), args.replica->broker) && starts_in_gap(log, args.offset)) {
       replica.log_failed(status, "reading", outcome);
       answer = failed_fetch(replica, ErrorCode::kKafkaStorageError);
     } else {

@@ -15,8 +15,8 @@
 //     leave, while nobody can know that the wiped one is dead: it would be the whole in-sync set by
 //     a committed decision (decision 0004);
 //   - any file of one broker, always the same, may get a bad bit or a zeroed block, and while the
-//     broker is down also lose its tail or go missing. Every topic then has min ISR 2, and no other
-//     broker's disk is wiped;
+//     broker is down also lose its tail or go missing. Every topic then has min ISR 2 and no
+//     unclean elections, and no disk is wiped;
 //   - a controller's metadata store may be full for a while, fail, or be found damaged when the
 //     controller starts: the quorum's log and snapshots have all of it;
 //   - a voter's disk may be wiped only while all voters run with everything that is committed, and

@@ -160,6 +160,7 @@ void draw_damage(Random& random, SwarmOptions& out) {
   std::erase(out.faults, Fault::kWipeBroker);
   std::erase(out.workload.operators.operations, Operation::kMinInSync);
   out.workload.min_in_sync = out.workload.risky.min_in_sync = 2;
+  out.workload.risky.unclean = false;
   out.cluster.broker.retention_check = between(random, seconds(1), seconds(20));
   out.majority_first = false;  // a repair may need the broker that stays away
 }
@@ -257,7 +258,7 @@ SwarmOptions draw(uint64_t seed) {
 bool survives_damage(const SwarmOptions& options) {
   const WorkloadOptions& work = options.workload;
   return options.cluster.brokers >= 3 && work.min_in_sync >= 2 &&
-         (work.risky.partitions == 0 || work.risky.min_in_sync >= 2) &&
+         (work.risky.partitions == 0 || (work.risky.min_in_sync >= 2 && !work.risky.unclean)) &&
          !has(options, Operation::kMinInSync) &&
          std::ranges::count(options.faults, Fault::kWipeBroker) == 0;
 }
