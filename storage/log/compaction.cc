@@ -232,8 +232,9 @@ class Compactor {
         ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, batches.next());
         if (!batch.has_value()) break;
         if (batch->last_offset() < to) continue;
-        if (!batch->control() && job_.producer_ends.contains(batch->producer_id().value())) {
-          last_seen_[batch->producer_id().value()] = batch->last_offset();
+        if (job_.producer_ends.contains(batch->producer_id().value())) {
+          auto& seen = batch->control() ? last_marker_seen_ : last_seen_;
+          seen[batch->producer_id().value()] = batch->last_offset();
         }
         const Contents contents(*batch);
         if (contents.readable() && !batch->control() && !is_aborted(*batch)) {
@@ -338,7 +339,7 @@ class Compactor {
     const Offset needed_from =
         std::min({job_.all_compacted_to, job_.plan.compacted_to, job_.plan.oldest_snapshot});
     if (marker.has_value() && batch.base_offset() < needed_from && batch.has_delete_horizon() &&
-        batch.base_timestamp() <= milliseconds(job_.now)) {
+        batch.base_timestamp() <= milliseconds(job_.now) && !holds_producer_epoch(batch)) {
       // A crash must not bring back an older producer snapshot, in which the transaction is open.
       if (!std::exchange(removed_marker_, true)) RETURN_IF_ERROR(sync_directory());
       reached("transactions: compaction removed a marker");
@@ -373,6 +374,18 @@ class Compactor {
     if (!whole) return out.add(rewritten(batch, left, horizon));
     if (batch.transactional()) return out.add(kafka::without_transactional_flag(batch));
     return out.add(batch.bytes());
+  }
+
+  // If a producer has no batch in its current epoch, a replica that copies the log learns that
+  // epoch only from its last marker.
+  bool holds_producer_epoch(const kafka::BatchView& marker) const {
+    const auto end = job_.producer_ends.find(marker.producer_id().value());
+    if (end == job_.producer_ends.end() || end->second != kNoOffset ||
+        planted("transactions: compaction removes the marker with a producer's epoch")) {
+      return false;
+    }
+    const auto seen = last_marker_seen_.find(end->first);
+    return seen == last_marker_seen_.end() || marker.last_offset() >= seen->second;
   }
 
   bool ends_producer(const kafka::BatchView& batch) const {
@@ -439,6 +452,7 @@ class Compactor {
   const CompactionJob& job_;
   LatestOffsets latest_;
   absl::flat_hash_map<int64_t, Offset> last_seen_;  // by producer: its last batch that was read
+  absl::flat_hash_map<int64_t, Offset> last_marker_seen_;
   std::optional<Gap> gap_;
   bool changed_ = false;     // the segment at hand loses something
   bool kept_abort_ = false;  // it keeps an ABORT marker
