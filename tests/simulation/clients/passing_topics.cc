@@ -85,6 +85,8 @@ void PassingTopics::created(Uuid id, bool unsure) {
   ++created_;
   topic_.id = id;
   topic_.unsure = unsure;
+  // The others do not wait for the coordinator, so a name can return while that is away.
+  topic_.with_offsets = with_offsets_ && topic_.name.back() % 2 == 0;
   topic_.partition = static_cast<int32_t>(random_->below(kPartitions));
   known_.created(topic_.name, id);
   producer_.reset();
@@ -127,7 +129,7 @@ void PassingTopics::go_on() {
 }
 
 void PassingTopics::fetch_offset() {
-  if (!with_offsets_) return read();
+  if (!topic_.with_offsets) return read();
   if (!everybody_knows_it()) {
     loop_.after(kPoll, [this] { fetch_offset(); });
     return;
@@ -139,7 +141,7 @@ void PassingTopics::fetch_offset() {
 }
 
 void PassingTopics::commit_offset() {
-  if (!with_offsets_) return erase();
+  if (!topic_.with_offsets) return erase();
   offsets_.commit(topic_.name, topic_.partition, Offset(1), [this](bool ended) {
     topic_.unsure |= !ended;
     erase();

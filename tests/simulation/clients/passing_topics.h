@@ -52,6 +52,7 @@ class PassingTopics {
     Uuid before;          // the id of the one that had this name; none: it is new
     Uuid id;              // none: an attempt without an answer has made it
     bool unsure = false;  // a namesake or a commit may come to be at any later time
+    bool with_offsets = false;
     int32_t partition = 0;
     std::string expected;  // the record that has to be there; empty: none yet
   };

@@ -61,7 +61,7 @@ void FaultDriver::damage(uint64_t seed) {
   const std::string name = damaged_broker();
   const auto random = seeded_random(seed);
   storage::MemoryDisk& disk = cluster_.disk(name);
-  const std::string path = pick_file(disk, "/broker", *random);
+  const std::string path = pick_file(disk, "/broker", options_.damaged_suffix, *random);
   if (path.empty()) return;
   // A file system does not cut or remove a file under a running process.
   const auto how = static_cast<FileDamage>(random->below(cluster_.running(name) ? 2 : 4));

@@ -34,9 +34,11 @@ const char* to_string(FileDamage damage) {
   return kDamageNames[static_cast<int>(damage)];
 }
 
-std::string pick_file(storage::MemoryDisk& disk, const std::string& directory, Random& random) {
+std::string pick_file(storage::MemoryDisk& disk, const std::string& directory,
+                      const std::string& suffix, Random& random) {
   FilesByKind files;
   list_by_kind(disk, directory, files);
+  std::erase_if(files, [&](const auto& entry) { return !entry.first.ends_with(suffix); });
   if (files.empty()) return "";
   auto kind = files.find(".log");
   if (kind == files.end() || !random.chance(kSegmentPercent)) {

@@ -15,7 +15,9 @@ const char* to_string(FileDamage damage);
 
 // One of the non-empty files below `directory`; empty if there is none. Each kind of file is as
 // likely as another, however many files it has, except that segments get a larger share.
-std::string pick_file(storage::MemoryDisk& disk, const std::string& directory, Random& random);
+// Only names that end with `suffix` count.
+std::string pick_file(storage::MemoryDisk& disk, const std::string& directory,
+                      const std::string& suffix, Random& random);
 
 // Returns the first position that changed.
 uint64_t damage_file(storage::MemoryDisk& disk, const std::string& path, FileDamage damage,

@@ -85,6 +85,7 @@ struct SwarmOptions {
   std::optional<std::set<int>> keep_faults;
   // At the end a majority is healed first, and has to work without the others.
   bool majority_first = false;
+  std::string damaged_suffix;  // of the files that get damaged; empty: any file
   // Beyond the atlas, the only controller whose disk may be damaged; 0: none.
   int damaged_voter = 0;
   Duration liveness_limit = std::chrono::seconds(40);

@@ -65,6 +65,35 @@ constexpr char kShares[] =
     "sync_us=20000,brokers=3,majority=0," PLAIN
     ",shares=2,topics=1,partitions=1,producers=0,trims=0";
 
+// Compacted transactions, which wiped brokers copy.
+constexpr char kCopiedTransactions[] =
+    "faults=wipe-broker+kill-broker,between_faults_ms=700,fault_length_ms=500,sync_us=3000,"
+    "majority=0," PLAIN
+    ",transactional=3,version_2_percent=100,topics=1,partitions=1,producers=0,trims=0,"
+    "compaction_pause_ms=300";
+
+// One broker's files are damaged, often while all nodes are down.
+#define DAMAGE                                                                          \
+  "faults=damage-file+damage-and-crash-all+damage-and-crash-all,between_faults_ms=700," \
+  "fault_length_ms=7000,brokers=3,min_isr=2,majority=0,trims=0,segment_bytes=8000,"     \
+  "retention_check_ms=1000," PLAIN
+constexpr char kDamage[] = DAMAGE;
+constexpr char kDamagedSegments[] = DAMAGE ",damaged_files=.log";
+constexpr char kDamagedTimeIndexes[] = DAMAGE
+    ",faults=damage-file,between_faults_ms=150,fault_length_ms=300,safety_ms=20000,"
+    "damaged_files=.timeindex,trims=2,retention_ms=30000";
+
+// Unclean elections on a topic with transactions, whose replicas stay away for long.
+#define UNCLEAN                                                                           \
+  "faults=thin-out+kill-broker+isolate,between_faults_ms=1500,fault_length_ms=6000,"      \
+  "safety_ms=25000,brokers=3,majority=0,trims=0,topics=1,partitions=1,producers=0," PLAIN \
+  ",risky=3,risky_min_isr=1,risky_unclean=1,risky_transactional=1"
+constexpr char kUncleanTrims[] = UNCLEAN ",risky_trim_ms=2500";
+constexpr char kUncleanCompaction[] =
+    UNCLEAN ",risky_trim_ms=0,risky_compacted=1,compaction_pause_ms=300";
+
+#undef UNCLEAN
+#undef DAMAGE
 #undef PLAIN
 
 }  // namespace
@@ -73,21 +102,26 @@ const std::vector<Plant> kPlants = {
     {"controller: a cancelled move drops in-sync replicas", kReassignments},
     {"controller: a move completes too early", kReassignments},
     {"controller: a new incarnation keeps its leaderships", kBlinks},
+    {"controller: a timer ends the wait for a log", kDamagedSegments},
+    {"controller: elects a restarted replica without a comparison", kDamage},
     {"controller: elects in another decision than it fences", kBlinks},
     {"controller: elects outside the in-sync set", kMoves},
     {"controller: forgets what was asked before", kControllers},
     {"controller: gives producer ids out twice", kBlinks},
     {"controller: removes a replica in the same epoch", kReassignments},
+    {"controller: takes any two logs for equal", kDamage},
     {"controller: trusts a wiped directory", kWipes},
     {"group: commits the offsets of an aborted transaction", kTransactions},
     {"group: ignores require_stable", kTransactions},
     {"partition: a duplicate is answered at once", kMoves},
+    {"partition: a follower never goes below its log start", kUncleanTrims},
     {"partition: a follower never hears that it diverges", kMoves},
     {"partition: admits by the end of the log", kSlowDisks},
     {"partition: answers when the leader has it", kMoves},
     {"partition: consumers read beyond the high watermark", kMoves},
     {"partition: counts what is not on disk", kMoves},
     {"partition: forgets its producers at a restart", kMoves},
+    {"partition: only epochs are compared after an unclean election", kUncleanCompaction},
     {"partition: remembers what producers wrote and truncation took", kBusyCuts},
     {"partition: takes any sequence", kMoves},
     {"partition: the fastest replica is enough", kMoves},
@@ -100,13 +134,17 @@ const std::vector<Plant> kPlants = {
     {"share: an acknowledgement is confirmed before it is stored", kShares},
     {"share: the coordinator responds before the commit", kShares},
     {"storage: a failed sync counts", kBadDisks},
+    {"storage: a missing first segment counts as trimmed", kDamage},
     {"storage: a namesake takes over what was deleted", kNamesakes},
+    {"storage: a time index is believed unverified", kDamagedTimeIndexes},
     {"storage: an old flush completion counts", kCutsUnderHungDisks},
     {"storage: the applied index is in another batch than the rows", kControllers},
     {"transactions: a batch is appended unverified", kTransactions},
     {"transactions: a fetch names no aborted transactions", kTransactions},
     {"transactions: a marker is acknowledged before it is replicated", kTransactions},
     {"transactions: a snapshot forgets aborted transactions", kTransactions},
+    {"transactions: a transaction stays open after its batches are deleted", kUncleanTrims},
+    {"transactions: compaction removes the marker with a producer's epoch", kCopiedTransactions},
     {"transactions: compaction takes aborted records for committed", kTransactions},
     {"transactions: the last stable offset ignores open transactions", kTransactions},
     {"txn: a load forgets the markers of a prepared transaction", kTransactions},

@@ -180,6 +180,11 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) { o.majority_first = v != 0; })},
       {"damaged_voter", "beyond the atlas, the one whose disk is damaged too; 0: none",
        number([](int64_t v, SwarmOptions& o) { o.damaged_voter = static_cast<int>(v); })},
+      {"damaged_files", "only names with this suffix are damaged, such as .timeindex",
+       [](const std::string& text, SwarmOptions& o) {
+         o.damaged_suffix = text;
+         return true;
+       }},
       {"faults", "kinds, by '+', or none", set_faults},
       {"keep", "of the planned faults only these numbers, by '+', or none", set_keep},
   };
