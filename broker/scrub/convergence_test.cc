@@ -13,8 +13,8 @@
 #include "broker/partition/testing/absent_nodes.h"
 #include "broker/scrub/patch.h"
 #include "broker/scrub/segment_rewrite.h"
-#include "broker/scrub/segment_walk.h"
 #include "common/sim/probes.h"
+#include "storage/log/segment_walk.h"
 
 namespace barnabas::scrub {
 namespace {
@@ -34,7 +34,7 @@ class RepairedNodes : public partition::AbsentNodes {
       return false;
     }
     node.disk.flip_bit(segment->path, position % segment->end.position, 0);
-    SegmentWalk walk(node.disk, *segment, SegmentWalk::Source::kDevice);
+    storage::SegmentWalk walk(node.disk, *segment, storage::SegmentWalk::Source::kDevice);
     while (!walk.done()) CHECK(walk.next().ok());
     if (walk.gaps().empty()) {  // the epoch of a deleted batch
       node.disk.flip_bit(segment->path, position % segment->end.position, 0);
