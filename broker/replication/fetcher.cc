@@ -158,7 +158,9 @@ void Fetcher::look_at(const metadata::TopicPartition& id, Entry& entry, Look& lo
   const bool behind = position->high_watermark < position->offset;
   if (behind) look.wait = std::min(look.wait, news_wait_);
   if (behind || !position->agreed) unsettled_.insert(id);
-  if (session_id_ != 0 && entry.sent.has_value() && same_place(*entry.sent, *position)) {
+  // A log that starts again at the same offset needs another response before it agrees.
+  if (session_id_ != 0 && position->agreed && entry.sent.has_value() &&
+      same_place(*entry.sent, *position)) {
     entry.sent->durable = position->durable;
     return;
   }

@@ -48,6 +48,21 @@ class ForcedElection(harness.ClusterTest):
         shutil.rmtree(kept)
         wait_until("the cluster is healthy", lambda: self.reasons() == "")
 
+    def test_a_follower_of_an_emptied_partition_rejoins_after_a_forced_election(self):
+        cluster = self.cluster
+        cluster.create("emptied", replicas=2, min_insync_replicas=2)
+        cluster.barnabas("produce", "emptied", stdin="deleted\n")
+        cluster.barnabas("topic", "trim", "emptied", "--before", "end")
+        first, second = cluster.of("broker")
+        cluster.kill(first)
+        cluster.kill(second)
+        cluster.restart(first)
+        wait_until("status names the wait", lambda: "barnabas topic elect" in self.reasons())
+        cluster.barnabas("topic", "elect", "--all", "--unclean")
+        cluster.restart(second)
+        cluster.wait_in_sync("emptied")
+        cluster.barnabas("produce", "emptied", stdin="new\n")
+
 
 if __name__ == "__main__":
     harness.main()
