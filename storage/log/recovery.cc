@@ -706,9 +706,14 @@ class Recovery {
     if (stored.size() <= found.size() && std::equal(stored.begin(), stored.end(), found.begin())) {
       return absl::OkStatus();
     }
-    const absl::Status written =
-        replace_file(home_.disk, absl::StrCat(home_.directory, "/", kEpochCheckpointName.data()),
-                     log_.epochs.text());
+    const std::string text = log_.epochs.text();
+    const std::string prefix = home_.directory + "/";
+    absl::Status written = replace_file(home_.disk, prefix + kEpochCheckpointName.data(), text);
+    if (std::string name = epoch_checksum_name(text);
+        written.ok() && !log_.epoch_checksum.empty() && name != log_.epoch_checksum) {
+      written = home_.disk.rename(prefix + log_.epoch_checksum, prefix + name);
+      if (written.ok()) log_.epoch_checksum = std::move(name);
+    }
     log_.epochs_owed = absl::IsResourceExhausted(written);
     return log_.epochs_owed ? absl::OkStatus() : written;
   }
