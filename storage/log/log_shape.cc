@@ -56,6 +56,18 @@ absl::Status SegmentedLog::failed_halfway(const absl::Status& status) {
       absl::StrCat("in the middle of a truncation: ", status.message())));
 }
 
+namespace {
+
+absl::Status mark_restart(Disk& disk, const std::string& directory, Offset at) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, disk.list(directory));
+  for (const std::string& name : names) {
+    if (name.ends_with(kRestartSuffix)) RETURN_IF_ERROR(disk.unlink(directory + "/" + name));
+  }
+  return disk.open(offset_path(directory, at, kRestartSuffix), OpenMode::kCreate).status();
+}
+
+}  // namespace
+
 absl::Status SegmentedLog::restart_at(Offset at) {
   RETURN_IF_ERROR(usable());
   // After a crash, this snapshot would pass for the state of the new, empty log.
@@ -67,6 +79,7 @@ absl::Status SegmentedLog::restart_at(Offset at) {
   }
   segments_.push_back(std::make_unique<Segment>(home_, at, 0));
   active_since_.reset();
+  if (wants_checksums()) RETURN_IF_ERROR(failed_halfway(mark_restart(disk_, directory(), at)));
   // Made now, unlike other segments: its name is all that remembers where the log goes on.
   const absl::StatusOr<FilePtr> file = active().file();
   if (!file.ok()) return failed_halfway(file.status());

@@ -20,9 +20,10 @@ namespace {
 
 class Recovery {
  public:
-  Recovery(const SegmentHome& home, const RecoveryHints& hints)
+  Recovery(const SegmentHome& home, const RecoveryHints& hints, bool marks_restarts)
       : home_(home),
         hints_(hints),
+        marks_restarts_(marks_restarts),
         sole_(hints.keep_gaps && hints.sole_replica),
         synced_end_(hints.recovery_point) {}
 
@@ -85,6 +86,8 @@ class Recovery {
         log_.txn_indexes.push_back(*of);
       } else if (const auto indexed = parse_offset_name(name, kOffsetIndexSuffix)) {
         indexes_.push_back(*indexed);
+      } else if (const auto restart = parse_offset_name(name, kRestartSuffix)) {
+        restarts_.push_back(*restart);
       } else if (is_epoch_checksum_name(name)) {
         if (!log_.epoch_checksum.empty()) {
           RETURN_IF_ERROR(home_.disk.unlink(absl::StrCat(home_.directory, "/", name)));
@@ -99,6 +102,7 @@ class Recovery {
   // A log without its first segment looks trimmed, and as leader it would make the other replicas
   // delete those records too. A follower that restarts its log also begins above the checkpointed
   // start, but it lowers the recovery point first, and removes the old indexes before it appends.
+  // From level 8 it also leaves a mark, because a new log may have neither witness.
   absl::Status check_first_segment() {
     if (!hints_.keep_gaps || !hints_.log_start.has_value() ||
         planted("storage: a missing first segment counts as trimmed")) {
@@ -112,8 +116,10 @@ class Recovery {
     }
     const Offset first = log_.segments.front()->base();
     const bool orphan = !indexes_.empty() && indexes_.front() <= start;
-    if (first > start &&
-        (hints_.recovery_point > start || (orphan && log_.segments.front()->size() > 0))) {
+    const bool unmarked = marks_restarts_ && std::ranges::count(restarts_, first) == 0 &&
+                          !planted("storage: a new log may lack its first segment");
+    if (first > start && (unmarked || hints_.recovery_point > start ||
+                          (orphan && log_.segments.front()->size() > 0))) {
       if (!sole_) return damage(absl::StrCat("lacks the segments below offset ", first.value()));
       RETURN_IF_ERROR(add_first_segment(start));
       log_.segments.front()->set_gaps({{{0, start}, {0, first}}});
@@ -730,20 +736,23 @@ class Recovery {
 
   const SegmentHome& home_;
   const RecoveryHints& hints_;
+  const bool marks_restarts_;
   const bool sole_;
   Offset synced_end_;            // everything below was on disk
   std::vector<Offset> indexes_;  // base offsets of the .index files, ascending
   RecoveredLog log_;
   SyncSet to_sync_;
   EpochCache stored_epochs_;
+  std::vector<Offset> restarts_;
   bool epochs_known_ = false;
   std::optional<BatchLink> last_;  // the batch that ends at log_.end, if it was scanned
 };
 
 }  // namespace
 
-absl::StatusOr<RecoveredLog> recover_log(const SegmentHome& home, const RecoveryHints& hints) {
-  return Recovery(home, hints).run();
+absl::StatusOr<RecoveredLog> recover_log(const SegmentHome& home, const RecoveryHints& hints,
+                                         bool marks_restarts) {
+  return Recovery(home, hints, marks_restarts).run();
 }
 
 }  // namespace barnabas::storage

@@ -49,6 +49,11 @@ struct RecoveredLog {
   RecoveryReport report;
 };
 
-absl::StatusOr<RecoveredLog> recover_log(const SegmentHome& home, const RecoveryHints& hints);
+// Marks the offset at which a log last started over. The log start checkpoint follows only later.
+inline constexpr std::string_view kRestartSuffix = ".restart";
+
+// `marks_restarts`: a first segment above the checkpointed log start needs that mark.
+absl::StatusOr<RecoveredLog> recover_log(const SegmentHome& home, const RecoveryHints& hints,
+                                         bool marks_restarts);
 
 }  // namespace barnabas::storage

@@ -65,7 +65,7 @@ SegmentedLog::SegmentedLog(Disk& disk, std::string directory, LogOptions options
       incarnation_(next_incarnation()) {}
 
 absl::Status SegmentedLog::recover(const RecoveryHints& hints) {
-  ASSIGN_OR_RETURN(RecoveredLog found, recover_log(home_, hints));
+  ASSIGN_OR_RETURN(RecoveredLog found, recover_log(home_, hints, wants_checksums()));
   segments_ = std::move(found.segments);
   epochs_ = std::move(found.epochs);
   epoch_checksum_ = std::move(found.epoch_checksum);

@@ -13,6 +13,9 @@ constexpr char kMoves[] =
 // Brokers that are gone and back before anybody has noticed.
 constexpr char kBlinks[] =
     "faults=kill-broker+power-broker,between_faults_ms=250,fault_length_ms=60,sync_us=2000," PLAIN;
+// The same with clean stops, after which a replica may lead at once.
+constexpr char kCleanBlinks[] =
+    "faults=stop-broker+kill-broker,between_faults_ms=250,fault_length_ms=60,sync_us=2000," PLAIN;
 // Leaders that others believe dead.
 constexpr char kCuts[] =
     "faults=isolate+partition+cut-one-way+pause-broker+break-links,between_faults_ms=300," PLAIN;
@@ -101,8 +104,7 @@ constexpr char kUncleanCompaction[] =
 const std::vector<Plant> kPlants = {
     {"controller: a cancelled move drops in-sync replicas", kReassignments},
     {"controller: a move completes too early", kReassignments},
-    {"controller: a new incarnation keeps its leaderships", kBlinks},
-    {"controller: a timer ends the wait for a log", kDamagedSegments},
+    {"controller: a new incarnation keeps its leaderships", kCleanBlinks},
     {"controller: elects a restarted replica without a comparison", kDamage},
     {"controller: elects in another decision than it fences", kBlinks},
     {"controller: elects outside the in-sync set", kMoves},
@@ -136,6 +138,7 @@ const std::vector<Plant> kPlants = {
     {"storage: a failed sync counts", kBadDisks},
     {"storage: a missing first segment counts as trimmed", kDamage},
     {"storage: a namesake takes over what was deleted", kNamesakes},
+    {"storage: a new log may lack its first segment", kDamagedSegments},
     {"storage: a time index is believed unverified", kDamagedTimeIndexes},
     {"storage: an old flush completion counts", kCutsUnderHungDisks},
     {"storage: the applied index is in another batch than the rows", kControllers},
