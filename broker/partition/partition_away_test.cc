@@ -81,6 +81,22 @@ TEST_F(PartitionAway, S32_AReplicaThatOnlyMissedATrimKeepsItsProducers) {
   EXPECT_EQ(b.partition->describe_producers().producers.size(), 1U);
 }
 
+// A follower from before level 8 would repeat the fetch forever.
+TEST_F(PartitionAway, AFollowerAtTheLogStartIsToldToStartAgainOnlyOnceTheLevelIsFinalized) {
+  put_all("ab");
+  ASSERT_TRUE(catch_up());
+  follower_leaves();
+  trim(kNoOffset);
+  FetchArgs args;
+  args.offset = Offset{2};
+  args.last_fetched_epoch = args.leader_epoch = view_of(a).leader_epoch;
+  args.replica = ReplicaIdentity{kOther, BrokerEpoch{10 + kOther.value()}, {}};
+  a.verified_data = false;
+  EXPECT_EQ(a.partition->fetch(args).error, kafka::ErrorCode::kNone);
+  a.verified_data = true;
+  EXPECT_EQ(a.partition->fetch(args).error, kafka::ErrorCode::kOffsetOutOfRange);
+}
+
 TEST_F(PartitionAway, S32_AnEmptiedReplicaForgetsTheProducersOfALostHistory) {
   follower_leaves();
   write(a, {7, 0, 0, "lost"});

@@ -52,14 +52,19 @@ bool may_be_elected(const PartitionCore& core, BrokerId replica) {
 
 // An empty replica holds nothing that could differ, and what it has deleted was committed.
 bool is_emptied(const Replica& replica, BrokerId follower, Offset end, Offset log_start) {
-  return end == log_start && end <= replica.log().end() && may_be_elected(replica.core(), follower);
+  // Below level 8, only an unclean election can have put the deleted records in another history.
+  const bool same_history = replica.verified_data() ? may_be_elected(replica.core(), follower)
+                                                    : replica.core().lineage() == Lineage{0};
+  return end == log_start && end <= replica.log().end() && same_history;
 }
 
 // S32: the follower cannot become equal to this log by appending to its own. It lacks records that
 // are still here, or it ends at our log start with a record that we can no longer compare.
+// Followers from before level 8 would repeat such a fetch forever.
 bool must_start_again(const Replica& replica, const FetchArgs& args) {
   const storage::Log& log = replica.log();
-  if (may_be_elected(replica.core(), args.replica->broker)) return false;
+  if (!replica.verified_data() || may_be_elected(replica.core(), args.replica->broker))
+    return false;
   if (args.log_start > log.start()) {
     return !planted("partition: a follower never goes below its log start");
   }
@@ -144,10 +149,6 @@ absl::Status look_into_log(const storage::Log& log, const FetchArgs& args, Offse
   return absl::OkStatus();
 }
 
-bool may_be_elected(const metadata::PartitionImage& state, BrokerId broker) {
-  return state.is_in_sync(broker) || std::ranges::count(state.eligible, broker) > 0;
-}
-
 bool starts_in_gap(const storage::Log& log, Offset offset) {
   const std::optional<storage::Gap> gap = log.next_gap(offset);
   return gap.has_value() && gap->begin.offset <= offset;
@@ -174,7 +175,7 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   answer.last_stable_offset = producers.last_stable();
   answer.log_start = log.start();
   // A follower that ends in the deleted range has nothing to truncate that matters.
-  const bool in_deleted = follower && args.offset <= log.start();
+  const bool in_deleted = follower && replica.verified_data() && args.offset <= log.start();
   if (const auto diverging = in_deleted ? std::nullopt : divergence(log, args)) {
     if (diverging->end == kNoOffset) return reject(ErrorCode::kOffsetOutOfRange);
     answer.diverging = diverging;
@@ -208,7 +209,7 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
     // A member of the ISR or ELR lacks these records, so they are not committed and a new leader
     // may drop them.
     if (follower && absl::IsDataLoss(status) && args.offset >= core.high_watermark() &&
-        may_be_elected(core.state(), args.replica->broker) && starts_in_gap(log, args.offset)) {
+        may_be_elected(core, args.replica->broker) && starts_in_gap(log, args.offset)) {
       replica.log_failed(status, "reading", outcome);
       answer = failed_fetch(replica, ErrorCode::kKafkaStorageError);
     } else {
