@@ -31,7 +31,7 @@ absl::StatusOr<bool> KeptTail::keep(Offset from) {
   if (next_ < wanted.end) RETURN_IF_ERROR(copy_step());
   if (next_ < wanted.end) return false;
   LOG(WARNING) << replica_.context() << ": the leader of epoch " << uncompared
-               << " was elected without a comparison of logs and lacks offsets " << wanted.from
+               << " was elected without a comparison of logs and may lack offsets " << wanted.from
                << " to " << wanted.end.value() - 1
                << ", which may have been acknowledged; they are kept in " << directory();
   core.truncated(from);

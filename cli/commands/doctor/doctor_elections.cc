@@ -43,7 +43,7 @@ std::vector<Advice> advise_kept_tails(const proto::DescribeClusterAnswer& cluste
     out.push_back({absl::StrCat("broker ", broker.id(), " has set aside records of ",
                                 counted(broker.kept_tails(), "log", "logs"),
                                 " that may have been acknowledged"),
-                   "a leader was elected without a comparison of logs, and had the shorter copy",
+                   "a leader was elected without a comparison of logs, and may lack them",
                    "read the *-tail-kept directories in its log.dirs with barnabas log dump, then "
                    "delete them"});
   }

@@ -253,7 +253,7 @@ TEST_F(DamageSchedule, TheScrubberRestoresEveryFileWithoutRecords) {
     const bool active_index =
         path.ends_with("index") && path.starts_with(active.substr(0, active.size() - 3));
     if (!bytes.ok() || bytes->empty() || active_index || path.ends_with(".log") ||
-        path.ends_with(".journal")) {
+        path.ends_with(".journal") || path.ends_with("topic-catalog")) {  // checked at each start
       continue;
     }
     const uint64_t before = trial.damaged_files();
