@@ -140,6 +140,7 @@ absl::Status Cluster::start_controller(const std::string& name, SimExecutor& loo
     settings.quorum.emplace(ControllerId(i), endpoint(controller_name(i)));
   }
   settings.brokers = options_.liveness;
+  settings.max_level = options_.level;
   settings.broker_defaults = options_.broker_defaults;
   settings.authorizer = options_.broker.authorizer;
   settings.snapshot_after_bytes = options_.snapshot_after_bytes;

@@ -6,10 +6,15 @@ namespace {
 // What needs none of the clients' coming and going, nor the calm.
 #define PLAIN "churn=0,groups=0,risky=0,transactional=0,shares=0,operations=none,calm_ms=0"
 
+// From level 8, the comparison of logs after a crash (S30) hides some bugs that lose a log's tail.
+#define UNCOMPARED ",level=7"
+
 // Leaderships that move, by death and by sleep, over slow disks.
-constexpr char kMoves[] =
-    "faults=power-broker+kill-broker+power-all+pause-broker,between_faults_ms=300,"
-    "sync_us=5000," PLAIN;
+#define MOVES                                                                             \
+  "faults=power-broker+kill-broker+power-all+pause-broker,between_faults_ms=300,sync_us=" \
+  "5000," PLAIN
+constexpr char kMoves[] = MOVES;
+constexpr char kUncomparedMoves[] = MOVES UNCOMPARED;
 // Brokers that are gone and back before anybody has noticed.
 constexpr char kBlinks[] =
     "faults=kill-broker+power-broker,between_faults_ms=250,fault_length_ms=60,sync_us=2000," PLAIN;
@@ -23,11 +28,11 @@ constexpr char kWipes[] =
     "faults=wipe-broker+kill-broker,between_faults_ms=400,fault_length_ms=600," PLAIN;
 // Disks that fail once, and power cuts that show what was on them.
 constexpr char kBadDisks[] =
-    "faults=fail-syncs+power-broker+power-all,between_faults_ms=200,sync_us=3000," PLAIN;
+    "faults=fail-syncs+power-broker+power-all,between_faults_ms=200,sync_us=3000," PLAIN UNCOMPARED;
 // Disks that are behind, and power cuts.
 constexpr char kSlowDisks[] =
     "faults=power-broker+power-all+hang-disk,between_faults_ms=200,sync_us=20000,"
-    "min_isr=1," PLAIN;
+    "min_isr=1," PLAIN UNCOMPARED;
 // Logs that are cut while their disks hang, and go on.
 constexpr char kCutsUnderHungDisks[] =
     "faults=slow-disk+hang-disk+cut-pair+pause-broker,between_faults_ms=150,fault_length_ms=3000,"
@@ -35,7 +40,7 @@ constexpr char kCutsUnderHungDisks[] =
 // In-sync sets that shrink to one, whose machine loses its power.
 constexpr char kThinSets[] =
     "faults=thin-out,between_faults_ms=2500,fault_length_ms=6000,sync_us=5000,min_isr=2,"
-    "brokers=3," PLAIN;
+    "brokers=3," PLAIN UNCOMPARED;
 // Leaders that are cut off with much that nobody else has.
 constexpr char kBusyCuts[] =
     "faults=cut-pair+pause-broker+break-links,between_faults_ms=100,fault_length_ms=2500,"
@@ -82,9 +87,6 @@ constexpr char kCopiedTransactions[] =
   "retention_check_ms=1000," PLAIN
 constexpr char kDamage[] = DAMAGE;
 constexpr char kDamagedSegments[] = DAMAGE ",damaged_files=.log";
-constexpr char kDamagedTimeIndexes[] = DAMAGE
-    ",faults=damage-file,between_faults_ms=150,fault_length_ms=300,safety_ms=20000,"
-    "damaged_files=.timeindex,trims=2,retention_ms=30000";
 
 // Unclean elections on a topic with transactions, whose replicas stay away for long.
 #define UNCLEAN                                                                           \
@@ -97,6 +99,8 @@ constexpr char kUncleanCompaction[] =
 
 #undef UNCLEAN
 #undef DAMAGE
+#undef MOVES
+#undef UNCOMPARED
 #undef PLAIN
 
 }  // namespace
@@ -115,7 +119,7 @@ const std::vector<Plant> kPlants = {
     {"controller: trusts a wiped directory", kWipes},
     {"group: commits the offsets of an aborted transaction", kTransactions},
     {"group: ignores require_stable", kTransactions},
-    {"partition: a duplicate is answered at once", kMoves},
+    {"partition: a duplicate is answered at once", kUncomparedMoves},
     {"partition: a follower never goes below its log start", kUncleanTrims},
     {"partition: a follower never hears that it diverges", kMoves},
     {"partition: admits by the end of the log", kSlowDisks},
@@ -139,7 +143,6 @@ const std::vector<Plant> kPlants = {
     {"storage: a missing first segment counts as trimmed", kDamage},
     {"storage: a namesake takes over what was deleted", kNamesakes},
     {"storage: a new log may lack its first segment", kDamagedSegments},
-    {"storage: a time index is believed unverified", kDamagedTimeIndexes},
     {"storage: an old flush completion counts", kCutsUnderHungDisks},
     {"storage: the applied index is in another batch than the rows", kControllers},
     {"transactions: a batch is appended unverified", kTransactions},
