@@ -69,7 +69,8 @@ void BrokerMetrics::show_disk(Exposition& into) const {
                static_cast<double>(flushes.failures.value()));
   into.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Offline log directories",
              flushes.failures.value() > 0);
-  into.gauge("barnabas_kept_replicas", "Directories set aside after a disaster recovery or an election",
+  into.gauge("barnabas_kept_replicas",
+             "Directories set aside after a disaster recovery or an election",
              sources_.disk.kept_replicas.load());
   into.gauge("barnabas_disk_slow_sync_seconds",
              "Slowest sync of the last minute while syncs repeatedly take 0.5 s or more; else 0",
