@@ -85,11 +85,13 @@ TEST_F(PartitionAway, S32_AReplicaThatOnlyMissedATrimKeepsItsProducers) {
 TEST_F(PartitionAway, AFollowerAtTheLogStartIsToldToStartAgainOnlyOnceTheLevelIsFinalized) {
   put_all("ab");
   ASSERT_TRUE(catch_up());
-  follower_leaves();
-  trim(kNoOffset);
   FetchArgs args;
+  args.last_fetched_epoch = view_of(a).leader_epoch;
+  follower_leaves();
+  put_all("c");
+  trim(Offset{2});
   args.offset = Offset{2};
-  args.last_fetched_epoch = args.leader_epoch = view_of(a).leader_epoch;
+  args.leader_epoch = view_of(a).leader_epoch;
   args.replica = ReplicaIdentity{kOther, BrokerEpoch{10 + kOther.value()}, {}};
   a.verified_data = false;
   EXPECT_EQ(a.partition->fetch(args).error, kafka::ErrorCode::kNone);

@@ -35,7 +35,8 @@ TEST_F(PartitionsTest, WhatWasAcknowledgedIsThereAfterAPowerCut) {
 
 TEST_F(PartitionsTest, S9_AfterARestartItDoesNotLeadUntilTheEpochIsNewer) {
   const TopicPartition id = create("board");
-  ASSERT_EQ(produce(id), ErrorCode::kNone);
+  // Two batches: one alone in an impossible epoch counts as a damaged epoch field (S35).
+  for (int i = 0; i < 2; ++i) ASSERT_EQ(produce(id), ErrorCode::kNone);
   restart(true);
   apply_whole(true);
   EXPECT_FALSE(partitions->find(id)->view().leading);

@@ -35,6 +35,9 @@ class TransactionTest(CliTest):
         self.cluster.stop([self.cluster.node("broker", number + 1) for number in range(self.brokers)])
         for path in Path(self.cluster.directory).glob(f"broker-*/{STATE}-*"):
             shutil.rmtree(path)
+        # Otherwise the brokers would notice the loss, and keep the coordinators from loading.
+        for path in Path(self.cluster.directory).glob("broker-*/re*-offset-checkpoint*"):
+            path.unlink()
         self.heal()
         wait_until("the coordinators have loaded", lambda: self.asked("txn", "list") == {"transactions": []})
 

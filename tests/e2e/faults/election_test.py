@@ -62,6 +62,7 @@ class ForcedElection(harness.ClusterTest):
         cluster.restart(second)
         cluster.wait_in_sync("emptied")
         cluster.barnabas("produce", "emptied", stdin="new\n")
+        cluster.barnabas("topic", "delete", "emptied")
 
 
 if __name__ == "__main__":
