@@ -36,9 +36,13 @@ def recreate(context: Context, admin: AdminClient, topic: str) -> bool:
         admin.create_topics([NewTopic(topic, 1, 3)], **limit)[topic].result()
 
     def commit() -> None:
-        offsets = ConsumerGroupTopicPartitions(GROUP, [TopicPartition(topic, 0, 1)])
-        if error := admin.alter_consumer_group_offsets([offsets], **limit)[GROUP].result().topic_partitions[0].error:
-            raise KafkaException(error)
+        # Not by the admin client: librdkafka can abort when the coordinator of such a request dies.
+        consumer = context.consumer(**{"group.id": GROUP, "session.timeout.ms": REQUEST_SECONDS * 1000})
+        try:
+            if error := consumer.commit(offsets=[TopicPartition(topic, 0, 1)], asynchronous=False)[0].error:
+                raise KafkaException(error)
+        finally:
+            consumer.close()
 
     for step in (create, lambda: write(context, topic), commit,
                  lambda: admin.delete_topics([topic], **limit)[topic].result(), create):
