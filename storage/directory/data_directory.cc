@@ -57,7 +57,7 @@ class RealDataDirectory final : public DataDirectory {
     const absl::Status told = load(kControllersName, parse_controllers, controllers_).status();
     // Only a help to find them: the configuration names some, and they say it anew.
     LOG_IF(WARNING, !told.ok()) << "not used: " << told.message();
-    const absl::Status copied = start_checksums();
+    absl::Status copied = start_checksums();
     if (!copied.ok() && !absl::IsResourceExhausted(copied)) return copied;
     return take_clean_stop_marker();
   }

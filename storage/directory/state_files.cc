@@ -60,7 +60,7 @@ absl::StatusOr<std::string> StateFiles::read(const std::string& name) {
   // A copy that exists must be kept current, whatever the other files say.
   if (disk_.exists(path + kCopySuffix)) has_copies_ = true;
   if (!has_copies_) return content;
-  const absl::Status restored = restore(name, content, /*copy_expected=*/true);
+  absl::Status restored = restore(name, content, /*copy_expected=*/true);
   if (!restored.ok() && !absl::IsResourceExhausted(restored)) return restored;
   return content;
 }
