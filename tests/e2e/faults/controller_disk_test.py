@@ -419,6 +419,7 @@ class Learned(ControllerDisk):
         # Without that there is only the file.
         cluster.kill(broker)
         os.remove(learned)
+        os.remove(learned + ".copy")
         said = self.started(broker, "found no active controller")
         self.assert_told(said, tried="found no active controller",
                          came_back=f"asked 127.0.0.1:{dead.port}. ",

@@ -22,10 +22,12 @@ class Regression : public ScenarioTest {
     options.workload.topics = 1;
     options.workload.partitions = partitions;
     options.workload.churn = churn_;
+    options.cluster.level = level_;
     ScenarioTest::set_up(std::move(options));
   }
   SimNetwork& network() { return cluster().network(); }
   bool churn_ = false;
+  int32_t level_ = 0;
 };
 
 // Whoever reads asks somebody who has applied what was acknowledged, or is told so; also from
@@ -75,14 +77,18 @@ TEST_F(Regression, P21_FastSuccessiveFailOversOfAPartitionTakeNothingBack) {
 // What readers have been given is there for good: all machines lose their power under load, and
 // nobody's view goes back behind it.
 TEST_F(Regression, P24_WhatWasReadIsStillThereAfterRecovery) {
-  set_up(2401);
-  for (int i = 0; i < 12; ++i) {
-    pass(milliseconds(600 + 97 * i));
-    for (const std::string& name : cluster().broker_names()) cluster().cut_power(name);
-    for (const std::string& name : cluster().broker_names()) cluster().start(name);
-    ASSERT_TRUE(more_is_acknowledged(seconds(15))) << run_->report();
+  // Also at level 7, where no comparison of logs (S30) makes up for a truncated one.
+  for (const int32_t level : {7, 0}) {
+    level_ = level;
+    set_up(2401);
+    for (int i = 0; i < 12; ++i) {
+      pass(milliseconds(600 + 97 * i));
+      for (const std::string& name : cluster().broker_names()) cluster().cut_power(name);
+      for (const std::string& name : cluster().broker_names()) cluster().start(name);
+      ASSERT_TRUE(more_is_acknowledged(seconds(15))) << run_->report();
+    }
+    finish();
   }
-  finish();
 }
 
 // Answers to what was done are lost, and the producers ask again, across changes of the leader:
