@@ -82,21 +82,19 @@ TEST_F(PartitionAway, S32_AReplicaThatOnlyMissedATrimKeepsItsProducers) {
 }
 
 // A follower from before level 8 would repeat the fetch forever.
-TEST_F(PartitionAway, AFollowerAtTheLogStartIsToldToStartAgainOnlyOnceTheLevelIsFinalized) {
+TEST_F(PartitionAway, AFollowerIsToldToStartAgainOnlyOnceTheLevelIsFinalized) {
   put_all("ab");
   ASSERT_TRUE(catch_up());
   FetchArgs args;
   args.last_fetched_epoch = view_of(a).leader_epoch;
   follower_leaves();
-  put_all("c");
-  trim(Offset{2});
-  args.offset = Offset{2};
   args.leader_epoch = view_of(a).leader_epoch;
+  args.log_start = Offset{1};
+  args.offset = Offset{2};
   args.replica = ReplicaIdentity{kOther, BrokerEpoch{10 + kOther.value()}, {}};
+  EXPECT_EQ(a.partition->fetch(args).error, kafka::ErrorCode::kOffsetOutOfRange);
   a.verified_data = false;
   EXPECT_EQ(a.partition->fetch(args).error, kafka::ErrorCode::kNone);
-  a.verified_data = true;
-  EXPECT_EQ(a.partition->fetch(args).error, kafka::ErrorCode::kOffsetOutOfRange);
 }
 
 TEST_F(PartitionAway, S32_AnEmptiedReplicaForgetsTheProducersOfALostHistory) {
