@@ -108,6 +108,22 @@ TEST(BestCopy, S30_TheFirstReplicaWaitsWithoutALimitAndTheLongerLogWins) {
   EXPECT_EQ(cluster.broken(), "");
 }
 
+TEST(BestCopy, APartitionThatIsCreatedBelowMinIsrSurvivesTheLossOfItsOnlyMember) {
+  for (const int32_t level : {7, 8}) {
+    ElectingCluster cluster({}, level);
+    cluster.fence(3);
+    cluster.create("enough", {{1, 2, 3}}, {{"min.insync.replicas", "2"}});
+    EXPECT_EQ(cluster.partition("enough").eligible, brokers({}));
+    cluster.fence(2);
+    cluster.create("few", {{1, 2, 3}}, {{"min.insync.replicas", "2"}});
+    EXPECT_EQ(cluster.partition("few").eligible, level == 8 ? brokers({2, 3}) : brokers({}));
+    cluster.fence(1);
+    cluster.start(2, {.clean = true});
+    EXPECT_EQ(cluster.partition("few").leader.value(), level == 8 ? 2 : -1);
+    EXPECT_EQ(cluster.broken(), "");
+  }
+}
+
 TEST(BestCopy, S30_LogsAreRanked) {
   const auto winner = [](const ReportedLog& first, const ReportedLog& second) {
     ElectingCluster cluster;

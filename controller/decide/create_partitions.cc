@@ -136,7 +136,7 @@ Decided<proto::CreatePartitionsAnswer> decide_create_partitions(
     if (command.validate_only()) continue;
     const TopicImage& topic = *image.topic_by_name(asked.name());
     add_partitions(image, topic.id, topic.partitions.size(), assignment,
-                   metadata::topic_settings(image, topic.name).durability, out.decision);
+                   metadata::topic_settings(image, topic.name), out.decision);
   }
   return out;
 }

@@ -160,7 +160,7 @@ size_t add_records(const Image& image, const std::string& name, const Uuid& id,
   proto::Topic* topic = decision.add_records()->mutable_topic();
   topic->set_name(name);
   topic->set_id(id.bytes());
-  add_partitions(image, id, 0, assignment, settings.durability, decision);
+  add_partitions(image, id, 0, assignment, settings, decision);
   for (const auto& [key, value] : configs) {
     proto::Config* config = decision.add_records()->mutable_config();
     config->set_type(proto::RESOURCE_TOPIC);

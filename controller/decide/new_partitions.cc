@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "controller/decide/partition_sweep.h"
+#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -69,7 +70,7 @@ Failure brokers_for(const Image& image, int32_t replication_factor,
 }
 
 void add_partitions(const Image& image, const Uuid& topic, size_t first,
-                    const Assignment& assignment, metadata::Durability durability,
+                    const Assignment& assignment, const metadata::TopicSettings& settings,
                     proto::Decision& decision) {
   for (size_t i = 0; i < assignment.size(); ++i) {
     const size_t index = first + i;
@@ -78,13 +79,18 @@ void add_partitions(const Image& image, const Uuid& topic, size_t first,
     for (BrokerId replica : partition.replicas) {
       const BrokerImage& broker = *image.broker(replica);
       partition.directories.push_back(broker.directories[index % broker.directories.size()]);
-      if (broker.may_lead()) partition.in_sync.push_back(replica);
+      (broker.may_lead() ? partition.in_sync : partition.eligible).push_back(replica);
+    }
+    if (!metadata::is_finalized(image, metadata::Level::kVerifiedData) ||
+        std::ssize(partition.in_sync) >=
+            metadata::effective_min_in_sync(settings, partition.replicas.size())) {
+      partition.eligible.clear();
     }
     const auto glad = std::find_if(partition.in_sync.begin(), partition.in_sync.end(),
                                    [&](BrokerId id) { return !image.broker(id)->draining; });
     partition.leader = glad == partition.in_sync.end() ? partition.in_sync.front() : *glad;
-    partition.durability = durability;
-    partition.durability_wanted = durability;
+    partition.durability = settings.durability;
+    partition.durability_wanted = settings.durability;
     *decision.add_records()->mutable_partition() =
         metadata::partition_record({topic, PartitionIndex{static_cast<int32_t>(index)}}, partition);
   }

@@ -27,10 +27,11 @@ Failure check_by_hand(const metadata::Image& image, int32_t partition,
 Failure brokers_for(const metadata::Image& image, int32_t replication_factor,
                     std::vector<PlacementBroker>& out);
 
-// Everybody who is alive is in sync from the start, as there is nothing to copy yet. Partitions are
-// numbered from `first`.
+// Everybody who is alive is in sync from the start, as there is nothing to copy yet. If they are
+// fewer than min ISR, nothing can be committed without the others, so those are eligible.
+// Partitions are numbered from `first`.
 void add_partitions(const metadata::Image& image, const Uuid& topic, size_t first,
-                    const Assignment& assignment, metadata::Durability durability,
+                    const Assignment& assignment, const metadata::TopicSettings& settings,
                     proto::Decision& decision);
 
 }  // namespace barnabas::controller
