@@ -14,6 +14,10 @@ using kafka::ErrorCode;
 
 namespace {
 
+// A fetch from here always diverges: the leader says where the epoch ends, and counts nothing.
+constexpr Offset kBeyondEveryLog{INT64_MAX / 2};
+constexpr char kMayDiffer[] = "it may differ after an unclean election or a move";
+
 // One small batch: whoever sent it probably waits for it.
 bool came_alone(std::string_view records) {
   constexpr size_t kSmall = 16 * 1024;
@@ -90,6 +94,11 @@ bool FollowerSync::must_discard() const {
   return lost_history || (compacted && compaction_in_doubt_);
 }
 
+// Of a log that is discarded, only the records that the leader lacks are kept (S31).
+bool FollowerSync::must_find_divergence() const {
+  return must_discard() && kept_tail_.is_due() && log().epoch_before(log().end()) != kNoLeaderEpoch;
+}
+
 std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const {
   if (!follows(leader)) return std::nullopt;
   // S20: a write to a full page cache would block the loop; the flush brings news.
@@ -97,8 +106,12 @@ std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const
   FetchPosition position{
       core_.leader_epoch(),   log().end(),       log().epoch_before(log().end()), log().start(),
       core_.high_watermark(), core_.has_agreed()};
-  // Without an epoch the fetch proves nothing, so the leader cannot add this log to the ISR.
-  if (must_discard()) position.last_epoch = kNoLeaderEpoch;
+  if (must_find_divergence()) {
+    position.offset = kBeyondEveryLog;
+  } else if (must_discard()) {
+    // Without an epoch the fetch proves nothing, so the leader cannot add this log to the ISR.
+    position.last_epoch = kNoLeaderEpoch;
+  }
   position.durable = core_.durable();
   position.on_disk = position.durable && position.agreed && !flush_.restart_pending() &&
                      log().durable_end() == log().end();
@@ -107,16 +120,22 @@ std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const
 
 std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosition& asked,
                                                 const FetchedData& data, Outcome& outcome) {
+  if (!follows(leader) || core_.leader_epoch() != asked.leader_epoch) return std::nullopt;
+  const bool finding = asked.offset == kBeyondEveryLog;
   const bool fits =
-      follows(leader) && core_.leader_epoch() == asked.leader_epoch && log().end() == asked.offset;
+      finding ? must_find_divergence() && asked.last_epoch == log().epoch_before(log().end())
+              : log().end() == asked.offset;
   if (!fits) return std::nullopt;
   const bool beyond = data.error == ErrorCode::kOffsetOutOfRange;
   if (data.error != ErrorCode::kNone && !beyond) return AfterFetch::kWait;
+  const Offset leader_start = data.log_start != kNoOffset ? data.log_start : log().start();
+  if (finding) {
+    if (!data.diverging.has_value()) return discard(leader_start, kMayDiffer, outcome);
+    if (agreement_end(*data.diverging) < log().end()) return truncate_to_agreement(data, outcome);
+    return discard_without_copy(leader_start, kMayDiffer, outcome);
+  }
   if (asked.last_epoch == kNoLeaderEpoch) {
-    if (must_discard()) {
-      return discard(data.log_start != kNoOffset ? data.log_start : log().start(),
-                     "it may differ after an unclean election or a move", outcome);
-    }
+    if (must_discard()) return discard(leader_start, kMayDiffer, outcome);
     if (log().epoch_before(log().end()) != kNoLeaderEpoch) return std::nullopt;  // not compared
   }
   if (beyond) return out_of_range(asked, data.log_start, outcome);
@@ -128,15 +147,14 @@ std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosi
 
 // KIP-101 and KIP-279: the leader has said where the last epoch that it shares with us ends in its
 // log. Ours is cut there, or where our own largest epoch not above that one ends.
-AfterFetch FollowerSync::truncate_to_agreement(const FetchedData& data, Outcome& outcome) {
-  const storage::EpochEnd& leader_end = *data.diverging;
+Offset FollowerSync::agreement_end(const storage::EpochEnd& leader_end) const {
   const storage::EpochEnd own = log().epoch_end(leader_end.epoch);
-  Offset to = leader_end.end;
-  if (own.epoch == leader_end.epoch) {
-    to = std::min(to, own.end);
-  } else if (own.end != kNoOffset) {
-    to = own.end;
-  }
+  if (own.epoch == leader_end.epoch) return std::min(leader_end.end, own.end);
+  return own.end != kNoOffset ? own.end : leader_end.end;
+}
+
+AfterFetch FollowerSync::truncate_to_agreement(const FetchedData& data, Outcome& outcome) {
+  Offset to = agreement_end(*data.diverging);
   if (planted("partition: a follower never goes below its log start")) {
     to = std::max(to, log().start());
   }
@@ -280,6 +298,11 @@ AfterFetch FollowerSync::out_of_range(const FetchPosition& asked, Offset leader_
 
 AfterFetch FollowerSync::discard(Offset leader_start, const char* why, Outcome& outcome) {
   if (const auto later = keep_tail(leader_start, outcome)) return *later;
+  return discard_without_copy(leader_start, why, outcome);
+}
+
+AfterFetch FollowerSync::discard_without_copy(Offset leader_start, const char* why,
+                                              Outcome& outcome) {
   LOG(INFO) << replica_.context() << ": starting anew at " << leader_start
             << ", the leader's log start; this log held " << log().start() << " to " << log().end()
             << ", and " << why;

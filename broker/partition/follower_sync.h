@@ -66,14 +66,17 @@ class FollowerSync {
   bool may_be_elected() const;
   bool missed_unclean_election() const;
   bool must_discard() const;
+  bool must_find_divergence() const;
   // nullopt: the records from `from` on may be dropped now (S31).
   std::optional<AfterFetch> keep_tail(Offset from, Outcome& outcome);
   absl::Status check_truncation(Offset to, Outcome& outcome);
+  Offset agreement_end(const storage::EpochEnd& leader_end) const;
   AfterFetch truncate_to_agreement(const FetchedData& data, Outcome& outcome);
   bool take_room(std::string_view records);
   AfterFetch append_fetched(const FetchPosition& asked, const FetchedData& data, Outcome& outcome);
   AfterFetch out_of_range(const FetchPosition& asked, Offset leader_start, Outcome& outcome);
   AfterFetch discard(Offset leader_start, const char* why, Outcome& outcome);
+  AfterFetch discard_without_copy(Offset leader_start, const char* why, Outcome& outcome);
   absl::Status start_anew(Offset at, Outcome& outcome);
   absl::Status begin_with(std::string_view records, Outcome& outcome);
 

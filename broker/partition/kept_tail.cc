@@ -14,17 +14,21 @@
 
 namespace barnabas::partition {
 
+bool KeptTail::is_due() const {
+  const storage::Log& log = replica_.log();
+  const LeaderEpoch uncompared = replica_.core().state().uncompared_epoch;
+  // A log with a batch of that epoch or a later one has already followed that leader.
+  return replica_.surroundings().disk != nullptr && uncompared != LeaderEpoch{0} &&
+         log.start() < log.end() && log.epoch_before(log.end()) < uncompared &&
+         !planted("partition: truncates a longer copy without keeping it");
+}
+
 absl::StatusOr<bool> KeptTail::keep(Offset from) {
   const storage::Log& log = replica_.log();
   PartitionCore& core = replica_.core();
   const LeaderEpoch uncompared = core.state().uncompared_epoch;
   const Copy wanted{core.leader_epoch(), std::max(from, log.start()), log.end()};
-  // A log with a batch of that epoch or a later one has already followed that leader.
-  if (replica_.surroundings().disk == nullptr || uncompared == LeaderEpoch{0} ||
-      wanted.from >= wanted.end || log.epoch_before(log.end()) >= uncompared ||
-      planted("partition: truncates a longer copy without keeping it")) {
-    return true;
-  }
+  if (wanted.from >= wanted.end || !is_due()) return true;
   if (copy_ != wanted) next_ = wanted.from;
   copy_ = wanted;
   next_ = std::max(next_, log.start());
@@ -55,6 +59,10 @@ absl::Status KeptTail::copy_step() {
     next_ = gap->end.offset;
     return absl::OkStatus();
   }
+  std::atomic<int64_t>* const room = replica_.surroundings().disk_room;
+  if (room != nullptr && *room <= 0) {
+    return absl::ResourceExhaustedError("the disk is below log.dirs.free.min.bytes");
+  }
   ASSIGN_OR_RETURN(const Buffer batches,
                    log.read(next_, kBytesPerStep, log.end(), /*at_least_one=*/true));
   std::optional<Offset> base;
@@ -71,6 +79,7 @@ absl::Status KeptTail::copy_step() {
         disk, absl::StrFormat("%s/%020d.log", path, base->value()), batches.view()));
     RETURN_IF_ERROR(
         disk.sync_and_wait({.files = {}, .directories = {storage::parent_directory(path)}}));
+    if (room != nullptr) *room -= static_cast<int64_t>(batches.size());
     if (std::atomic<bool>* const kept = replica_.surroundings().tail_kept) *kept = true;
   }
   next_ = end;

@@ -22,8 +22,11 @@ class KeptTail {
 
   explicit KeptTail(Replica& replica) : replica_(replica) {}
 
+  // Whether the log may have acknowledged records that the leader lacks.
+  bool is_due() const;
   // Call it before the log drops its records from `from` on. True: they need no copy, or the copy
   // is durable and the high watermark no longer covers them. False: call it again.
+  // RESOURCE_EXHAUSTED: the disk is below log.dirs.free.min.bytes.
   absl::StatusOr<bool> keep(Offset from);
 
  private:

@@ -30,6 +30,35 @@ class PartitionAway : public AbsentNodes {
     EXPECT_EQ(table_of(follower()), table_of(leader()));
   }
 
+  // The base offsets of the batches in the node's *-tail-kept directories.
+  static std::vector<int64_t> kept_by(Node& node) {
+    std::vector<int64_t> offsets;
+    const std::vector<std::string> directories = node.disk.list("/data").value();
+    for (const std::string& directory : directories) {
+      if (!directory.ends_with(kKeptTailSuffix)) continue;
+      const std::vector<std::string> files = node.disk.list("/data/" + directory).value();
+      for (const std::string& file : files) {
+        const std::string bytes =
+            storage::read_file(node.disk, "/data/" + directory + "/" + file).value();
+        for (kafka::BatchStream batches(bytes); const auto batch = batches.next();) {
+          offsets.push_back(batch->base_offset().value());
+        }
+      }
+    }
+    return offsets;
+  }
+  // Broker 2 is forced to lead a compacted log with offsets 0 to 2. Broker 1 also has `more`.
+  void force_election_without(const std::string& more) {
+    configure(compacted_settings(400));
+    put_all("abc");
+    ASSERT_TRUE(catch_up());
+    follower_leaves();
+    put_all(more);
+    forced = true;
+    leader_fails();
+    put_all("xyz");
+  }
+
   int32_t sequence_ = 0;
 };
 
@@ -135,6 +164,30 @@ TEST_F(PartitionAway, S32_CompactionByRecordsThatAnUncleanElectionLostIsUndone) 
   leader_fails();
   expect_convergence();
   EXPECT_EQ(table_of(a)["k"], "old");
+}
+
+TEST_F(PartitionAway, S31_OfACompactedLogOnlyWhatTheLeaderLacksIsKept) {
+  force_election_without("de");
+  expect_convergence();
+  EXPECT_EQ(kept_by(a), (std::vector<int64_t>{3, 4}));
+}
+
+TEST_F(PartitionAway, S31_NothingIsKeptIfTheLeaderHasEveryRecord) {
+  force_election_without("");
+  expect_convergence();
+  EXPECT_EQ(kept_by(a), std::vector<int64_t>{});
+}
+
+TEST_F(PartitionAway, S31_TheCopyWaitsBelowTheFreeSpaceFloor) {
+  force_election_without("de");
+  a.disk_room = 0;
+  follower_returns();
+  EXPECT_FALSE(catch_up());
+  EXPECT_EQ(kept_by(a), std::vector<int64_t>{});
+  EXPECT_EQ(view_of(a).log_end, Offset{5});
+  a.disk_room = 100'000;
+  expect_convergence();
+  EXPECT_EQ(kept_by(a), (std::vector<int64_t>{3, 4}));
 }
 
 TEST_F(PartitionAway, S32_AReplicaThatIsAddedAgainStartsEmpty) {
@@ -244,17 +297,12 @@ TEST_F(PartitionAway, ATrimToTheEndFreesTheActiveSegmentOfEachReplica) {
 TEST_F(PartitionAway, SegmentsAreMergedOnlyOnceTheLevelIsFinalized) {
   configure(compacted_settings(400));
   follower_leaves();
-  const auto segments = [&] {
-    const std::vector<std::string> names = a.disk.list("/data/topic-0").value();
-    return std::ranges::count_if(names,
-                                 [](const std::string& name) { return name.ends_with(".log"); });
-  };
   a.verified_data = false;
   compact_leader();
-  EXPECT_EQ(segments(), 8);
+  EXPECT_EQ(segments_of(a), 8U);
   a.verified_data = true;
   compact_leader();
-  EXPECT_LE(segments(), 5);
+  EXPECT_LE(segments_of(a), 5U);
 }
 
 }  // namespace

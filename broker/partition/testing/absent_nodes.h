@@ -68,7 +68,10 @@ class AbsentNodes : public TransactionalNodes {
   // The follower takes over, and the leader is away. Unclean if the follower is not in the ISR.
   void leader_fails() {
     const BrokerId heir = follower().id_;
-    if (!image.is_in_sync(heir)) image.lineage = image.lineage.next();
+    if (!image.is_in_sync(heir)) {
+      image.lineage = image.lineage.next();
+      if (forced) image.uncompared_epoch = image.leader_epoch.next();
+    }
     away = true;
     image.in_sync = {heir};
     image.replicas = {kSelf, kOther};
@@ -171,7 +174,13 @@ class AbsentNodes : public TransactionalNodes {
     return table;
   }
 
-  bool away = false;  // the follower
+  static size_t segments_of(Node& node) {
+    return std::ranges::count_if(node.disk.list("/data/topic-0").value(),
+                                 [](const std::string& name) { return name.ends_with(".log"); });
+  }
+
+  bool away = false;    // the follower
+  bool forced = false;  // unclean elections end a wait for a comparison of logs (S31)
 
  private:
   std::map<BrokerId, Checkpoint> checkpoints_;

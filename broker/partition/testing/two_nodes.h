@@ -77,6 +77,7 @@ class Node {
     around.damage = damage;
     around.recovery_points = recovery_points;
     around.verified_data = &verified_data;
+    around.disk = &disk;
     around.disk_room = &disk_room;
     auto opened = PartitionShell::open(around, {}, "topic", *std::move(log), high_watermark,
                                        lineage, settings);

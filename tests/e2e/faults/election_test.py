@@ -16,37 +16,45 @@ class ForcedElection(harness.ClusterTest):
         return "\n".join(self.cluster.asked("status", check=False)["reasons"])
 
     def test_the_wait_is_named_and_the_longer_copy_is_kept_after_a_forced_election(self):
+        self.force_election("t", "delete")
+
+    def test_of_a_compacted_log_only_the_records_that_the_leader_lacks_are_kept(self):
+        self.force_election("compacted", "compact")
+
+    def force_election(self, topic, policy):
         cluster = self.cluster
-        cluster.create("t", replicas=2, min_insync_replicas=2)
-        cluster.barnabas("produce", "t", stdin="on-both\n")
-        longer = cluster.leader_node("t")
+        cluster.create(topic, replicas=2, min_insync_replicas=2, cleanup_policy=policy)
+        cluster.barnabas("produce", topic, "-k", ":", stdin="a:on-both\n")
+        longer = cluster.leader_node(topic)
         shorter = cluster.node("broker", 3 - longer.number)
         cluster.kill(shorter)
-        wait_until("the ISR shrinks", lambda: cluster.partitions("t")[0]["in_sync"] == [longer.number])
-        cluster.barnabas("produce", "t", "--acks", "1", stdin="on-one\n")
+        wait_until("the ISR shrinks", lambda: cluster.partitions(topic)[0]["in_sync"] == [longer.number])
+        cluster.barnabas("produce", topic, "-k", ":", "--acks", "1", stdin="b:on-one\n")
         cluster.kill(longer)
         cluster.restart(shorter)
 
-        advice = f"start broker {longer.number}, or accept a possible loss with barnabas topic elect t:0"
+        advice = (f"start broker {longer.number}, or accept a possible loss with "
+                  f"barnabas topic elect {topic}:0")
         wait_until("status names the wait", lambda: advice in self.reasons())
         self.assertNotEqual(cluster.barnabas("status", check=False).returncode, 0)
         doctor = cluster.barnabas("doctor", f"127.0.0.1:{shorter.port}", check=False)
         self.assertNotEqual(doctor.returncode, 0)
         self.assertIn("waits for a second replica", doctor.stdout)
-        self.assertEqual(cluster.asked("topic", "elect", "t:0", "--unclean")["partitions"],
-                         [{"topic": "t", "partition": 0, "leader": shorter.number}])
+        self.assertEqual(cluster.asked("topic", "elect", f"{topic}:0", "--unclean")["partitions"],
+                         [{"topic": topic, "partition": 0, "leader": shorter.number}])
 
         cluster.restart(longer)
-        cluster.wait_in_sync("t")
+        cluster.wait_in_sync(topic)
         wait_until("status names the copy",
                    lambda: f"broker {longer.number} has set aside records" in self.reasons())
-        data = os.path.dirname(logfiles.partition_directory(cluster, longer.number, "t", 0))
-        [kept] = glob.glob(os.path.join(data, "t-0.*-tail-kept"))
+        data = os.path.dirname(logfiles.partition_directory(cluster, longer.number, topic, 0))
+        [kept] = glob.glob(os.path.join(data, f"{topic}-0.*-tail-kept"))
         dump = cluster.barnabas("log", "dump", "--records", kept).stdout
         self.assertIn("on-one", dump)
         self.assertNotIn("on-both", dump)
         shutil.rmtree(kept)
         wait_until("the cluster is healthy", lambda: self.reasons() == "")
+        cluster.barnabas("topic", "delete", topic)
 
     def test_a_follower_of_an_emptied_partition_rejoins_after_a_forced_election(self):
         cluster = self.cluster
