@@ -40,7 +40,7 @@ void DamageReport::collect(Exposition& into) const {
           "Damaged offset ranges that were given up (discard.damaged.offsets)", discarded);
   counter("barnabas_damaged_files_total",
           "Damaged checkpoints, indexes and other files without records that were replaced",
-          directory_files + replica_files);
+          damaged_files());
   size_t count = 0;
   {
     MutexLock lock(mutex_);

@@ -27,15 +27,16 @@ class DamageReport {
   void set(const SegmentKey& segment, std::vector<proto::DamagedRange> ranges);
   // At most kMaxRanges. Those without a good copy come first.
   std::vector<proto::DamagedRange> ranges() const;
+  uint64_t damaged_files() const { return directory_files + other_files; }
   void collect(Exposition& into) const;
 
   std::atomic<uint64_t> checked_bytes{0};
   std::atomic<uint64_t> passes{0};
   std::atomic<uint64_t> repaired{0};
   std::atomic<uint64_t> discarded{0};
-  // Damaged files without records, of the data directory and of its replicas.
+  // Damaged files without records: the data directory's state files, and all others.
   std::atomic<uint64_t> directory_files{0};
-  std::atomic<uint64_t> replica_files{0};
+  std::atomic<uint64_t> other_files{0};
 
  private:
   mutable Mutex mutex_;

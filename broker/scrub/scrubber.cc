@@ -174,7 +174,7 @@ void Scrubber::finish(Check& check, bool suspect) {
   const storage::SegmentSnapshot& segment = done.walk->segment();
   const std::vector<storage::Gap>& gaps = done.walk->gaps();
   if (done.side_files != nullptr) {
-    report_.replica_files += done.side_files->restore(*done.replica, !gaps.empty());
+    report_.other_files += done.side_files->restore(*done.replica, !gaps.empty());
   }
   const bool as_known = std::ranges::equal(gaps, segment.gaps, [](const auto& a, const auto& b) {
     return a.begin == b.begin && a.end == b.end;

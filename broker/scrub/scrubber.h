@@ -45,6 +45,8 @@ class Scrubber final : public partition::DamageListener {
   void start(partition::Partitions& partitions);
   void stop() { stopped_ = true; }
   void read_failed(const metadata::TopicPartition& id) override;
+  // For files that their owners verify.
+  void count_damaged_files(uint64_t count) { report_.other_files += count; }
   const DamageReport& report() const { return report_; }
 
  private:

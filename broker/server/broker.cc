@@ -392,6 +392,16 @@ void Broker::look_for_kept_replicas() {
   });
 }
 
+void Broker::look_for_damaged_files(Instant now) {
+  if (scrubber_ == nullptr) return;
+  if (config_.scrub_bytes_per_second > 0 && now - catalog_verified_ >= config_.scrub_interval) {
+    catalog_verified_ = now;
+    catalog_.verify();
+  }
+  scrubber_->count_damaged_files(catalog_.take_damaged());
+  disk_state_->damaged_files = scrubber_->report().damaged_files();
+}
+
 void Broker::tick() {
   if (phase_ == Phase::kStopping || phase_ == Phase::kEnded) return;
   watch_disk(seams_.metadata_loop.now());
@@ -406,6 +416,7 @@ void Broker::tick() {
   partitions_->tick();
   shares_->tick();
   catalog_.save();
+  look_for_damaged_files(seams_.metadata_loop.now());
   tick_timer_ = seams_.metadata_loop.after(kTick, [this] { tick(); });
 }
 

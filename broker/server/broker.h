@@ -145,6 +145,7 @@ class Broker final : public SessionEvents {
   void watch_disk(Instant now);
   void look_at_space();
   void look_for_kept_replicas();
+  void look_for_damaged_files(Instant now);
   void close_connections();
   void close_logs();
   void end(absl::Status why);
@@ -196,6 +197,7 @@ class Broker final : public SessionEvents {
   std::vector<Endpoint> endpoints_;
   TimerId tick_timer_ = 0;
   Instant ticked_;
+  Instant catalog_verified_;
   DiskWatch disk_watch_;
   TimerId stop_timer_ = 0;
 };

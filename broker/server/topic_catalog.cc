@@ -24,6 +24,7 @@ void TopicCatalog::load() {
   if (!bytes.ok() || !stored.ParseFromString(*bytes)) {
     LOG(WARNING) << path_ << " is damaged and is rebuilt from the metadata: "
                  << (bytes.ok() ? "it cannot be parsed" : bytes.status().message());
+    ++damaged_;
     return;
   }
   index_ = stored.index();
@@ -137,6 +138,21 @@ void TopicCatalog::save() {
       writing_ = false;
       if (written) return save();
       outdated_ = true;
+    };
+  });
+}
+
+void TopicCatalog::verify() {
+  if (index_ == 0 || outdated_ || writing_) return;
+  files_.run([this]() -> Task {
+    absl::StatusOr<std::string> bytes = storage::read_file(disk_, path_);
+    if (bytes.ok()) bytes = storage::unseal_topic_catalog(*bytes);
+    return [this, status = bytes.status()] {
+      if (!absl::IsDataLoss(status) && !absl::IsNotFound(status)) return;
+      LOG(WARNING) << path_ << " is damaged or missing, and is written again: " << status.message();
+      ++damaged_;
+      outdated_ = true;
+      save();
     };
   });
 }

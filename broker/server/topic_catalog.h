@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <map>
 #include <string>
@@ -32,6 +33,10 @@ class TopicCatalog {
   void image_changed(const metadata::Image& image, const metadata::Delta& delta);
   // Writes the file if it is outdated. Call it periodically to retry a failed write.
   void save();
+  // Reads the file, and has it written again if it is damaged or missing.
+  void verify();
+  // How often the file was found damaged since the last call.
+  uint64_t take_damaged() { return std::exchange(damaged_, 0); }
   void add_to(proto::Inventory& inventory) const;
 
  private:
@@ -55,6 +60,7 @@ class TopicCatalog {
   bool following_ = false;    // the previous image was recorded
   bool outdated_ = false;
   bool writing_ = false;
+  uint64_t damaged_ = 0;
 };
 
 }  // namespace barnabas::broker

@@ -96,6 +96,18 @@ groups:
             barnabas status and barnabas_damaged_offsets name the partitions and offsets. Start any
             stopped replica, restore the segment, or give the records up with discard.damaged.offsets.
 
+      - alert: FilesDamaged
+        expr: >-
+          increase(barnabas_damaged_files_total[1d]) > 0
+          or (barnabas_damaged_files_total > 0 and on (instance) time() - process_start_time_seconds < 86400)
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has found damaged files within a day"
+          description: >-
+            The broker has replaced them, and its log names them. After a power cut, a damaged journal
+            can cost records that have no other replica. Check the device with dmesg and smartctl.
+
       - alert: DiskFillingIn4h
         expr: >-
           predict_linear(barnabas_disk_free_bytes[1h], 4 * 3600) < 0

@@ -15,7 +15,7 @@
 
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
-#include "kafka/extensions/slow_disk.h"
+#include "kafka/extensions/disk_health.h"
 
 namespace barnabas::api {
 namespace {
@@ -69,11 +69,17 @@ void handle_describe_log_dirs(Services& services, Request request, Responder res
       out.offset_lag = std::max<int64_t>(distance(view.log_end, view.high_watermark), 0);
     }
   }
-  std::array<char, sizeof(int64_t)> wait_ms{};
-  if (kafka::slow_disk_field(message.unknown_tags).has_value()) {
-    store_big_endian<int64_t>(wait_ms.data(), services.disk.wait_ms.load());
-    response.unknown_tags.add({kafka::kSlowDiskTag, {wait_ms.data(), wait_ms.size()}});
-  }
+  using Field = std::array<char, sizeof(int64_t)>;
+  const auto add_if_asked = [&](uint32_t tag, int64_t value, Field& bytes) {
+    if (!kafka::disk_field(message.unknown_tags, tag).has_value()) return;
+    store_big_endian<int64_t>(bytes.data(), value);
+    response.unknown_tags.add({tag, {bytes.data(), bytes.size()}});
+  };
+  Field wait_ms{};
+  Field damaged_files{};
+  add_if_asked(kafka::kSlowDiskTag, services.disk.wait_ms.load(), wait_ms);
+  add_if_asked(kafka::kDamagedFilesTag, static_cast<int64_t>(services.disk.damaged_files.load()),
+               damaged_files);
   responder.send(response, 0, 256 + 64 * replicas.size());
 }
 

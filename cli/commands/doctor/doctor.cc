@@ -13,6 +13,7 @@
 #include "cli/commands/doctor/doctor_acls.h"
 #include "cli/commands/doctor/doctor_advice.h"
 #include "cli/commands/doctor/doctor_damage.h"
+#include "cli/commands/doctor/doctor_disk.h"
 #include "cli/commands/doctor/doctor_elections.h"
 #include "cli/commands/doctor/doctor_groups.h"
 #include "cli/commands/doctor/doctor_lost_replicas.h"
@@ -22,7 +23,6 @@
 #include "cli/commands/doctor/doctor_report.h"
 #include "cli/commands/doctor/doctor_settings.h"
 #include "cli/commands/doctor/doctor_shares.h"
-#include "cli/commands/doctor/doctor_slow_disk.h"
 #include "cli/commands/doctor/doctor_talk.h"
 #include "cli/commands/doctor/doctor_tls.h"
 #include "cli/commands/doctor/doctor_transactions.h"
@@ -264,8 +264,8 @@ class Doctor {
     if (auto access = ask_broker_access(broker, node.id, step_deadline())) {
       access_.emplace(node.id, *std::move(access));
     }
-    if (const auto slow = advise_slow_disk(broker, node.id, step_deadline())) {
-      report_.warn("disk", *slow);
+    for (const Advice& advice : advise_disk(broker, node.id, step_deadline())) {
+      report_.warn("disk", advice);
     }
     return true;
   }

@@ -124,6 +124,25 @@ class Scrubbed(Damage):
         self.assertEqual(self.read("start")[0], [*range(RECORDS - 1), RECORDS])
 
 
+class FilesWithoutRecords(Damage):
+    def test_doctor_names_the_broker_that_replaced_damaged_files(self):
+        self.fill("state", 3)
+        directory = os.path.join(self.cluster.directory, self.cluster.node("broker", 2).name)
+
+        def doctor():
+            return self.cluster.barnabas("doctor", self.cluster.bootstrap).stdout
+
+        self.assertNotIn("damaged file", doctor())
+        for name in ("meta.properties", "topic-catalog"):
+            with open(os.path.join(directory, name), "r+b") as file:
+                file.write(b"!")
+        wait_until("doctor warns", lambda: "broker 2 has found 2 damaged files" in doctor(), every=0.2)
+        self.assertEqual(doctor().count("has found"), 1)
+        self.assert_healed("state")
+        self.assertEqual(self.cluster.stop(self.cluster.of("broker")), [])
+        self.cluster.barnabas("log", "verify", directory)
+
+
 class AllCopies(Damage):
     def test_damage_in_all_copies_is_kept_until_the_operator_gives_it_up(self):
         brokers = self.fill("all", 2)

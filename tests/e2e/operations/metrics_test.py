@@ -202,7 +202,7 @@ class Metrics(Watched):
         self.assertEqual(sorted(alerts), [
             "AuditLogFailing", "AuthorizerMissing", "CertificateExpiring", "CertificateReloadFailing",
             "ClientsLimited", "ClientsThrottled", "DiskFillingIn4h", "DiskFull", "DiskSlow",
-            "ElectionWaiting", "GroupMembersTooSlow", "GroupRebalanceStuck",
+            "ElectionWaiting", "FilesDamaged", "GroupMembersTooSlow", "GroupRebalanceStuck",
             "JwksUnavailable", "KeptReplicas", "LagGrowing", "LastStableOffsetBlocked", "LoginsFailing",
             "MetadataBackupOld", "MovesBlocked", "MovesStalled", "NoController", "Offline",
             "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "ReplicationDenied",

@@ -244,8 +244,7 @@ void DamageTrial::start() {
 }
 
 uint64_t DamageTrial::damaged_files() {
-  const scrub::DamageReport& report = cluster_.broker(kVictim)->scrubber()->report();
-  return report.directory_files + report.replica_files;
+  return cluster_.broker(kVictim)->scrubber()->report().damaged_files();
 }
 
 std::string DamageTrial::judge_replica(const std::string& broker,

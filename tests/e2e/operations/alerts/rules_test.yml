@@ -212,6 +212,36 @@ tests:
                 barnabas status and barnabas_damaged_offsets name the partitions and offsets. Start any
                 stopped replica, restore the segment, or give the records up with discard.damaged.offsets.
 
+  - name: damaged files are found at a start and in a scrub, and the alert ends after a day
+    interval: 1m
+    input_series:
+      - series: barnabas_damaged_files_total{instance="started"}
+        values: 1x3200
+      - series: barnabas_damaged_files_total{instance="scrubbed"}
+        values: 0x1500 1x1700
+      - series: process_start_time_seconds{instance="started"}
+        values: 0x3200
+      - series: process_start_time_seconds{instance="scrubbed"}
+        values: 0x3200
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: FilesDamaged
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: started }
+            exp_annotations:
+              summary: started has found damaged files within a day
+              description: &damaged_files >-
+                The broker has replaced them, and its log names them. After a power cut, a damaged journal
+                can cost records that have no other replica. Check the device with dmesg and smartctl.
+      - eval_time: 26h
+        alertname: FilesDamaged
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: scrubbed }
+            exp_annotations:
+              summary: scrubbed has found damaged files within a day
+              description: *damaged_files
+      - { eval_time: 51h, alertname: FilesDamaged, exp_alerts: [] }
+
   - name: a group falls behind, one keeps up, one stands still far behind
     interval: 1m
     input_series:
