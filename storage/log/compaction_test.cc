@@ -372,6 +372,20 @@ TEST_F(CompactedLogs, ASpentSegmentIsDeletedOnAFullDisk) {
   EXPECT_EQ(contents_of(*log_).records.size(), 1U);
 }
 
+TEST_F(CompactedLogs, ATrimFreesTheSegmentBeforeOneThatATruncationHasEmptied) {
+  put("k", "v");
+  ASSERT_TRUE(log_->roll_now().ok());
+  put("k", "lost");
+  flush();
+  ASSERT_TRUE(log_->truncate(Offset{1}).ok());
+  flush();
+  ASSERT_TRUE(log_->advance_start(log_->end()).ok());
+  ASSERT_TRUE(log_->roll_if_spent().ok());
+  flush();
+  remove_deleted(10);
+  EXPECT_EQ(log_->size_bytes(), 0U);
+}
+
 TEST_F(CompactedLogs, ItBeginsWhenItPaysAndEndsBelowWhatIsTooYoung) {
   for (int i = 0; i < 40; ++i) put("k", std::string(100, 'v'), 1000 + i);
   const auto plan = [&](const CompactionRules& rules, int64_t now = 2000) {

@@ -168,9 +168,17 @@ absl::StatusOr<Offset> SegmentedLog::retention_start(const RetentionRules& rules
 
 absl::Status SegmentedLog::roll_if_spent() {
   RETURN_IF_ERROR(usable());
-  if (active().size() == 0 || start_ < end_ || !name_is_durable(active())) return absl::OkStatus();
-  const absl::Status rolled = failed_with(roll());
-  if (!absl::IsResourceExhausted(rolled) || planted("storage: a full disk keeps a spent segment")) {
+  if (start_ < end_) return absl::OkStatus();
+  if (active().size() == 0) {
+    // A truncation or a crash has emptied it. The spent segments wait for its name.
+    const bool named = early_name_.has_value() && early_name_->base == active().base();
+    if (segments_.size() == 1 || named || active().staged()) return absl::OkStatus();
+    directory_dirty_ = true;
+  } else if (!name_is_durable(active())) {
+    return absl::OkStatus();
+  } else if (const absl::Status rolled = failed_with(roll());
+             !absl::IsResourceExhausted(rolled) ||
+             planted("storage: a full disk keeps a spent segment")) {
     RETURN_IF_ERROR(rolled);
   } else if (active().size() > 0) {
     // No space for the indexes of a segment that is about to be deleted.
