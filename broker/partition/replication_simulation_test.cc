@@ -11,6 +11,7 @@
 
 #include "broker/partition/testing/replication_world.h"
 #include "common/sim/probes.h"
+#include "tools/sanitizers/seeds.h"
 
 namespace barnabas::partition::testing {
 namespace {
@@ -31,7 +32,7 @@ constexpr const char* kBranches[] = {
 // S9, S13, S14, S15, S17, S18, S19, S21 and I35-I44 hold in every run.
 TEST(ReplicationSimulation, NoAcknowledgedRecordIsLostChangedOrDoubledUnderAnyFault) {
   const uint64_t first = number_of("FIRST_SEED", 1);
-  const uint64_t seeds = number_of("SEEDS", 300);
+  const uint64_t seeds = number_of("SEEDS", seeds_in_this_build(300));
   uint64_t acknowledged = 0, crashes = 0, elections = 0, trims = 0;
   for (uint64_t seed = first; seed < first + seeds; ++seed) {
     WorldOptions options;
@@ -49,6 +50,7 @@ TEST(ReplicationSimulation, NoAcknowledgedRecordIsLostChangedOrDoubledUnderAnyFa
   EXPECT_GT(trims, seeds * 2);
   EXPECT_GT(acknowledged, seeds * 200);
   RecordProperty("acknowledged", std::to_string(acknowledged));
+  if (!kAllSeeds) return;
   for (const char* branch : kBranches) {
     EXPECT_EQ(reached_branches().count(branch), 1U) << "no seed came through: " << branch;
   }

@@ -10,11 +10,12 @@
 #include <iostream>
 
 #include "common/sim/probes.h"
+#include "tools/sanitizers/seeds.h"
 
 namespace barnabas::raft::testing {
 namespace {
 
-constexpr uint64_t kSeeds = 2000;
+constexpr uint64_t kSeeds = seeds_in_this_build(2000);
 
 // Of tests/simulation/marks.txt, those of the core.
 constexpr const char* kBranches[] = {
@@ -73,7 +74,7 @@ TEST(Simulation, KeepsItsPromisesOnEverySeedAndRecovers) {
             << happened.transfers_refused << ", majorities at work " << happened.majorities
             << ", messages lost " << happened.lost << ", doubled " << happened.doubled
             << ", cut off " << happened.cut_off << "\n";
-  if (first == last) return;
+  if (first == last || !kAllSeeds) return;
   for (const char* branch : kBranches) {
     EXPECT_EQ(reached_branches().count(branch), 1U) << "no seed came through: " << branch;
   }

@@ -4,6 +4,7 @@
 #include <glog/logging.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
@@ -12,12 +13,14 @@
 
 #include "tests/simulation/runner/names.h"
 #include "tests/simulation/runner/trial.h"
+#include "tools/sanitizers/seeds.h"
 
 namespace barnabas::simulation {
 namespace {
 
 // A run of this many seeds must reach every mark. BUILD.bazel has two such runs, and a short one.
 constexpr uint64_t kSeedsForAllMarks = 150;
+constexpr uint64_t kSeedsUnderAsan = 8;
 constexpr double kSimulatedHoursMin = 25;
 constexpr uint64_t kTwicePerHundred = 5;
 
@@ -27,13 +30,15 @@ TEST(SimulationTest, EverySeedKeepsItsPromisesUnderFaultsAndRecovers) {
   const char* const set = std::getenv("FIRST_SEED");
   const uint64_t first = set == nullptr ? 1 : std::stoull(set);
   const char* const count = std::getenv("SEEDS");
-  const uint64_t seeds = count == nullptr ? kSeedsForAllMarks : std::stoull(count);
+  const uint64_t asked = count == nullptr ? kSeedsForAllMarks : std::stoull(count);
+  const uint64_t seeds = kAllSeeds ? asked : std::min(asked, kSeedsUnderAsan);
   const std::clock_t start = std::clock();
   Happenings total;
   std::map<std::string, uint64_t> branches;
   for (uint64_t seed = first; seed < first + seeds; ++seed) {
     Trial trial;
     trial.options = draw(seed);
+    if (!kAllSeeds) trial.options.calm_phase = Duration(0);
     trial.twice = seed * 37 % 100 < kTwicePerHundred;
     const Verdict verdict = run_here(trial);
     ASSERT_EQ(verdict.outcome, Outcome::kPassed) << verdict.report;
