@@ -16,6 +16,12 @@ namespace {
 constexpr size_t kReadBytes = size_t{1} << 20;
 constexpr int16_t kTrailerVersion = 0;
 
+// An idempotent batch counts like a transactional one: it may be its producer's latest.
+bool is_tracked(const kafka::BatchView& batch) {
+  return batch.transactional() ||
+         (batch.has_producer() && !planted("partition: a repair brings no sequence back"));
+}
+
 }  // namespace
 
 void DerivedState::apply(const storage::Log& log, const kafka::BatchView& batch, Offset base,
@@ -140,7 +146,7 @@ absl::StatusOr<DerivedState::Found> DerivedState::look_into(const storage::Log& 
     if (bytes->empty()) break;
     kafka::BatchStream stream(bytes->view());
     while (const std::optional<kafka::BatchView> batch = stream.next()) {
-      if (batch->base_offset() < range.end && batch->transactional()) return Found::kTransactions;
+      if (batch->base_offset() < range.end && is_tracked(*batch)) return Found::kTransactions;
       at = batch->next_offset();
     }
   }

@@ -1,78 +1,27 @@
 // The promise about damage: with three replicas it loses nothing, and with one it costs only the
 // damaged batches.
 
+#include "tests/simulation/damage/damage.h"
+
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <array>
 #include <set>
 #include <string>
 #include <tuple>
 
 #include "storage/directory/checkpoint_text.h"
+#include "storage/directory/topic_catalog_file.h"
 #include "storage/format/newer_formats.h"
-#include "tests/simulation/damage/trial.h"
 
 namespace barnabas::simulation {
 namespace {
 
 using Batch = DamageTrial::StoredBatch;
+using Kind = Damage::Kind;
 using std::chrono::seconds;
-
-enum class Kind { kBit, kZeros, kCut, kMissing };
-
-struct Damage {
-  std::string path;
-  Kind kind = Kind::kBit;
-  uint64_t at = 0;  // the byte with the bit, the start of the zeros, or the new size
-  int bit = 0;
-
-  std::string text() const {
-    constexpr std::array kNames = {"bit", "zeros", "cut", "missing"};
-    return absl::StrCat(path, " ", kNames.at(static_cast<size_t>(kind)), " at ", at, ".", bit);
-  }
-  uint64_t end() const {
-    return kind == Kind::kBit ? at + 1 : kind == Kind::kZeros ? at + 512 : UINT64_MAX;
-  }
-  void apply(storage::MemoryDisk& disk) const {
-    if (kind == Kind::kMissing) {
-      CHECK(disk.unlink(path).ok());
-      return;
-    }
-    std::string bytes = storage::read_file(disk, path).value();
-    if (kind == Kind::kBit) bytes.at(at) = static_cast<char>(bytes.at(at) ^ (1 << bit));
-    if (kind == Kind::kCut) bytes.resize(at);
-    for (uint64_t i = at; kind == Kind::kZeros && i < std::min(end(), bytes.size()); ++i) {
-      bytes[i] = 0;
-    }
-    CHECK(storage::replace_file(disk, path, bytes).ok());
-  }
-};
-
-std::string trial_of(int replicas, Ending ending, const Damage& damage) {
-  DamageTrial trial(replicas);
-  trial.end(ending);
-  damage.apply(trial.disk());
-  std::set<Offset> may_lose;
-  for (const auto& [offset, batch] : trial.batches()) {
-    if (replicas == 1 && batch.path == damage.path && batch.position < damage.end() &&
-        damage.at < batch.position + batch.bytes.size()) {
-      may_lose.insert(offset);
-    }
-  }
-  // Above the recovery point, zeros and cuts at the end of the log look like a torn write.
-  const bool may_cut = ending != Ending::kCleanStop && damage.kind != Kind::kBit;
-  trial.start();
-  if (std::string wrong = trial.judge(may_lose, may_cut); !wrong.empty()) return wrong;
-  if (replicas > 1) return "";
-  // Gaps are not stored, so each start must find them again.
-  trial.end(Ending::kKill);
-  trial.start();
-  const std::string wrong = trial.judge(may_lose);
-  return wrong.empty() ? "" : "at the second start: " + wrong;
-}
 
 class DamageTest : public testing::Test {
  protected:
@@ -233,6 +182,13 @@ TEST_F(DamageSchedule, S35_DamageBehindTheLastSnapshotLeavesThePartitionWritable
   EXPECT_EQ(trial.judge({offset}), "");
 }
 
+// Without its transaction index, the replica reads the producers from the damaged log.
+TEST_F(DamageSchedule, S32_ARepairBringsTheLatestSequenceOfAProducerBack) {
+  const Batch batch = DamageTrial(3).batches().rbegin()->second;
+  const Damage damage{batch.path, Kind::kBit, batch.position + 100};
+  EXPECT_EQ(trial_of(3, Ending::kCleanStop, damage, ".txnindex"), "");
+}
+
 TEST_F(DamageSchedule, ASoleReplicaWhoseDirectoryIsGoneKeepsItsOffsetsAndReportsTheLoss) {
   DamageTrial trial(1);
   trial.end(Ending::kCleanStop);
@@ -253,13 +209,17 @@ TEST_F(DamageSchedule, TheScrubberRestoresEveryFileWithoutRecords) {
     const bool active_index =
         path.ends_with("index") && path.starts_with(active.substr(0, active.size() - 3));
     if (!bytes.ok() || bytes->empty() || active_index || path.ends_with(".log") ||
-        path.ends_with(".journal") || path.ends_with("topic-catalog")) {  // checked at each start
+        path.ends_with(".journal")) {
       continue;
     }
     const uint64_t before = trial.damaged_files();
     trial.disk().flip_bit(path, bytes->size() - 2, 6);
     trial.run(seconds(10));
     EXPECT_EQ(trial.damaged_files(), before + 1) << path;
+    if (path.ends_with(storage::kTopicCatalogFile)) {  // it has a newer metadata index now
+      EXPECT_TRUE(storage::unseal_topic_catalog(*storage::read_file(trial.disk(), path)).ok());
+      continue;
+    }
     // A damaged snapshot gives way to one at the log end.
     EXPECT_EQ(
         storage::read_file(trial.disk(), path).value_or(path.ends_with(".snapshot") ? *bytes : ""),
