@@ -15,6 +15,7 @@
 #include "broker/scrub/segment_rewrite.h"
 #include "common/sim/probes.h"
 #include "storage/log/segment_walk.h"
+#include "tools/sanitizers/seeds.h"
 
 namespace barnabas::scrub {
 namespace {
@@ -108,6 +109,7 @@ class ReplicaHistory final : public RepairedNodes {
     ReplicaHistory history(seed);
     for (int step = 0; step < kSteps && history.wrong_.empty(); ++step) history.step();
     if (history.wrong_.empty()) history.compare();
+    if (history.wrong_.empty()) history.check_space();
     FLAGS_minloglevel = log_level;
     return history.wrong_;
   }
@@ -125,6 +127,7 @@ class ReplicaHistory final : public RepairedNodes {
         compacted_settings(120 + static_cast<int64_t>(random_->below(400)));
     settings.compacted = compacted_;
     configure(settings);
+    forced = random_->chance(50);
     elect(partition::kSelf);
   }
   void TestBody() override {}
@@ -139,7 +142,9 @@ class ReplicaHistory final : public RepairedNodes {
     const uint64_t draw = random_->below(100);
     VLOG(1) << "step " << draw << ": leader " << image.leader << ", away " << away << ", ISR "
             << image.in_sync.size() << ", end " << view_of(leader()).log_end;
-    if (draw < 22) return put_any();
+    if (draw < 19) return put_any();
+    if (draw < 20) return fill_follower_disk();
+    if (draw < 22) return age_leader();
     if (draw < 34) return write_any();
     if (draw < 42) return end_transaction(static_cast<int64_t>(random_->below(kProducers)));
     if (draw < 54) return away ? run() : exchange();
@@ -195,7 +200,29 @@ class ReplicaHistory final : public RepairedNodes {
     trimmed_to_ = std::max(trimmed_to_, to);
   }
 
+  // So much time and traffic pass that compaction removes every marker and tombstone that it may.
+  void age_leader() {
+    if (away && !removed() && random_->chance(50)) remove_follower();
+    while (!open_.empty()) end_transaction(*open_.begin());
+    for (int pass = 0; pass < 6 && compacted_; ++pass) {
+      put("filler", std::string(static_cast<size_t>(a.settings.segment_bytes - 100), 'v'));
+      run();
+      if (!away) exchange(), exchange();
+      compact(leader());
+    }
+  }
+
   // ---- Faults ----
+  void fill_follower_disk() {
+    if (away) return;
+    follower().disk_room = 0;
+    put(any_key(), next_value());
+    const Offset before = view_of(follower()).log_end;
+    for (int round = 0; round < 3; ++round) exchange();
+    const Offset end = view_of(follower()).log_end;
+    expect(end == before || end != view_of(leader()).log_end, "a full follower copied a record");
+    follower().disk_room = INT64_MAX;
+  }
   void come_back() {
     if (removed()) add_follower();
     follower_returns();
@@ -269,6 +296,35 @@ class ReplicaHistory final : public RepairedNodes {
            "the records differ");
     for (uint64_t id = 0; id < kProducers; ++id) compare_producer(static_cast<int64_t>(id));
   }
+  // Compaction leaves no run of small segments, and a trim to the end leaves no bytes.
+  void check_space() {
+    if (compacted_) {
+      for (int pass = 0; pass < 3; ++pass) age_leader();
+      const auto segment_bytes = static_cast<uint64_t>(a.settings.segment_bytes);
+      expect(segments_of(leader()) <= 6 + 2 * view_of(leader()).size_bytes / segment_bytes,
+             absl::StrCat(segments_of(leader()), " segments hold ", view_of(leader()).size_bytes,
+                          " bytes"));
+    }
+    if (!trims_) return;
+    compare();
+    trim(kNoOffset);
+    catch_up();
+    // A segment that was not durable at the trim goes at a later retention check.
+    for (int round = 0; round < 3; ++round) {
+      run();
+      for (Node* node : {&a, &b}) {
+        node->partition->tick();
+        node->partition->look_at_retention();
+      }
+    }
+    for (Node* node : {&leader(), &follower()}) {
+      const partition::PartitionView view = view_of(*node);
+      expect(view.size_bytes == 0,
+             absl::StrCat("after a trim to the end, broker ", node->id_.value(), " holds ",
+                          view.size_bytes, " bytes from ", view.log_start.value(), " to ",
+                          view.log_end.value()));
+    }
+  }
   // A replica that copies a log cannot learn of batches that were deleted before.
   void compare_producer(int64_t producer) {
     const std::optional<ActiveProducer> one = known(a, producer);
@@ -291,7 +347,7 @@ class ReplicaHistory final : public RepairedNodes {
 
 // BARNABAS_SEEDS=FIRST-LAST searches further, and GLOG_v=1 shows the steps.
 TEST(ReplicaHistories, S32_AFollowerThatHasCaughtUpEqualsItsLeader) {
-  std::pair<uint64_t, uint64_t> seeds{1, 150};
+  std::pair<uint64_t, uint64_t> seeds{1, seeds_in_this_build(150)};
   if (const char* const range = std::getenv("BARNABAS_SEEDS")) {
     const std::pair<std::string, std::string> ends = absl::StrSplit(range, '-');
     ASSERT_TRUE(absl::SimpleAtoi(ends.first, &seeds.first) &&
@@ -309,12 +365,17 @@ TEST(ReplicaHistories, CatchInjectedBugs) {
            "partition: only epochs are compared after an unclean election",
            "partition: compaction removes a tombstone that a replica needs",
            "partition: a leader keeps what its ISR has deleted",
+           "partition: a replica that is added again keeps its log",
+           "partition: a follower ignores the free-space floor",
+           "partition: a trim keeps the active segment",
+           "storage: compaction merges no segments",
            "transactions: a transaction stays open after its batches are deleted",
        }) {
     uint64_t seed = 1;
     for (const Planted bug(name); seed <= 500 && ReplicaHistory::play(seed).empty();) ++seed;
     EXPECT_LE(seed, 500U) << name;
     EXPECT_EQ(ReplicaHistory::play(seed), "") << "without the bug, seed " << seed;
+    RecordProperty(name, static_cast<int>(seed));
   }
 }
 

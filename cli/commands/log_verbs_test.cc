@@ -3,12 +3,15 @@
 #include <absl/strings/str_cat.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <map>
 #include <random>
 
 #include "cli/commands/log/log_files.h"
 #include "cli/commands/testing/verb_test.h"
 #include "common/bytes.h"
+#include "common/random.h"
+#include "common/sim/probes.h"
 #include "kafka/records/builder.h"
 #include "kafka/records/marker.h"
 #include "storage/testing/memory_disk.h"
@@ -109,6 +112,50 @@ TEST_F(VerifyTest, AMissingRecordIsADifferenceUnlessCompactionExplainsIt) {
       EXPECT_EQ(out.str().find(finding) != std::string::npos, lost) << missing << out.str();
     }
   }
+}
+
+// Two replicas of a random log, each of which lacks some of the records that compaction may remove.
+std::array<ServedLog, 2> compacted_differently(uint64_t seed) {
+  const auto random = seeded_random(seed);
+  ServedLog full;
+  std::vector<int64_t> removable;
+  std::map<std::string, int64_t> latest;
+  int64_t offset = 0;
+  while (offset < 40) {
+    const std::string key = absl::StrCat("k", random->below(5));
+    const bool transactional = random->chance(30);
+    const bool committed = !transactional || random->chance(50);
+    full.put(offset, key, random->chance(20) ? std::nullopt : std::optional("v"), transactional);
+    if (committed && latest.contains(key)) removable.push_back(latest[key]);
+    if (committed) latest[key] = offset;
+    if (!committed) removable.push_back(offset);
+    if (transactional) full.end_transaction(++offset, committed);
+    ++offset;
+  }
+  std::array<ServedLog, 2> replicas{full, full};
+  for (ServedLog& replica : replicas) {
+    for (const int64_t one : removable) {
+      if (random->chance(50)) replica.batches.erase(one);
+    }
+  }
+  return replicas;
+}
+
+TEST_F(VerifyTest, ReplicasThatAreCompactedDifferentlyRaiseNoAlarm) {
+  const auto alarms = [&] {
+    int count = 0;
+    for (uint64_t seed = 1; seed <= 50; ++seed) {
+      const std::array<ServedLog, 2> replicas = compacted_differently(seed);
+      brokers.replica = [&](int32_t node, int64_t offset) {
+        return replicas.at(static_cast<size_t>(node - 1)).read(offset);
+      };
+      count += run({"verify"}) == 0 ? 0 : 1;
+    }
+    return count;
+  };
+  EXPECT_EQ(alarms(), 0) << out.str();
+  const Planted bug("verify: compaction explains no missing record");
+  EXPECT_GT(alarms(), 0);
 }
 
 TEST_F(VerifyTest, ARecordThatAllReplicasRemoveDuringTheComparisonIsNoDifference) {

@@ -14,7 +14,7 @@ failed=0
 
 names_in_code() {
   grep -rPzo --include='*.cc' --include='*.h' --exclude='*_test.cc' "\b$1\(\s*\"\K[^\"]+" \
-    broker controller kafka metadata raft storage | tr '\0' '\n' | sed 's/^[^:]*\.\(cc\|h\)://' |
+    broker cli controller kafka metadata raft storage | tr '\0' '\n' | sed 's/^[^:]*\.\(cc\|h\)://' |
     sort -u
 }
 

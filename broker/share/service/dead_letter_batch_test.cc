@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "common/random.h"
+#include "common/sim/probes.h"
 #include "kafka/records/builder.h"
 #include "kafka/records/compression.h"
 #include "metadata/dead_letter_settings.h"
@@ -133,6 +135,76 @@ TEST(DeadLetterBatch, TheSmallestAllowedTopicIsAboutTheSizeOfTheSmallestLetter) 
     EXPECT_TRUE(metadata::check_dead_letters_of_topic({}, "dlq.t", topic).ok()) << size;
     topic["max.message.bytes"] = std::to_string(size - 4);
     EXPECT_FALSE(metadata::check_dead_letters_of_topic({}, "dlq.t", topic).ok()) << size;
+  }
+}
+
+// Rejects a random compacted log whose records are about as large as the dead letter topic allows.
+// Returns what is wrong with the dead letters.
+std::string reject_random_log(uint64_t seed) {
+  const auto random = seeded_random(seed);
+  const uint64_t limit = 500 + random->below(2000);
+  const DeadLetterOrigin origin = jobs_origin(
+      random->chance(70), {{"max.message.bytes", std::to_string(limit)},
+                           {"compression.type", random->chance(50) ? "producer" : "uncompressed"},
+                           {"cleanup.policy", random->chance(50) ? "compact" : "delete"}});
+  constexpr int32_t kBatchOffsets = 4;
+  std::vector<Buffer> batches(1 + random->below(5));
+  std::vector<std::string> expected;
+  int64_t end = 0;
+  for (Buffer& batch : batches) {
+    kafka::BatchOptions options;
+    options.base_offset = Offset{end};
+    options.last_offset_delta = kBatchOffsets - 1;
+    options.codec = random->chance(50) ? kafka::Codec::kGzip : kafka::Codec::kNone;
+    kafka::BatchBuilder builder(options);
+    const auto kept = static_cast<int32_t>(random->below(kBatchOffsets));
+    for (int32_t delta = 0; delta < kBatchOffsets; ++delta, ++end) {
+      if (delta != kept && random->chance(30)) continue;
+      const auto key = random->chance(50) ? std::optional<std::string_view>("k") : std::nullopt;
+      builder.append_at(delta, 1, key, std::string(random->below(limit), 'v'));
+      expected.push_back(rejected_context(static_cast<int>(end)));
+    }
+    batch = Buffer::own(builder.finish());
+  }
+  const auto read = [&](int64_t offset) -> absl::StatusOr<Buffer> {
+    return batches.at(static_cast<size_t>(offset / kBatchOffsets));
+  };
+  size_t written = 0;
+  for (int64_t first = 0; first < end;) {
+    const DeadLetters letters[] = {{first, end, 1, Cause::kRejected}};
+    const auto batch = build_dead_letter_batch(origin, letters, read);
+    if (!batch.ok()) return std::string(batch.status().message());
+    first = batch->letters.back().end;
+    if (batch->bytes.empty()) continue;
+    if (batch->bytes.size() > limit &&
+        !kafka::BatchView::parse(batch->bytes.view())->compressed()) {
+      return "a batch is too large";
+    }
+    for (const std::string& letter : describe_letters(*batch)) {
+      if (written == expected.size() || letter.find(expected[written++]) == std::string::npos) {
+        return "unexpected: " + letter;
+      }
+    }
+  }
+  return written == expected.size() ? "" : "a record has no dead letter";
+}
+
+constexpr uint64_t kDeadLetterSeeds = 200;
+
+TEST(DeadLetterSeeds, S37_EachRecordGetsOneDeadLetter) {
+  for (uint64_t seed = 1; seed <= kDeadLetterSeeds; ++seed) {
+    EXPECT_EQ(reject_random_log(seed), "") << "seed " << seed;
+  }
+}
+
+TEST(DeadLetterSeeds, CatchInjectedBugs) {
+  for (const char* name :
+       {"share: a gap gets a dead letter", "share: a dead letter that cannot fit is retried",
+        "share: a dead letter for a compacted topic has no key"}) {
+    const Planted bug(name);
+    uint64_t seed = 1;
+    while (seed <= kDeadLetterSeeds && reject_random_log(seed).empty()) ++seed;
+    EXPECT_LE(seed, kDeadLetterSeeds) << name;
   }
 }
 

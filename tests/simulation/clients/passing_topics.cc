@@ -144,7 +144,7 @@ void PassingTopics::commit_offset() {
   if (!topic_.with_offsets) return erase();
   offsets_.commit(topic_.name, topic_.partition, Offset(1), [this](bool ended) {
     topic_.unsure |= !ended;
-    erase();
+    loop_.after(some_pause(), [this] { erase(); });
   });
 }
 
@@ -190,16 +190,21 @@ bool PassingTopics::is_read(const kafka::FetchResponse& response) {
   return true;
 }
 
+Duration PassingTopics::some_pause() {
+  return Duration(static_cast<int64_t>(random_->below(static_cast<uint64_t>(pause_.count()))));
+}
+
 void PassingTopics::erase() {
   known_.deleting(topic_.name);
   admin_.erase(topic_.name, topic_.id, [this] {
     ++deleted_;
     if (!topic_.unsure) {
       known_.deleted(topic_.name);
-      gone_.push_back(topic_);
+      // A name that returns at once may do so before a new coordinator has seen it gone.
+      const bool at_once = topic_.with_offsets && random_->chance(70);
+      gone_.insert(at_once ? gone_.begin() : gone_.end(), topic_);
     }
-    const auto most = static_cast<uint64_t>(pause_.count());
-    loop_.after(Duration(static_cast<int64_t>(random_->below(most))), [this] { create(); });
+    loop_.after(some_pause(), [this] { create(); });
   });
 }
 

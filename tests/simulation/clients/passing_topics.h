@@ -69,6 +69,7 @@ class PassingTopics {
   void commit_offset();
   bool is_read(const kafka::FetchResponse& response);
   void erase();
+  Duration some_pause();
 
   Cluster& cluster_;
   SimExecutor& loop_;

@@ -97,6 +97,12 @@ constexpr char kUncleanTrims[] = UNCLEAN ",risky_trim_ms=2500";
 constexpr char kUncleanCompaction[] =
     UNCLEAN ",risky_trim_ms=0,risky_compacted=1,compaction_pause_ms=300";
 
+// Coordinators that die while topics with committed offsets come and go.
+constexpr char kPassingOffsets[] =
+    "faults=kill-broker+isolate,between_faults_ms=1500,fault_length_ms=4000,safety_ms=25000,"
+    "brokers=3,majority=0,topics=1,partitions=1,producers=0,trims=0," PLAIN
+    ",churn=1,churn_offsets=1";
+
 #undef UNCLEAN
 #undef DAMAGE
 #undef MOVES
@@ -119,6 +125,7 @@ const std::vector<Plant> kPlants = {
     {"controller: trusts a wiped directory", kWipes},
     {"group: commits the offsets of an aborted transaction", kTransactions},
     {"group: ignores require_stable", kTransactions},
+    {"group: offsets belong to a topic's name", kPassingOffsets},
     {"partition: a duplicate is answered at once", kUncomparedMoves},
     {"partition: a follower never goes below its log start", kUncleanTrims},
     {"partition: a follower never hears that it diverges", kMoves},
