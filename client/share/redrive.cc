@@ -287,8 +287,9 @@ std::optional<DeadLetter> parse_dead_letter(StoredRecord record) {
     return std::nullopt;
   }
   const std::string generated = text(names::kGeneratedHeader);
-  if (!generated.empty()) record.key.reset();
-  if (generated == names::kGeneratedKeyAndValue) record.value.reset();
+  const bool both = generated == names::kGeneratedKeyAndValue;
+  if (both || generated == names::kGeneratedKey) record.key.reset();
+  if (both || generated == names::kGeneratedValue) record.value.reset();
   if (record.key.has_value() || record.value.has_value() || !record.headers.empty()) {
     letter.copy = std::move(record);
   }

@@ -37,6 +37,9 @@ TEST(DeadLetters, GeneratedPartsAreNoCopy) {
   record.value = "";
   record.headers.emplace_back("__dlq.errors.generated", "key");
   EXPECT_FALSE(parse_dead_letter(record).value().copy.value().key.has_value());
+  record.headers.back().second = "value";
+  EXPECT_EQ(parse_dead_letter(record).value().copy.value().key, "generated");
+  EXPECT_FALSE(parse_dead_letter(record).value().copy.value().value.has_value());
   record.headers.back().second = "key,value";
   EXPECT_FALSE(parse_dead_letter(record).value().copy.has_value());
 }

@@ -177,6 +177,33 @@ Failure apply(const Image& image, const proto::ConfigResource& asked, bool repla
   return {};
 }
 
+ConfigMap defaults_after(const Image& image, const std::map<Resource, ConfigMap>& changed) {
+  const metadata::ConfigResources& all = image.all_configs();
+  metadata::ConfigResources of_nodes(all.lower_bound({ResourceType::kBroker, ""}),
+                                     all.lower_bound({ResourceType::kGroup, ""}));
+  of_nodes.insert(all.lower_bound({ResourceType::kBrokerFile, ""}), all.end());
+  for (const auto& [resource, values] : changed) {
+    if (resource.first != ResourceType::kTopic) of_nodes[resource] = values;
+  }
+  return metadata::cluster_defaults(of_nodes);
+}
+
+// Checks each dead letter topic as if it had set what it would inherit from `defaults`.
+absl::Status check_inherited_by_dead_letters(const Image& image, const ConfigMap& defaults) {
+  for (const auto& [name, id] : image.topics_by_name()) {
+    const ConfigMap& own = current(image, {ResourceType::kTopic, name});
+    if (!own.contains(metadata::kDeadLetterEnableKey)) continue;
+    const TopicSettings settings = metadata::topic_settings(own, defaults);
+    ConfigMap values = own;
+    values["max.message.bytes"] = absl::StrCat(settings.max_message_bytes);
+    values["segment.bytes"] = absl::StrCat(settings.segment_bytes);
+    values["cleanup.policy"] = settings.compacted ? "compact" : "delete";
+    absl::Status status = metadata::check_dead_letters_of_topic(image, name, values);
+    if (!status.ok()) return status;
+  }
+  return absl::OkStatus();
+}
+
 // What topics would have by these settings of theirs, or of all brokers.
 Failure check_together(const Image& image, const Resource& resource, const ConfigMap& values) {
   const bool of_topic = resource.first == ResourceType::kTopic;
@@ -189,6 +216,8 @@ Failure check_together(const Image& image, const Resource& resource, const Confi
       metadata::check_together(settings(current(image, resource)), settings(values));
   if (status.ok() && of_topic) {
     status = metadata::check_dead_letters_of_topic(image, resource.second, values);
+  } else if (status.ok() && resource == Resource{ResourceType::kBroker, ""}) {
+    status = check_inherited_by_dead_letters(image, defaults_after(image, {{resource, values}}));
   }
   return status.ok() ? Failure()
                      : Failure{ErrorCode::kInvalidConfig, std::string(status.message())};
@@ -210,17 +239,6 @@ void add_difference(const Resource& resource, const ConfigMap& before, const Con
   for (const auto& [key, value] : before) {
     if (after.count(key) == 0) add(key);
   }
-}
-
-ConfigMap defaults_after(const Image& image, const std::map<Resource, ConfigMap>& changed) {
-  const metadata::ConfigResources& all = image.all_configs();
-  metadata::ConfigResources of_nodes(all.lower_bound({ResourceType::kBroker, ""}),
-                                     all.lower_bound({ResourceType::kGroup, ""}));
-  of_nodes.insert(all.lower_bound({ResourceType::kBrokerFile, ""}), all.end());
-  for (const auto& [resource, values] : changed) {
-    if (resource.first != ResourceType::kTopic) of_nodes[resource] = values;
-  }
-  return metadata::cluster_defaults(of_nodes);
 }
 
 // Changes the partitions of all topics whose rules change.

@@ -123,6 +123,10 @@ TEST_F(ConfigsTest, SettingsUnderWhichNoDeadLetterFitsAreRefusedInAnyOrder) {
   EXPECT_EQ(set(2, "dlq.a", "cleanup.policy", "compact"), 40);
   EXPECT_EQ(set(32, group, metadata::kDeadLetterTopicKey, "dlq.later"), 0);
   EXPECT_EQ(create("dlq.later", "max.message.bytes", "400"), 40);
+  EXPECT_EQ(set(4, "", "message.max.bytes", "250"), 0) << "no dead letter topic inherits it";
+  EXPECT_EQ(set(4, "", "message.max.bytes", "1000"), 0);
+  EXPECT_EQ(create("dlq.b", "retention.ms", "1000"), 0);
+  EXPECT_EQ(set(4, "", "message.max.bytes", "250"), 40);
 }
 
 TEST_F(ConfigsTest, WhatClientsAreToldOfABrokerIsThatBrokersOwn) {

@@ -20,9 +20,10 @@ inline constexpr std::string_view kMessageHeader = "__dlq.errors.message";
 // Only in Barnabas. The copy is missing; the value is the reason.
 inline constexpr std::string_view kOmittedHeader = "__dlq.errors.copy.omitted";
 // Only in Barnabas. A compacted topic needs a key, and would delete a record without a value. The
-// value names the parts that the broker has added: kGeneratedKey or kGeneratedKeyAndValue.
+// value names the parts that the broker has added.
 inline constexpr std::string_view kGeneratedHeader = "__dlq.errors.generated";
 inline constexpr std::string_view kGeneratedKey = "key";
+inline constexpr std::string_view kGeneratedValue = "value";
 inline constexpr std::string_view kGeneratedKeyAndValue = "key,value";
 
 // The values of kOmittedHeader.

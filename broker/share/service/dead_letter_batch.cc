@@ -104,16 +104,18 @@ void append_dead_letter(kafka::BatchBuilder& builder, const DeadLetterOrigin& or
                      letter.cause == Cause::kRejected ? names::kRejected : names::kExhausted});
   if (!omitted.empty()) headers.push_back({names::kOmittedHeader, omitted});
   std::string generated_key;
-  if (!key.has_value() &&
-      std::ranges::any_of(origin.targets, &metadata::TopicSettings::compacted) &&
+  const bool compacted = std::ranges::any_of(origin.targets, &metadata::TopicSettings::compacted);
+  if (compacted && !key.has_value() &&
       !planted("share: a dead letter for a compacted topic has no key")) {
     generated_key =
         absl::StrCat(origin.group, ":", origin.topic_id.text(), ":", partition, ":", offset_text);
     headers.push_back({names::kGeneratedHeader,
                        value.has_value() ? names::kGeneratedKey : names::kGeneratedKeyAndValue});
     key = generated_key;
-    value = value.value_or("");
+  } else if (compacted && !value.has_value()) {
+    headers.push_back({names::kGeneratedHeader, names::kGeneratedValue});
   }
+  if (compacted) value = value.value_or("");
   builder.append(origin.timestamp_ms, key, value, headers);
 }
 
@@ -199,10 +201,15 @@ absl::StatusOr<DeadLetterBatch> build_dead_letter_batch(const DeadLetterOrigin& 
     if (!refusal.has_value()) return std::move(draft.batch);
     max_records = std::max(1, draft.records / 2);
     if (draft.records > 1) continue;
-    if (!origin.copy || !omit.empty() ||
-        planted("share: a dead letter that cannot fit is retried")) {
+    if (!origin.copy || planted("share: a dead letter that cannot fit is retried")) {
       return absl::FailedPreconditionError(
           absl::StrCat(std::string(kafka::error_name(refusal->error)), ": ", refusal->message));
+    }
+    if (!omit.empty()) {
+      // Not even the header with the reason fits.
+      DeadLetterOrigin bare = origin;
+      bare.copy = false;
+      return build_dead_letter_batch(bare, draft.batch.letters, read);
     }
     const bool too_large = refusal->error == ErrorCode::kMessageTooLarge ||
                            refusal->error == ErrorCode::kRecordListTooLarge;

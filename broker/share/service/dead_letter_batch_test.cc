@@ -122,6 +122,28 @@ TEST(DeadLetterBatch, ACompactedTopicGetsDistinctKeysAndNoTombstones) {
             std::vector{key + "10|0|" + rejected_context(10) + "generated=key,value,"});
 }
 
+TEST(DeadLetterBatch, ARejectedTombstoneIsNoneInACompactedTopic) {
+  kafka::BatchBuilder builder;
+  builder.append(1, "k", std::nullopt);
+  const Buffer tombstone = Buffer::own(builder.finish());
+  const DeadLetters letters[] = {{0, 1, 1, Cause::kRejected}};
+  const auto batch =
+      build_dead_letter_batch(jobs_origin(true, {{"cleanup.policy", "compact"}}), letters,
+                              [&](int64_t) -> absl::StatusOr<Buffer> { return tombstone; });
+  EXPECT_EQ(describe_letters(*batch),
+            std::vector{"k|0|" + rejected_context(0) + "generated=value,"});
+}
+
+TEST(DeadLetterBatch, LeavesOutTheReasonIfThatDoesNotFitEither) {
+  const DeadLetters letters[] = {{10, 11, 1, Cause::kRejected}};
+  const size_t size =
+      build_dead_letter_batch(jobs_origin(false), letters, read_source)->bytes.size();
+  EXPECT_EQ(all_letters(jobs_origin(true, {{"max.message.bytes", std::to_string(size)},
+                                           {"compression.type", "uncompressed"}}),
+                        10, 11),
+            std::vector{"-|-|" + rejected_context(10)});
+}
+
 TEST(DeadLetterBatch, TheSmallestAllowedTopicIsAboutTheSizeOfTheSmallestLetter) {
   const DeadLetters letters[] = {{9, 10, 2, Cause::kExhausted}};
   for (const char* policy : {"delete", "compact"}) {
