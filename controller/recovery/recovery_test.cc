@@ -327,7 +327,8 @@ TEST(Resume, ATopicThatWasDeletedWhileABrokerWasDownStaysDeleted) {
 TEST(Resume, ADeletedTopicYieldsItsNameAndOnlyADeletedOneCanBeRevived) {
   Recovered state;
   const Uuid namesake = Uuid::make(state.cluster.random());
-  state.report(3);
+  state.catalog(3, 950);
+  state.catalog(2, 900);
   state.report(2, "old", state.old_id, 0, 0, 5);
   state.report(1, "old", namesake, 0, 0, 1);
   state.list(1, 950, namesake, 1);
@@ -369,6 +370,14 @@ TEST(Resume, WithoutCatalogsThePlanNamesTopicsThatSomeBrokersLack) {
   state.report(2, "new", Uuid::make(state.cluster.random()), 0, 0, 5);
   EXPECT_EQ(state.resume(), (Outcomes{"all adopted 1", "new adopted 1", "new uncertain 1",
                                       "old empty 1", "old uncertain 1"}));
+}
+
+TEST(Resume, ATopicIsUncertainIfABrokerThatLacksItHasLostItsCatalog) {
+  Recovered state;
+  state.report(1);
+  state.report(2, "old", state.old_id, 0, 0, 5);
+  state.list(2, 900, state.old_id, 2);
+  EXPECT_TRUE(state.resume().contains("old uncertain 1"));
 }
 
 TEST(Resume, AnyLogsInStepsOfAnySizeAreAssignedAndLedByTheNewest) {

@@ -143,7 +143,11 @@ class ResumePlanner {
   // Without a catalog, a topic that was deleted while one broker was down looks like one whose
   // other brokers have lost it. And its last partitions may be on a missing broker.
   bool is_uncertain(const Uuid& id, const ReportedTopic& reported) const {
-    if (reported.logs == 0 || catalogs_.partitions(id) > 0) return false;
+    // The broker that knew of a deletion may be the one that has lost its catalog.
+    const bool all_have_catalogs = std::ranges::all_of(inventories_, [](const auto& broker) {
+      return broker.second.inventory().catalog().index() > 0;
+    });
+    if (reported.logs == 0 || (all_have_catalogs && catalogs_.partitions(id) > 0)) return false;
     std::set<BrokerId> holders;
     for (const auto& [index, logs] : reported.partitions) {
       for (const auto& [broker, log] : logs) holders.insert(broker);
