@@ -1,5 +1,6 @@
 #include "storage/log/compaction.h"
 
+#include <absl/container/flat_hash_set.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/string_view.h>
 #include <absl/types/span.h>
@@ -347,6 +348,7 @@ class Compactor {
       return widen_gap(batch, out);
     }
     kept_abort_ |= marker.has_value() && !marker->commit;
+    note_kept(batch);
     RETURN_IF_ERROR(close_gap(out));
     const Contents contents(batch);
     if (!marker.has_value() || batch.has_delete_horizon() || !contents.readable()) {
@@ -370,17 +372,24 @@ class Compactor {
                                      horizon.has_value() == batch.has_delete_horizon());
     changed_ |= !whole || batch.transactional();
     if (!untouched && left.empty() && !ends_producer(batch)) return widen_gap(batch, out);
+    note_kept(batch);
     RETURN_IF_ERROR(close_gap(out));
     if (!whole) return out.add(rewritten(batch, left, horizon));
     if (batch.transactional()) return out.add(kafka::without_transactional_flag(batch));
     return out.add(batch.bytes());
   }
 
-  // If a producer has no batch in its current epoch, a replica that copies the log learns that
-  // epoch only from its last marker.
+  void note_kept(const kafka::BatchView& batch) {
+    const int64_t producer = batch.producer_id().value();
+    if (job_.producer_ends.contains(producer)) with_kept_batch_.insert(producer);
+  }
+
+  // If a producer's batches here are all of older epochs, a replica that copies the log learns the
+  // current epoch only from its last marker.
   bool holds_producer_epoch(const kafka::BatchView& marker) const {
     const auto end = job_.producer_ends.find(marker.producer_id().value());
     if (end == job_.producer_ends.end() || end->second != kNoOffset ||
+        !with_kept_batch_.contains(end->first) ||
         planted("transactions: compaction removes the marker with a producer's epoch")) {
       return false;
     }
@@ -453,6 +462,7 @@ class Compactor {
   LatestOffsets latest_;
   absl::flat_hash_map<int64_t, Offset> last_seen_;  // by producer: its last batch that was read
   absl::flat_hash_map<int64_t, Offset> last_marker_seen_;
+  absl::flat_hash_set<int64_t> with_kept_batch_;  // producers, up to the batch at hand
   std::optional<Gap> gap_;
   bool changed_ = false;     // the segment at hand loses something
   bool kept_abort_ = false;  // it keeps an ABORT marker
