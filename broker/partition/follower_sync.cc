@@ -16,7 +16,7 @@ namespace {
 
 // A fetch from here always diverges: the leader says where the epoch ends, and counts nothing.
 constexpr Offset kBeyondEveryLog{INT64_MAX / 2};
-constexpr char kMayDiffer[] = "it may differ after an unclean election or a move";
+constexpr char kMayDiffer[] = "it cannot be continued after an unclean election or a move";
 
 // One small batch: whoever sent it probably waits for it.
 bool came_alone(std::string_view records) {
@@ -55,6 +55,7 @@ void FollowerSync::settle(Outcome& outcome) {
   if (outcome.effects.role_changed) {
     reported_.reset();
     reported_compacted_to_ = all_compacted_to_ = Offset{0};
+    discard_pending_ = false;
   }
   if (core_.leader_epoch() != kNoLeaderEpoch) {
     const bool missed_states =
@@ -64,10 +65,10 @@ void FollowerSync::settle(Outcome& outcome) {
     if (outcome.effects.role_changed && missed_states &&
         core_.state().is_adding(replica_.surroundings().self) &&
         !planted("partition: a replica that is added again keeps its log")) {
-      compaction_in_doubt_ = true;
+      maybe_added_again_ = true;
     }
   }
-  if (core_.leading() || core_.has_agreed()) compaction_in_doubt_ = false;
+  if (core_.leading() || core_.has_agreed()) compaction_in_doubt_ = maybe_added_again_ = false;
   if (outcome.effects.role_changed || outcome.follower_news) outcome.news = news_.lock();
 }
 
@@ -91,12 +92,15 @@ bool FollowerSync::must_discard() const {
       missed_unclean_election() &&
       (compacted || (empty && !planted("partition: a follower never goes below its log start"))) &&
       !planted("partition: only epochs are compared after an unclean election");
-  return lost_history || (compacted && compaction_in_doubt_);
+  // The topic may have been compacted while the replica was away, and its marker removed.
+  const bool may_hang = maybe_added_again_ && producers_.state().transactions().open_count() > 0;
+  return lost_history || may_hang || (compacted && (compaction_in_doubt_ || maybe_added_again_));
 }
 
 // Of a log that is discarded, only the records that the leader lacks are kept (S31).
 bool FollowerSync::must_find_divergence() const {
-  return must_discard() && kept_tail_.is_due() && log().epoch_before(log().end()) != kNoLeaderEpoch;
+  return (discard_pending_ || must_discard()) && kept_tail_.is_due() &&
+         log().epoch_before(log().end()) != kNoLeaderEpoch;
 }
 
 std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const {
@@ -130,9 +134,13 @@ std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosi
   if (data.error != ErrorCode::kNone && !beyond) return AfterFetch::kWait;
   const Offset leader_start = data.log_start != kNoOffset ? data.log_start : log().start();
   if (finding) {
-    if (!data.diverging.has_value()) return discard(leader_start, kMayDiffer, outcome);
-    if (agreement_end(*data.diverging) < log().end()) return truncate_to_agreement(data, outcome);
-    return discard_without_copy(leader_start, kMayDiffer, outcome);
+    if (!data.diverging.has_value()) {
+      // The leader has deleted the epoch. That trim or retention covers the older records here too.
+      if (const auto later = keep_tail(leader_start, outcome)) return *later;
+    } else if (agreement_end(*data.diverging) < log().end()) {
+      return truncate_to_agreement(data, outcome);
+    }
+    return discard_now(leader_start, kMayDiffer, outcome);
   }
   if (asked.last_epoch == kNoLeaderEpoch) {
     if (must_discard()) return discard(leader_start, kMayDiffer, outcome);
@@ -166,8 +174,8 @@ AfterFetch FollowerSync::truncate_to_agreement(const FetchedData& data, Outcome&
   if (const auto later = keep_tail(to, outcome)) return *later;
   if (to < log().start()) {
     if (!check_truncation(to, outcome).ok()) return AfterFetch::kWait;
-    return discard(data.log_start != kNoOffset ? data.log_start : to,
-                   "it diverges below its own log start", outcome);
+    return discard_now(data.log_start != kNoOffset ? data.log_start : to,
+                       "it diverges below its own log start", outcome);
   }
   if (absl::Status status = truncate(to, outcome); !status.ok()) {
     if (core_.role() != Role::kFenced) replica_.log_failed(status, "truncating", outcome);
@@ -297,12 +305,13 @@ AfterFetch FollowerSync::out_of_range(const FetchPosition& asked, Offset leader_
 }
 
 AfterFetch FollowerSync::discard(Offset leader_start, const char* why, Outcome& outcome) {
+  discard_pending_ = true;
+  if (must_find_divergence()) return AfterFetch::kGoOn;
   if (const auto later = keep_tail(leader_start, outcome)) return *later;
-  return discard_without_copy(leader_start, why, outcome);
+  return discard_now(leader_start, why, outcome);
 }
 
-AfterFetch FollowerSync::discard_without_copy(Offset leader_start, const char* why,
-                                              Outcome& outcome) {
+AfterFetch FollowerSync::discard_now(Offset leader_start, const char* why, Outcome& outcome) {
   LOG(INFO) << replica_.context() << ": starting anew at " << leader_start
             << ", the leader's log start; this log held " << log().start() << " to " << log().end()
             << ", and " << why;
@@ -320,6 +329,7 @@ absl::Status FollowerSync::start_anew(Offset at, Outcome& outcome) {
   RETURN_IF_ERROR(log().restart_at(at));
   core_.truncated(at);
   producers_.log_restarted();
+  discard_pending_ = false;
   reported_.reset();
   flush_.log_restarted(outcome);
   return absl::OkStatus();

@@ -76,7 +76,7 @@ class FollowerSync {
   AfterFetch append_fetched(const FetchPosition& asked, const FetchedData& data, Outcome& outcome);
   AfterFetch out_of_range(const FetchPosition& asked, Offset leader_start, Outcome& outcome);
   AfterFetch discard(Offset leader_start, const char* why, Outcome& outcome);
-  AfterFetch discard_without_copy(Offset leader_start, const char* why, Outcome& outcome);
+  AfterFetch discard_now(Offset leader_start, const char* why, Outcome& outcome);
   absl::Status start_anew(Offset at, Outcome& outcome);
   absl::Status begin_with(std::string_view records, Outcome& outcome);
 
@@ -98,6 +98,10 @@ class FollowerSync {
   // Until the next agreement: compaction, here or on the leader, may have removed records that the
   // other log needs. The leader epochs do not show that.
   bool compaction_in_doubt_ = false;
+  // Until the next agreement: a move may have removed this replica and added it again.
+  bool maybe_added_again_ = false;
+  // The log is discarded as soon as the leader has said which records it lacks.
+  bool discard_pending_ = false;
 };
 
 }  // namespace barnabas::partition

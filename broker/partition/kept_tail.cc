@@ -59,9 +59,14 @@ absl::Status KeptTail::copy_step() {
     next_ = gap->end.offset;
     return absl::OkStatus();
   }
-  std::atomic<int64_t>* const room = replica_.surroundings().disk_room;
-  if (room != nullptr && *room <= 0) {
-    return absl::ResourceExhaustedError("the disk is below log.dirs.free.min.bytes");
+  // The truncation that follows gives the space back, so the copy may go below the free-space
+  // floor.
+  storage::Disk& disk = *replica_.surroundings().disk;
+  ASSIGN_OR_RETURN(const uint64_t needed, log.bytes_between(next_, log.end()));
+  ASSIGN_OR_RETURN(const storage::Space space, disk.space(log.directory()));
+  if (needed > space.free_bytes / 2) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat(needed, " bytes are more than half of the free space"));
   }
   ASSIGN_OR_RETURN(const Buffer batches,
                    log.read(next_, kBytesPerStep, log.end(), /*at_least_one=*/true));
@@ -72,14 +77,12 @@ absl::Status KeptTail::copy_step() {
     end = batch->next_offset();
   }
   if (base.has_value()) {
-    storage::Disk& disk = *replica_.surroundings().disk;
     const std::string path = directory();
     RETURN_IF_ERROR(disk.make_directories(path));
     RETURN_IF_ERROR(storage::replace_file(
         disk, absl::StrFormat("%s/%020d.log", path, base->value()), batches.view()));
     RETURN_IF_ERROR(
         disk.sync_and_wait({.files = {}, .directories = {storage::parent_directory(path)}}));
-    if (room != nullptr) *room -= static_cast<int64_t>(batches.size());
     if (std::atomic<bool>* const kept = replica_.surroundings().tail_kept) *kept = true;
   }
   next_ = end;

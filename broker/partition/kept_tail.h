@@ -26,7 +26,7 @@ class KeptTail {
   bool is_due() const;
   // Call it before the log drops its records from `from` on. True: they need no copy, or the copy
   // is durable and the high watermark no longer covers them. False: call it again.
-  // RESOURCE_EXHAUSTED: the disk is below log.dirs.free.min.bytes.
+  // RESOURCE_EXHAUSTED: the rest of the copy would take more than half of the free space.
   absl::StatusOr<bool> keep(Offset from);
 
  private:

@@ -47,9 +47,9 @@ class PartitionAway : public AbsentNodes {
     }
     return offsets;
   }
-  // Broker 2 is forced to lead a compacted log with offsets 0 to 2. Broker 1 also has `more`.
-  void force_election_without(const std::string& more) {
-    configure(compacted_settings(400));
+  // Broker 2 is forced to lead with offsets 0 to 2. Broker 1 also has `more`.
+  void force_election_without(const std::string& more, bool compacted = true) {
+    if (compacted) configure(compacted_settings(400));
     put_all("abc");
     ASSERT_TRUE(catch_up());
     follower_leaves();
@@ -178,16 +178,42 @@ TEST_F(PartitionAway, S31_NothingIsKeptIfTheLeaderHasEveryRecord) {
   EXPECT_EQ(kept_by(a), std::vector<int64_t>{});
 }
 
-TEST_F(PartitionAway, S31_TheCopyWaitsBelowTheFreeSpaceFloor) {
+TEST_F(PartitionAway, S31_TheCopyWaitsForSpaceButNotForTheFloor) {
   force_election_without("de");
   a.disk_room = 0;
+  const storage::Space space = a.disk.space("/data").value();
+  a.disk.set_capacity(space.total_bytes - space.free_bytes + 200);
   follower_returns();
   EXPECT_FALSE(catch_up());
   EXPECT_EQ(kept_by(a), std::vector<int64_t>{});
   EXPECT_EQ(view_of(a).log_end, Offset{5});
-  a.disk_room = 100'000;
+  a.disk.set_capacity(space.total_bytes);
+  for (int round = 0; round < 5; ++round) exchange();
+  EXPECT_EQ(kept_by(a), (std::vector<int64_t>{3, 4}));
+  a.disk_room = INT64_MAX;
+  expect_convergence();
+}
+
+TEST_F(PartitionAway, S31_ATailIsKeptAlthoughTheLeaderHasTrimmedPastIt) {
+  force_election_without("de", /*compacted=*/false);
+  trim(Offset{5});
+  put_all("w");
+  trim(Offset{6});
   expect_convergence();
   EXPECT_EQ(kept_by(a), (std::vector<int64_t>{3, 4}));
+}
+
+TEST_F(PartitionAway, S32_AReplicaThatIsAddedAgainEndsATransactionAfterCompactionWasTurnedOff) {
+  configure(compacted_settings(400));
+  write(a, {7, 0, 0, "aborted", "key"});
+  ASSERT_TRUE(catch_up());
+  follower_leaves();
+  mark(a, marker_of(7, 0, /*commit=*/false));
+  remove_follower();
+  compact_leader();
+  configure({});
+  add_follower();
+  expect_convergence();
 }
 
 TEST_F(PartitionAway, S32_AReplicaThatIsAddedAgainStartsEmpty) {

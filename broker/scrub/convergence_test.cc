@@ -309,13 +309,10 @@ class ReplicaHistory final : public RepairedNodes {
     compare();
     trim(kNoOffset);
     catch_up();
-    // A segment that was not durable at the trim goes at a later retention check.
+    // A segment goes once the name of its successor is durable.
     for (int round = 0; round < 3; ++round) {
       run();
-      for (Node* node : {&a, &b}) {
-        node->partition->tick();
-        node->partition->look_at_retention();
-      }
+      for (Node* node : {&a, &b}) node->partition->tick();
     }
     for (Node* node : {&leader(), &follower()}) {
       const partition::PartitionView view = view_of(*node);

@@ -114,7 +114,7 @@ Offset DerivedState::restore_newest(const storage::Log& log, Offset not_after, W
 absl::Status DerivedState::read_repaired(const storage::Log& log, WallTime now) {
   for (size_t i = 0; i < skipped_.size();) {
     ASSIGN_OR_RETURN(const Found found, look_into(log, skipped_[i]));
-    if (found == Found::kTransactions) {
+    if (found == Found::kProducers) {
       reached("transactions: a repair brought transactional batches back");
       // Later snapshots have skipped the range. Earlier ones do not list it.
       RETURN_IF_ERROR(replay(log, skipped_[i].begin, now, /*transactions=*/true));
@@ -131,7 +131,7 @@ absl::Status DerivedState::read_repaired(const storage::Log& log, WallTime now) 
 absl::StatusOr<DerivedState::Found> DerivedState::look_into(const storage::Log& log,
                                                             const Skipped& range) {
   // The marker of an open transaction may have been deleted unread.
-  if (range.begin < log.start() && range.first_open != kNoOffset) return Found::kTransactions;
+  if (range.begin < log.start() && range.first_open != kNoOffset) return Found::kProducers;
   Found found = Found::kNothing;
   for (Offset at = std::max(range.begin, log.start()); at < range.end;) {
     const absl::StatusOr<Buffer> bytes = log.read(at, kReadBytes, log.end(), true);
@@ -146,7 +146,7 @@ absl::StatusOr<DerivedState::Found> DerivedState::look_into(const storage::Log& 
     if (bytes->empty()) break;
     kafka::BatchStream stream(bytes->view());
     while (const std::optional<kafka::BatchView> batch = stream.next()) {
-      if (batch->base_offset() < range.end && is_tracked(*batch)) return Found::kTransactions;
+      if (batch->base_offset() < range.end && is_tracked(*batch)) return Found::kProducers;
       at = batch->next_offset();
     }
   }

@@ -1,9 +1,9 @@
 // Everything that a partition derives from its log's batches: producers, open transactions and
 // aborted transactions. It is recovered from the newest sound snapshot and the batches behind it.
 //
-// A damaged range of the log (storage/log/gap.h) may hide markers and first batches. Recovery skips
-// it and remembers that, also in snapshots. Until the range can be read, the last stable offset
-// stays before the transactions that were open there.
+// A damaged range of the log (storage/log/gap.h) may hide markers, first batches and sequences.
+// Recovery skips it and remembers that, also in snapshots. Until the range can be read, the last
+// stable offset stays before the transactions that were open there.
 //
 // Not thread-safe: the caller holds the partition lock.
 
@@ -63,8 +63,8 @@ class DerivedState {
   Offset restore_newest(const storage::Log& log, Offset not_after, WallTime now);
   absl::Status restore(const storage::Log& log, std::string_view bytes, WallTime now);
   std::string trailer() const;
-  // What a skipped range holds by now. Readable transactional batches count before damage.
-  enum class Found { kDamage, kTransactions, kNothing };
+  // What a skipped range holds by now. Readable batches of producers count before damage.
+  enum class Found { kDamage, kProducers, kNothing };
   static absl::StatusOr<Found> look_into(const storage::Log& log, const Skipped& range);
 
   ProducerState producers_;
