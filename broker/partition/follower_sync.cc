@@ -167,6 +167,7 @@ AfterFetch FollowerSync::truncate_to_agreement(const FetchedData& data, Outcome&
     to = std::max(to, log().start());
   }
   if (to >= log().end()) return AfterFetch::kWait;
+  to = kept_tail_.next_cut(to);
   if (to < core_.high_watermark() &&
       !planted("partition: only epochs are compared after an unclean election")) {
     compaction_in_doubt_ = true;

@@ -23,6 +23,28 @@ bool KeptTail::is_due() const {
          !planted("partition: truncates a longer copy without keeping it");
 }
 
+Offset KeptTail::next_cut(Offset from) const {
+  const storage::Log& log = replica_.log();
+  if (!is_due()) return from;
+  const bool under_way = copy_.leader_epoch == replica_.core().leader_epoch() &&
+                         copy_.end == log.end() && copy_.from < next_ && next_ < copy_.end;
+  if (under_way) return copy_.from > log.start() ? std::max(from, copy_.from) : from;
+  const absl::StatusOr<storage::Space> space = replica_.surroundings().disk->space(log.directory());
+  // Errors are left to the copy, which meets them too.
+  while (space.ok() && log.bytes_between(std::max(from, log.start()), log.end()).value_or(0) >
+                           space->free_bytes / 2) {
+    const Offset first = std::max(from, log.start());
+    const Offset middle = advance(first, distance(first, log.end()) / 2);
+    const Buffer bytes = log.read(middle, 1, log.end(), /*at_least_one=*/true).value_or(Buffer());
+    const absl::StatusOr<kafka::BatchView> batch = kafka::BatchView::parse(bytes.view());
+    if (!batch.ok()) break;
+    const Offset cut = batch->base_offset() > first ? batch->base_offset() : batch->next_offset();
+    if (cut >= log.end()) break;
+    from = cut;
+  }
+  return from;
+}
+
 absl::StatusOr<bool> KeptTail::keep(Offset from) {
   const storage::Log& log = replica_.log();
   PartitionCore& core = replica_.core();

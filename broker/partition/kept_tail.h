@@ -24,6 +24,8 @@ class KeptTail {
 
   // Whether the log may have acknowledged records that the leader lacks.
   bool is_due() const;
+  // Where to truncate next on the way to `from`, so that the copy fits the disk.
+  Offset next_cut(Offset from) const;
   // Call it before the log drops its records from `from` on. True: they need no copy, or the copy
   // is durable and the high watermark no longer covers them. False: call it again.
   // RESOURCE_EXHAUSTED: the rest of the copy would take more than half of the free space.

@@ -1,6 +1,8 @@
 // A replica that was away becomes equal to its leader (S32), and a follower keeps free space.
 // broker/scrub/convergence_test.cc draws random histories of the same steps.
 
+#include <numeric>
+
 #include "broker/partition/testing/absent_nodes.h"
 
 namespace barnabas::partition {
@@ -182,7 +184,7 @@ TEST_F(PartitionAway, S31_TheCopyWaitsForSpaceButNotForTheFloor) {
   force_election_without("de");
   a.disk_room = 0;
   const storage::Space space = a.disk.space("/data").value();
-  a.disk.set_capacity(space.total_bytes - space.free_bytes + 200);
+  a.disk.set_capacity(space.total_bytes - space.free_bytes + 100);
   follower_returns();
   EXPECT_FALSE(catch_up());
   EXPECT_EQ(kept_by(a), std::vector<int64_t>{});
@@ -192,6 +194,18 @@ TEST_F(PartitionAway, S31_TheCopyWaitsForSpaceButNotForTheFloor) {
   EXPECT_EQ(kept_by(a), (std::vector<int64_t>{3, 4}));
   a.disk_room = INT64_MAX;
   expect_convergence();
+}
+
+TEST_F(PartitionAway, S31_ATailThatIsLargerThanTheFreeSpaceIsKeptInPieces) {
+  force_election_without(std::string(100, 'd'), /*compacted=*/false);
+  const storage::Space space = a.disk.space("/data").value();
+  a.disk.set_capacity(space.total_bytes - space.free_bytes + view_of(a).size_bytes / 3);
+  expect_convergence();
+  std::vector<int64_t> kept = kept_by(a);
+  std::ranges::sort(kept);
+  std::vector<int64_t> lost(100);
+  std::iota(lost.begin(), lost.end(), 3);
+  EXPECT_EQ(kept, lost);
 }
 
 TEST_F(PartitionAway, S31_ATailIsKeptAlthoughTheLeaderHasTrimmedPastIt) {
