@@ -1,10 +1,11 @@
 #!/bin/bash
-# Builds the first release from this repository's history, once, and prints the directory of its
-# binaries. The first run takes about ten minutes on two cores.
+# Builds a release from this repository's history, once, and prints the directory of its binaries.
+# The first run takes about ten minutes on two cores.
+#   build_release.sh [COMMIT]   the first release by default
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 
-commit=349bd24
+commit=${1:-349bd24}
 bin="${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-$commit"
 if [[ ! -d $bin ]]; then
   source=$(mktemp -d)

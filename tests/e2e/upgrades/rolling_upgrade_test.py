@@ -1,4 +1,4 @@
-"""A cluster under load goes from the first release to this one, back, and forward for good."""
+"""A cluster under load goes from each release to this one, back, and forward for good."""
 
 import os
 import unittest
@@ -6,18 +6,18 @@ import unittest
 import harness
 from harness import wait_until
 
-RELEASE = os.environ.get("BARNABAS_RELEASE_BIN", "")
 
-
-@unittest.skipUnless(RELEASE, "needs the first release: tests/run.sh --full=long builds it")
 class RollingUpgrade(harness.ClusterTest):
+    release, level = os.environ.get("BARNABAS_RELEASE_BIN", ""), 1
     settings = {"min.insync.replicas": 2}
 
     @classmethod
     def setUpClass(cls):
+        if not cls.release:
+            raise unittest.SkipTest("needs the release: tests/run.sh --full=long builds it")
         cls.cluster = harness.Barnabas(3, 3, cls.settings)
         cls.addClassCleanup(cls._end)
-        current, cls.cluster.bin = cls.cluster.bin, RELEASE
+        current, cls.cluster.bin = cls.cluster.bin, cls.release
         cls.cluster.up()
         cls.cluster.bin = current
 
@@ -39,19 +39,20 @@ class RollingUpgrade(harness.ClusterTest):
     def finalize(self):
         return self.cluster.barnabas("upgrade", "finalize", check=False).returncode
 
-    def test_nothing_is_lost_and_the_first_release_is_refused_once_finalized(self):
+    def test_nothing_is_lost_and_the_release_is_refused_once_finalized(self):
         cluster, self.made = self.cluster, 0
         current, nodes = cluster.bin, cluster.nodes
         cluster.create("load", partitions=6)
         producer = self.produce("load", "--rate", 2000)
         producer.wait_progress()
 
-        self.assertEqual(self.finalize(), 8)
+        # The first release cannot finalize. A later one is at its own newest level already.
+        self.assertEqual(self.finalize(), 8 if self.level == 1 else 0)
         self.roll(nodes[:-1], current, producer)
         self.assertEqual(self.finalize(), 8)
         self.roll(nodes[-1:], current, producer)
-        self.assertEqual(cluster.asked("upgrade", "status")["finalized"], 1)
-        self.roll(nodes, RELEASE, producer)
+        self.assertEqual(cluster.asked("upgrade", "status")["finalized"], self.level)
+        self.roll(nodes, self.release, producer)
         self.roll(nodes[::-1], current, producer)
         wait_until("every node is known", lambda: not cluster.asked("upgrade", "status")["obstacles"])
         self.assertEqual(self.finalize(), 0)
@@ -59,13 +60,17 @@ class RollingUpgrade(harness.ClusterTest):
 
         for node in (cluster.node("broker", 1), cluster.active_controller()):
             cluster.stop([node])
-            self.start(node, RELEASE)
+            self.start(node, self.release)
             wait_until(f"the old {node.name} exits", lambda node=node: not node.alive())
             self.roll([node], current, producer)
         self.assert_faithful(producer.finish())
         self.assertEqual(cluster.asked("verify")["findings"], [])
         names = {topic["name"] for topic in cluster.asked("topic", "list")["topics"]}
         self.assertLessEqual({f"made-{n + 1}" for n in range(self.made)}, names)
+
+
+class FromTheSecondRelease(RollingUpgrade):
+    release, level = os.environ.get("BARNABAS_SECOND_RELEASE_BIN", ""), 7
 
 
 if __name__ == "__main__":
