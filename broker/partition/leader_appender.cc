@@ -122,6 +122,11 @@ std::optional<ProduceAnswer> LeaderAppender::reject_batch(const kafka::BatchView
   SequenceCheck sequence = producers.check(batch);
   duplicate = sequence.duplicate;
   if (duplicate.has_value()) return std::nullopt;
+  if (awaits_repair(batch)) {
+    remember_refused(batch, ErrorCode::kKafkaStorageError);
+    return failed_produce(ErrorCode::kKafkaStorageError,
+                          "damaged batches are being repaired, and may be this producer's");
+  }
   const std::optional<int32_t> next = producers.next_sequence(batch);
   if (guard != nullptr) {
     if (auto error = reject(*guard)) {
@@ -146,6 +151,22 @@ std::optional<ProduceAnswer> LeaderAppender::reject_batch(const kafka::BatchView
   if (sequence.error == ErrorCode::kNone) return std::nullopt;
   reached("partition: a sequence was refused");
   return failed_produce(sequence.error, std::move(sequence.message));
+}
+
+// Damage that recovery skipped may hide this batch, or the one before it. The wait is bounded,
+// because the other replicas may have no good copy either.
+bool LeaderAppender::awaits_repair(const kafka::BatchView& batch) {
+  constexpr Duration kRepairWaitMax = std::chrono::seconds(15);
+  if (!producers_.has_skipped_damage() || !batch.has_producer() ||
+      core_.state().in_sync.size() < 2 ||
+      planted("partition: a leader trusts sequences beside unread damage")) {
+    return false;
+  }
+  const Instant now = replica_.clock().now();
+  if (std::exchange(repair_awaited_in_, core_.leader_epoch()) != core_.leader_epoch()) {
+    repair_awaited_until_ = now + kRepairWaitMax;
+  }
+  return now < repair_awaited_until_;
 }
 
 ProduceAnswer LeaderAppender::write(std::string_view batch, Offset& end, Outcome& outcome) {

@@ -65,6 +65,7 @@ class LeaderAppender {
   std::optional<ProduceAnswer> acknowledge(ProduceAnswer answer, Offset end, int16_t acks,
                                            Instant deadline, Executor& loop, ProduceDone& done,
                                            Outcome& outcome);
+  bool awaits_repair(const kafka::BatchView& batch);
   bool may_have_overtaken(const SequenceCheck& sequence) const;
   ProduceAnswer timed_out() const;
   // The part below `end` that flush.messages allows to be acknowledged.
@@ -81,6 +82,9 @@ class LeaderAppender {
   RefusedSequences refused_;
   LeaderEpoch led_epoch_ = kNoLeaderEpoch;
   Instant led_since_{};
+  // The end of the wait for a repair, and the leader epoch in which it began.
+  Instant repair_awaited_until_{};
+  LeaderEpoch repair_awaited_in_ = kNoLeaderEpoch;
   ParkedProduces parked_;
   ParkedProduces unflushed_;         // acks=1 requests that flush.messages holds back
   std::optional<Instant> timer_at_;  // of the earliest timer that is set

@@ -25,6 +25,7 @@ class ProducerTracker {
   absl::Status rebuild();
   // Retries a failed rebuild(). It must succeed before any append.
   absl::Status ensure_rebuilt() { return producers_owed_ ? rebuild() : absl::OkStatus(); }
+  bool has_skipped_damage() const { return derived_.has_skipped_damage(); }
   // Reads what has been repaired of damage that rebuild() skipped. True: there was such damage.
   absl::StatusOr<bool> read_repaired();
   // Whether a patch from a replica that has compacted more, or less, may change which transactions

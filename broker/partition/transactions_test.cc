@@ -186,6 +186,50 @@ TEST_F(PartitionTransactions, ADamagedMarkerHoldsTheLastStableOffsetUntilItIsRep
   EXPECT_GT(reached_branches()["transactions: a repair brought transactional batches back"], 0U);
 }
 
+class DamagedLeader : public PartitionTransactions, private DamageListener {
+ protected:
+  static constexpr char kSegment[] = "/data/topic-0/00000000000000000000.log";
+
+  // Broker 1 leads, and cannot read the second batch of producer 7, at offset 1.
+  DamagedLeader() {
+    a.damage = this;
+    lead(kSelf);
+    send(0);
+    damaged_byte_ = a.partition->view().size_bytes + 62;
+    send(1);
+    a.produce({.producer = 8, .sequence = 0}, 1);
+    run();
+    a.disk.flip_bit(kSegment, damaged_byte_, 0);
+    a.hints.recovery_point = a.partition->view().log_end;
+    a.hints.keep_gaps = true;
+    restart(a, /*clean=*/false, *random);
+    lead(kSelf);
+  }
+  void read_failed(const metadata::TopicPartition&) override {}
+  ProduceAnswer send(int32_t sequence) {
+    return a.produce({.producer = 7, .sequence = sequence}, 1).value();
+  }
+
+  uint64_t damaged_byte_ = 0;
+};
+
+TEST_F(DamagedLeader, S35_ARetryOfADamagedBatchWaitsForTheRepairAndIsNoDuplicate) {
+  ASSERT_EQ(send(1).error, kafka::ErrorCode::kKafkaStorageError);
+  a.disk.flip_bit(kSegment, damaged_byte_, 0);
+  a.partition->change_log([](storage::Log& log) {
+    log.set_gaps(Offset{0}, {});
+    return absl::OkStatus();
+  });
+  EXPECT_EQ(send(1).base_offset, Offset{1});
+  EXPECT_EQ(send(2).error, kafka::ErrorCode::kNone);
+}
+
+TEST_F(DamagedLeader, IsWritableAgainIfNoRepairComes) {
+  EXPECT_EQ(send(1).error, kafka::ErrorCode::kKafkaStorageError);
+  run(std::chrono::seconds(15));
+  EXPECT_EQ(send(1).error, kafka::ErrorCode::kNone);
+}
+
 TEST_F(PartitionTransactions, AnIndexPartThatLeftMemoryIsReadAgainAndChecked) {
   storage::MemoryDisk disk;
   const auto log = storage::Log::open(disk, "/data/topic-0", {}, {});
