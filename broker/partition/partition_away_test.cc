@@ -49,6 +49,16 @@ class PartitionAway : public AbsentNodes {
     }
     return offsets;
   }
+  // The follower keeps an open transaction, whose ABORT marker the leader no longer has.
+  void remove_follower_and_compact_its_marker() {
+    configure(compacted_settings(400));
+    write(a, {7, 0, 0, "aborted", "key"});
+    ASSERT_TRUE(catch_up());
+    follower_leaves();
+    mark(a, marker_of(7, 0, /*commit=*/false));
+    remove_follower();
+    compact_leader();
+  }
   // Broker 2 is forced to lead with offsets 0 to 2. Broker 1 also has `more`.
   void force_election_without(const std::string& more, bool compacted = true) {
     if (compacted) configure(compacted_settings(400));
@@ -218,26 +228,14 @@ TEST_F(PartitionAway, S31_ATailIsKeptAlthoughTheLeaderHasTrimmedPastIt) {
 }
 
 TEST_F(PartitionAway, S32_AReplicaThatIsAddedAgainEndsATransactionAfterCompactionWasTurnedOff) {
-  configure(compacted_settings(400));
-  write(a, {7, 0, 0, "aborted", "key"});
-  ASSERT_TRUE(catch_up());
-  follower_leaves();
-  mark(a, marker_of(7, 0, /*commit=*/false));
-  remove_follower();
-  compact_leader();
+  remove_follower_and_compact_its_marker();
   configure({});
   add_follower();
   expect_convergence();
 }
 
 TEST_F(PartitionAway, S32_AReplicaThatIsAddedAgainStartsEmpty) {
-  configure(compacted_settings(400));
-  write(a, {7, 0, 0, "aborted", "key"});
-  ASSERT_TRUE(catch_up());
-  follower_leaves();
-  mark(a, marker_of(7, 0, /*commit=*/false));
-  remove_follower();
-  compact_leader();
+  remove_follower_and_compact_its_marker();
   add_follower();
   expect_convergence();
 }

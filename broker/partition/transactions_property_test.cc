@@ -5,6 +5,7 @@
 #include <glog/logging.h>
 
 #include "broker/partition/testing/transactional_nodes.h"
+#include "common/sim/missed_bugs.h"
 #include "common/sim/probes.h"
 
 namespace barnabas::partition {
@@ -228,18 +229,14 @@ TEST(TransactionHistories, ConsumersReadExactlyWhatIsCommitted) {
 }
 
 TEST(TransactionHistories, CatchInjectedBugs) {
-  for (const char* name : {
-           "transactions: a snapshot forgets aborted transactions",
-           "transactions: a snapshot forgets open transactions",
-           "transactions: compaction passes the last stable offset",
-           "transactions: compaction removes a marker that a replica needs",
-           "transactions: compaction takes aborted records for committed",
-       }) {
-    uint64_t seed = 1;
-    for (const Planted bug(name); seed <= 200 && TransactionHistory::play(seed).empty();) ++seed;
-    EXPECT_LE(seed, 200U) << name;
-    EXPECT_EQ(TransactionHistory::play(seed), "") << "without the bug, seed " << seed;
-  }
+  const auto bugs = {
+      "transactions: a snapshot forgets aborted transactions",
+      "transactions: a snapshot forgets open transactions",
+      "transactions: compaction passes the last stable offset",
+      "transactions: compaction removes a marker that a replica needs",
+      "transactions: compaction takes aborted records for committed",
+  };
+  EXPECT_EQ(missed_bugs(TransactionHistory::play, 200, bugs), "");
 }
 
 }  // namespace

@@ -13,7 +13,7 @@
 #include "broker/partition/testing/absent_nodes.h"
 #include "broker/scrub/patch.h"
 #include "broker/scrub/segment_rewrite.h"
-#include "common/sim/probes.h"
+#include "common/sim/missed_bugs.h"
 #include "storage/log/segment_walk.h"
 #include "tools/sanitizers/seeds.h"
 
@@ -356,24 +356,19 @@ TEST(ReplicaHistories, S32_AFollowerThatHasCaughtUpEqualsItsLeader) {
 }
 
 TEST(ReplicaHistories, CatchInjectedBugs) {
-  for (const char* name : {
-           "partition: a follower never goes below its log start",
-           "partition: a follower continues a log that cannot be compared",
-           "partition: only epochs are compared after an unclean election",
-           "partition: compaction removes a tombstone that a replica needs",
-           "partition: a leader keeps what its ISR has deleted",
-           "partition: a replica that is added again keeps its log",
-           "partition: a follower ignores the free-space floor",
-           "partition: a trim keeps the active segment",
-           "storage: compaction merges no segments",
-           "transactions: a transaction stays open after its batches are deleted",
-       }) {
-    uint64_t seed = 1;
-    for (const Planted bug(name); seed <= 500 && ReplicaHistory::play(seed).empty();) ++seed;
-    EXPECT_LE(seed, 500U) << name;
-    EXPECT_EQ(ReplicaHistory::play(seed), "") << "without the bug, seed " << seed;
-    RecordProperty(name, static_cast<int>(seed));
-  }
+  const auto bugs = {
+      "partition: a follower never goes below its log start",
+      "partition: a follower continues a log that cannot be compared",
+      "partition: only epochs are compared after an unclean election",
+      "partition: compaction removes a tombstone that a replica needs",
+      "partition: a leader keeps what its ISR has deleted",
+      "partition: a replica that is added again keeps its log",
+      "partition: a follower ignores the free-space floor",
+      "partition: a trim keeps the active segment",
+      "storage: compaction merges no segments",
+      "transactions: a transaction stays open after its batches are deleted",
+  };
+  EXPECT_EQ(missed_bugs(ReplicaHistory::play, 500, bugs), "");
 }
 
 }  // namespace

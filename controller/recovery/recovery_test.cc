@@ -2,19 +2,14 @@
 
 #include <gtest/gtest.h>
 
-#include <array>
 #include <set>
 
-#include "common/sim/probes.h"
 #include "common/sim/simulation.h"
-#include "controller/decide/fencing.h"
-#include "controller/decide/registration.h"
 #include "controller/decide/testing/cluster.h"
-#include "controller/decide/topic_name.h"
 #include "controller/recovery/backup.h"
-#include "controller/recovery/newest_log.h"
 #include "controller/recovery/restore.h"
 #include "controller/recovery/resume.h"
+#include "controller/recovery/testing/recovered.h"
 #include "metadata/config_keys.h"
 #include "metadata/feature_levels.h"
 #include "metadata/internal_topics.h"
@@ -22,84 +17,6 @@
 
 namespace barnabas::controller {
 namespace {
-
-constexpr WallTime kDisasterTime{std::chrono::milliseconds(1'800'000'000'000)};
-
-// Brokers 1 to 3 and the topic "old" on brokers 1 and 2, recovered.
-struct Recovered {
-  explicit Recovered(uint64_t seed = 1) : cluster(seed) {
-    for (const int32_t broker : {1, 2, 3}) cluster.start(broker);
-    cluster.create("old", {{1, 2}, {2, 1}});
-    old_id = cluster.id("old").topic;
-    image = prepare_recovery(backup(), kDisasterTime).image;
-  }
-  Backup backup() const { return {"cluster", kDisasterTime, Term{3}, cluster.image()}; }
-
-  proto::Inventory& report(int32_t broker) {
-    if (!inventories.contains(BrokerId{broker})) {
-      inventories[BrokerId{broker}] = cluster.command(broker, {});
-    }
-    return *inventories[BrokerId{broker}].mutable_inventory();
-  }
-  proto::Inventory::Log& report(int32_t broker, const std::string& name, const Uuid& id,
-                                int32_t partition, int32_t epoch, int64_t end) {
-    proto::Inventory::Topic& topic = *report(broker).add_topics();
-    topic.set_name(name);
-    topic.set_id(id.bytes());
-    proto::Inventory::Log& log = *topic.add_logs();
-    log.set_partition(partition);
-    log.set_last_epoch(epoch);
-    log.set_end(end);
-    return log;
-  }
-  proto::TopicCatalog& catalog(int32_t broker, int64_t index) {
-    report(broker).mutable_catalog()->set_index(index);
-    return *report(broker).mutable_catalog();
-  }
-  proto::TopicCatalog::Topic& list(int32_t broker, int64_t index, const Uuid& id,
-                                   int32_t partitions) {
-    proto::TopicCatalog::Topic& topic = *catalog(broker, index).add_topics();
-    topic.set_id(id.bytes());
-    topic.set_partitions(partitions);
-    return topic;
-  }
-  void commit(const proto::Decision& decision) { image.apply(image.index().next(), decision); }
-
-  // Resumes, starts the brokers that reported, and returns the plan as "topic outcome count".
-  std::set<std::string> resume(size_t max_changes = 10'000) {
-    proto::ResumeClusterRequest request;
-    if (!revive.empty()) request.add_revive(revive);
-    request.set_validate_only(true);
-    const auto plan = decide_resume(image, inventories, request, {});
-    EXPECT_TRUE(plan.decision.records().empty());
-    request.set_validate_only(false);
-    *request.mutable_without() = plan.answer.missing();
-    for (int step = 0; step < 1000 && metadata::is_recovery_pending(image); ++step) {
-      commit(decide_resume(image, inventories, request, {.max_changes = max_changes}).decision);
-    }
-    EXPECT_FALSE(metadata::is_recovery_pending(image));
-    for (const auto& [id, command] : inventories) {
-      EXPECT_TRUE(decide_registration(image, command, "cluster", {}).known.has_value());
-      EXPECT_TRUE(metadata::may_hold_unknown_replicas(image, id));
-      commit(decide_unfence(image, {id, image.broker(id)->epoch}, {}));
-      EXPECT_FALSE(metadata::may_hold_unknown_replicas(image, id));
-    }
-    std::set<std::string> out;
-    for (const proto::RecoveredTopic& topic : plan.answer.topics()) {
-      out.insert(topic.name() + " " + topic.outcome() + " " + std::to_string(topic.partitions()));
-    }
-    return out;
-  }
-  const metadata::PartitionImage& partition(const std::string& topic, size_t index) const {
-    return image.topic_by_name(topic)->partitions[index];
-  }
-
-  Cluster cluster;
-  Uuid old_id;
-  metadata::Image image;
-  Inventories inventories;
-  std::string revive;
-};
 
 using Outcomes = std::set<std::string>;
 
@@ -417,153 +334,6 @@ TEST(Resume, AnyLogsInStepsOfAnySizeAreAssignedAndLedByTheNewest) {
       }
     }
     EXPECT_EQ(broken_invariant(state.image, state.image, /*at_rest=*/true), "");
-  }
-}
-
-// Random histories of a partition and of the topics, which three brokers have followed to different
-// points when the quorum is lost.
-class RecoveryHistory {
- public:
-  // Returns what the recovery got wrong.
-  static std::string play(uint64_t seed) {
-    RecoveryHistory history(seed);
-    for (uint64_t steps = history.random_->below(30); steps > 0; --steps) {
-      history.change_log();
-      history.change_topics();
-    }
-    history.report();
-    history.state_.resume(1 + history.random_->below(10));
-    return history.judge();
-  }
-
- private:
-  struct Topic {
-    std::string name;
-    int32_t partitions = 1;
-    bool deleted = false;
-  };
-  struct Broker {
-    ReportedLog log;
-    int64_t index = 0;  // of the metadata that it has seen
-    std::map<Uuid, Topic> topics;
-  };
-
-  explicit RecoveryHistory(uint64_t seed) : random_(seeded_random(seed)) { append(); }
-
-  int32_t any_broker() { return 1 + static_cast<int32_t>(random_->below(3)); }
-  ReportedLog& leaders_log() { return brokers_[leader_].log; }
-  void append() {
-    leaders_log().end += 1 + static_cast<int64_t>(random_->below(1000));
-    leaders_log().last_epoch = epoch_;
-  }
-  void change_log() {
-    ReportedLog& log = leaders_log();
-    const int32_t other = any_broker();
-    switch (random_->below(5)) {
-      case 0:
-        return append();
-      case 1:
-        log.start = random_->chance(50) ? log.end : (log.start + log.end) / 2;
-        if (log.start == log.end) log.last_epoch = -1;
-        return;
-      case 2:
-        ++epoch_;
-        if (brokers_[other].log.matches(log) && brokers_[other].log.lineage == log.lineage) {
-          leader_ = other;
-        } else {
-          brokers_[other].log.lineage = log.lineage + 1;
-          leader_ = other;
-          append();
-        }
-        return;
-      default:
-        brokers_[other].log = log;
-    }
-  }
-  void change_topics() {
-    constexpr std::array kNames = {"a", "b", "__consumer_offsets", "__transaction_state"};
-    const std::string name = kNames.at(random_->below(kNames.size()));
-    const auto live = std::ranges::find_if(
-        topics_, [&](const auto& one) { return one.second.name == name && !one.second.deleted; });
-    if (live == topics_.end()) {
-      topics_[Uuid::make(*random_)] = {name};
-    } else if (is_internal_topic(name) || random_->chance(50)) {
-      ++live->second.partitions;
-    } else {
-      live->second.deleted = true;
-    }
-    ++index_;
-    for (const int32_t id : {any_broker(), any_broker()}) {
-      brokers_[id].index = index_;
-      brokers_[id].topics = topics_;
-    }
-  }
-
-  // The last partition of a topic with several has no log yet.
-  void report() {
-    for (const int32_t id : {1, 2, 3}) {
-      const Broker& broker = brokers_[id];
-      auto& log = state_.report(id, "old", state_.old_id, 0, broker.log.last_epoch, broker.log.end);
-      log.set_start(broker.log.start);
-      log.set_lineage(broker.log.lineage);
-      for (const auto& [topic_id, topic] : broker.topics) {
-        if (topic.deleted) {
-          state_.catalog(id, broker.index).add_deleted(topic_id.bytes());
-          continue;
-        }
-        state_.list(id, broker.index, topic_id, topic.partitions);
-        for (int32_t index = 0; index < std::max(1, topic.partitions - 1); ++index) {
-          state_.report(id, topic.name, topic_id, index, 0, 1);
-        }
-      }
-    }
-  }
-  std::string judge() {
-    const BrokerId elected = state_.partition("old", 0).leader;
-    if (!brokers_[elected.value()].log.matches(leaders_log())) return "an older log leads";
-    for (const auto& [id, topic] : topics_) {
-      const metadata::TopicImage* const found = state_.image.topic(id);
-      if ((found == nullptr) != topic.deleted) return topic.name + " is lost, or is back";
-      if (found == nullptr) continue;
-      if (std::ssize(found->partitions) != topic.partitions) return topic.name + " has shrunk";
-      if (is_internal_topic(topic.name) &&
-          *state_.image.configs(metadata::ResourceType::kTopic, topic.name) !=
-              metadata::internal_topic_configs(topic.name)) {
-        return topic.name + " has other settings";
-      }
-    }
-    return "";
-  }
-
-  const std::unique_ptr<Random> random_;
-  Recovered state_;
-  std::map<int32_t, Broker> brokers_;
-  std::map<Uuid, Topic> topics_;
-  int64_t index_ = 900;
-  int32_t leader_ = 1;
-  int32_t epoch_ = 0;
-};
-
-constexpr uint64_t kRecoverySeeds = 500;
-
-TEST(RecoveryHistories, S38_TheNewestLogLeadsAndTheTopicsAreAsTheyWere) {
-  for (uint64_t seed = 1; seed <= kRecoverySeeds; ++seed) {
-    EXPECT_EQ(RecoveryHistory::play(seed), "") << "seed " << seed;
-  }
-}
-
-TEST(RecoveryHistories, CatchInjectedBugs) {
-  for (const char* name : {
-           "recovery: an emptied log loses to one that missed the trim",
-           "recovery: compares offsets across lineages",
-           "recovery: counts only the partitions that have logs",
-           "recovery: internal topics get the defaults",
-           "recovery: revives a deleted topic",
-       }) {
-    const Planted bug(name);
-    uint64_t seed = 1;
-    while (seed <= kRecoverySeeds && RecoveryHistory::play(seed).empty()) ++seed;
-    EXPECT_LE(seed, kRecoverySeeds) << name;
   }
 }
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "broker/api/share/testing/share_port.h"
-#include "common/sim/probes.h"
+#include "common/sim/missed_bugs.h"
 
 namespace barnabas::api {
 namespace {
@@ -89,10 +89,8 @@ TEST(TruncationHistories, S36_EveryRecordOfTheFinalLogIsDelivered) {
 }
 
 TEST(TruncationHistories, CatchInjectedBugs) {
-  const Planted bug("share: the state outlives a truncation of the log");
-  uint64_t seed = 1;
-  while (seed <= kTruncationSeeds && TruncationHistory::play(seed).empty()) ++seed;
-  EXPECT_LE(seed, kTruncationSeeds);
+  const auto bugs = {"share: the state outlives a truncation of the log"};
+  EXPECT_EQ(missed_bugs(TruncationHistory::play, kTruncationSeeds, bugs), "");
 }
 
 }  // namespace

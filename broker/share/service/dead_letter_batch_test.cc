@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/random.h"
-#include "common/sim/probes.h"
+#include "common/sim/missed_bugs.h"
 #include "kafka/records/builder.h"
 #include "kafka/records/compression.h"
 #include "metadata/dead_letter_settings.h"
@@ -220,14 +220,12 @@ TEST(DeadLetterSeeds, S37_EachRecordGetsOneDeadLetter) {
 }
 
 TEST(DeadLetterSeeds, CatchInjectedBugs) {
-  for (const char* name :
-       {"share: a gap gets a dead letter", "share: a dead letter that cannot fit is retried",
-        "share: a dead letter for a compacted topic has no key"}) {
-    const Planted bug(name);
-    uint64_t seed = 1;
-    while (seed <= kDeadLetterSeeds && reject_random_log(seed).empty()) ++seed;
-    EXPECT_LE(seed, kDeadLetterSeeds) << name;
-  }
+  const auto bugs = {
+      "share: a gap gets a dead letter",
+      "share: a dead letter that cannot fit is retried",
+      "share: a dead letter for a compacted topic has no key",
+  };
+  EXPECT_EQ(missed_bugs(reject_random_log, kDeadLetterSeeds, bugs), "");
 }
 
 }  // namespace

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "common/sim/probes.h"
+#include "common/sim/missed_bugs.h"
 #include "tests/simulation/damage/damage.h"
 #include "tests/simulation/faults/file_damage.h"
 #include "tools/sanitizers/seeds.h"
@@ -63,20 +63,14 @@ TEST_F(DamageSeeds, S35_DamageAtAnyPlaceCostsOnlyTheBatchesThatItHits) {
 }
 
 TEST_F(DamageSeeds, CatchInjectedBugs) {
-  constexpr uint64_t kSeeds = 1000;
-  for (const char* name : {
-           "partition: a topic id is believed unverified",
-           "partition: unknown damage stops the replay",
-           "storage: a checkpoint is believed unverified",
-           "storage: a time index is believed unverified",
-           "storage: recovery cuts sound batches behind damage",
-       }) {
-    uint64_t seed = 1;
-    for (const Planted bug(name); seed <= kSeeds && play(seed).empty();) ++seed;
-    EXPECT_LE(seed, kSeeds) << name;
-    EXPECT_EQ(play(seed), "") << "without the bug";
-    RecordProperty(name, static_cast<int>(seed));
-  }
+  const auto bugs = {
+      "partition: a topic id is believed unverified",
+      "partition: unknown damage stops the replay",
+      "storage: a checkpoint is believed unverified",
+      "storage: a time index is believed unverified",
+      "storage: recovery cuts sound batches behind damage",
+  };
+  EXPECT_EQ(missed_bugs(play, 1000, bugs), "");
 }
 
 }  // namespace

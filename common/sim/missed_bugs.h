@@ -1,0 +1,31 @@
+// Checks that a seeded test finds the bugs that are injected into it.
+
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <string>
+
+#include "common/sim/probes.h"
+
+namespace barnabas {
+
+// `play` returns what went wrong with a seed. Returns a line for each bug that seeds 1 to `seeds`
+// miss, and for each whose first failing seed also fails without the bug.
+inline std::string missed_bugs(const std::function<std::string(uint64_t)>& play, uint64_t seeds,
+                               std::initializer_list<const char*> bugs) {
+  std::string missed;
+  for (const std::string name : bugs) {
+    uint64_t seed = 1;
+    for (const Planted bug(name); seed <= seeds && play(seed).empty();) ++seed;
+    if (seed > seeds) {
+      missed += name + ": no seed fails\n";
+    } else if (!play(seed).empty()) {
+      missed += name + ": seed " + std::to_string(seed) + " fails without it\n";
+    }
+  }
+  return missed;
+}
+
+}  // namespace barnabas
