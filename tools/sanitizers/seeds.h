@@ -1,4 +1,4 @@
-// Simulations run some thirty times slower under ASan, so they get fewer seeds there.
+// Simulations run some sixty times slower under ASan, so they get fewer seeds there.
 
 #pragma once
 
