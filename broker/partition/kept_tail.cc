@@ -26,13 +26,16 @@ bool KeptTail::is_due() const {
 Offset KeptTail::next_cut(Offset from) const {
   const storage::Log& log = replica_.log();
   if (!is_due()) return from;
-  const bool under_way = copy_.leader_epoch == replica_.core().leader_epoch() &&
-                         copy_.end == log.end() && copy_.from < next_ && next_ < copy_.end;
-  if (under_way) return copy_.from > log.start() ? std::max(from, copy_.from) : from;
   const absl::StatusOr<storage::Space> space = replica_.surroundings().disk->space(log.directory());
   // Errors are left to the copy, which meets them too.
-  while (space.ok() && log.bytes_between(std::max(from, log.start()), log.end()).value_or(0) >
-                           space->free_bytes / 2) {
+  const auto fits = [&](Offset first) {
+    return !space.ok() || log.bytes_between(std::max(first, log.start()), log.end()).value_or(0) <=
+                              space->free_bytes / 2;
+  };
+  const bool under_way = copy_.leader_epoch == replica_.core().leader_epoch() &&
+                         copy_.end == log.end() && copy_.from < next_ && next_ < copy_.end;
+  if (under_way && fits(next_)) return copy_.from > log.start() ? std::max(from, copy_.from) : from;
+  while (!fits(from)) {
     const Offset first = std::max(from, log.start());
     const Offset middle = advance(first, distance(first, log.end()) / 2);
     const Buffer bytes = log.read(middle, 1, log.end(), /*at_least_one=*/true).value_or(Buffer());

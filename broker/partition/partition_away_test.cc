@@ -2,6 +2,7 @@
 // broker/scrub/convergence_test.cc draws random histories of the same steps.
 
 #include <numeric>
+#include <set>
 
 #include "broker/partition/testing/absent_nodes.h"
 
@@ -13,7 +14,7 @@ class PartitionAway : public AbsentNodes {
   PartitionAway() { elect(kSelf); }
 
   void put_all(const std::string& values) {
-    for (const char value : values) put(std::string(1, value), std::string(1, value));
+    for (const char value : values) put(std::string(1, value), std::string(value_bytes_, value));
     run();
   }
   // Enough passes for the leader to remove every marker and tombstone that it may.
@@ -72,6 +73,7 @@ class PartitionAway : public AbsentNodes {
   }
 
   int32_t sequence_ = 0;
+  size_t value_bytes_ = 1;
 };
 
 TEST_F(PartitionAway, S32_AnOldLeaderThatTrimmedKeepsTheRecordsOfTheNewOne) {
@@ -216,6 +218,20 @@ TEST_F(PartitionAway, S31_ATailThatIsLargerThanTheFreeSpaceIsKeptInPieces) {
   std::vector<int64_t> lost(100);
   std::iota(lost.begin(), lost.end(), 3);
   EXPECT_EQ(kept, lost);
+}
+
+TEST_F(PartitionAway, S31_ACopyTakesSmallerPiecesWhenTheFreeSpaceShrinks) {
+  value_bytes_ = KeptTail::kBytesPerStep / 40;
+  force_election_without(std::string(100, 'd'), /*compacted=*/false);
+  follower_returns();
+  for (int round = 0; round < 5 && kept_by(a).empty(); ++round) exchange();
+  ASSERT_FALSE(kept_by(a).empty());
+  ASSERT_EQ(view_of(a).log_end, Offset{103});
+  const storage::Space space = a.disk.space("/data").value();
+  a.disk.set_capacity(space.total_bytes - space.free_bytes + view_of(a).size_bytes / 2);
+  ASSERT_TRUE(catch_up());
+  const std::vector<int64_t> kept = kept_by(a);
+  EXPECT_EQ(std::set(kept.begin(), kept.end()).size(), 100U);
 }
 
 TEST_F(PartitionAway, S31_ATailIsKeptAlthoughTheLeaderHasTrimmedPastIt) {
