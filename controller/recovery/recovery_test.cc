@@ -297,6 +297,19 @@ TEST(Resume, ATopicIsUncertainIfABrokerThatLacksItHasLostItsCatalog) {
   EXPECT_TRUE(state.resume().contains("old uncertain 1"));
 }
 
+TEST(Resume, ATopicIsUncertainIfABrokerWithoutAReplicaHasLostItsCatalog) {
+  for (const bool lost : {false, true}) {
+    Recovered state;
+    for (const int32_t broker : {1, 2}) {
+      state.report(broker, "old", state.old_id, 0, 0, 5);
+      state.list(broker, 900, state.old_id, 2);
+    }
+    state.report(3);
+    if (!lost) state.list(3, 900, state.old_id, 2);
+    EXPECT_EQ(state.resume().contains("old uncertain 1"), lost);
+  }
+}
+
 TEST(Resume, AnyLogsInStepsOfAnySizeAreAssignedAndLedByTheNewest) {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     SCOPED_TRACE(seed);

@@ -144,9 +144,10 @@ class ResumePlanner {
   // other brokers have lost it. And its last partitions may be on a missing broker.
   bool is_uncertain(const Uuid& id, const ReportedTopic& reported) const {
     // The broker that knew of a deletion may be the one that has lost its catalog.
-    const bool all_have_catalogs = std::ranges::all_of(inventories_, [](const auto& broker) {
+    const auto has_catalog = [](const auto& broker) {
       return broker.second.inventory().catalog().index() > 0;
-    });
+    };
+    const bool all_have_catalogs = std::ranges::all_of(inventories_, has_catalog);
     if (reported.logs == 0 || (all_have_catalogs && catalogs_.partitions(id) > 0)) return false;
     std::set<BrokerId> holders;
     for (const auto& [index, logs] : reported.partitions) {
@@ -158,7 +159,11 @@ class ResumePlanner {
       return std::ranges::any_of(image_.brokers(), lacks) ||
              std::ranges::any_of(inventories_, lacks);
     }
-    bool absent = false;
+    // A broker without a replica may also have been the only one to see the deletion.
+    bool absent =
+        catalogs_.partitions(id) > 0 && std::ranges::any_of(inventories_, [&](const auto& broker) {
+          return lacks(broker) && !has_catalog(broker);
+        });
     for (const PartitionImage& partition : known->partitions) {
       for (const BrokerId broker : partition.eligible) {
         absent = absent || (has_reported(broker) && !holders.contains(broker));
