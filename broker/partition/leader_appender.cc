@@ -149,14 +149,19 @@ std::optional<ProduceAnswer> LeaderAppender::reject_batch(const kafka::BatchView
                           "this leader has not received an earlier batch of this producer yet");
   }
   if (sequence.error == ErrorCode::kNone) return std::nullopt;
+  // The missing sequences may have been in lost batches. An error would end a librdkafka producer.
+  if (sequence.gap_after.has_value() && producers_.may_lack_batches_after(*sequence.gap_after)) {
+    return std::nullopt;
+  }
   reached("partition: a sequence was refused");
   return failed_produce(sequence.error, std::move(sequence.message));
 }
 
-// Damage that recovery skipped may hide this batch, or the one before it. The wait is bounded,
-// because the other replicas may have no good copy either.
+// Damage that recovery skipped may hide this batch, or the one before it. The wait ends when
+// the other replicas have no good copy either. That verdict may be from before they were in sync,
+// so each leader epoch gives them time again.
 bool LeaderAppender::awaits_repair(const kafka::BatchView& batch) {
-  constexpr Duration kRepairWaitMax = std::chrono::seconds(15);
+  constexpr Duration kRepairWaitMin = std::chrono::seconds(15);
   if (!producers_.has_skipped_damage() || !batch.has_producer() ||
       core_.state().in_sync.size() < 2 ||
       planted("partition: a leader trusts sequences beside unread damage")) {
@@ -164,9 +169,9 @@ bool LeaderAppender::awaits_repair(const kafka::BatchView& batch) {
   }
   const Instant now = replica_.clock().now();
   if (std::exchange(repair_awaited_in_, core_.leader_epoch()) != core_.leader_epoch()) {
-    repair_awaited_until_ = now + kRepairWaitMax;
+    repair_awaited_until_ = now + kRepairWaitMin;
   }
-  return now < repair_awaited_until_;
+  return now < repair_awaited_until_ || producers_.expects_repair();
 }
 
 ProduceAnswer LeaderAppender::write(std::string_view batch, Offset& end, Outcome& outcome) {

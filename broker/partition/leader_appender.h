@@ -82,7 +82,7 @@ class LeaderAppender {
   RefusedSequences refused_;
   LeaderEpoch led_epoch_ = kNoLeaderEpoch;
   Instant led_since_{};
-  // The end of the wait for a repair, and the leader epoch in which it began.
+  // The earliest end of the wait for a repair, and the leader epoch in which it began.
   Instant repair_awaited_until_{};
   LeaderEpoch repair_awaited_in_ = kNoLeaderEpoch;
   ParkedProduces parked_;

@@ -24,7 +24,9 @@ absl::Status ProducerTracker::rebuild() {
   };
   absl::Status rebuilt = recover();
   // The log's own recovery reads only its end. Once damage is a gap, the replay goes around it.
-  while (absl::IsDataLoss(rebuilt) && !planted("partition: unknown damage stops the replay") &&
+  // A snapshot may name such damage too, and then nothing else starts its repair.
+  while ((absl::IsDataLoss(rebuilt) || (rebuilt.ok() && has_skipped_damage())) &&
+         !planted("partition: unknown damage stops the replay") &&
          log().locate_damage().value_or(false)) {
     if (DamageListener* listener = replica_.surroundings().damage) {
       listener->read_failed(replica_.context().id);

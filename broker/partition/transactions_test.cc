@@ -210,6 +210,14 @@ class DamagedLeader : public PartitionTransactions, private DamageListener {
     return a.produce({.producer = 7, .sequence = sequence}, 1).value();
   }
 
+  void mark_lost() {
+    a.partition->with_log([](storage::Log& log) {
+      storage::Gap gap = log.next_gap(Offset{0}).value();
+      gap.lost = true;
+      log.set_gaps(Offset{0}, {gap});
+    });
+  }
+
   uint64_t damaged_byte_ = 0;
 };
 
@@ -224,10 +232,31 @@ TEST_F(DamagedLeader, S35_ARetryOfADamagedBatchWaitsForTheRepairAndIsNoDuplicate
   EXPECT_EQ(send(2).error, kafka::ErrorCode::kNone);
 }
 
-TEST_F(DamagedLeader, IsWritableAgainIfNoRepairComes) {
-  EXPECT_EQ(send(1).error, kafka::ErrorCode::kKafkaStorageError);
-  run(std::chrono::seconds(15));
+TEST_F(DamagedLeader, WaitsUntilNoReplicaHasAGoodCopy) {
+  for (int minute = 0; minute < 2; ++minute) {
+    EXPECT_EQ(send(1).error, kafka::ErrorCode::kKafkaStorageError);
+    run(std::chrono::minutes(1));
+  }
+  mark_lost();
   EXPECT_EQ(send(1).error, kafka::ErrorCode::kNone);
+}
+
+TEST_F(DamagedLeader, FindsTheDamageAgainThatOnlyItsSnapshotNames) {
+  restart(a, /*clean=*/true, *random);
+  lead(kSelf);
+  send(1);
+  run(std::chrono::minutes(1));
+  EXPECT_EQ(send(1).error, kafka::ErrorCode::kKafkaStorageError);
+}
+
+TEST_F(DamagedLeader, AProducerGoesOnBehindItsLostBatch) {
+  mark_lost();
+  EXPECT_EQ(send(2).error, kafka::ErrorCode::kKafkaStorageError);
+  run(std::chrono::minutes(1));
+  EXPECT_EQ(a.produce({.producer = 8, .sequence = 2}, 1)->error,
+            kafka::ErrorCode::kOutOfOrderSequenceNumber);
+  EXPECT_EQ(send(2).base_offset, Offset{3});
+  EXPECT_EQ(send(4).error, kafka::ErrorCode::kOutOfOrderSequenceNumber);
 }
 
 TEST_F(PartitionTransactions, AnIndexPartThatLeftMemoryIsReadAgainAndChecked) {

@@ -226,7 +226,7 @@ void Repairer::conclude() {
     job = {job.replica, loop_.now(), loop_.now(), kFirstRetry, false, ""};
   } else {
     job.detail = absl::StrCat("the repair failed: ", status.message());
-    job.due = loop_.now() + kRewriteRetry;
+    job.failing_since = job.due = loop_.now() + kRewriteRetry;
     LOG(WARNING) << attempt_->segment.path << ": " << job.detail << "; it will be retried";
   }
   attempt_.reset();
@@ -234,21 +234,35 @@ void Repairer::conclude() {
   schedule();
 }
 
+bool Repairer::replace_gaps(const std::vector<storage::Gap>& gaps) {
+  const storage::SegmentSnapshot& segment = attempt_->segment;
+  bool replaced = false;
+  attempt_->replica->with_log([&](storage::Log& log) {
+    const std::optional<storage::SegmentSnapshot> now = log.segment_at(segment.base);
+    replaced = log.is_current(segment) && now.has_value() && now->gaps == segment.gaps;
+    if (replaced) log.set_gaps(segment.base, gaps);
+  });
+  return replaced;
+}
+
+// The rewrite may fail or take long. Meanwhile consumers must retry, and producers must wait.
+void Repairer::mark_supplied() {
+  std::vector<storage::Gap> gaps = attempt_->segment.gaps;
+  for (size_t i = 0; i < attempt_->patches.size(); ++i) {
+    const Patch& patch = attempt_->patches[i];
+    if (patch.complete() && patch.discarded_from() == kNoOffset) gaps[i].lost = false;
+  }
+  if (gaps != attempt_->segment.gaps && replace_gaps(gaps)) attempt_->segment.gaps = gaps;
+}
+
 void Repairer::mark_lost(const Job& job) {
   const Attempt& attempt = *attempt_;
   if (!attempt.peers.replicas.empty() && loop_.now() - job.failing_since < kPatience) return;
   std::vector<storage::Gap> gaps = attempt.segment.gaps;
   for (storage::Gap& gap : gaps) gap.lost = true;
-  if (gaps == attempt.segment.gaps) return;
-  bool marked = false;
-  attempt.replica->with_log([&](storage::Log& log) {
-    const std::optional<storage::SegmentSnapshot> now = log.segment_at(attempt.segment.base);
-    marked =
-        log.is_current(attempt.segment) && now.has_value() && now->gaps == attempt.segment.gaps;
-    if (marked) log.set_gaps(attempt.segment.base, gaps);
-  });
+  if (gaps == attempt.segment.gaps || !replace_gaps(gaps)) return;
   for (const storage::Gap& gap : attempt.segment.gaps) {
-    if (!marked || gap.lost) continue;
+    if (gap.lost) continue;
     const Offset first = std::max(gap.begin.offset, attempt.segment.log_start);
     LOG(ERROR) << offsets_of(*attempt.replica, first, gap.end.offset)
                << " are damaged and have no good copy: " << job.detail
@@ -262,6 +276,7 @@ void Repairer::mark_lost(const Job& job) {
 }
 
 absl::Status Repairer::rewrite() {
+  mark_supplied();
   const Attempt& attempt = *attempt_;
   const storage::SegmentSnapshot& segment = attempt.segment;
   const absl::StatusOr<std::vector<storage::Gap>> left =

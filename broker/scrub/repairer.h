@@ -76,6 +76,10 @@ class Repairer {
   void conclude();
   absl::Status rewrite();
   void mark_lost(const Job& job);
+  // Clears that mark from the gaps that a peer has supplied.
+  void mark_supplied();
+  // False: the segment or its gaps have changed since the attempt began.
+  bool replace_gaps(const std::vector<storage::Gap>& gaps);
   // Reports the segment's gaps, and drops the job if nothing is left to do.
   void publish(const SegmentKey& key);
 

@@ -141,6 +141,23 @@ TEST_F(Scrubbing, ALostGapIsKeptAndRepairedWhenThePeerReturns) {
   expect_repaired();
 }
 
+TEST_F(Scrubbing, AGapIsNotLostWhileOnlyItsRewriteFails) {
+  start(1 << 20);
+  peer_->serves_from = kNever;
+  flip(2);
+  run(2 * Repairer::kPatience);
+  ASSERT_TRUE(ranges().at(0).no_good_copy());
+  const storage::Space space = a.disk.space("/data").value();
+  a.disk.set_capacity(space.total_bytes - space.free_bytes + batch_size_);
+  peer_->serves_from = Offset{0};
+  run(2 * Repairer::kLastRetry);
+  EXPECT_FALSE(ranges().at(0).no_good_copy());
+  EXPECT_TRUE(ranges().at(0).detail().starts_with("the repair failed")) << ranges()[0].detail();
+  a.disk.set_capacity(space.total_bytes);
+  run(Repairer::kRewriteRetry);
+  expect_repaired();
+}
+
 TEST_F(Scrubbing, ADiscardNeedsTheWholeGapNamedAndNoPeerWithItsEnd) {
   start(1 << 20);
   flip(1);

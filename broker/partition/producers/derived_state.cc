@@ -40,6 +40,18 @@ void DerivedState::clear() {
   producers_.clear();
   aborted_.clear();
   skipped_.clear();
+  last_given_up_ = kNoOffset;
+}
+
+bool DerivedState::expects_repair(const storage::Log& log) const {
+  return std::ranges::any_of(skipped_, [&](const Skipped& range) {
+    const std::optional<storage::Gap> gap = log.next_gap(range.begin);
+    return gap.has_value() && gap->begin.offset < range.end && !gap->lost;
+  });
+}
+
+bool DerivedState::may_lack_batches_after(Offset offset) const {
+  return offset < last_given_up_ || (!skipped_.empty() && offset < skipped_.back().begin);
 }
 
 Offset DerivedState::last_stable(const storage::Log& log, Offset committed) const {
@@ -122,6 +134,7 @@ absl::Status DerivedState::read_repaired(const storage::Log& log, WallTime now) 
     } else if (found == Found::kDamage) {
       ++i;
     } else {
+      if (found == Found::kGivenUp) last_given_up_ = std::max(last_given_up_, skipped_[i].begin);
       skipped_.erase(skipped_.begin() + static_cast<std::ptrdiff_t>(i));
     }
   }
@@ -132,7 +145,7 @@ absl::StatusOr<DerivedState::Found> DerivedState::look_into(const storage::Log& 
                                                             const Skipped& range) {
   // The marker of an open transaction may have been deleted unread.
   if (range.begin < log.start() && range.first_open != kNoOffset) return Found::kProducers;
-  Found found = Found::kNothing;
+  Found found = range.begin < log.start() ? Found::kGivenUp : Found::kNothing;
   for (Offset at = std::max(range.begin, log.start()); at < range.end;) {
     const absl::StatusOr<Buffer> bytes = log.read(at, kReadBytes, log.end(), true);
     if (absl::IsDataLoss(bytes.status())) {
@@ -147,6 +160,8 @@ absl::StatusOr<DerivedState::Found> DerivedState::look_into(const storage::Log& 
     kafka::BatchStream stream(bytes->view());
     while (const std::optional<kafka::BatchView> batch = stream.next()) {
       if (batch->base_offset() < range.end && is_tracked(*batch)) return Found::kProducers;
+      const bool emptied = batch->base_offset() < range.end && batch->record_count() == 0;
+      if (emptied && found == Found::kNothing) found = Found::kGivenUp;
       at = batch->next_offset();
     }
   }

@@ -46,6 +46,10 @@ class DerivedState {
   // whole log is read. `transactions`: the log may hold some. Errors are the log's.
   absl::Status recover(storage::Log& log, WallTime now, bool transactions);
   bool has_skipped_damage() const { return !skipped_.empty(); }
+  // Whether a skipped range has a gap that another replica may still supply.
+  bool expects_repair(const storage::Log& log) const;
+  // Whether batches behind `offset` were skipped, and are still unread or were given up.
+  bool may_lack_batches_after(Offset offset) const;
   // Takes in the skipped ranges that have been repaired or deleted since.
   absl::Status read_repaired(const storage::Log& log, WallTime now);
   // `at`: the offset behind the last applied batch. `committed` is as in Log::write_snapshot().
@@ -64,12 +68,14 @@ class DerivedState {
   absl::Status restore(const storage::Log& log, std::string_view bytes, WallTime now);
   std::string trailer() const;
   // What a skipped range holds by now. Readable batches of producers count before damage.
-  enum class Found { kDamage, kProducers, kNothing };
+  // kGivenUp: some of it was discarded or deleted unread.
+  enum class Found { kDamage, kProducers, kGivenUp, kNothing };
   static absl::StatusOr<Found> look_into(const storage::Log& log, const Skipped& range);
 
   ProducerState producers_;
   AbortedIndex aborted_;
-  std::vector<Skipped> skipped_;  // ascending
+  std::vector<Skipped> skipped_;      // ascending
+  Offset last_given_up_ = kNoOffset;  // where that range began; not in snapshots
 };
 
 }  // namespace barnabas::partition

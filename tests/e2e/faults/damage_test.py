@@ -1,10 +1,12 @@
 """Damaged segments are found, repaired without a restart, or named together with a remedy."""
 
 import os
+import pathlib
 import re
 import subprocess
 import urllib.request
 
+import confluent_kafka
 import harness
 import logfiles
 from harness import wait_until
@@ -122,6 +124,38 @@ class Scrubbed(Damage):
         self.write("start", [RECORDS])
         self.follow_advice(reason)
         self.assertEqual(self.read("start")[0], [*range(RECORDS - 1), RECORDS])
+
+    def test_an_idempotent_producer_goes_on_behind_its_lost_batch(self):
+        topics = ("damaged", "discarded")
+        producer = confluent_kafka.Producer({"bootstrap.servers": self.cluster.bootstrap, "log_level": 0,
+                                             "enable.idempotence": True, "reconnect.backoff.max.ms": 200})
+
+        def send(topic, offset):
+            results = []
+            producer.produce(topic, value(offset),
+                             on_delivery=lambda error, record: results.append(error or record.offset()))
+            producer.flush(60)
+            self.assertEqual(results, [offset])
+
+        for topic in topics:
+            self.cluster.barnabas("topic", "create", topic, "--assign", "0=1")
+            send(topic, 0)
+            send(topic, 1)
+            self.write(topic, [2])
+        node = self.cluster.node("broker", 1)
+        self.cluster.stop([node])
+        for topic in topics:
+            self.flip(1, topic, 1)
+            directory = logfiles.partition_directory(self.cluster, 1, topic, 0)
+            # As after a kill, the broker must learn the sequences from the batches.
+            for snapshot in pathlib.Path(directory).glob("*.snapshot"):
+                snapshot.unlink()
+        self.cluster.restart(node)
+        send("damaged", 3)
+        self.cluster.barnabas("topic", "alter", "damaged", "-c", "discard.damaged.offsets=0:1-1")
+        self.follow_advice(self.wait_lost("discarded")[0])
+        send("discarded", 3)
+        self.assertEqual([self.read(topic)[0] for topic in topics], [[0, 2, 3]] * 2)
 
 
 class FilesWithoutRecords(Damage):
