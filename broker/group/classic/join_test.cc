@@ -1,6 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <ctime>
+
 #include "broker/group/testing/group_world.h"
 
 namespace barnabas::group {
@@ -63,13 +65,18 @@ TEST_F(Join, TheFirstRebalanceWaitsForTheInitialDelay) {
 
 // One request of a few MB must not keep its loop for tens of seconds.
 TEST_F(Join, ProtocolsCostNoMoreThanTheirNumber) {
-  JoinCommand many = consumer("app");
-  for (int i = 0; i < 200'000; ++i) many.protocols.push_back({std::to_string(i), ""});
-  const auto begun = std::chrono::steady_clock::now();
-  const Token token = world.enter(many);
-  world.advance(seconds(3));
-  EXPECT_EQ(error_of(token), ErrorCode::kNone);
-  EXPECT_LT(std::chrono::steady_clock::now() - begun, seconds(20));
+  const auto cpu_time = [](int protocols) {
+    GroupWorld own;
+    JoinCommand many = consumer("app");
+    for (int i = 0; i < protocols; ++i) many.protocols.push_back({std::to_string(i), ""});
+    const std::clock_t begun = std::clock();
+    const Token token = own.enter(many);
+    own.advance(seconds(3));
+    EXPECT_EQ(own.get<JoinAnswer>(token).error, ErrorCode::kNone);
+    return std::clock() - begun;
+  };
+  // 50 times the protocols. At a quadratic cost, the ratio would be 2,500.
+  EXPECT_LT(cpu_time(100'000), 700 * cpu_time(2'000));
 }
 
 TEST_F(Join, TheInitialDelayIsExtendedWhileMembersArrive) {
