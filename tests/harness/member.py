@@ -6,7 +6,8 @@
 It prints what happens to it, a line each: `record PARTITION OFFSET` once it has processed a record,
 `assigned P...`, `revoked P...`, `committed`. Records are printed before they are committed, so what
 a killed member has not committed is processed again by another, and nothing is skipped. A commit that
-a rebalance refuses is made again. SIGTERM makes it leave and end.
+a rebalance refuses is made again. SIGTERM makes it leave and end. A fatal error of librdkafka ends it
+with exit code 1.
 """
 
 import argparse
@@ -54,7 +55,11 @@ def run_confluent(args):
                        on_lost=told("lost"))
     owed = False
     while not stopping:
-        records = [r for r in consumer.consume(100, 0.1) if r.error() is None]
+        events = consumer.consume(100, 0.1)
+        for error in (event.error() for event in events):
+            if error is not None and error.code() == ck.KafkaError._FATAL:
+                sys.exit(error.str())
+        records = [event for event in events if event.error() is None]
         for record in records:
             say("record", record.partition(), record.offset())
         if records or owed:

@@ -19,6 +19,11 @@ bool fit_one_batch(const std::vector<LogRecord>& records, size_t max_bytes) {
   return bytes <= max_bytes;
 }
 
+// librdkafka's and Sarama's sticky assignors repeat the previous assignment as user data.
+bool has_sticky_assignor(const Group& group) {
+  return group.protocol == "cooperative-sticky" || group.protocol == "sticky";
+}
+
 // Copies the members of group.base. Returns why that is impossible, or null.
 const char* copy_classic_members(ConsumerGroup& group, const Catalog& catalog) {
   const int32_t generation = group.base.generation;
@@ -32,7 +37,7 @@ const char* copy_classic_members(ConsumerGroup& group, const Catalog& catalog) {
     if (!subscription.has_value() || !assignment.has_value()) {
       return "a member's subscription or assignment is malformed";
     }
-    if (assignment->has_user_data) {
+    if (assignment->has_user_data && !has_sticky_assignor(group.base)) {
       return "its assignor puts user data into assignments. Switch to a standard assignor first";
     }
     Consumer& member = group.add(id, classic->instance_id);

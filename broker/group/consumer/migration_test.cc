@@ -22,7 +22,7 @@ class MigrationTest : public testing::Test {
   JoinAnswer join_classic(const PartitionSet& owned = {}) {
     JoinCommand command = GroupWorld::consumer("old");
     command.member_id = classic.member_id;
-    command.protocols = {{"range", world.embedded_subscription({"t"}, owned)}};
+    command.protocols = {{assignor, world.embedded_subscription({"t"}, owned)}};
     return classic = world.get<JoinAnswer>(world.enter(command));
   }
   // As the leader of a classic group it assigns `bytes` to itself.
@@ -46,6 +46,7 @@ class MigrationTest : public testing::Test {
   const Uuid t = world.catalog.set_topic("t", 2);
   const PartitionSet both{{t, 0}, {t, 1}};
   metadata::ConsumerGroupSettings settings;
+  std::string assignor = "range";
   JoinAnswer classic;
 };
 
@@ -120,6 +121,16 @@ TEST_F(MigrationTest, AnAssignmentThatCannotBeConvertedPreventsTheUpgrade) {
     EXPECT_THAT(refused.message, testing::HasSubstr(why));
     EXPECT_EQ(beat_classic(), ErrorCode::kNone);
   }
+}
+
+TEST_F(MigrationTest, TheUserDataOfAStickyAssignorDoesNotPreventTheUpgrade) {
+  kafka::ConsumerProtocolAssignment with_user_data;
+  with_user_data.user_data = "the previous assignment";
+  assignor = "cooperative-sticky";
+  join_classic();
+  sync_classic(encode_value(with_user_data, 0));
+  EXPECT_EQ(join_new().error, ErrorCode::kNone);
+  EXPECT_EQ(beat_classic(), ErrorCode::kRebalanceInProgress);
 }
 
 TEST_F(MigrationTest, ThePolicyRestrictsOnlyGroupsWithMembers) {

@@ -42,8 +42,10 @@ class ConsumerProtocolTest(GroupTest):
 
     def migrate(self, client, classic, new):
         """Replaces two members one by one, and back, while records flow."""
-        members = [self.join(client, *classic), self.join(client, *classic)]
-        self.wait_stable("classic", members)
+        members = []
+        for _ in range(2):  # from its second rebalance on, librdkafka puts user data into assignments
+            members.append(self.join(client, *classic))
+            self.wait_stable("classic", members)
         for words, kind in ((new, "consumer"), (new, "consumer"), (classic, "consumer"), (classic, "classic")):
             self.send(120)
             members.append(self.join(client, *words))
