@@ -148,13 +148,34 @@ std::optional<ProduceAnswer> LeaderAppender::reject_batch(const kafka::BatchView
     return failed_produce(ErrorCode::kNotLeaderOrFollower,
                           "this leader has not received an earlier batch of this producer yet");
   }
-  if (sequence.error == ErrorCode::kNone) return std::nullopt;
-  // The missing sequences may have been in lost batches. An error would end a librdkafka producer.
-  if (sequence.gap_after.has_value() && producers_.may_lack_batches_after(*sequence.gap_after)) {
+  if (sequence.error == ErrorCode::kNone ||
+      skips_only_lost_batches(batch.producer_id(), sequence)) {
+    sent_invalid_batch_.erase(batch.producer_id());
     return std::nullopt;
   }
   reached("partition: a sequence was refused");
   return failed_produce(sequence.error, std::move(sequence.message));
+}
+
+// An error would end a librdkafka producer whose batch a sole replica has lost. But a gap must have
+// no other explanation: an earlier batch that another leader lost, or that failed validation here.
+// The client sends that one again, and it would then be out of order.
+bool LeaderAppender::skips_only_lost_batches(ProducerId producer,
+                                             const SequenceCheck& sequence) const {
+  if (replica_.clock().now() < any_invalid_batch_until_ || sent_invalid_batch_.contains(producer)) {
+    return false;
+  }
+  return sequence.skipped > 0 && core_.state().replicas.size() == 1 &&
+         sequence.skipped <= producers_.lost_offsets_after(sequence.skipped_after);
+}
+
+void LeaderAppender::remember_invalid_batch(ProducerId producer, bool is_corrupt) {
+  const bool is_full = sent_invalid_batch_.size() >= RefusedSequences::kMostProducers;
+  if (is_full) sent_invalid_batch_.clear();
+  if (producer != kNoProducerId) sent_invalid_batch_.insert(producer);
+  if (is_corrupt || is_full) {
+    any_invalid_batch_until_ = replica_.clock().now() + RefusedSequences::kLongest;
+  }
 }
 
 // Damage that recovery skipped may hide this batch, or the one before it. The wait ends when

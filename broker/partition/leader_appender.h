@@ -6,6 +6,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 
 #include "broker/partition/fetch_waiters.h"
@@ -34,6 +35,8 @@ class LeaderAppender {
   // As Partition::was_refused().
   void remember_refused(const kafka::BatchView& batch, kafka::ErrorCode error);
   void remember_refused(const RefusedBatch& batch) { refused_.note(batch); }
+  // A batch has failed validation. If it is corrupt, it may be of another producer than it says.
+  void remember_invalid_batch(ProducerId producer, bool is_corrupt);
 
   // ---- Transactions (leader_transactions.cc); as in Partition ----
   TransactionGuard guard(ProducerId producer, ProducerEpoch epoch) const;
@@ -65,6 +68,7 @@ class LeaderAppender {
   std::optional<ProduceAnswer> acknowledge(ProduceAnswer answer, Offset end, int16_t acks,
                                            Instant deadline, Executor& loop, ProduceDone& done,
                                            Outcome& outcome);
+  bool skips_only_lost_batches(ProducerId producer, const SequenceCheck& sequence) const;
   bool awaits_repair(const kafka::BatchView& batch);
   bool may_have_overtaken(const SequenceCheck& sequence) const;
   ProduceAnswer timed_out() const;
@@ -85,6 +89,10 @@ class LeaderAppender {
   // The earliest end of the wait for a repair, and the leader epoch in which it began.
   Instant repair_awaited_until_{};
   LeaderEpoch repair_awaited_in_ = kNoLeaderEpoch;
+  // An invalid batch explains a gap of its producer until that one appends again, however long a
+  // quota delays its next batch. For a short time, a corrupt one explains a gap of any.
+  std::set<ProducerId> sent_invalid_batch_;
+  Instant any_invalid_batch_until_{};
   ParkedProduces parked_;
   ParkedProduces unflushed_;         // acks=1 requests that flush.messages holds back
   std::optional<Instant> timer_at_;  // of the earliest timer that is set

@@ -163,7 +163,14 @@ std::optional<ProduceAnswer> PartitionShell::take(const Buffer& records,
 
   CheckedBatch checked;
   const WallTime now = context_.surroundings.clock.wall();
-  if (auto error = validate_produce(records.view(), *settings, now, checked)) return error;
+  if (auto error = validate_produce(records.view(), *settings, now, checked)) {
+    const auto batch = kafka::BatchView::parse(records.view());
+    MutexLock lock(mutex_);
+    appender_.remember_invalid_batch(
+        batch.ok() ? batch->producer_id() : kNoProducerId,
+        !batch.ok() || error->error == kafka::ErrorCode::kCorruptMessage);
+    return error;
+  }
 
   Outcome outcome;
   std::optional<ProduceAnswer> answer;

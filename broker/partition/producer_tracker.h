@@ -28,7 +28,7 @@ class ProducerTracker {
   bool has_skipped_damage() const { return derived_.has_skipped_damage(); }
   // As in DerivedState.
   bool expects_repair() const { return derived_.expects_repair(log()); }
-  bool may_lack_batches_after(Offset at) const { return derived_.may_lack_batches_after(at); }
+  int64_t lost_offsets_after(Offset at) const { return derived_.lost_offsets_after(at); }
   // Reads what has been repaired of damage that rebuild() skipped. True: there was such damage.
   absl::StatusOr<bool> read_repaired();
   // Whether a patch from a replica that has compacted more, or less, may change which transactions

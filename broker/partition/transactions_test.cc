@@ -189,6 +189,7 @@ TEST_F(PartitionTransactions, ADamagedMarkerHoldsTheLastStableOffsetUntilItIsRep
 class DamagedLeader : public PartitionTransactions, private DamageListener {
  protected:
   static constexpr char kSegment[] = "/data/topic-0/00000000000000000000.log";
+  static constexpr auto kOutOfOrder = kafka::ErrorCode::kOutOfOrderSequenceNumber;
 
   // Broker 1 leads, and cannot read the second batch of producer 7, at offset 1.
   DamagedLeader() {
@@ -249,14 +250,54 @@ TEST_F(DamagedLeader, FindsTheDamageAgainThatOnlyItsSnapshotNames) {
   EXPECT_EQ(send(1).error, kafka::ErrorCode::kKafkaStorageError);
 }
 
-TEST_F(DamagedLeader, AProducerGoesOnBehindItsLostBatch) {
+TEST_F(DamagedLeader, OnlyOnASoleReplicaAProducerGoesOnBehindItsLostBatch) {
   mark_lost();
   EXPECT_EQ(send(2).error, kafka::ErrorCode::kKafkaStorageError);
   run(std::chrono::minutes(1));
-  EXPECT_EQ(a.produce({.producer = 8, .sequence = 2}, 1)->error,
-            kafka::ErrorCode::kOutOfOrderSequenceNumber);
+  EXPECT_EQ(send(2).error, kOutOfOrder) << "another leader may have lost sequence 1";
+  lead_alone();
+  run(std::chrono::minutes(1));
+  EXPECT_EQ(a.produce({.producer = 8, .sequence = 2}, 1)->error, kOutOfOrder);
+  EXPECT_EQ(send(3).error, kOutOfOrder) << "one offset is lost, not two";
   EXPECT_EQ(send(2).base_offset, Offset{3});
-  EXPECT_EQ(send(4).error, kafka::ErrorCode::kOutOfOrderSequenceNumber);
+  EXPECT_EQ(send(4).error, kOutOfOrder);
+}
+
+TEST_F(DamagedLeader, AProducerGoesOnBehindTheLostFirstBatchOfItsEpoch) {
+  lead_alone();
+  run(std::chrono::minutes(1));
+  EXPECT_EQ(a.produce({.producer = 7, .sequence = 2, .epoch = 1}, 1)->error, kOutOfOrder);
+  EXPECT_EQ(a.produce({.producer = 7, .sequence = 1, .epoch = 1}, 1)->base_offset, Offset{3});
+}
+
+TEST_F(DamagedLeader, NoBatchOvertakesAnInvalidOne) {
+  lead_alone();
+  run(std::chrono::minutes(1));
+  const auto invalid = a.produce_bytes(Buffer::copy("no batch"), 1, std::chrono::seconds(1));
+  EXPECT_NE(invalid.value().error, kafka::ErrorCode::kNone);
+  EXPECT_EQ(send(2).error, kOutOfOrder);
+  EXPECT_EQ(send(1).error, kafka::ErrorCode::kNone);
+  EXPECT_EQ(send(2).error, kafka::ErrorCode::kNone);
+}
+
+TEST_F(DamagedLeader, AnOversizedBatchOfAnotherProducerHoldsNothingBack) {
+  lead_alone();
+  run(std::chrono::minutes(1));
+  const std::string large(2 << 20, 'x');
+  constexpr auto kTooLarge = kafka::ErrorCode::kMessageTooLarge;
+  EXPECT_EQ(a.produce({.value = large}, 1)->error, kTooLarge);
+  EXPECT_EQ(a.produce({.producer = 9, .sequence = 0, .value = large}, 1)->error, kTooLarge);
+  EXPECT_EQ(send(2).error, kafka::ErrorCode::kNone);
+}
+
+TEST_F(DamagedLeader, NoBatchOvertakesAnOversizedOneHoweverLongItIsThrottled) {
+  lead_alone();
+  run(std::chrono::minutes(1));
+  EXPECT_EQ(a.produce({.producer = 7, .sequence = 1, .value = std::string(2 << 20, 'x')}, 1)->error,
+            kafka::ErrorCode::kMessageTooLarge);
+  run(std::chrono::minutes(6));
+  EXPECT_EQ(send(2).error, kOutOfOrder);
+  EXPECT_EQ(send(1).error, kafka::ErrorCode::kNone);
 }
 
 TEST_F(PartitionTransactions, AnIndexPartThatLeftMemoryIsReadAgainAndChecked) {

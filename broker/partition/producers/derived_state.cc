@@ -40,7 +40,7 @@ void DerivedState::clear() {
   producers_.clear();
   aborted_.clear();
   skipped_.clear();
-  last_given_up_ = kNoOffset;
+  given_up_.clear();
 }
 
 bool DerivedState::expects_repair(const storage::Log& log) const {
@@ -50,8 +50,14 @@ bool DerivedState::expects_repair(const storage::Log& log) const {
   });
 }
 
-bool DerivedState::may_lack_batches_after(Offset offset) const {
-  return offset < last_given_up_ || (!skipped_.empty() && offset < skipped_.back().begin);
+int64_t DerivedState::lost_offsets_after(Offset offset) const {
+  int64_t count = 0;
+  for (const std::vector<Skipped>* ranges : {&skipped_, &given_up_}) {
+    for (const Skipped& range : *ranges) {
+      if (offset < range.begin) count += range.end.value() - range.begin.value();
+    }
+  }
+  return count;
 }
 
 Offset DerivedState::last_stable(const storage::Log& log, Offset committed) const {
@@ -134,7 +140,7 @@ absl::Status DerivedState::read_repaired(const storage::Log& log, WallTime now) 
     } else if (found == Found::kDamage) {
       ++i;
     } else {
-      if (found == Found::kGivenUp) last_given_up_ = std::max(last_given_up_, skipped_[i].begin);
+      if (found == Found::kGivenUp) given_up_.push_back(skipped_[i]);
       skipped_.erase(skipped_.begin() + static_cast<std::ptrdiff_t>(i));
     }
   }

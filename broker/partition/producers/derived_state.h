@@ -48,8 +48,8 @@ class DerivedState {
   bool has_skipped_damage() const { return !skipped_.empty(); }
   // Whether a skipped range has a gap that another replica may still supply.
   bool expects_repair(const storage::Log& log) const;
-  // Whether batches behind `offset` were skipped, and are still unread or were given up.
-  bool may_lack_batches_after(Offset offset) const;
+  // The number of offsets behind `offset` that were skipped, and are still unread or were given up.
+  int64_t lost_offsets_after(Offset offset) const;
   // Takes in the skipped ranges that have been repaired or deleted since.
   absl::Status read_repaired(const storage::Log& log, WallTime now);
   // `at`: the offset behind the last applied batch. `committed` is as in Log::write_snapshot().
@@ -74,8 +74,8 @@ class DerivedState {
 
   ProducerState producers_;
   AbortedIndex aborted_;
-  std::vector<Skipped> skipped_;      // ascending
-  Offset last_given_up_ = kNoOffset;  // where that range began; not in snapshots
+  std::vector<Skipped> skipped_;   // ascending
+  std::vector<Skipped> given_up_;  // not in snapshots
 };
 
 }  // namespace barnabas::partition

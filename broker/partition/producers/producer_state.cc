@@ -62,6 +62,9 @@ SequenceCheck ProducerState::check(const kafka::BatchView& batch) const {
   if (batch.producer_epoch() > producer.epoch || producer.history.empty()) {
     if (batch.base_sequence() == 0) return out;
     if (batch.transactional()) out.gap_after = producer.newest;
+    // A snapshot does not keep the offset of a marker.
+    if (producer.newest != kNoOffset) out.skipped = batch.base_sequence();
+    out.skipped_after = producer.newest;
     out.error = kafka::ErrorCode::kOutOfOrderSequenceNumber;
     out.message = absl::StrCat("a new epoch of producer ", batch.producer_id().value(),
                                " must begin with sequence 0, not ", batch.base_sequence());
@@ -84,7 +87,10 @@ SequenceCheck ProducerState::check(const kafka::BatchView& batch) const {
       return out;
     }
   }
-  if (batch.base_sequence() > expected) out.gap_after = producer.history.back().last_offset;
+  if (batch.base_sequence() > expected) {
+    out.gap_after = out.skipped_after = producer.history.back().last_offset;
+    out.skipped = batch.base_sequence() - expected;
+  }
   out.error = kafka::ErrorCode::kOutOfOrderSequenceNumber;
   out.message = absl::StrCat("producer ", batch.producer_id().value(), " sent sequence ",
                              batch.base_sequence(), " where ", expected, " is next");

@@ -53,6 +53,10 @@ struct SequenceCheck {
   std::optional<ProducedBatch> duplicate;
   // If the batch skips sequences: the offset of its producer's last record.
   std::optional<Offset> gap_after;
+  // The number of sequences that it skips, and an offset before any record that had one of them.
+  // 0 if that offset is unknown.
+  int32_t skipped = 0;
+  Offset skipped_after = kNoOffset;
 };
 
 class ProducerState {
