@@ -68,7 +68,8 @@ void print_resume_plan(const Output& output, const proto::ResumeClusterAnswer& p
              << (plan.reported().empty() ? "none" : absl::StrJoin(plan.reported(), ", ")) << '\n';
   if (!plan.missing().empty()) {
     output.out << "missing brokers: " << absl::StrJoin(plan.missing(), ", ")
-               << " (records that only they have may be lost)\n";
+               << " (records that only they have may be lost, and a topic whose deletion only they "
+                  "saw returns)\n";
   }
   if (plan.topics().empty()) {
     output.out << "the logs match the recovered metadata\n";
