@@ -238,7 +238,9 @@ class TcpWithLittleMemory : public Tcp {
     return frame;
   }
   bool arrives(const std::string& frame, Duration limit = seconds(10)) {
-    const auto has_it = [&](const auto& one) { return one->sink.frames == std::vector{frame}; };
+    const auto has_it = [&](const auto& one) {
+      return one->sink.frames.size() == 1 && one->sink.frames[0] == frame;
+    };
     return run([&] { return std::any_of(accepted_.begin(), accepted_.end(), has_it); }, limit);
   }
 
