@@ -2,6 +2,14 @@
 
 namespace barnabas::cli {
 
+void Command::destroys(std::function<std::string(const Context&)> describe) {
+  auto& yes = store<bool>();
+  option("-y,--yes", yes, "Do not ask for confirmation");
+  loss = [&yes, describe = std::move(describe)](const Context& context) {
+    return yes ? std::string() : describe(context);
+  };
+}
+
 void Command::pairs(const char* names, const char* label,
                     std::vector<std::pair<std::string, std::string>>& target, const char* help) {
   auto& words = store<std::vector<std::string>>();

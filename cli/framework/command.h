@@ -122,6 +122,9 @@ class Command {
   // Adds a step that checks or converts options after parsing. Steps run in order, before any
   // request is sent; the first problem ends the command.
   void validate(Validator step) { validators_.push_back(std::move(step)); }
+  // Adds --yes. Without it, the command asks on a terminal and warns in a script. `describe` says
+  // what would be lost, completing "this ...", or returns "" if nothing would.
+  void destroys(std::function<std::string(const Context&)> describe);
 
   const std::deque<Option>& options() const { return options_; }
   const std::vector<Validator>& validators() const { return validators_; }
@@ -130,6 +133,7 @@ class Command {
   // called before any thread starts.
   std::function<int(const Context&)> run;
   std::function<int(const Output&)> run_local;
+  std::function<std::string(const Context&)> loss;  // see destroys()
 
   Milliseconds default_timeout{10'000};
   bool watchable = false;            // takes --watch; only for commands that change nothing

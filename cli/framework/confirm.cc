@@ -5,6 +5,8 @@
 
 #include <iostream>
 
+#include "common/escape.h"
+
 namespace barnabas::cli {
 
 std::optional<Problem> confirm(const Output& output, const std::string& action) {
@@ -18,6 +20,26 @@ std::optional<Problem> confirm(const Output& output, const std::string& action) 
   if (absl::AsciiStrToLower(absl::StripAsciiWhitespace(line)) == "yes") return std::nullopt;
   refusal.cause = "the reply was not yes";
   return refusal;
+}
+
+int run_destructive(const Output& output, const std::string& loss, absl::FunctionRef<int()> run) {
+  if (loss.empty()) return run();
+  // A shell makes a typed command the leader of the foreground job. A command in a script, or in
+  // the background, has the same terminal but does not lead that job.
+  const pid_t foreground = tcgetpgrp(STDIN_FILENO);
+  const bool is_typed = foreground == getpid() && isatty(STDERR_FILENO) == 1;
+  const bool asks = isatty(STDIN_FILENO) == 1 && (foreground <= 0 || is_typed);
+  const std::string warning =
+      asks || !output.quiet ? "warning: this " + escape_text(loss) + '\n' : "";
+  if (!asks && output.data()) {
+    // Programs parse stderr after a failure.
+    const int exit = run();
+    if (exit == 0) output.err << warning;
+    return exit;
+  }
+  output.err << warning;
+  const auto refusal = asks ? confirm(output, "continue") : std::nullopt;
+  return refusal.has_value() ? output.fail(*refusal) : run();
 }
 
 }  // namespace barnabas::cli

@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <optional>
 #include <string>
 
@@ -12,5 +14,9 @@ namespace barnabas::cli {
 // `action` completes "could not ...". Returns a problem unless the user types yes. Without a
 // terminal on stdin it does not ask, and the problem names --yes.
 std::optional<Problem> confirm(const Output& output, const std::string& action);
+
+// For commands that scripts run without --yes. Typed on a terminal, it tells of the `loss` and
+// asks. Otherwise it only warns. An empty `loss` does neither. Returns the exit code.
+int run_destructive(const Output& output, const std::string& loss, absl::FunctionRef<int()> run);
 
 }  // namespace barnabas::cli

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cli/framework/confirm.h"
 #include "cli/framework/watch.h"
 #include "cli/output/nearest.h"
 #include "cli/output/still_trying.h"
@@ -44,12 +45,23 @@ int run_once(const CommandLine& line, AdminClient& client, const Patience& patie
              int64_t now_ms) {
   output.nearest_topic = [&client](const std::string& name) { return nearest_topic(client, name); };
   if (const auto problem = check_properties(line)) return output.fail(*problem);
-  std::optional<StillTrying> still_trying;
-  if (!line.command->reports_progress && !line.common.watch && !output.quiet)
-    still_trying.emplace();
-  client::WireCluster brokers(line.common.connection, broker_timeouts(line),
-                              [&client] { return find_brokers(client); });
-  return line.command->run({client, brokers, output, line.common, patience, now_ms});
+  const auto connect = [&] {
+    return client::WireCluster(line.common.connection, broker_timeouts(line),
+                               [&client] { return find_brokers(client); });
+  };
+  std::string loss;
+  if (line.command->loss) {
+    // The command's own client comes later: the time for a reply is not part of --timeout.
+    client::WireCluster brokers = connect();
+    loss = line.command->loss({client, brokers, output, line.common, patience, now_ms});
+  }
+  return run_destructive(output, loss, [&] {
+    std::optional<StillTrying> still_trying;
+    if (!line.command->reports_progress && !line.common.watch && !output.quiet)
+      still_trying.emplace();
+    client::WireCluster brokers = connect();
+    return line.command->run({client, brokers, output, line.common, patience, now_ms});
+  });
 }
 
 }  // namespace

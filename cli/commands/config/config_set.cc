@@ -7,6 +7,7 @@
 
 #include "cli/commands/config/config_flags.h"
 #include "cli/commands/config/config_verbs.h"
+#include "cli/commands/config/record_loss.h"
 #include "cli/commands/config/settings.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
@@ -121,6 +122,17 @@ std::string change_json(const ConfigTarget& target, const Change& change) {
       .text();
 }
 
+ConfigOptions as_changes(const TopicAlterOptions& options) {
+  ConfigOptions changes;
+  for (const std::string& name : options.names) {
+    changes.targets.push_back({ConfigTarget::Kind::kTopic, name});
+  }
+  changes.changes = options.configs;
+  changes.unset = options.unset;
+  changes.validate_only = options.validate_only;
+  return changes;
+}
+
 }  // namespace
 
 int config_set(AdminClient& client, const Output& output, const ConfigOptions& options) {
@@ -180,15 +192,27 @@ int config_set(AdminClient& client, const Output& output, const ConfigOptions& o
   return tally.exit();
 }
 
-int topic_alter(AdminClient& client, const Output& output, const TopicAlterOptions& options) {
-  ConfigOptions changes;
-  for (const std::string& name : options.names) {
-    changes.targets.push_back({ConfigTarget::Kind::kTopic, name});
+std::string loss_by_settings(AdminClient& client, ConfigOptions options) {
+  std::erase_if(options.changes, [](const auto& one) { return !can_lose_records(one.first); });
+  std::erase_if(options.unset, [](const std::string& key) { return !can_lose_records(key); });
+  if (options.validate_only || (options.changes.empty() && options.unset.empty())) return "";
+  options.validate_only = true;
+  std::vector<std::string> losses;
+  for (const ConfigTarget& target : options.targets) {
+    std::string ignored;
+    const auto before = settings_of(client, nullptr, target, ignored);
+    if (!before.ok()) continue;
+    const auto after = settings_after(client, target, options, before.value());
+    if (!after.ok()) continue;
+    const std::vector<std::string> changes = record_losses(before.value(), after.value());
+    if (changes.empty()) continue;
+    losses.push_back(absl::StrCat(name_of(target), " (", absl::StrJoin(changes, ", "), ")"));
   }
-  changes.changes = options.configs;
-  changes.unset = options.unset;
-  changes.validate_only = options.validate_only;
-  return config_set(client, output, changes);
+  return losses.empty() ? "" : "lets the brokers delete records of " + absl::StrJoin(losses, ", ");
+}
+
+int topic_alter(AdminClient& client, const Output& output, const TopicAlterOptions& options) {
+  return config_set(client, output, as_changes(options));
 }
 
 void define_topic_alter(Command& command) {
@@ -203,6 +227,9 @@ void define_topic_alter(Command& command) {
     if (!options.configs.empty() || !options.unset.empty()) return std::nullopt;
     return usage_problem("nothing to change", "neither -c nor --unset is there",
                          "barnabas topic alter NAME -c retention.ms=86400000");
+  });
+  command.destroys([&](const Context& context) {
+    return loss_by_settings(context.client, as_changes(options));
   });
   command.run = [&](const Context& context) {
     return topic_alter(context.client, context.output, options);
@@ -225,6 +252,8 @@ void define_config_set(Command& command) {
     for (std::string& key : options.unset) key = full_key(key);
     return std::nullopt;
   });
+  command.destroys(
+      [&](const Context& context) { return loss_by_settings(context.client, options); });
   command.run = [&](const Context& context) {
     return config_set(context.client, context.output, options);
   };

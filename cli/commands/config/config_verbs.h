@@ -31,7 +31,10 @@ int config_describe(AdminClient& client, ClusterPort& brokers, const Output& out
 int config_diff(AdminClient& client, ClusterPort& brokers, const Output& output,
                 const ConfigOptions& options);
 int config_set(AdminClient& client, const Output& output, const ConfigOptions& options);
-// The same for several topics at once.
+// Which of these changes let the brokers delete records, as for Command::destroys(). Empty also if
+// the settings cannot be read: the change then reports why.
+std::string loss_by_settings(AdminClient& client, ConfigOptions options);
+// config_set() for several topics at once.
 int topic_alter(AdminClient& client, const Output& output, const TopicAlterOptions& options);
 // All keys there are, without asking anybody.
 int config_list(const Output& output, const ConfigOptions& options);

@@ -1,6 +1,7 @@
 // barnabas group delete, barnabas group offset-delete.
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include "cli/commands/group/group_verbs.h"
 #include "cli/commands/table.h"
@@ -75,6 +76,9 @@ int group_offset_delete(ClusterPort& brokers, const Output& output,
 void define_group_delete(Command& command) {
   auto& options = command.store<GroupNames>();
   command.option("groups", options.names, "Group IDs").required();
+  command.destroys([&](const Context&) {
+    return "deletes the committed offsets of " + absl::StrJoin(options.names, ", ");
+  });
   command.run = [&](const Context& context) {
     return group_delete(context.brokers, context.output, options);
   };
@@ -84,6 +88,7 @@ void define_group_offset_delete(Command& command) {
   auto& options = command.store<OffsetDeleteOptions>();
   command.option("group", options.group, "Group ID").required();
   topics_option(command, options.topics, "TOPIC or TOPIC:PARTITION,...; repeatable").required();
+  command.destroys([&](const Context&) { return "deletes committed offsets of " + options.group; });
   command.run = [&](const Context& context) {
     return group_offset_delete(context.brokers, context.output, options);
   };

@@ -115,6 +115,15 @@ int64_t GroupFacts::lag() const {
   return sum;
 }
 
+std::vector<std::string> GroupFacts::unknown_partitions() const {
+  std::vector<std::string> out;
+  for (const PartitionLag& one : partitions) {
+    if (one.code != 0)
+      out.push_back(one.partition.topic + ":" + std::to_string(one.partition.partition));
+  }
+  return out;
+}
+
 int64_t GroupFacts::lag_ms() const {
   int64_t largest = kUnknown;
   for (const PartitionLag& one : partitions) largest = std::max(largest, one.lag_ms);

@@ -35,6 +35,8 @@ struct GroupFacts {
   // Sums over what is known; kUnknown where nothing is.
   int64_t lag() const;
   int64_t lag_ms() const;  // the largest
+  // "topic:0" of each partition whose offsets could not be read. lag() is then a lower bound.
+  std::vector<std::string> unknown_partitions() const;
 };
 
 // Every group of `names`, or all groups where none is named; a group that does not exist has

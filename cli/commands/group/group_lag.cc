@@ -1,6 +1,7 @@
 // barnabas group lag: how far behind, in records and in seconds.
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 
@@ -17,6 +18,7 @@ struct TopicLag {
   int partitions = 0;
   int64_t lag = kUnknown;
   int64_t lag_ms = kUnknown;
+  bool is_lower_bound = false;
 };
 
 std::map<std::string, TopicLag> by_topic(const GroupFacts& group) {
@@ -24,6 +26,7 @@ std::map<std::string, TopicLag> by_topic(const GroupFacts& group) {
   for (const PartitionLag& one : group.partitions) {
     TopicLag& topic = topics[one.partition.topic];
     ++topic.partitions;
+    topic.is_lower_bound |= one.code != 0;
     if (one.lag != kUnknown) topic.lag = std::max<int64_t>(topic.lag, 0) + one.lag;
     topic.lag_ms = std::max(topic.lag_ms, one.lag_ms);
   }
@@ -52,6 +55,9 @@ std::string lag_json(const GroupFacts& group) {
   object.add("group", group.view.id).add("state", group.view.state);
   add_number(object, "lag", group.lag());
   add_seconds(object, "lag_seconds", group.lag_ms());
+  if (const auto unknown = group.unknown_partitions(); !unknown.empty()) {
+    object.add("lower_bound", true).add_json("unknown_partitions", json_strings(unknown));
+  }
   return object.add_json("topics", json_list(topics)).text();
 }
 
@@ -78,6 +84,12 @@ int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& opti
       continue;
     }
     tally.done();
+    if (const auto unknown = group.unknown_partitions(); !unknown.empty()) {
+      output.err << "warning: the lag of " << escape_text(view.id)
+                 << " is a lower bound: the offsets of "
+                 << escape_text(absl::StrJoin(unknown, ", "))
+                 << " cannot be read; see barnabas status\n";
+    }
     if (output.data()) {
       rows.push_back(lag_json(group));
     } else if (output.quiet) {
@@ -91,8 +103,10 @@ int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& opti
       }
     } else {
       for (const auto& [name, topic] : by_topic(group)) {
-        table.add({view.id, view.state, name, "", absl::StrCat(topic.partitions),
-                   number_text(topic.lag), age_text(topic.lag_ms)});
+        table.add(
+            {view.id, view.state, name, "", absl::StrCat(topic.partitions),
+             (topic.is_lower_bound && topic.lag != kUnknown ? ">=" : "") + number_text(topic.lag),
+             age_text(topic.lag_ms)});
       }
       if (group.partitions.empty()) table.add({view.id, view.state, "-", "", "0", "-", "-"});
     }

@@ -177,6 +177,8 @@ void define_share_delete(Command& command) {
   auto& topics = command.store<std::vector<std::string>>();
   command.option("group", group, "Share group ID; it must have no members").required();
   command.option("--topic", topics, "Delete only the group's state in this topic; repeatable");
+  command.destroys(
+      [&](const Context&) { return "deletes what share group " + group + " has acknowledged"; });
   command.run = [&](const Context& context) { return share_delete(context, group, topics); };
 }
 

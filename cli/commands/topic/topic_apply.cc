@@ -1,12 +1,15 @@
 // barnabas topic apply, barnabas topic export.
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 
+#include "cli/commands/config/config_verbs.h"
 #include "cli/commands/config/settings.h"
 #include "cli/commands/table.h"
 #include "cli/commands/topic/topic_plan.h"
+#include "cli/commands/topic/topic_verbs.h"
 #include "cli/framework/confirm.h"
 #include "cli/framework/text_input.h"
 #include "cli/output/json_text.h"
@@ -148,6 +151,27 @@ Result<TopicPlan> validated_plan(AdminClient& client, const TopicFile& file, boo
   return plan;
 }
 
+std::string loss_by_changes(AdminClient& client, const std::vector<TopicChange>& changes) {
+  std::vector<std::string> losses;
+  for (const TopicChange& change : changes) {
+    for (const proto::ConfigResource& topic : change.request.alter_configs().resources()) {
+      ConfigOptions options;
+      options.targets = {{ConfigTarget::Kind::kTopic, topic.name()}};
+      for (const proto::ConfigChange& one : topic.changes()) {
+        if (one.operation() == proto::ConfigChange::DELETE) {
+          options.unset.push_back(one.key());
+        } else {
+          options.changes.emplace_back(one.key(), one.value());
+        }
+      }
+      if (std::string loss = loss_by_settings(client, options); !loss.empty()) {
+        losses.push_back(std::move(loss));
+      }
+    }
+  }
+  return absl::StrJoin(losses, "; it ");
+}
+
 int topic_apply(const Context& context, const ApplyOptions& options) {
   const Output& output = context.output;
   const auto text = read_text_file(options.file == "-" ? "/dev/stdin" : options.file);
@@ -175,11 +199,13 @@ int topic_apply(const Context& context, const ApplyOptions& options) {
     if (prints) output.out << (changes.empty() ? "no changes\n" : "dry run: nothing was changed\n");
     return 0;
   }
-  if (asks) {
-    const auto refusal = confirm(output, "delete " + counted(deletions, "topic", "topics"));
-    if (refusal.has_value()) return output.fail(*refusal);
-  }
-  return apply_changes(context, changes);
+  return run_destructive(output, options.yes ? "" : loss_by_changes(context.client, changes), [&] {
+    if (asks) {
+      const auto refusal = confirm(output, "delete " + counted(deletions, "topic", "topics"));
+      if (refusal.has_value()) return output.fail(*refusal);
+    }
+    return apply_changes(context, changes);
+  });
 }
 
 }  // namespace
@@ -189,7 +215,7 @@ void define_topic_apply(Command& command) {
   command.option("-f,--file", options.file, "YAML file of topics, or - for stdin").required();
   command.option("--dry-run", options.dry_run, "Validate and show the changes without making them");
   command.option("--prune", options.prune, "Delete the topics that the file does not list");
-  command.option("-y,--yes", options.yes, "Do not ask before deleting");
+  command.option("-y,--yes", options.yes, "Do not ask for confirmation");
   command.reports_progress = true;
   command.run = [&](const Context& context) { return topic_apply(context, options); };
 }
@@ -201,6 +227,9 @@ void define_topic_export(Command& command) {
     const Output& output = context.output;
     const Result<ClusterTopics> topics = read_cluster_topics(context.client, names);
     if (!topics.ok()) return output.fail(topics.problem());
+    if (const auto hidden = hidden_topics(context); hidden.has_value() && topics.value().empty()) {
+      return output.fail(*hidden);
+    }
     std::vector<TopicSpec> specs;
     for (const auto& [name, topic] : topics.value()) {
       if (!topic.internal() || !names.empty()) specs.push_back(spec_of(topic));

@@ -5,6 +5,7 @@
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -163,6 +164,12 @@ void define_topic_delete(Command& command) {
   auto& options = command.store<TopicDeleteOptions>();
   command.option("topics", options.names, "Topic names").required();
   command.option("--if-exists", options.if_exists, "Succeed if the topic does not exist");
+  command.destroys([&](const Context&) {
+    const bool internal = std::ranges::any_of(
+        options.names, [](const std::string& name) { return name.starts_with("__"); });
+    return named("deletes", options.names) + " with all records and committed offsets" +
+           (internal ? ". An internal topic holds the state of all groups or transactions" : "");
+  });
   command.run = [&](const Context& context) {
     return topic_delete(context.client, context.output, options);
   };

@@ -91,6 +91,9 @@ void define_topic_elect(Command& command) {
   command.option("--unclean", options.unclean,
                  "Elect a running replica of each leaderless partition, even if it may lack "
                  "acknowledged records");
+  command.destroys([&](const Context&) {
+    return options.unclean ? "may elect replicas that lack acknowledged records" : "";
+  });
   command.validate([&](const Input&) -> std::optional<Problem> {
     if (topic.empty() != options.all) {
       return usage_problem("name either a topic or --all", "an election needs its partitions",

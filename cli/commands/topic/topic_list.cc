@@ -18,12 +18,31 @@ std::string id_text(const std::string& bytes) {
   return id.ok() && !id->is_none() ? id->text() : "-";
 }
 
+std::optional<Problem> hidden_topics(const Context& context) {
+  const client::ConnectionSettings& connection = context.common.connection;
+  if (!connection.sasl.mechanism.has_value() || connection.controllers_use_tls()) {
+    return std::nullopt;
+  }
+  proto::AdminRequest request;
+  request.mutable_describe_cluster();
+  const auto answer = context.client.call(std::move(request), "list topics");
+  if (answer.ok() || answer.problem().exit != ExitCode::kUnauthorised) return std::nullopt;
+  return Problem{ExitCode::kUnauthorised, "list topics",
+                 "the controllers show only the topics that User:ANONYMOUS may describe",
+                 "a login is sent to the controllers only over TLS",
+                 "kafka-topics.sh --list, which asks the brokers; or use TLS on the controllers"};
+}
+
 int topic_list(AdminClient& client, const Output& output, const TopicListOptions& options) {
   proto::AdminRequest request;
   request.mutable_describe_topics()->set_partitions(false);
   auto answer = client.call(std::move(request), "list topics");
   if (!answer.ok()) return output.fail(answer.problem());
   auto& topics = *answer.value().mutable_describe_topics()->mutable_topics();
+  if (options.hidden.has_value()) {
+    if (topics.empty()) return output.fail(*options.hidden);
+    output.note(options.hidden->came_back);
+  }
   if (!options.internal) {
     topics.erase(std::remove_if(topics.begin(), topics.end(),
                                 [](const proto::TopicView& topic) { return topic.internal(); }),
@@ -63,6 +82,7 @@ void define_topic_list(Command& command) {
   command.watchable = true;
   command.option("--internal", options.internal, "Include internal topics");
   command.run = [&](const Context& context) {
+    options.hidden = hidden_topics(context);
     return topic_list(context.client, context.output, options);
   };
 }

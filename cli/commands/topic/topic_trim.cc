@@ -79,6 +79,10 @@ void define_topic_trim(Command& command) {
               "@-5m")
       .required();
   command.option("--dry-run", options.dry_run, "Show what would be deleted");
+  command.destroys([&](const Context&) {
+    return options.dry_run ? ""
+                           : absl::StrCat("deletes the records of ", topic, " before ", before);
+  });
   command.validate([&](const Input& input) -> std::optional<Problem> {
     if (!topic.empty()) {
       if (auto problem = parse_choice(topic, options.topic)) return problem;

@@ -22,8 +22,13 @@ struct TopicDeleteOptions {
 };
 
 struct TopicListOptions {
-  bool internal = false;  // also what the cluster keeps for itself
+  bool internal = false;               // also what the cluster keeps for itself
+  std::optional<Problem> hidden = {};  // of hidden_topics()
 };
+
+// Set if the controllers enforce ACLs and do not get this client's login, so that their lists lack
+// topics that the user may see.
+std::optional<Problem> hidden_topics(const Context& context);
 
 struct TopicDescribeOptions {
   std::vector<std::string> names;  // empty: all

@@ -170,6 +170,8 @@ void define_user_delete(Command& command) {
   auto& name = command.store<std::string>();
   command.option("name", name, "User name").required();
   command.validate([&](const Input&) { return check_user_argument(name); });
+  command.destroys(
+      [&](const Context&) { return "deletes user " + name + " and ends its connections"; });
   command.run = [&](const Context& context) {
     const Output& output = context.output;
     proto::AdminRequest request;
@@ -184,7 +186,7 @@ void define_user_delete(Command& command) {
       if (user.error().code() != 0) return output.fail(user_problem(user.error(), tried, name));
     }
     if (output.data()) output.print_data(JsonObject().add("name", name).text());
-    output.note("deleted user " + name + "; its ACLs and its open connections remain");
+    output.note("deleted user " + name + "; its ACLs remain");
     return 0;
   };
 }

@@ -54,7 +54,7 @@ export function topicPage(view) {
     return messages.nodes;
   };
   const actions = view.canWrite && [
-    button("Delete topic", () => deleteTopicDialog(topic), "danger"),
+    !topic.startsWith("__") && button("Delete topic", () => deleteTopicDialog(topic), "danger"),
     button("Produce", () => produceDialog(topic, () => produced()), "primary"),
   ];
   return [

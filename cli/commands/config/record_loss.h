@@ -1,0 +1,19 @@
+// Finds the changes of settings that let the brokers delete records which they keep today.
+
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/commands/config/settings.h"
+
+namespace barnabas::cli {
+
+// Whether a change of this key, of a topic or a broker, can have that effect.
+bool can_lose_records(const std::string& key);
+
+// "retention.ms: -1 -> 1000" for each such change. Both lists hold the values in force.
+std::vector<std::string> record_losses(const std::vector<Setting>& before,
+                                       const std::vector<Setting>& after);
+
+}  // namespace barnabas::cli
