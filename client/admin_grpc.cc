@@ -58,16 +58,16 @@ class GrpcController final : public Controller {
     if (login_.mechanism.has_value()) {
       const absl::StatusOr<std::string> header = sasl::authorization_header(login_);
       if (!header.ok()) {
-        reply.outcome = Outcome::kAnswered;
-        reply.answer.mutable_error()->set_code(
-            static_cast<int32_t>(kafka::ErrorCode::kSaslAuthenticationFailed));
-        reply.answer.mutable_error()->set_message(std::string(header.status().message()));
-        return reply;
+        return refusal(kafka::ErrorCode::kSaslAuthenticationFailed,
+                       std::string(header.status().message()));
       }
       context.AddMetadata("authorization", *header);
     }
     context.set_deadline(std::chrono::system_clock::now() + patience);
     const grpc::Status status = stub_->Call(&context, request, &reply.answer);
+    if (status.error_code() == grpc::StatusCode::PERMISSION_DENIED) {
+      return refusal(kafka::ErrorCode::kClusterAuthorizationFailed, status.error_message());
+    }
     reply.detail = status.error_message();
     if (status.ok()) {
       reply.outcome = Outcome::kAnswered;
@@ -83,6 +83,15 @@ class GrpcController final : public Controller {
   }
 
  private:
+  // An answer, because another attempt would end the same way.
+  static Reply refusal(kafka::ErrorCode code, const std::string& message) {
+    Reply reply;
+    reply.outcome = Outcome::kAnswered;
+    reply.answer.mutable_error()->set_code(static_cast<int32_t>(code));
+    reply.answer.mutable_error()->set_message(message);
+    return reply;
+  }
+
   sasl::ClientSettings login_;  // empty without TLS, which must protect the header
   std::shared_ptr<grpc::Channel> channel_;
   std::unique_ptr<AdminService::Stub> stub_;

@@ -83,7 +83,7 @@ absl::Status Connection::log_in(Deadline deadline) {
                            uses_tls(settings_.protocol));
   }
   sasl::ClientExchange login_exchange(*login.mechanism, login.username, *std::move(secret),
-                                      sasl::random_text());
+                                      sasl::random_text(), login.token.extensions);
   std::optional<std::string> message = login_exchange.first_message();
   std::chrono::milliseconds lifetime{0};
   while (message.has_value()) {

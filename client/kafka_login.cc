@@ -39,9 +39,13 @@ void supply_token(rd_kafka_t* handle, const char* /*config*/, void* /*opaque*/) 
   const WallTime expires =
       std::max<WallTime>(jwt.ok() ? jwt->expires : WallTime(now + std::chrono::minutes(1)),
                          now + std::chrono::seconds(2));
+  std::vector<const char*> extensions;
+  for (const auto& [name, value] : source.login.token.extensions) {
+    extensions.insert(extensions.end(), {name.c_str(), value.c_str()});
+  }
   char error[256] = "";
   if (rd_kafka_oauthbearer_set_token(handle, token->c_str(), expires.time_since_epoch().count(),
-                                     "barnabas", nullptr, 0, error,
+                                     "barnabas", extensions.data(), extensions.size(), error,
                                      sizeof error) != RD_KAFKA_RESP_ERR_NO_ERROR) {
     rd_kafka_oauthbearer_set_token_failure(handle, error);
   }

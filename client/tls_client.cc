@@ -175,18 +175,21 @@ absl::StatusOr<RdkafkaTls> rdkafka_tls(const TlsSettings& settings) {
   RdkafkaTls out;
   out.properties = {
       {"ssl.endpoint.identification.algorithm", settings.verify_host ? "https" : "none"}};
-  if (!own.trust.empty()) out.properties.emplace_back("ssl.ca.pem", own.trust);
-  if (own.key.empty()) return out;
-  // ssl.certificate.pem would drop the intermediate CAs.
-  out.chain = Fd(::memfd_create("certificate-chain", MFD_CLOEXEC));
-  if (!out.chain.ok() ||
-      ::write(out.chain.get(), own.chain.data(), own.chain.size()) != std::ssize(own.chain)) {
-    return with_advice(absl::InvalidArgumentError("cannot pass the certificate to librdkafka"),
-                       {"the process is out of memory or file descriptors", "ulimit -a"});
+  if (!settings.crl_location.empty()) {
+    out.properties.emplace_back("ssl.crl.location", settings.crl_location);
   }
-  out.properties.emplace_back("ssl.certificate.location",
-                              absl::StrCat("/proc/self/fd/", out.chain.get()));
-  out.properties.emplace_back("ssl.key.pem", own.key);
+  if (!own.key.empty()) out.properties.emplace_back("ssl.key.pem", own.key);
+  // ssl.certificate.pem would drop the intermediate CAs, and ssl.ca.pem reads no anchors.
+  for (const auto& [key, pem] : {std::pair("ssl.certificate.location", &own.chain),
+                                 std::pair("ssl.ca.location", &own.anchors)}) {
+    if (pem->empty()) continue;
+    const Fd& file = out.files.emplace_back(::memfd_create(key, MFD_CLOEXEC));
+    if (!file.ok() || ::write(file.get(), pem->data(), pem->size()) != std::ssize(*pem)) {
+      return with_advice(absl::InvalidArgumentError("cannot pass the certificates to librdkafka"),
+                         {"the process is out of memory or file descriptors", "ulimit -a"});
+    }
+    out.properties.emplace_back(key, absl::StrCat("/proc/self/fd/", file.get()));
+  }
   return out;
 }
 

@@ -36,7 +36,7 @@ std::optional<Problem> diagnose_controller_tls(const ConnectionSettings& setting
 
 struct RdkafkaTls {
   std::vector<std::pair<std::string, std::string>> properties;
-  Fd chain;  // a file in memory, which must stay open until rd_kafka_new() returns
+  std::vector<Fd> files;  // in memory; they must stay open until rd_kafka_new() returns
 };
 // librdkafka gets checked PEM, so it accepts the same stores as the other clients.
 absl::StatusOr<RdkafkaTls> rdkafka_tls(const TlsSettings& settings);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <initializer_list>
+#include <string>
 #include <string_view>
 
 namespace barnabas {
@@ -35,6 +36,8 @@ class AuditLog {
                       std::initializer_list<AuditField> /*fields*/) {}
   // Adds the log's metrics. Thread-safe.
   virtual void collect(Exposition& /*into*/) {}
+  // Why the last write failed; empty if it did not. Thread-safe.
+  virtual std::string trouble() { return ""; }
 
   // `mechanism`: "TLS", "PLAIN", "SCRAM-SHA-512", ...
   void login_failed(const AuditSource& source, std::string_view mechanism,

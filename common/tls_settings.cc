@@ -23,6 +23,7 @@ std::string* text_field(std::string_view key, TlsSettings& settings) {
       {"ssl.truststore.location", &trust.location},
       {"ssl.truststore.password", &trust.password},
       {"ssl.truststore.certificates", &trust.certificates},
+      {"ssl.crl.location", &settings.crl_location},
       {"ssl.principal.mapping.rules", &settings.principal_rules},
       {"ssl.node.mapping.rules", &settings.node_rules},
       // librdkafka
@@ -68,13 +69,12 @@ absl::Status apply_tls_versions(const std::string& lower, TlsSettings& settings)
 absl::Status apply_tls_setting(std::string_view key, std::string_view value,
                                TlsSettings& settings) {
   if (std::string* field = text_field(key, settings)) {
-    *field = value;
+    *field = key == "ssl.ca.location" && value == "probe" ? "" : value;  // the system's CAs
     return absl::OkStatus();
   }
   const std::string lower = absl::AsciiStrToLower(std::string(value));
   if (key == "ssl.keystore.type" || key == "ssl.truststore.type") {
-    // Java reads a PKCS#12 file as type JKS too. Loading a real JKS file prints the conversion.
-    return require_one_of(lower, {"pem", "pkcs12", "jks"}, "must be PEM or PKCS12");
+    return require_one_of(lower, {"pem", "pkcs12", "jks"}, "must be PEM, PKCS12 or JKS");
   }
   if (key == "ssl.protocol") {
     return require_one_of(lower, {"tls", "tlsv1.2", "tlsv1.3"}, "must be TLSv1.2 or TLSv1.3");

@@ -16,10 +16,10 @@ enum class ClientAuth : uint8_t { kNone, kRequested, kRequired };
 
 // This side's certificate chain and private key. The format of a file is detected from its content.
 struct KeyStore {
-  std::string location = {};           // PKCS#12, or PEM with the chain and optionally the key
-  std::string password = {};           // of a PKCS#12 file
+  std::string location = {};           // PKCS#12, JKS, or PEM with the chain and optionally the key
+  std::string password = {};           // of a PKCS#12 or JKS file
   std::string key_location = {};       // PEM, if the key has its own file
-  std::string key_password = {};       // of an encrypted PEM key
+  std::string key_password = {};       // of an encrypted PEM key, or of a key in JKS
   std::string key = {};                // PEM text
   std::string certificate_chain = {};  // PEM text
 
@@ -29,7 +29,7 @@ struct KeyStore {
 
 // The CAs that may sign a peer's certificate. If it is empty, a client trusts the system's CAs.
 struct TrustStore {
-  std::string location = {};  // PKCS#12 or PEM
+  std::string location = {};  // PKCS#12, JKS, PEM, or a directory of PEM files
   std::string password = {};
   std::string certificates = {};  // PEM text
 
@@ -40,7 +40,8 @@ struct TrustStore {
 struct TlsSettings {
   KeyStore keystore = {};
   TrustStore truststore = {};
-  bool tls12 = true;  // ssl.enabled.protocols
+  std::string crl_location = {};  // certificate revocation lists
+  bool tls12 = true;              // ssl.enabled.protocols
   bool tls13 = true;
   std::vector<std::string> cipher_suites = {};  // IANA names; empty: the default AEAD suites
   bool verify_host = true;                      // clients: ssl.endpoint.identification.algorithm

@@ -62,6 +62,9 @@ constexpr ConfigKey kStaticKeys[] = {
         "The controllers' addresses, as host:port."),
     key("controller.quorum.voters", KeyType::kList, kNone,
         "The controllers' ids and addresses, as id@host:port."),
+    key("coordinator.skip.bad.records", KeyType::kBool, "false",
+        "Whether coordinators skip records of internal topics that they cannot read, instead of "
+        "leaving that partition's groups or transactions unserved."),
     key("delete.topic.enable", KeyType::kBool, "true", "Whether topics can be deleted."),
     key("fetch.max.bytes", KeyType::kInt, "57671680", "Maximum size of a fetch response.", 1024,
         kStaticIntMax),
@@ -206,6 +209,9 @@ constexpr ConfigKey kStaticKeys[] = {
     key("security.inter.broker.protocol", KeyType::kString, "PLAINTEXT",
         "Picks the listener for replication by its protocol.", INT64_MIN, INT64_MAX,
         "PLAINTEXT,SSL,SASL_SSL"),
+    key("security.strict", KeyType::kBool, "false",
+        "Refuses broker requests on a leftover plaintext listener, sessions without ClusterAction, "
+        "and writes to internal topics by others than super.users. Controllers read it too."),
     key("share.coordinator.max.states.per.partition", KeyType::kInt, "100000",
         "Most share partitions that one partition of __share_group_state stores; more get "
         "POLICY_VIOLATION.",
@@ -244,6 +250,8 @@ constexpr ConfigKey kStaticKeys[] = {
         "Whether clients must present a certificate. A controller's SSL listener defaults to "
         "required. A SASL_SSL listener reads it only with the prefix listener.name.NAME.",
         INT64_MIN, INT64_MAX, "none,requested,required"),
+    key("ssl.crl.location", KeyType::kString, kNone,
+        "File with certificate revocation lists, in PEM or DER. It is reloaded as the stores are."),
     key("ssl.enabled.protocols", KeyType::kList, "TLSv1.2,TLSv1.3", "Allowed TLS versions."),
     key("ssl.key.password", KeyType::kPassword, kNone, "Password of an encrypted PEM key."),
     key("ssl.keystore.certificate.chain", KeyType::kPassword, kNone,
@@ -252,11 +260,13 @@ constexpr ConfigKey kStaticKeys[] = {
     key("ssl.keystore.key.location", KeyType::kString, kNone,
         "PEM file with the private key, if ssl.keystore.location has only certificates."),
     key("ssl.keystore.location", KeyType::kString, kNone,
-        "PEM or PKCS#12 file with this node's key and certificate chain. Every ssl.* key can be "
+        "PEM, PKCS#12 or JKS file with this node's key and certificate chain. Every ssl.* key can "
+        "be "
         "set for one listener as listener.name.NAME.KEY, and controllers read them too."),
-    key("ssl.keystore.password", KeyType::kPassword, kNone, "Password of a PKCS#12 key store."),
+    key("ssl.keystore.password", KeyType::kPassword, kNone,
+        "Password of a PKCS#12 or JKS key store."),
     key("ssl.keystore.type", KeyType::kString, kNone,
-        "PEM or PKCS12; the format is detected from the file."),
+        "PEM, PKCS12 or JKS; the format is detected from the file."),
     key("ssl.node.mapping.rules", KeyType::kString, kNone,
         "Rules that map a certificate's subject to broker-ID or controller-ID, for certificates "
         "without a node URI."),
@@ -269,10 +279,12 @@ constexpr ConfigKey kStaticKeys[] = {
     key("ssl.truststore.certificates", KeyType::kPassword, kNone,
         "The trusted CAs as PEM text, instead of ssl.truststore.location."),
     key("ssl.truststore.location", KeyType::kString, kNone,
-        "PEM or PKCS#12 file with the CAs that may sign the certificates of clients and nodes."),
-    key("ssl.truststore.password", KeyType::kPassword, kNone, "Password of a PKCS#12 trust store."),
+        "PEM, PKCS#12 or JKS file with the CAs that may sign the certificates of clients and "
+        "nodes."),
+    key("ssl.truststore.password", KeyType::kPassword, kNone,
+        "Password of a PKCS#12 or JKS trust store."),
     key("ssl.truststore.type", KeyType::kString, kNone,
-        "PEM or PKCS12; the format is detected from the file."),
+        "PEM, PKCS12 or JKS; the format is detected from the file."),
     key("super.users", KeyType::kString, kNone,
         "Principals that need no ACLs, separated by semicolons. Controllers read it too."),
     key("transaction.max.partitions", KeyType::kInt, "50000",

@@ -39,10 +39,7 @@ void report_not_a_broker(const Services& services, const ConnectionFacts& connec
 // allow.everyone.if.no.acl.found is not enough: any client could abort any transaction.
 bool may_abort_transactions(const Services& services, const ConnectionFacts& connection) {
   const std::string& name = connection.principal.name;
-  if (services.authorizer == nullptr) {
-    const auto users = services.options.file.find("super.users");
-    return users != services.options.file.end() && split_super_users(users->second).contains(name);
-  }
+  if (services.authorizer == nullptr) return services.options.access.super_users.contains(name);
   const std::shared_ptr<const acl::AclSet> acls = services.authorizer->acls();
   for (const auto operation : {acl::Operation::kAlter, acl::Operation::kClusterAction}) {
     const acl::Verdict verdict = acl::decide(
@@ -53,12 +50,31 @@ bool may_abort_transactions(const Services& services, const ConnectionFacts& con
   return false;
 }
 
+void audit_aborts(const Services& services, const ConnectionFacts& connection,
+                  const kafka::WriteTxnMarkersRequest& message) {
+  for (const auto& marker : message.markers) {
+    for (const auto& topic : marker.topics) {
+      for (const int32_t index : topic.partition_indexes) {
+        services.audit->record(AuditKind::kChange,
+                               {connection.principal.name, connection.peer.host,
+                                connection.listener, "WriteTxnMarkers"},
+                               {{"topic", topic.name},
+                                {"partition", std::to_string(index), true},
+                                {"producer_id", std::to_string(marker.producer_id), true}});
+      }
+    }
+  }
+}
+
 bool refuse_client_markers(const Services& services, const Request& request, Responder& responder) {
   kafka::WriteTxnMarkersRequest message;
   if (!decode(request, message, responder)) return true;
   const bool commits = std::ranges::any_of(
       message.markers, [](const auto& marker) { return marker.transaction_result; });
-  if (!commits && may_abort_transactions(services, *request.connection)) return false;
+  if (!commits && may_abort_transactions(services, *request.connection)) {
+    audit_aborts(services, *request.connection, message);
+    return false;
+  }
   report_not_a_broker(
       services, *request.connection, "WriteTxnMarkers",
       commits ? "a commit marker needs a broker's certificate"
@@ -85,8 +101,7 @@ bool refuse_client_markers(const Services& services, const Request& request, Res
 
 bool may_act_as_broker(const Services& services, const ConnectionFacts& connection, int32_t id,
                        const char* api) {
-  if (connection.protocol == SecurityProtocol::kPlaintext || connection.principal.node == id)
-    return true;
+  if (trusts_any_broker(services, connection) || connection.principal.node == id) return true;
   report_not_a_broker(services, connection, api,
                       "it needs the certificate of broker " + std::to_string(id));
   return false;
@@ -94,7 +109,7 @@ bool may_act_as_broker(const Services& services, const ConnectionFacts& connecti
 
 bool may_act_as_some_broker(const Services& services, const ConnectionFacts& connection,
                             const char* api) {
-  if (!is_secured_client(connection)) return true;
+  if (!is_secured_client(services, connection)) return true;
   report_not_a_broker(services, connection, api, "it needs a broker's certificate");
   return false;
 }

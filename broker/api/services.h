@@ -19,6 +19,7 @@
 #include "broker/session/controller_session.h"
 #include "common/audit_log.h"
 #include "common/clock.h"
+#include "common/config/access_config.h"
 #include "common/ids.h"
 #include "metadata/image.h"
 
@@ -61,6 +62,8 @@ struct Options {
   bool auto_create_topics = true;  // auto.create.topics.enable
   bool delete_topics = true;       // delete.topic.enable
   bool advertise_reached = true;   // advertised.listeners=auto
+  AuthorizerConfig access;
+  bool brokers_use_plaintext = true;  // the inter-broker listener's protocol is PLAINTEXT
   std::vector<broker::AdvertisedRule> advertised_map;
   broker::HostFacts host;
   std::vector<std::string> single_address_listeners;  // not bound to a wildcard address

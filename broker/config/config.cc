@@ -314,11 +314,14 @@ BrokerConfig check_config(const Properties& properties, int cores,
   warn_if_replication_is_denied(reader, out);
   out.transactions = read_transaction_settings(reader);
   out.shares = read_share_settings(reader);
+  out.skip_bad_records = out.transactions.skip_bad_records = out.shares.skip_bad_records =
+      reader.boolean("coordinator.skip.bad.records", false);
   out.topic_defaults = metadata::read_topic_defaults(reader, out.topic_default_lines);
   check_topic_defaults(reader, out);
   findings.insert(findings.end(), reader.findings().begin(), reader.findings().end());
   for (const std::string& remark : out.remarks) findings.push_back({0, "", remark, false});
-  for (std::string& warning : reader.warnings()) out.remarks.push_back(std::move(warning));
+  out.warnings = reader.warnings();
+  out.remarks.insert(out.remarks.end(), out.warnings.begin(), out.warnings.end());
   return out;
 }
 

@@ -126,9 +126,11 @@ struct BrokerConfig {
 
   // Not from the file: the daemon looks (advertised.listeners=auto).
   HostFacts host;
+  bool skip_bad_records = false;  // coordinator.skip.bad.records
 
   // For the log, once: keys without effect, what an insecure listener means.
   std::vector<std::string> remarks;
+  std::vector<std::string> warnings;  // those about lines that do not do what they say
   friend bool operator==(const BrokerConfig&, const BrokerConfig&) = default;
 };
 

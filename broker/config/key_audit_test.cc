@@ -33,6 +33,7 @@ Audited audit(const std::string& lines) {
   // These only repeat the file.
   out.config.file.clear();
   out.config.remarks.clear();
+  out.config.warnings.clear();
   out.config.topic_default_lines.clear();
   return out;
 }

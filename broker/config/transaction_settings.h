@@ -14,6 +14,7 @@ struct TransactionSettings {
   int32_t log_replication = 3;
   int32_t log_min_isr = 2;
   int64_t log_segment_bytes = 104'857'600;
+  bool skip_bad_records = false;
   std::chrono::milliseconds max_timeout = std::chrono::minutes(15);
   std::chrono::milliseconds id_expiration = std::chrono::hours(7 * 24);
   std::chrono::milliseconds id_expiration_check = std::chrono::hours(1);

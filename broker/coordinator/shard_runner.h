@@ -34,6 +34,7 @@
 #include "broker/coordinator/state_machine.h"
 #include "broker/partition/partition.h"
 #include "common/executor.h"
+#include "common/metrics/conditions.h"
 #include "common/random.h"
 
 namespace barnabas::coordinator {
@@ -42,6 +43,8 @@ template <class MachineOptions>
 struct RunnerOptions {
   MachineOptions shard;
   Duration commit_timeout{std::chrono::seconds(5)};
+  bool skips_bad_records = false;               // that the state machine cannot replay
+  std::shared_ptr<Conditions> conditions = {};  // may be null
 };
 
 // Encodes the records as one record batch.
@@ -104,6 +107,8 @@ class ShardRunner final : public partition::Waiter,
   void let_in();
   void set_timer();
   std::string name() const;
+  // An empty `detail` clears the condition.
+  void report(Condition condition, const std::string& detail) const;
 
   struct Behind {
     AppendId append;
@@ -150,6 +155,12 @@ std::string ShardRunner<Machine>::name() const {
   return absl::StrCat(replica_->topic(), "-", replica_->id().index.value());
 }
 
+template <class Machine>
+void ShardRunner<Machine>::report(Condition condition, const std::string& detail) const {
+  if (options_.conditions == nullptr) return;
+  options_.conditions->set(condition, name(), detail.empty() ? "" : name() + ": " + detail);
+}
+
 // ---- Loading ----
 
 template <class Machine>
@@ -189,6 +200,9 @@ void ShardRunner<Machine>::load() {
     if (!damage.ok()) return;
     damage = transaction == kNoProducerId ? shard_.replay(key, value)
                                           : shard_.replay_transactional(transaction, key, value);
+    if (damage.ok() || !options_.skips_bad_records) return;
+    LOG_EVERY_N(WARNING, 1000) << "skipping a record of " << name() << ": " << damage.message();
+    report(Condition::kBadRecordsSkipped, std::string(std::exchange(damage, {}).message()));
   };
   const auto marker = [&](ProducerId producer, bool commit) {
     if (damage.ok()) shard_.replay_marker(producer, commit);
@@ -201,6 +215,7 @@ void ShardRunner<Machine>::load() {
                            << " cannot be loaded: " << progress.status().message()
                            << "; trying again. If it stays so, the replica is damaged: move the "
                               "leadership to another one";
+    report(Condition::kCoordinatorNotLoading, std::string(progress.status().message()));
     loader_ = nullptr;
     loop_.after(kUnreadable, [weak = this->weak_from_this()] {
       const auto self = weak.lock();
@@ -224,6 +239,7 @@ void ShardRunner<Machine>::load() {
 template <class Machine>
 void ShardRunner<Machine>::loaded() {
   phase_ = Phase::kServing;
+  report(Condition::kCoordinatorNotLoading, "");
   const uint64_t records = loader_->records();
   loader_ = nullptr;
   if (records > 0) {
@@ -302,6 +318,8 @@ template <class Machine>
 void ShardRunner<Machine>::resign() {
   if (phase_ == Phase::kResigned) return;
   phase_ = Phase::kResigned;
+  report(Condition::kCoordinatorNotLoading, "");
+  report(Condition::kBadRecordsSkipped, "");
   loop_.cancel(std::exchange(timer_, 0));
   Effects effects;
   shard_.resign(effects);

@@ -10,6 +10,7 @@
 #include "broker/api/brokers_only.h"
 #include "broker/api/table.h"
 #include "broker/network/sasl_gate.h"
+#include "common/acl/authorizer.h"
 #include "common/log_limit.h"
 
 namespace barnabas::network {
@@ -37,6 +38,11 @@ Connection::Connection(LinkPtr link, Executor& loop, std::string listener, api::
   facts->local = link_->local();
   facts->peer = link_->peer();
   facts->principal = link_->principal();
+  if (facts->principal.node.has_value() && services_.authorizer != nullptr) {
+    certified_ = facts->principal;
+    was_revoked_ = services_.authorizer->is_revoked_node(*certified_, facts->peer.host);
+    if (was_revoked_) facts->principal.node.reset();
+  }
   facts->protocol = protocol;
   facts->loop = &loop;
   facts->opened = loop.now();
@@ -107,6 +113,10 @@ void Connection::frame(Buffer bytes) {
     request.client_id = header.client_id.value_or(std::string_view());
     request.body = whole.rest();
   }
+  if (certified_.has_value() &&
+      services_.authorizer->is_revoked_node(*certified_, facts_->peer.host) != was_revoked_) {
+    return close_because("a Deny ACL for the principal of this node was added or removed");
+  }
   request.frame = std::move(bytes);
   request.connection = facts_;
   request.received = loop_.now();
@@ -121,7 +131,7 @@ void Connection::frame(Buffer bytes) {
 
   api::Responder responder(weak_from_this(), slot, request);
   if (sasl_ != nullptr && !sasl_->admit(request, responder)) return set_mute();
-  if (api::is_secured_client(*facts_) &&
+  if (api::is_secured_client(services_, *facts_) &&
       api::refuse_coordinator_request(services_, request, responder)) {
     return set_mute();
   }

@@ -92,6 +92,9 @@ class Connection final : public LinkSink,
   const ConnectionLimits limits_;
   Gone gone_;
   std::shared_ptr<const api::ConnectionFacts> facts_;
+  // Set for a node under an authorizer. The connection ends when its revocation changes.
+  std::optional<Principal> certified_;
+  bool was_revoked_ = false;
   std::shared_ptr<SaslGate> sasl_;  // nullptr: the listener does not use SASL
   std::unique_ptr<QuotaGate> quotas_;
   std::deque<Slot> slots_;

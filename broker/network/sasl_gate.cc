@@ -92,9 +92,10 @@ bool SaslGate::admit_slowly(const api::Request& request, api::Responder& respond
 void SaslGate::refuse_request(const api::Request& request) {
   if (session_.is_logged_in()) {
     authenticator_.metrics().count_drop(sasl::Drop::kSessionExpired);
-    return connection_.close_because(
-        absl::StrCat("the SASL session of user ", sasl::quote_peer_text(session_.user()),
-                     " expired, and the client did not re-authenticate"));
+    return connection_.close_because(absl::StrCat(
+        "the SASL session of user ", sasl::quote_peer_text(session_.user()),
+        grant_.is_withdrawn() ? " has ended: the user was deleted, or its token's key was withdrawn"
+                              : " expired, and the client did not re-authenticate"));
   }
   const char* const name = api::find_api(request.api_key)->name;
   const std::string reason =
@@ -165,6 +166,7 @@ void SaslGate::checked(const sasl::Verdict& verdict) {
     return connection_.close_because("its login cannot be checked now: " + verdict.reason);
   }
   waiting_ = false;
+  grant_ = verdict.grant;
   take(session_.checked(verdict, facts_.loop->now()));
   if (!waiting_) resume_();
 }
@@ -172,6 +174,9 @@ void SaslGate::checked(const sasl::Verdict& verdict) {
 void SaslGate::logged_in() {
   facts_.loop->cancel(std::exchange(timer_, 0));
   raw_ = false;
+  if (sasl::hash_of(*session_.mechanism()).has_value()) {
+    grant_ = authenticator_.grant_of(session_.user());
+  }
   authenticator_.metrics().count_success(sasl::login_kind(session_.mechanism()));
   if (session_.logins() > 1) return authenticator_.metrics().count_reauthentication();
   facts_.principal = {.name = "User:" + session_.user(), .node = std::nullopt};

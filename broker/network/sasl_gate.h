@@ -33,7 +33,10 @@ class SaslGate : public std::enable_shared_from_this<SaslGate> {
   // False: the gate has taken the request, or has closed the connection.
   bool admit(const api::Request& request, api::Responder& responder) {
     const bool is_sasl = request.api_key == kHandshakeKey || request.api_key == kAuthenticateKey;
-    if (!is_sasl && session_.is_logged_in() && !session_.is_expired(request.received)) return true;
+    if (!is_sasl && session_.is_logged_in() && !session_.is_expired(request.received) &&
+        !grant_.is_withdrawn()) {
+      return true;
+    }
     return admit_slowly(request, responder);
   }
   // After version 0 of SaslHandshake, frames hold SASL messages without a request header.
@@ -65,6 +68,7 @@ class SaslGate : public std::enable_shared_from_this<SaslGate> {
   api::ResponseSink& connection_;
   Task resume_;
   sasl::ServerSession session_;
+  sasl::Grant grant_;
 
   // The SASL message that is being served. A raw frame has no responder.
   std::optional<api::Responder> responder_;

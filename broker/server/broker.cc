@@ -37,6 +37,25 @@ int32_t in_milliseconds(Duration time) {
   return static_cast<int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
 }
 
+SecurityProtocol inter_broker_protocol(const BrokerConfig& config) {
+  const auto found =
+      std::ranges::find(config.listeners, config.inter_broker_listener, &ListenerConfig::name);
+  return found == config.listeners.end() ? SecurityProtocol::kPlaintext : found->protocol;
+}
+
+void raise_listener_conditions(const BrokerConfig& config, SecurityProtocol between_brokers,
+                               Conditions& conditions) {
+  if (between_brokers == SecurityProtocol::kSaslPlaintext) {
+    conditions.set(Condition::kReplicationImpossible, "",
+                   config.inter_broker_listener + " uses SASL_PLAINTEXT");
+  }
+  for (const ListenerConfig& listener : config.listeners) {
+    if (uses_tls(between_brokers) && listener.protocol == SecurityProtocol::kPlaintext) {
+      conditions.set(Condition::kPlaintextListener, listener.name, "listener " + listener.name);
+    }
+  }
+}
+
 }  // namespace
 
 Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
@@ -55,6 +74,10 @@ Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
   options_.self = config_.node;
   options_.auto_create_topics = config_.auto_create_topics;
   options_.delete_topics = config_.delete_topics;
+  options_.access = config_.authorizer;
+  const SecurityProtocol between_brokers = inter_broker_protocol(config_);
+  options_.brokers_use_plaintext = between_brokers == SecurityProtocol::kPlaintext;
+  raise_listener_conditions(config_, between_brokers, *seams_.conditions);
   options_.advertise_reached = config_.advertised.empty();
   options_.host = config_.host;
   for (const ListenerConfig& listener : config_.listeners) {
@@ -254,7 +277,10 @@ void Broker::offer_defaults(Task then) {
   }
   shadowed_ = std::move(shadowed);
   auto request = publish_topic_defaults(session_->image(), config_);
-  if (!request.has_value()) return then();
+  if (!request.has_value()) {
+    seams_.conditions->set(Condition::kTopicDefaultsNotInForce, "", "");
+    return then();
+  }
   session_->admin(
       *std::move(request), kOfferTime,
       [this, then = std::move(then)](absl::StatusOr<proto::AdminAnswer> answer) mutable {
@@ -263,6 +289,7 @@ void Broker::offer_defaults(Task then) {
           for (const auto& one : answer->alter_configs().resources())
             error += one.error().message();
         }
+        seams_.conditions->set(Condition::kTopicDefaultsNotInForce, "", error);
         if (!error.empty()) {
           LOG_EVERY_N(WARNING, kOffersPerWarning)
               << "cannot publish the topic defaults in this broker's file, retrying: " << error;
@@ -413,6 +440,7 @@ void Broker::tick() {
     partitions_->apply(session_->image(), {}, epoch_, /*registered=*/true);
   }
   if (image_counts_) recorded_level_.update(session_->image(), *directory_, files_);
+  seams_.conditions->set(Condition::kLevelNotRecorded, "", recorded_level_.trouble());
   partitions_->tick();
   shares_->tick();
   catalog_.save();

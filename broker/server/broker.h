@@ -41,6 +41,7 @@
 #include "broker/session/session.h"
 #include "broker/transaction/service/service.h"
 #include "common/executor.h"
+#include "common/metrics/conditions.h"
 #include "common/random.h"
 #include "common/transport.h"
 #include "storage/directory/data_directory.h"
@@ -70,6 +71,7 @@ struct BrokerSeams {
   sasl::Authenticator* authenticator = nullptr;  // needed if a listener requires SASL
   acl::Authorizer* authorizer = nullptr;         // needed if the config has one
   AuditLog* audit = &no_audit_log();
+  std::shared_ptr<Conditions> conditions = std::make_shared<Conditions>();
 };
 
 struct BrokerEvents {

@@ -25,6 +25,7 @@ group::CoordinatorOptions group_options(const BrokerConfig& config) {
   out.topic.replication = config.offsets_replication;
   out.topic.segment_bytes = config.offsets_segment_bytes;
   out.runner.commit_timeout = config.offsets_commit_timeout;
+  out.runner.skips_bad_records = config.skip_bad_records;
   group::Options& shard = out.runner.shard;
   shard.initial_rebalance_delay = config.group_initial_rebalance_delay;
   shard.min_session_timeout_ms =
@@ -56,6 +57,7 @@ void Broker::make_parts() {
   session.last_epoch = directory_->last_broker_epoch();
   session.clean_stop = directory_->was_clean();
   session.software = kVersion;
+  session.conditions = seams_.conditions;
   session.inventory = [this](proto::Inventory& out) {
     take_inventory(*partitions_, out);
     catalog_.add_to(out);
@@ -85,6 +87,7 @@ void Broker::make_parts() {
     }
     if (metadata::is_finalized(session_->image(), metadata::Level::kVerifiedData)) {
       out.set_kept_tails(kept_tails_);
+      seams_.conditions->add_to(*out.mutable_conditions());
       log_reporter_.add_to(out, session_->image(), *partitions_);
     }
     for (std::string& host : unreached->unreached(kUnreachedTold, clock->now())) {

@@ -54,6 +54,12 @@ absl::Status BrokerTls::load(const BrokerConfig& config, AuditLog& audit) {
   return absl::OkStatus();
 }
 
+void BrokerTls::raise_conditions(Conditions::Raise raise) const {
+  if (inter_broker_ == nullptr || inter_broker_->loaded()->is_node) return;
+  raise(Condition::kReplicationImpossible,
+        "the certificate of " + inter_broker_->usage().name + " names no node");
+}
+
 TcpOptions BrokerTls::add_to(TcpOptions options) const {
   options.accept_tls = listeners_;
   options.dial_tls = inter_broker_;

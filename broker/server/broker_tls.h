@@ -27,6 +27,7 @@ class BrokerTls {
   GrpcOptions grpc_options() const;
   const std::shared_ptr<tls::Context>& metrics() const { return metrics_; }
   const tls::ContextSet& contexts() const { return contexts_; }
+  void raise_conditions(Conditions::Raise raise) const;  // any thread
 
  private:
   absl::Status load(const BrokerConfig& config, AuditLog& audit);

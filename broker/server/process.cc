@@ -19,6 +19,8 @@ namespace {
 // Named limit: of the files that may be open, so many (or half of them) are never clients'
 // connections. An eighth of those may be other brokers'.
 constexpr size_t kOtherFiles = 8192;
+// Below this, the files that are kept from connections are fewer than kOtherFiles.
+constexpr size_t kAdvisedFiles = 2 * kOtherFiles;
 // Named limit: uncached reads that wait for the disk at the same time.
 constexpr int kReadThreads = 8;
 
@@ -114,13 +116,21 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
   }
   observation_ =
       std::make_shared<BrokerObservation>(config.node, std::move(loops), &transport_.tcp());
+  const http::OperationsOptions parts{.authorizer = authorizer_.get(),
+                                      .audit = audit_.get(),
+                                      .authenticator = logins_.authenticator(),
+                                      .tls = tls_.metrics(),
+                                      .certificates = &tls_.contexts(),
+                                      .conditions = conditions_.get()};
+  http::watch_security(parts, *conditions_);
+  conditions_->set_setting_warnings(config.warnings);
+  conditions_->watch([this](Conditions::Raise raise) { tls_.raise_conditions(raise); });
+  if (const uint64_t files = raise_file_limit(); files < kAdvisedFiles) {
+    conditions_->set(Condition::kFewOpenFiles, "", "the limit is " + std::to_string(files));
+  }
   if (!config.metrics_address.has_value()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(port_, http::OperationsPort::start(*config.metrics_address, observation_,
-                                                      {.authorizer = authorizer_.get(),
-                                                       .audit = audit_.get(),
-                                                       .authenticator = logins_.authenticator(),
-                                                       .tls = tls_.metrics(),
-                                                       .certificates = &tls_.contexts()}));
+  ASSIGN_OR_RETURN(port_,
+                   http::OperationsPort::start(*config.metrics_address, observation_, parts));
   LOG(INFO) << "metrics and health at " << (tls_.metrics() ? "https://" : "http://")
             << port_->endpoint();
   http::write_address(config.directory, port_->endpoint());
@@ -151,6 +161,7 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   seams.authorizer = authorizer_.get();
   seams.authenticator = logins_.authenticator();
   seams.audit = audit_.get();
+  seams.conditions = conditions_;
   auto started = Broker::start(std::move(config), std::move(seams), std::move(events), host);
   if (!started.ok()) return events_.ended(started.status());
   broker_ = *std::move(started);

@@ -40,9 +40,10 @@ void RecordedLevel::update(const metadata::Image& image, storage::DataDirectory&
                                << directory.path() << ": " << status.message()
                                << "; the broker does not use that level until a retry succeeds";
     }
-    return [this, level, done = status.ok()] {
+    return [this, level, status] {
       writing_ = false;
-      if (done) recorded_ = level;
+      trouble_ = std::string(status.message());
+      if (status.ok()) recorded_ = level;
     };
   });
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <string>
 
 #include "broker/partition/file_worker.h"
 #include "metadata/image.h"
@@ -21,8 +22,11 @@ class RecordedLevel {
 
   // For any thread.
   const std::atomic<bool>& transactions() const { return transactions_; }
+  // Why the last attempt to record failed; empty if it did not.
+  const std::string& trouble() const { return trouble_; }
 
  private:
+  std::string trouble_;
   std::atomic<bool> transactions_{false};
   int32_t recorded_ = 0;
   bool writing_ = false;

@@ -18,6 +18,10 @@ class AdminRequest;
 class AdminAnswer;
 }  // namespace barnabas::proto
 
+namespace barnabas {
+class Conditions;
+}
+
 namespace barnabas::broker {
 
 struct ProducerIdBlock {
@@ -39,6 +43,9 @@ class ControllerSession : public partition::Proposer {
   virtual void with_image(absl::FunctionRef<void(const metadata::Image&)> read) const = 0;
   // Runs `then` on the session's loop once the image has reached `index`, or after `deadline`.
   virtual void when_applied(LogIndex index, Duration deadline, Task then) = 0;
+
+  // What this broker reports to the controller. May be null.
+  virtual std::shared_ptr<Conditions> conditions() const { return nullptr; }
 };
 
 }  // namespace barnabas::broker

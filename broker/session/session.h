@@ -72,6 +72,7 @@ struct SessionOptions {
 
   // Adds what this broker knows of itself and its clients, for those who look at the cluster.
   std::function<void(proto::Heartbeat&)> describe;
+  std::shared_ptr<Conditions> conditions;
   // True while `describe` has something to add that an election waits for.
   std::function<bool()> urgent;
   // Called before the first heartbeat on each new stream.
@@ -111,6 +112,8 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   Session(SessionOptions options, Transport& transport, Executor& loop, Random& random,
           SessionEvents& events);
   ~Session() override;
+
+  std::shared_ptr<Conditions> conditions() const override { return options_.conditions; }
 
   // ---- On the loop ----
   void start(std::vector<metadata::ListenerAddress> listeners);

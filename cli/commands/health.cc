@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "cli/commands/doctor/doctor_conditions.h"
 #include "cli/commands/doctor/doctor_damage.h"
 #include "cli/commands/doctor/doctor_elections.h"
 #include "cli/commands/doctor/doctor_recovery.h"
@@ -12,14 +13,9 @@
 #include "cli/output/problem_text.h"
 
 namespace barnabas::cli {
-namespace {
 
-constexpr int64_t kSilentMs = 3000;
-
-}  // namespace
-
-Health judge(const proto::DescribeClusterAnswer& cluster,
-             const proto::DescribeQuorumAnswer* quorum) {
+Health judge(const proto::DescribeClusterAnswer& cluster, const proto::DescribeQuorumAnswer* quorum,
+             const std::vector<proto::DescribeQuorumAnswer>& voters) {
   Health health;
   const auto reason = [&](int level, const std::string& text) {
     health.level = std::max(health.level, level);
@@ -44,6 +40,10 @@ Health judge(const proto::DescribeClusterAnswer& cluster,
   }
   for (const Advice& damage : advise_damage(cluster)) {
     reason(kStatusDegraded, absl::StrCat(damage.met, "; ", damage.cause, "; ", damage.fix));
+  }
+  for (const auto& [advice, degrades] : advise_conditions(cluster, voters)) {
+    const std::string text = absl::StrCat(advice.met, "; ", advice.cause, "; ", advice.fix);
+    degrades ? reason(kStatusDegraded, text) : health.warnings.push_back(text);
   }
   if (running == 0) reason(kStatusDown, "no broker is running");
   if (cluster.leaderless() > 0) {
@@ -74,8 +74,7 @@ Health judge(const proto::DescribeClusterAnswer& cluster,
   }
   if (quorum != nullptr && quorum->answered_by() == quorum->leader()) {
     for (const proto::VoterView& voter : quorum->voters()) {
-      const int64_t since = voter.since_contact_ms();
-      if (voter.id() == quorum->leader() || (since >= 0 && since < kSilentMs)) continue;
+      if (voter.id() == quorum->leader() || is_heard(voter)) continue;
       const auto& observers = quorum->observers();
       if (std::any_of(observers.begin(), observers.end(),
                       [&](const auto& observer) { return observer.id() == voter.id(); })) {

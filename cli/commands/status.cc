@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "cli/commands/doctor/doctor_conditions.h"
 #include "cli/commands/health.h"
 #include "cli/commands/quorum/quorum_verbs.h"
 #include "cli/commands/table.h"
@@ -30,6 +31,7 @@ void print_json(const Output& output, const Health& health,
   output.print_data(JsonObject()
                         .add("verdict", health.word())
                         .add_json("reasons", json_strings(health.reasons))
+                        .add_json("warnings", json_strings(health.warnings))
                         .add_json("cluster", cluster == nullptr ? "null" : message_json(*cluster))
                         .add_json("quorum", quorum == nullptr ? "null" : message_json(*quorum))
                         .text());
@@ -186,7 +188,7 @@ int status(AdminClient& client, const Output& output) {
   proto::DescribeClusterAnswer cluster = answer.value().describe_cluster();
   std::sort(cluster.mutable_brokers()->begin(), cluster.mutable_brokers()->end(),
             [](const auto& a, const auto& b) { return a.id() < b.id(); });
-  const Health health = judge(cluster, &quorum.value());
+  const Health health = judge(cluster, &quorum.value(), ask_each_voter(client, quorum.value()));
   if (output.data()) {
     print_json(output, health, &cluster, &quorum.value());
     return health.level;
@@ -203,6 +205,9 @@ int status(AdminClient& client, const Output& output) {
              << "quorum  leader " << cluster.controller() << "   term " << quorum.value().term()
              << "   committed " << quorum.value().commit() << '\n';
   for (const std::string& reason : health.reasons) output.out << "  - " << reason << '\n';
+  for (const std::string& warning : health.warnings) {
+    output.out << "  - " << output.painted("warning", kYellow) << ": " << warning << '\n';
+  }
   print_unreached(output, cluster);
   print_slow_disks(output, cluster);
   print_moves(output, cluster);

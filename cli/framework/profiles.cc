@@ -9,6 +9,7 @@
 
 #include "client/security_settings.h"
 #include "common/config/properties.h"
+#include "common/config/providers.h"
 #include "common/escape.h"
 #include "common/status.h"
 #include "common/tls/authority.h"
@@ -35,7 +36,7 @@ absl::Status file_status(const std::string& path, const std::error_code& error) 
 }  // namespace
 
 absl::StatusOr<ClientProperties> read_client_properties(const std::string& path) {
-  ASSIGN_OR_RETURN(const barnabas::Properties file, barnabas::Properties::read_file(path));
+  ASSIGN_OR_RETURN(const barnabas::Properties file, load_client_settings(path));
   ClientProperties out;
   for (const auto& [key, entry] : file.entries()) out.emplace_back(key, entry.value);
   return out;

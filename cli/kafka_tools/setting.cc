@@ -14,6 +14,7 @@
 #include "client/security_settings.h"
 #include "client/tls_client.h"
 #include "common/config/properties.h"
+#include "common/config/providers.h"
 #include "common/escape.h"
 #include "common/status.h"
 #include "common/version.h"
@@ -57,7 +58,7 @@ int misuse(Streams streams, const std::string& sentence, const std::string& purp
 }
 
 absl::StatusOr<Settings> read_settings(const std::string& file) {
-  const auto properties = Properties::read_file(file);
+  const auto properties = load_client_settings(file);
   if (!properties.ok()) return properties.status();
   for (const ConfigFinding& warning : properties->warnings()) {
     std::cerr << "Warning: " << warning.text << '\n';

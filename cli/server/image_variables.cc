@@ -116,7 +116,7 @@ void ImageVariables::add_settings(NodeSettings& settings) const {
     if (!name.starts_with(kBitnamiPrefix) || get(name).empty()) continue;
     const std::string key = bitnami_key(name);
     const std::string shown = absl::StrCat(name, "=", is_secret(key) ? "[hidden]" : value);
-    settings.properties.put(key, {value, 0, shown, "environment"});
+    settings.properties.put(key, {value_of_variable(key, value), 0, shown, "environment"});
   }
 }
 

@@ -208,6 +208,16 @@ void plan_roles(ConfigReader& reader, ServerPlan& plan) {
   }
 }
 
+// One role reports the warnings of the whole file as its conditions.
+void hand_over_warnings(ServerPlan& plan) {
+  std::vector<std::string> warnings;
+  for (const ConfigFinding& finding : plan.findings) {
+    if (finding.is_warning) warnings.push_back(finding.text);
+  }
+  if (plan.broker.has_value()) plan.broker->warnings = std::exchange(warnings, {});
+  if (plan.controller.has_value()) plan.controller->warnings = std::move(warnings);
+}
+
 }  // namespace
 
 ServerPlan plan_server(NodeSettings settings) {
@@ -226,6 +236,7 @@ ServerPlan plan_server(NodeSettings settings) {
     if (seen.insert(finding.text).second) distinct.push_back(std::move(finding));
   }
   plan.findings = std::move(distinct);
+  hand_over_warnings(plan);
   return plan;
 }
 

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "cli/server/image_variables.h"
+#include "common/config/providers.h"
 
 namespace barnabas::cli::server {
 namespace {
@@ -78,6 +79,7 @@ NodeSettings read_node_settings(const Sources& sources) {
   const ImageVariables variables(sources);
   variables.add_settings(settings);
   for (const auto& [key, value] : sources.overrides) settings.properties.set(key, value);
+  resolve_providers(settings.properties, settings.findings);
   variables.add_defaults(settings);
   if (sources.file.empty()) default_to_single_node(settings);
   if (!settings.has("log.dir")) {

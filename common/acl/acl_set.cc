@@ -17,6 +17,10 @@ bool covers_operation(const Acl& acl, Operation wanted) {
                                             has == Operation::kDelete || has == Operation::kAlter);
 }
 
+bool is_named_denial(const Acl& acl) {
+  return acl.effect == Effect::kDeny && acl.principal != kWildcardPrincipal;
+}
+
 }  // namespace
 
 bool AclSet::contains(const Acl& acl) const {
@@ -38,12 +42,16 @@ bool AclSet::insert(const Acl& acl) {
     entries = std::make_shared<Entries>(*entries);
   }
   entries->insert(acl);
+  if (is_named_denial(acl)) ++named_denials_[{acl.principal, acl.host}];
   ++size_;
   return true;
 }
 
 bool AclSet::erase(const Acl& acl) {
   if (!contains(acl)) return false;
+  if (is_named_denial(acl) && --named_denials_[{acl.principal, acl.host}] == 0) {
+    named_denials_.erase({acl.principal, acl.host});
+  }
   Index& index = indexes_[static_cast<size_t>(acl.resource)];
   const bool prefixed = acl.pattern == Pattern::kPrefixed;
   ByName& names = prefixed ? index.prefixed : index.literal;
@@ -124,6 +132,14 @@ Match AclSet::match(const Action& action) const {
   visit_prefixes(index, action.name, add);
   visit_name(index.literal, kWildcard, add);
   return out;
+}
+
+bool AclSet::denies_by_name(std::string_view principal, std::string_view host) const {
+  for (auto at = named_denials_.lower_bound({std::string(principal), ""});
+       at != named_denials_.end() && at->first.first == principal; ++at) {
+    if (host_matches(at->first.second, host)) return true;
+  }
+  return false;
 }
 
 Match AclSet::match_any_name(const Action& action) const {

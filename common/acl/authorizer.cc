@@ -71,7 +71,14 @@ std::unique_ptr<Authorizer> Authorizer::make(const AuthorizerConfig& config, Aud
 void Authorizer::publish(std::shared_ptr<const AclSet> acls) {
   const MutexLock lock(mutex_);
   acls_.swap(acls);  // the old set is freed after unlocking
+  has_named_denials_ = acls_ != nullptr && acls_->has_named_denials();
   loaded_.store(true, std::memory_order_release);
+}
+
+bool Authorizer::is_revoked_node(const Principal& principal, std::string_view host) const {
+  return principal.node.has_value() && has_named_denials_ &&
+         !config_.super_users.contains(principal.name) &&
+         acls()->denies_by_name(principal.name, host);
 }
 
 std::shared_ptr<const AclSet> Authorizer::acls() const {

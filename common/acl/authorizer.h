@@ -1,6 +1,7 @@
 // Decides whether a principal may do something, like Kafka's StandardAuthorizer:
 //
-//   1. A super user is allowed. So is a node that has proved its identity with a certificate.
+//   1. A super user is allowed. So is a node that has proved its identity with a certificate,
+//      until a Deny names its principal.
 //   2. Until the ACLs have loaded, every other principal is refused.
 //   3. A matching Deny denies. Otherwise a matching Allow allows.
 //   4. Otherwise the request is denied, unless allow.everyone.if.no.acl.found is set and no ACL at
@@ -61,6 +62,8 @@ class Authorizer {
   std::shared_ptr<const AclSet> acls() const;  // null until loaded
   bool loaded() const { return loaded_.load(std::memory_order_acquire); }
   const AuthorizerConfig& config() const { return config_; }
+  // Whether this is a node that a Deny ACL names. It is then to be treated as any other client.
+  bool is_revoked_node(const Principal& principal, std::string_view host) const;
 
   // `authorizer` may be null: a daemon has the same metrics with and without one.
   static void collect(const Authorizer* authorizer, Exposition& into);
@@ -73,6 +76,7 @@ class Authorizer {
   mutable Mutex mutex_;
   std::shared_ptr<const AclSet> acls_ GUARDED_BY(mutex_);
   std::atomic<bool> loaded_{false};
+  std::atomic<bool> has_named_denials_{false};  // spares the requests of nodes the lock
   std::array<std::atomic<uint64_t>, static_cast<size_t>(Resource::kUser) + 1> denials_{};
   std::atomic<uint64_t> cluster_action_denials_{0};
 };

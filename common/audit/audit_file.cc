@@ -40,6 +40,10 @@ class AuditFile final : public AuditLog {
   void record(AuditKind kind, const AuditSource& source,
               std::initializer_list<AuditField> fields) override;
   void collect(Exposition& into) override;
+  std::string trouble() override {
+    const MutexLock lock(mutex_);
+    return trouble_;
+  }
 
  private:
   struct Budget {
@@ -73,6 +77,7 @@ class AuditFile final : public AuditLog {
   std::string queue_ GUARDED_BY(mutex_);
   bool report_due_ GUARDED_BY(mutex_) = false;
   uint64_t write_errors_ GUARDED_BY(mutex_) = 0;
+  std::string trouble_ GUARDED_BY(mutex_);
   LoopThread thread_{"audit"};
 };
 
@@ -164,13 +169,18 @@ bool AuditFile::append(std::string_view lines) {
     ends_mid_line_ = lines[static_cast<size_t>(written) - 1] != '\n';
     lines.remove_prefix(static_cast<size_t>(written));
   }
-  if (ok) return true;
+  if (ok) {
+    const MutexLock lock(mutex_);
+    trouble_.clear();
+    return true;
+  }
   const std::string cause = std::generic_category().message(errno);
   LOG_IF(ERROR, complaints_.admit(clock_.now()).has_value())
       << "cannot write the audit log " << path_ << ": " << cause
       << ". Audit events are lost until this is fixed";
   const MutexLock lock(mutex_);
   ++write_errors_;
+  trouble_ = path_ + ": " + cause;
   return false;
 }
 

@@ -33,7 +33,7 @@ void check_super_users(ConfigReader& reader, const AuthorizerConfig& config) {
 
 bool is_access_key(std::string_view key) {
   return key == kAuthorizerKey || key == kSuperUsersKey || key == kAllowEveryoneKey ||
-         key == kAuditEnableKey || key == kAuditFileKey;
+         key == kAuditEnableKey || key == kAuditFileKey || key == kStrictSecurityKey;
 }
 
 std::set<std::string, std::less<>> split_super_users(std::string_view value) {
@@ -58,6 +58,7 @@ AuthorizerConfig read_authorizer_config(ConfigReader& reader) {
   config.super_users = split_super_users(reader.text(kSuperUsersKey, ""));
   check_super_users(reader, config);
   config.allow_everyone_if_no_acl_found = reader.boolean(kAllowEveryoneKey, false);
+  config.strict = reader.boolean(kStrictSecurityKey, false);
   for (const char* key : {kSuperUsersKey, kAllowEveryoneKey}) {
     if (config.enabled || !reader.has(key)) continue;
     reader.warn(key, "NOT ENFORCED: authorizer.class.name is not set, so every request is allowed");

@@ -14,10 +14,13 @@ class ConfigReader;
 inline constexpr char kStandardAuthorizer[] =
     "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
+inline constexpr char kStrictSecurityKey[] = "security.strict";
+
 struct AuthorizerConfig {
   bool enabled = false;  // authorizer.class.name
   std::set<std::string, std::less<>> super_users;
   bool allow_everyone_if_no_acl_found = false;
+  bool strict = false;  // security.strict; also without an authorizer
   friend bool operator==(const AuthorizerConfig&, const AuthorizerConfig&) = default;
 };
 

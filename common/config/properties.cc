@@ -3,6 +3,7 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
+#include <absl/strings/str_replace.h>
 #include <errno.h>
 #include <string.h>
 
@@ -113,6 +114,13 @@ std::string quoted(std::string_view key, std::string_view line) {
   return is_secret(key) ? absl::StrCat(view(key), "=[hidden]") : std::string(line);
 }
 
+// A JAAS option or a piece of PEM text. Keys of settings have dots, or are in lower case.
+bool is_rest_of_secret(std::string_view key) {
+  return key.starts_with("user_") ||
+         (key.find('.') == std::string_view::npos &&
+          key.find_first_not_of("abcdefghijklmnopqrstuvwxyz-") != std::string_view::npos);
+}
+
 }  // namespace
 
 bool is_secret(std::string_view key) {
@@ -120,7 +128,7 @@ bool is_secret(std::string_view key) {
   for (const char* secret : {"password", "secret", "token", "credential", "jaas", "private"}) {
     if (lower.find(secret) != std::string::npos) return true;
   }
-  return lower.ends_with(".key");
+  return lower.ends_with(".key") || lower.ends_with(".key.pem") || lower.starts_with("user_");
 }
 
 absl::StatusOr<Properties> Properties::parse(std::string_view text, std::string source) {
@@ -131,12 +139,13 @@ absl::StatusOr<Properties> Properties::parse(std::string_view text, std::string 
 }
 
 Properties Properties::parse_all(std::string_view bytes, std::string source,
-                                 std::vector<ConfigFinding>& findings) {
+                                 std::vector<ConfigFinding>& findings, bool any_keys) {
   Properties out;
   out.source_ = std::move(source);
   const std::string text = decode_text(bytes);
   const std::vector<std::string_view> lines = split_lines(text);
   const bool is_cut = !text.empty() && text.back() != '\n' && text.back() != '\r';
+  std::string secret;  // the last key with a dot, if its value is a secret
   for (size_t i = 0; i < lines.size(); ++i) {
     std::string_view line = without_leading_blanks(lines[i]);
     if (line.empty() || line.front() == '#' || line.front() == '!') continue;
@@ -168,6 +177,13 @@ Properties Properties::parse_all(std::string_view bytes, std::string source,
     std::string value;
     bool has_separator = false;
     const bool is_sound = split(logical, key, value, has_separator);
+    if (!any_keys && !secret.empty() && is_rest_of_secret(key)) {
+      out.add_warning(number, secret, "",
+                      "this line is ignored, and seems to belong to that value. End the line "
+                      "before it with \\");
+      continue;
+    }
+    if (key.find('.') != std::string::npos) secret = is_secret(key) ? key : "";
     if (!ended) {
       wrong("the file ends inside this line: the line after the \\ is missing");
       continue;
@@ -292,6 +308,15 @@ std::string key_of_variable(std::string_view name) {
   return out;
 }
 
+std::string value_of_variable(std::string_view key, std::string_view value) {
+  for (const char* escaped : {".mapping.rules", "ssl.keystore.key", "ssl.truststore.certificates",
+                              "ssl.keystore.certificate.chain"}) {
+    if (!key.ends_with(escaped)) continue;
+    return absl::StrReplaceAll(view(value), {{"\\\\", "\\"}, {"\\n", "\n"}});
+  }
+  return std::string(value);
+}
+
 std::vector<std::string> Properties::take_environment(const std::vector<std::string>& environment) {
   std::vector<std::string> remarks;
   for (const std::string& variable : environment) {
@@ -304,7 +329,7 @@ std::vector<std::string> Properties::take_environment(const std::vector<std::str
                                      source_, ":", there->line, ": ", key));
     }
     const std::string text = is_secret(key) ? variable.substr(0, sign) + "=[hidden]" : variable;
-    entries_[key] = {variable.substr(sign + 1), 0, text, "environment"};
+    entries_[key] = {value_of_variable(key, variable.substr(sign + 1)), 0, text, "environment"};
   }
   return remarks;
 }

@@ -50,8 +50,9 @@ class Properties {
   explicit Properties(std::string source = "") : source_(std::move(source)) {}
   static absl::StatusOr<Properties> parse(std::string_view text, std::string source);
   // What can be understood; everything else is added to `findings`.
+  // `any_keys`: the file is not one of settings, so no line is dropped for the form of its key.
   static Properties parse_all(std::string_view bytes, std::string source,
-                              std::vector<ConfigFinding>& findings);
+                              std::vector<ConfigFinding>& findings, bool any_keys = false);
   static absl::StatusOr<Properties> read_file(const std::string& path);
 
   const std::string& source() const { return source_; }
@@ -64,9 +65,9 @@ class Properties {
   // The same with the place that messages name.
   void put(const std::string& key, Entry entry) { entries_[key] = std::move(entry); }
   void erase(const std::string& key) { entries_.erase(key); }
+  void add_warning(ConfigFinding warning) { warnings_.push_back(std::move(warning)); }
   // Takes KAFKA_* variables, which count more than the file: `.` is written `_`, `_` is `__`, `-`
-  // is
-  // `___`. Returns a remark for each that replaces a line. Those that Kafka's scripts use for
+  // is `___`. Returns a remark for each that replaces a line. Those that Kafka's scripts use for
   // themselves (KAFKA_HEAP_OPTS, ...) are none of ours.
   std::vector<std::string> take_environment(const std::vector<std::string>& environment);
 
@@ -90,5 +91,8 @@ bool is_secret(std::string_view key);
 
 // "KAFKA_LOG_DIRS" -> "log.dirs"; "" for a variable that is none of a broker's settings.
 std::string key_of_variable(std::string_view name);
+// Kafka's images copy a variable into a properties file, so users escape mapping rules and PEM text
+// for that. There `\\` and `\n` are unescaped; every other value stays as it is.
+std::string value_of_variable(std::string_view key, std::string_view value);
 
 }  // namespace barnabas

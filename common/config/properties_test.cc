@@ -207,5 +207,27 @@ TEST(Properties, AFileThatIsNotThereIsAnErrorWithItsPath) {
   EXPECT_EQ(Properties::read_file(path).value().find("a")->value, "1");
 }
 
+TEST(Properties, ALineThatFellOutOfASecretIsNeverShown) {
+  const auto parsed = Properties::parse(
+      "sasl.jaas.config=Module required \\\n user_a=\"one\"\n user_b.c=\"HIDDEN\";\n"
+      "ssl.keystore.key=-----BEGIN\nHIDDEN/abc=\nlisteners=x\n",
+      "f");
+  ASSERT_TRUE(parsed.ok()) << parsed.status();
+  EXPECT_EQ(parsed->entries().size(), 3U);
+  ASSERT_EQ(parsed->warnings().size(), 2U);
+  for (const ConfigFinding& warning : parsed->warnings()) {
+    EXPECT_EQ((warning.key + warning.text).find("HIDDEN"), std::string::npos) << warning.text;
+  }
+}
+
+TEST(Properties, VariablesAreUnescapedOnlyInRulesAndPemText) {
+  Properties settings;
+  settings.take_environment({R"(KAFKA_LISTENER_NAME_A_SSL_PRINCIPAL_MAPPING_RULES=\\w\d\\n)",
+                             R"(KAFKA_SSL_KEYSTORE_KEY=a\nb)", R"(KAFKA_SSL_KEY_PASSWORD=a\\b\n)"});
+  EXPECT_EQ(settings.find("listener.name.a.ssl.principal.mapping.rules")->value, R"(\w\d\n)");
+  EXPECT_EQ(settings.find("ssl.keystore.key")->value, "a\nb");
+  EXPECT_EQ(settings.find("ssl.key.password")->value, R"(a\\b\n)");
+}
+
 }  // namespace
 }  // namespace barnabas

@@ -15,8 +15,6 @@ constexpr std::string_view kAllGroupProtocols =
 constexpr std::string_view kNoReporters =
     "has no effect: Barnabas cannot load Java plugins. Set metrics.address and scrape it with "
     "Prometheus";
-constexpr std::string_view kNoProviders =
-    "has no effect: ${...} in a value is not replaced. Pass such values in KAFKA_* variables";
 constexpr std::string_view kNotTunable = "has no effect: Barnabas does not let you tune this";
 constexpr std::string_view kSnapshotsBySize =
     "has no effect: set metadata.log.max.record.bytes.between.snapshots on the controllers to "
@@ -37,7 +35,6 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
      "sets how soon a silent broker is fenced"},
     {"broker.id.generation.enable", "has no effect: set node.id on every node"},
     {"client.quota.callback.class", kNoQuotas},
-    {"config.providers*", kNoProviders},
     {"confluent.*", "NOT ENFORCED: Barnabas has none of Confluent Platform's features"},
     {"control.plane.listener.name", "has no effect: brokers connect to the controllers"},
     {"controlled.shutdown.max.retries", kNotTunable},

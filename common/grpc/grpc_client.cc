@@ -113,6 +113,17 @@ void GrpcClientStream::answered(bool ok) {
       cancel();
       return over(Close::kProtocol);
     }
+    auto is_revoked = [tls = options().dial_tls,
+                       chain =
+                           grpc_peer_chain(*options().dial_tls, context_.auth_context().get())] {
+      return tls->is_revoked(chain);
+    };
+    if (is_revoked()) {
+      log_tls_dial(address_, "its certificate or its CA is revoked (ssl.crl.location)");
+      cancel();
+      return over(Close::kProtocol);
+    }
+    end_when(std::move(is_revoked));
   }
   opened_ = true;
   if (context_.GetServerInitialMetadata().count(kBundleKey) > 0) bundle();

@@ -43,12 +43,22 @@ Caller caller_of(const GrpcCall& call) {
   return caller;
 }
 
+bool is_revoked_node(const GrpcOptions& options, const Principal& caller, const std::string& host) {
+  return options.is_revoked_node && options.is_revoked_node(caller, host);
+}
+
 class GrpcServerStream final : public GrpcStream {
  public:
   GrpcServerStream(std::shared_ptr<GrpcQueue> queue, const GrpcOptions& options, Executor& loop,
-                   std::unique_ptr<GrpcCall> call, Principal principal)
+                   std::unique_ptr<GrpcCall> call, const Caller& caller)
       : GrpcStream(std::move(queue), options, loop), call_(std::move(call)) {
-    set_principal(std::move(principal));
+    set_principal(caller.principal);
+    if (options.accept_tls == nullptr) return;
+    end_when([this, host = caller.peer.host,
+              chain = grpc_peer_chain(*options.accept_tls, call_->context.auth_context().get())] {
+      return this->options().accept_tls->is_revoked(chain) ||
+             is_revoked_node(this->options(), principal(), host);
+    });
   }
 
   void open() {
@@ -270,11 +280,18 @@ class GrpcListening final : public Listening {
     Caller caller = caller_of(*call);
     absl::StatusOr<std::optional<tls::Role>> role = std::optional<tls::Role>();
     if (options_.accept_tls != nullptr) {
-      role = identify_grpc_caller(*options_.accept_tls, call->context.auth_context().get(), caller);
+      const auto peer = call->context.auth_context();
+      role = identify_grpc_caller(*options_.accept_tls, peer.get(), caller);
       if (!role.ok()) return deny(std::move(call), caller, std::string(role.status().message()));
+      if (options_.accept_tls->is_revoked(grpc_peer_chain(*options_.accept_tls, peer.get()))) {
+        return deny(std::move(call), caller, "the certificate or its CA is revoked");
+      }
     }
+    const bool was_node = is_revoked_node(options_, caller.principal, caller.peer.host);
+    if (was_node) caller.principal.node.reset();
     for (const Channel channel : channels_) {
       if (method != method_of(channel)) continue;
+      if (was_node) return deny(std::move(call), caller, "a Deny ACL names this node's principal");
       const tls::Role needed =
           channel == Channel::kController ? tls::Role::kBroker : tls::Role::kController;
       if (options_.accept_tls != nullptr && (caller.tls || !options_.also_accept_plaintext) &&
@@ -321,8 +338,8 @@ class GrpcListening final : public Listening {
 
   void accept(Channel channel, std::unique_ptr<GrpcCall> call, Caller caller) {
     Executor& loop = *loops_[next_loop_++ % loops_.size()];
-    auto stream = std::make_shared<GrpcServerStream>(queue_, options_, loop, std::move(call),
-                                                     std::move(caller.principal));
+    auto stream =
+        std::make_shared<GrpcServerStream>(queue_, options_, loop, std::move(call), caller);
     loop.post([state = state_, stream, channel, local = endpoint_, peer = std::move(caller.peer)] {
       const std::lock_guard lock(state->mutex);
       if (state->ended) return stream->abandon();

@@ -105,6 +105,10 @@ void GrpcStream::read_done(bool ok) {
     incoming_.Clear();
     return read_next();
   }
+  if (is_revoked_ && is_revoked_()) {
+    cancel();
+    return over(Close::kProtocol);
+  }
   Buffer message = to_buffer(std::exchange(incoming_, {}));
   if (!bundles_ || !begins_like_bundle(message.view())) {
     inbox_.push_back(std::move(message));

@@ -43,7 +43,7 @@ class ReloadingCredentials final : public grpc::ServerCredentials {
     }
     const tls::Credentials& own = loaded->credentials;
     const grpc_ssl_pem_key_cert_pair pair{own.key.c_str(), own.chain.c_str()};
-    *config = grpc_ssl_server_certificate_config_create(own.trust.c_str(), &pair, 1);
+    *config = grpc_ssl_server_certificate_config_create(own.anchors.c_str(), &pair, 1);
     return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
   }
 
@@ -63,18 +63,18 @@ std::shared_ptr<grpc::ChannelCredentials> grpc_channel_tls(const tls::Context& c
   const std::shared_ptr<const tls::Loaded> loaded = context.loaded();
   const tls::Credentials& own = loaded->credentials;
   if (context.settings().verify_host && !context.usage().dials_nodes.has_value()) {
-    return grpc::SslCredentials({own.trust, own.key, own.chain});
+    return grpc::SslCredentials({own.anchors, own.key, own.chain});
   }
   // Also keeps gRPC initialized while the options below exist.
   const auto initialized = grpc::InsecureChannelCredentials();
   std::vector<experimental::IdentityKeyCertPair> identity;
   if (!own.key.empty()) identity.push_back({own.key, own.chain});
   experimental::TlsChannelCredentialsOptions options;
-  if (!own.trust.empty() || !identity.empty()) {
+  if (!own.anchors.empty() || !identity.empty()) {
     options.set_certificate_provider(
-        std::make_shared<experimental::StaticDataCertificateProvider>(own.trust, identity));
+        std::make_shared<experimental::StaticDataCertificateProvider>(own.anchors, identity));
   }
-  if (!own.trust.empty()) options.watch_root_certs();
+  if (!own.anchors.empty()) options.watch_root_certs();
   if (!identity.empty()) options.watch_identity_key_cert_pairs();
   options.set_verify_server_certs(true);
   // These two turn off only the check of the host name.
@@ -97,6 +97,19 @@ absl::StatusOr<std::optional<tls::Role>> identify_grpc_caller(const tls::Context
     ASSIGN_OR_RETURN(caller.principal, context.principal_of(*certificate, role.has_value()));
   }
   return role;
+}
+
+std::vector<tls::CertificateId> grpc_peer_chain(const tls::Context& context,
+                                                const grpc::AuthContext* peer) {
+  if (peer == nullptr || context.settings().crl_location.empty()) return {};
+  std::string pem;
+  for (const char* name :
+       {GRPC_X509_PEM_CERT_PROPERTY_NAME, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME}) {
+    for (const grpc::string_ref& value : peer->FindPropertyValues(name)) {
+      pem.append(value.data(), value.size());
+    }
+  }
+  return tls::ids_in_pem(pem);
 }
 
 std::optional<tls::CertificateInfo> grpc_peer_certificate(const grpc::AuthContext* peer) {

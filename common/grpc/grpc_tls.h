@@ -23,6 +23,9 @@ std::shared_ptr<grpc::ChannelCredentials> grpc_channel_tls(const tls::Context& c
 absl::StatusOr<std::optional<tls::Role>> identify_grpc_caller(const tls::Context& context,
                                                               const grpc::AuthContext* peer,
                                                               Caller& caller);
+// The peer's certificate and the CAs that it sent. Empty without ssl.crl.location.
+std::vector<tls::CertificateId> grpc_peer_chain(const tls::Context& context,
+                                                const grpc::AuthContext* peer);
 // gRPC has verified it.
 std::optional<tls::CertificateInfo> grpc_peer_certificate(const grpc::AuthContext* peer);
 

@@ -170,6 +170,7 @@ class ServedPort final : public OperationsPort {
           sasl::Authenticator::collect(options_.authenticator, out);
           options_.audit->collect(out);
           if (options_.certificates != nullptr) options_.certificates->collect(out);
+          if (options_.conditions != nullptr) options_.conditions->collect(out);
           collect_process(out);
           respond({200, "text/plain; version=0.0.4; charset=utf-8", out.text()});
         });
@@ -215,6 +216,17 @@ class ServedPort final : public OperationsPort {
 };
 
 }  // namespace
+
+void watch_security(const OperationsOptions& parts, Conditions& conditions) {
+  conditions.watch([audit = parts.audit, logins = parts.authenticator,
+                    certificates = parts.certificates](Conditions::Raise raise) {
+    if (std::string why = audit->trouble(); !why.empty()) {
+      raise(Condition::kAuditLogFailing, std::move(why));
+    }
+    if (logins != nullptr) logins->raise_conditions(raise);
+    if (certificates != nullptr) certificates->raise_conditions(raise);
+  });
+}
 
 void write_address(const std::string& directory, const Endpoint& endpoint) {
   const std::string path = directory + "/metrics.address";

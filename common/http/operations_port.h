@@ -23,6 +23,7 @@
 #include "common/audit_log.h"
 #include "common/executor.h"
 #include "common/http/health.h"
+#include "common/metrics/conditions.h"
 #include "common/metrics/metrics.h"
 #include "common/transport.h"
 
@@ -78,7 +79,11 @@ struct OperationsOptions {
   // For HTTPS. With ssl.client.auth=required, the metrics need a certificate or a login.
   std::shared_ptr<tls::Context> tls = nullptr;
   const tls::ContextSet* certificates = nullptr;  // for their metrics
+  const Conditions* conditions = nullptr;
 };
+
+// Raises the conditions of the audit log, the logins and the certificates, with or without a port.
+void watch_security(const OperationsOptions& parts, Conditions& conditions);
 
 // Leaves the address in `directory`/metrics.address, for tools on this machine: with port 0 nobody
 // else knows it. The directory is made if it is not there. Where it cannot be written, the log says

@@ -10,8 +10,8 @@
 namespace barnabas::sasl {
 namespace {
 
-Verdict accepted(const std::string& user) {
-  return {.kind = Verdict::Kind::kAccepted, .user = user};
+Verdict accepted(const std::string& user, Grant grant = {}) {
+  return {.kind = Verdict::Kind::kAccepted, .user = user, .grant = std::move(grant)};
 }
 
 Verdict rejected(const std::string& user, absl::string_view reason) {
@@ -20,6 +20,13 @@ Verdict rejected(const std::string& user, absl::string_view reason) {
 
 Verdict unavailable(const char* reason) {
   return {.kind = Verdict::Kind::kUnavailable, .reason = reason};
+}
+
+// All brokers must show the same salt for an unknown user, and a stranger must not be able to
+// compute it. The only secrets that they share are the users' keys.
+std::string decoy_seed(const ScramUsers& users, const std::string& cluster_id) {
+  if (users.empty() || users.begin()->second.empty()) return cluster_id;
+  return hmac(ScramHash::kSha256, users.begin()->second.begin()->second.server_key, cluster_id);
 }
 
 constexpr char kTooManyChecks[] = "too many logins are waiting to be checked";
@@ -51,7 +58,7 @@ void Authenticator::collect(const Authenticator* authenticator, Exposition& into
   if (authenticator != nullptr) {
     for (const auto& [source, cache] : authenticator->key_caches_) {
       keys += cache->keys()->size();
-      failing |= cache->is_failing();
+      failing |= !cache->trouble().empty();
     }
   }
   into.gauge("barnabas_jwks_keys", "Keys that verify OAUTHBEARER tokens",
@@ -64,7 +71,9 @@ void Authenticator::replace_users(const ScramUsers& users, const std::string& cl
   ScramUsers copy = users;
   MutexLock lock(mutex_);
   users_.swap(copy);
-  decoy_seed_ = cluster_id;
+  std::erase_if(grants_, [&users](const auto& grant) { return !users.contains(grant.first); });
+  for (const auto& [name, user] : users) grants_.try_emplace(name, new_grant_source());
+  cluster_id_ = cluster_id;
   users_loaded_ = true;
 }
 
@@ -72,14 +81,33 @@ void Authenticator::update_users(const ScramUsers& users, const std::set<std::st
   MutexLock lock(mutex_);
   for (const std::string& name : changed) {
     users_.erase(name);
-    if (const auto found = users.find(name); found != users.end()) users_.insert(*found);
+    if (const auto found = users.find(name); found != users.end()) {
+      users_.insert(*found);
+      grants_.try_emplace(name, new_grant_source());
+    } else {
+      grants_.erase(name);
+    }
+  }
+}
+
+Grant Authenticator::grant_of(const std::string& user) const {
+  MutexLock lock(mutex_);
+  const auto found = grants_.find(user);
+  return Grant(found == grants_.end() ? nullptr : found->second);
+}
+
+void Authenticator::raise_conditions(Conditions::Raise raise) const {
+  for (const auto& [source, cache] : key_caches_) {
+    if (std::string why = cache->trouble(); !why.empty()) {
+      raise(Condition::kJwksUnavailable, std::move(why));
+    }
   }
 }
 
 ScramCredential Authenticator::find_credential(ScramHash hash, const std::string& user) const {
   MutexLock lock(mutex_);
   // Made for every user, so that both cases take the same time.
-  ScramCredential decoy = decoy_credential(hash, decoy_seed_, user);
+  ScramCredential decoy = decoy_credential(hash, decoy_seed(users_, cluster_id_), user);
   const auto found = users_.find(user);
   if (found == users_.end() || !found->second.contains(hash)) return decoy;
   return found->second.at(hash);
@@ -126,13 +154,14 @@ std::optional<Verdict> Authenticator::stored_password_verdict(const Secret& secr
   const auto cache_key = [&](const ScramCredential& credential) {
     return hmac(ScramHash::kSha256, digest_key_ + credential.stored_key, secret.value);
   };
+  const Grant grant = grant_of(secret.user);
   ScramUser user;
   {
     MutexLock lock(mutex_);
     if (!users_loaded_) return unavailable("the stored credentials have not loaded yet");
     if (const auto found = users_.find(secret.user); found != users_.end()) user = found->second;
     for (const auto& [hash, credential] : user) {
-      if (verified_.contains(cache_key(credential))) return accepted(secret.user);
+      if (verified_.contains(cache_key(credential))) return accepted(secret.user, grant);
     }
   }
   if (!may_hash) return std::nullopt;
@@ -143,7 +172,7 @@ std::optional<Verdict> Authenticator::stored_password_verdict(const Secret& secr
     MutexLock lock(mutex_);
     if (verified_.size() >= kMaxCachedPasswords) verified_.clear();
     verified_.insert(cache_key(credential));
-    return accepted(secret.user);
+    return accepted(secret.user, grant);
   }
   return rejected(secret.user, exists ? "wrong password" : "the user has no stored credential");
 }
@@ -179,12 +208,14 @@ void Authenticator::verify_token(const TokenSettings& settings, const std::strin
   queue_.add(host, [this, &settings, token = std::move(token), keys = std::move(keys),
                     done = std::move(done)](bool run) mutable {
     if (!run) return done(unavailable(kTooManyChecks));
-    if (!has_valid_signature(token, *keys)) {
-      return done(rejected(token.subject, "the token's signature is not valid"));
-    }
+    const SigningKey* const key = verify_signature(token, *keys);
+    if (key == nullptr) return done(rejected(token.subject, "the token's signature is not valid"));
     const auto valid_for = check_claims(token, settings, seams_.checks.clock().wall());
     if (!valid_for.ok()) return done(rejected(token.subject, valid_for.status().message()));
-    done({.kind = Verdict::Kind::kAccepted, .user = token.subject, .valid_for = *valid_for});
+    done({.kind = Verdict::Kind::kAccepted,
+          .user = token.subject,
+          .valid_for = *valid_for,
+          .grant = Grant(key->grant)});
   });
 }
 

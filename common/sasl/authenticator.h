@@ -19,6 +19,7 @@
 #include "common/audit_log.h"
 #include "common/caller.h"
 #include "common/executor.h"
+#include "common/metrics/conditions.h"
 #include "common/mutex.h"
 #include "common/sasl/check_queue.h"
 #include "common/sasl/key_cache.h"
@@ -43,10 +44,14 @@ class Authenticator {
   // `authenticator` may be null: a node has the same metrics with and without one.
   static void collect(const Authenticator* authenticator, Exposition& into);
 
-  // Until the first call, checks against stored credentials are unavailable. The cluster id makes
-  // all nodes show the same salt for an unknown user.
+  // Until the first call, checks against stored credentials are unavailable. Both withdraw the
+  // grants of deleted users.
   void replace_users(const ScramUsers& users, const std::string& cluster_id);
   void update_users(const ScramUsers& users, const std::set<std::string>& changed);
+
+  // For a user that has logged in with a stored credential.
+  Grant grant_of(const std::string& user) const;
+  void raise_conditions(Conditions::Raise raise) const;
 
   // `listener` is one of settings().listeners.
   ServerSession begin_session(const ListenerSettings& listener);
@@ -97,7 +102,8 @@ class Authenticator {
   mutable Mutex mutex_;
   bool users_loaded_ GUARDED_BY(mutex_) = false;
   ScramUsers users_ GUARDED_BY(mutex_);
-  std::string decoy_seed_ GUARDED_BY(mutex_);
+  std::map<std::string, GrantSource> grants_ GUARDED_BY(mutex_);  // of each of users_
+  std::string cluster_id_ GUARDED_BY(mutex_);
   // Keyed digests of (stored key, password) that matched. A new password has a new stored key, so
   // the old entry stops matching.
   absl::flat_hash_set<std::string> verified_ GUARDED_BY(mutex_);

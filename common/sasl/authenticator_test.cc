@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "common/sasl/client_config.h"
+#include "common/sasl/client_exchange.h"
+#include "common/sasl/jaas.h"
+#include "common/sasl/messages.h"
 #include "common/sasl/scram.h"
 #include "common/sasl/testing.h"
 #include "common/sim/simulation.h"
@@ -72,6 +76,49 @@ TEST_F(AuthenticatorTest, HashesOnItsThreadAndForgetsAChangedPassword) {
   EXPECT_TRUE(accepts("STORED", {false, "alice", "two"}));
   authenticator_.update_users({}, {"alice"});
   EXPECT_FALSE(accepts("STORED", {false, "alice", "two"}));
+}
+
+TEST_F(AuthenticatorTest, AScramLoginFailsIfItsUserIsDeletedMeanwhile) {
+  ListenerSettings listener;
+  listener.mechanisms = {Mechanism::kScramSha512};
+  for (const bool deleted : {false, true}) {
+    set_password("one");
+    ServerSession session = authenticator_.begin_session(listener);
+    ClientExchange client(Mechanism::kScramSha512, "alice", "one", "nonce");
+    session.handshake("SCRAM-SHA-512");
+    const auto last = client.next_message(session.receive(client.first_message(), {}).reply);
+    const Grant grant = authenticator_.grant_of("alice");
+    if (deleted) authenticator_.update_users({}, {"alice"});
+    session.receive(last.value().value_or(""), {});
+    EXPECT_EQ(session.is_logged_in(), !deleted);
+    EXPECT_EQ(grant.is_withdrawn(), deleted);
+  }
+}
+
+TEST_F(AuthenticatorTest, TheSaltOfAnUnknownUserIsStableAndNotFromTheClusterIdAlone) {
+  ListenerSettings listener;
+  listener.mechanisms = {Mechanism::kScramSha512};
+  const auto salt = [&] {
+    ServerSession session = authenticator_.begin_session(listener);
+    session.handshake("SCRAM-SHA-512");
+    return parse_scram_server_first(session.receive("n,,n=nobody,r=x", {}).reply).value().salt;
+  };
+  set_password("one");
+  EXPECT_EQ(salt(), salt());
+  EXPECT_NE(salt(), decoy_credential(ScramHash::kSha512, "id", "nobody").salt);
+}
+
+TEST_F(AuthenticatorTest, AClientSendsItsExtensionsWithItsToken) {
+  const auto settings =
+      read_client_settings({{"sasl.mechanism", "OAUTHBEARER"},
+                            {"sasl.oauthbearer.token.endpoint.url", "file:/token"},
+                            {"sasl.oauthbearer.extensions", "b=2=3"},
+                            {"sasl.jaas.config", absl::StrCat(class_of(LoginModule::kOAuthBearer),
+                                                              " required extension_a=1;")}});
+  ASSERT_TRUE(settings.ok()) << settings.status();
+  EXPECT_EQ(ClientExchange(Mechanism::kOAuthBearer, "", "t", "", settings->token.extensions)
+                .first_message(),
+            "n,,\1auth=Bearer t\1a=1\1b=2=3\1\1");
 }
 
 TEST_F(AuthenticatorTest, AJaasLineAdmitsOnlyItsUsersToOnlyItsListener) {

@@ -5,6 +5,8 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_format.h>
+#include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
 
 #include <algorithm>
 
@@ -44,6 +46,30 @@ absl::Status check_login_classes(const ClientProperties& properties) {
   return absl::OkStatus();
 }
 
+// Java has them in the JAAS line, and librdkafka in a list. RFC 7628 limits their characters.
+absl::StatusOr<std::map<std::string, std::string>> read_extensions(
+    const ClientProperties& properties, const JaasEntry& jaas) {
+  std::map<std::string, std::string> out;
+  const std::string list = first_value(properties, {"sasl.oauthbearer.extensions"});
+  for (const absl::string_view item : absl::StrSplit(list, ',', absl::SkipWhitespace())) {
+    const std::pair<std::string, std::string> pair =
+        absl::StrSplit(absl::StripAsciiWhitespace(item), absl::MaxSplits('=', 1));
+    out.insert(pair);
+  }
+  for (const auto& [option, value] : jaas.options) {
+    absl::string_view name = option;
+    if (absl::ConsumePrefix(&name, "extension_")) out[std::string(name)] = value;
+  }
+  for (const auto& [name, value] : out) {
+    if (name.empty() || name == "auth" || !std::ranges::all_of(name, absl::ascii_isalpha) ||
+        !std::ranges::all_of(value, absl::ascii_isprint)) {
+      return absl::InvalidArgumentError(
+          "a SASL extension needs a name of letters, other than auth, and a value in ASCII");
+    }
+  }
+  return out;
+}
+
 absl::StatusOr<TokenSource> read_token_source(const ClientProperties& properties,
                                               const JaasEntry& jaas) {
   TokenSource out;
@@ -56,8 +82,15 @@ absl::StatusOr<TokenSource> read_token_source(const ClientProperties& properties
       {"sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret"},
       jaas.option("clientSecret"));
   out.scope = first_value(properties, {"sasl.oauthbearer.scope"}, jaas.option("scope"));
-  out.ca_file = first_value(properties, {"sasl.oauthbearer.token.endpoint.ca.location"},
-                            jaas.option("ssl.truststore.location"));
+  out.encodes_header = absl::EqualsIgnoreCase(
+      first_value(properties, {"sasl.oauthbearer.header.urlencode"}), "true");
+  for (const auto& [name, value] : jaas.options) {
+    const absl::Status status = apply_tls_setting(name, value, out.tls);
+    if (!absl::IsNotFound(status)) RETURN_IF_ERROR(annotate(status, "sasl.jaas.config: " + name));
+  }
+  out.tls.truststore.location = first_value(
+      properties, {"sasl.oauthbearer.token.endpoint.ca.location"}, out.tls.truststore.location);
+  ASSIGN_OR_RETURN(out.extensions, read_extensions(properties, jaas));
   if (out.url.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(
         "OAUTHBEARER needs ", kTokenUrlKey, ": a token endpoint, or a file: URL of a token"));
@@ -75,7 +108,8 @@ std::string form_encode(const std::string& text) {
   std::string out;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    out += absl::ascii_isalnum(byte) ? std::string(1, c) : absl::StrFormat("%%%02X", byte);
+    const bool is_plain = absl::ascii_isalnum(byte) || c == '-' || c == '_' || c == '.' || c == '*';
+    out += is_plain ? std::string(1, c) : absl::StrFormat("%%%02X", byte);
   }
   return out;
 }
@@ -85,9 +119,11 @@ std::string basic_header(const std::string& user, const std::string& password) {
 }
 
 absl::StatusOr<std::string> fetch_token(const TokenSource& source) {
-  FetchOptions options{.ca_file = source.ca_file,
-                       .form = "grant_type=client_credentials",
-                       .authorization = basic_header(source.client_id, source.client_secret)};
+  FetchOptions options{.tls = source.tls, .form = "grant_type=client_credentials"};
+  options.authorization =
+      source.encodes_header
+          ? basic_header(form_encode(source.client_id), form_encode(source.client_secret))
+          : basic_header(source.client_id, source.client_secret);
   if (!source.scope.empty()) options.form += "&scope=" + form_encode(source.scope);
   ASSIGN_OR_RETURN(std::string token, fetch_url(source.url, options));
   if (!is_file_url(source.url)) {

@@ -17,8 +17,10 @@ std::string ClientExchange::scram_bare() const {
 
 std::string ClientExchange::first_message() const {
   if (mechanism_ == Mechanism::kPlain) return '\0' + user_ + '\0' + secret_;
-  if (mechanism_ == Mechanism::kOAuthBearer) return "n,,\1auth=Bearer " + secret_ + "\1\1";
-  return "n,," + scram_bare();
+  if (mechanism_ != Mechanism::kOAuthBearer) return "n,," + scram_bare();
+  std::string message = "n,,\1auth=Bearer " + secret_ + "\1";
+  for (const auto& [name, value] : extensions_) absl::StrAppend(&message, name, "=", value, "\1");
+  return message + "\1";
 }
 
 absl::StatusOr<std::optional<std::string>> ClientExchange::next_message(std::string_view reply) {

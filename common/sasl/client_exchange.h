@@ -4,6 +4,7 @@
 
 #include <absl/status/statusor.h>
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,11 +16,13 @@ namespace barnabas::sasl {
 class ClientExchange {
  public:
   // `secret` is the password or the token. `nonce` must be new; see random_text().
-  ClientExchange(Mechanism mechanism, std::string user, std::string secret, std::string nonce)
+  ClientExchange(Mechanism mechanism, std::string user, std::string secret, std::string nonce,
+                 std::map<std::string, std::string> extensions = {})
       : mechanism_(mechanism),
         user_(std::move(user)),
         secret_(std::move(secret)),
-        nonce_(std::move(nonce)) {}
+        nonce_(std::move(nonce)),
+        extensions_(std::move(extensions)) {}
 
   std::string first_message() const;
   // Takes the server's reply and returns the next message, or nullopt when the login is complete.
@@ -33,7 +36,8 @@ class ClientExchange {
   const std::string user_;
   const std::string secret_;
   const std::string nonce_;
-  std::string server_signature_;  // expected; empty before the final message
+  const std::map<std::string, std::string> extensions_;  // of a token
+  std::string server_signature_;                         // expected; empty before the final message
 };
 
 }  // namespace barnabas::sasl

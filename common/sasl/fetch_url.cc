@@ -11,6 +11,7 @@
 
 #include "common/sasl/text.h"
 #include "common/status.h"
+#include "common/tls/stores.h"
 
 namespace barnabas::sasl {
 namespace {
@@ -66,6 +67,7 @@ int is_fetch_cancelled(void* options, curl_off_t, curl_off_t, curl_off_t, curl_o
 
 absl::StatusOr<std::string> read_http_url(const std::string& url, const FetchOptions& options) {
   static const CurlLibrary curl;
+  ASSIGN_OR_RETURN(tls::Credentials own, tls::load_credentials(options.tls));
   CURL* const request = curl.init == nullptr ? nullptr : curl.init();
   if (request == nullptr) {
     return absl::FailedPreconditionError("libcurl.so.4 cannot be loaded: install libcurl4");
@@ -89,8 +91,16 @@ absl::StatusOr<std::string> read_http_url(const std::string& url, const FetchOpt
   if (url.starts_with("http:") && !is_unencrypted_remote_url(url)) {
     curl.set(request, CURLOPT_PROXY, "");
   }
-  if (!options.ca_file.empty()) {
-    curl.set(request, CURLOPT_CAINFO, options.ca_file.c_str());
+  const auto set_pem = [&](CURLoption option, std::string& pem) {
+    curl_blob blob{pem.data(), pem.size(), CURL_BLOB_COPY};
+    return pem.empty() || curl.set(request, option, &blob) == CURLE_OK;
+  };
+  if (!set_pem(CURLOPT_CAINFO_BLOB, own.trust) || !set_pem(CURLOPT_SSLCERT_BLOB, own.chain) ||
+      !set_pem(CURLOPT_SSLKEY_BLOB, own.key)) {
+    return absl::FailedPreconditionError("a private CA or a key store needs libcurl 7.77 or later");
+  }
+  if (!own.trust.empty()) {
+    curl.set(request, CURLOPT_CAINFO, static_cast<const char*>(nullptr));
     curl.set(request, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
   if (!options.form.empty()) curl.set(request, CURLOPT_POSTFIELDS, options.form.c_str());

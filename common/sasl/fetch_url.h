@@ -10,10 +10,12 @@
 #include <string>
 #include <string_view>
 
+#include "common/tls_settings.h"
+
 namespace barnabas::sasl {
 
 struct FetchOptions {
-  std::string ca_file = {};        // empty: the system's CAs
+  TlsSettings tls = {};            // only its stores count; without a trust store, the system's CAs
   std::string form = {};           // if not empty, the body of a POST
   std::string authorization = {};  // the header's value
   const std::atomic<bool>* cancelled = nullptr;

@@ -96,8 +96,7 @@ SigningKey signing_key(const nlohmann::json& key) {
   if (!use.empty() && use != "sig") return out;
   const std::string type = string_field(key, "kty");
   if (type == "RSA") {
-    if (out.algorithm.empty()) out.algorithm = "RS";
-    for (const char* algorithm : {"RS", "RS256", "RS384", "RS512"}) {
+    for (const char* algorithm : {"", "RS256", "RS384", "RS512", "PS256", "PS384", "PS512"}) {
       if (out.algorithm == algorithm) out.pem = rsa_pem(key);
     }
   }
@@ -126,11 +125,6 @@ absl::StatusOr<KeySet> parse_jwks(std::string_view text) {
   KeySet out;
   for (const nlohmann::json& key : *keys) {
     if (SigningKey one = signing_key(key); !one.pem.empty()) out.push_back(std::move(one));
-  }
-  if (out.empty()) {
-    return absl::InvalidArgumentError(
-        "the JWKS has no usable signing key: RSA with 2048 to 8192 bits, or EC on P-256, P-384 or "
-        "P-521");
   }
   return out;
 }

@@ -4,9 +4,12 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 #include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/rsa.h>
 
 #include <algorithm>
 #include <jwt/algorithm.hpp>
+#include <memory>
 
 #include "common/sasl/json_fields.h"
 #include "common/sasl/messages.h"
@@ -20,6 +23,29 @@ namespace {
 constexpr size_t kMaxKeysTried = 4;
 constexpr double kLatestSecond = 253'402'300'799;  // the end of the year 9999
 
+// The library lacks RSASSA-PSS. The salt is as long as the digest (RFC 7518, section 3.5).
+template <const EVP_MD* (*digest)()>
+::jwt::verify_result_t verify_pss(::jwt::string_view pem, ::jwt::string_view text,
+                                  ::jwt::string_view encoded) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> in(
+      BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), BIO_free);
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
+      PEM_read_bio_PUBKEY(in.get(), nullptr, nullptr, nullptr), EVP_PKEY_free);
+  const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> check(EVP_MD_CTX_new(),
+                                                                      EVP_MD_CTX_free);
+  EVP_PKEY_CTX* options = nullptr;
+  std::string signature;
+  const bool valid =
+      key != nullptr && absl::WebSafeBase64Unescape({encoded.data(), encoded.size()}, &signature) &&
+      EVP_DigestVerifyInit(check.get(), &options, digest(), nullptr, key.get()) == 1 &&
+      EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) == 1 &&
+      EVP_PKEY_CTX_set_rsa_pss_saltlen(options, RSA_PSS_SALTLEN_DIGEST) == 1 &&
+      EVP_DigestVerify(check.get(), reinterpret_cast<const unsigned char*>(signature.data()),
+                       signature.size(), reinterpret_cast<const unsigned char*>(text.data()),
+                       text.size()) == 1;
+  return {valid, {}};
+}
+
 struct SignatureAlgorithm {
   std::string_view name;
   ::jwt::verify_func_t verify;
@@ -28,6 +54,9 @@ constexpr SignatureAlgorithm kSignatureAlgorithms[] = {
     {"RS256", ::jwt::PEMSign<::jwt::algo::RS256>::verify},
     {"RS384", ::jwt::PEMSign<::jwt::algo::RS384>::verify},
     {"RS512", ::jwt::PEMSign<::jwt::algo::RS512>::verify},
+    {"PS256", verify_pss<EVP_sha256>},
+    {"PS384", verify_pss<EVP_sha384>},
+    {"PS512", verify_pss<EVP_sha512>},
     {"ES256", ::jwt::PEMSign<::jwt::algo::ES256>::verify},
     {"ES384", ::jwt::PEMSign<::jwt::algo::ES384>::verify},
     {"ES512", ::jwt::PEMSign<::jwt::algo::ES512>::verify},
@@ -95,7 +124,7 @@ absl::StatusOr<Jwt> parse_jwt(std::string_view token, const std::string& subject
   out.algorithm = string_field(header, "alg");
   if (find_signature_algorithm(out.algorithm) == nullptr) {
     return invalid_token("has the algorithm ", quote_peer_text(out.algorithm),
-                         ", which is not RS256, RS384, RS512, ES256, ES384 or ES512");
+                         ", which is not RS256, PS256, ES256 or their forms with 384 and 512");
   }
   if (parts[2].empty()) return invalid_token("has no signature");
   if (header.contains("crit")) return invalid_token("has a critical header extension");
@@ -145,21 +174,22 @@ std::vector<const SigningKey*> candidate_keys(const KeySet& keys, const Jwt& tok
   std::vector<const SigningKey*> out;
   for (const SigningKey& key : keys) {
     if (!token.key_id.empty() && token.key_id != key.id) continue;
-    if (token.algorithm.starts_with(key.algorithm)) out.push_back(&key);
+    const bool is_rsa = !token.algorithm.starts_with("ES");
+    if (key.algorithm.empty() ? is_rsa : key.algorithm == token.algorithm) out.push_back(&key);
     if (out.size() == kMaxKeysTried) break;
   }
   return out;
 }
 
-bool has_valid_signature(const Jwt& token, const KeySet& keys) {
+const SigningKey* verify_signature(const Jwt& token, const KeySet& keys) {
   const SignatureAlgorithm* algorithm = find_signature_algorithm(token.algorithm);
-  if (algorithm == nullptr || !is_base64url(token.signature)) return false;
+  if (algorithm == nullptr || !is_base64url(token.signature)) return nullptr;
   for (const SigningKey* key : candidate_keys(keys, token)) {
     const auto [valid, error] = algorithm->verify(key->pem, token.signed_part, token.signature);
     ERR_clear_error();
-    if (valid && !error) return true;
+    if (valid && !error) return key;
   }
-  return false;
+  return nullptr;
 }
 
 absl::StatusOr<std::string> parse_token_response(std::string_view text) {

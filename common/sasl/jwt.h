@@ -11,16 +11,20 @@
 #include <vector>
 
 #include "common/clock.h"
+#include "common/sasl/grant.h"
 #include "common/sasl/settings.h"
 
 namespace barnabas::sasl {
 
 inline constexpr size_t kMaxJwksBytes = 1 << 20;
 inline constexpr size_t kMaxJwksKeys = 256;
+inline constexpr char kNoUsableKey[] =
+    "the JWKS has no usable signing key: RSA with 2048 to 8192 bits, or EC on P-256, P-384 or "
+    "P-521";
 
 // Nothing in it is verified yet.
 struct Jwt {
-  std::string algorithm;  // RS256, RS384, RS512, ES256, ES384 or ES512
+  std::string algorithm;  // RS, PS or ES, and 256, 384 or 512
   std::string key_id;     // may be empty
   std::string signed_part;
   std::string signature;  // base64url
@@ -38,19 +42,19 @@ absl::StatusOr<Duration> check_claims(const Jwt& token, const TokenSettings& set
 
 struct SigningKey {
   std::string id;
-  std::string algorithm;  // or "RS" for an RSA key that names none
+  std::string algorithm;  // empty for an RSA key that names none
   std::string pem;
+  GrantSource grant = new_grant_source();
 };
 using KeySet = std::vector<SigningKey>;
 
-// Skips keys that cannot verify a supported signature, such as RSA keys below 2048 bits. A set
-// without a usable key is an error.
+// Skips keys that cannot verify a supported signature, such as RSA keys below 2048 bits.
 absl::StatusOr<KeySet> parse_jwks(std::string_view text);
 
 // The keys that may have signed the token.
 std::vector<const SigningKey*> candidate_keys(const KeySet& keys, const Jwt& token);
-// Takes about a millisecond: do not call it on an event loop.
-bool has_valid_signature(const Jwt& token, const KeySet& keys);
+// The key that did, or nullptr. Takes about a millisecond: do not call it on an event loop.
+const SigningKey* verify_signature(const Jwt& token, const KeySet& keys);
 
 // The token in the response of an OAuth token endpoint (RFC 6749, section 5.1).
 absl::StatusOr<std::string> parse_token_response(std::string_view text);

@@ -7,6 +7,19 @@
 
 namespace barnabas::sasl {
 
+namespace {
+
+// The sessions of a key that is still listed go on.
+void keep_grants(const KeySet& old, KeySet& next) {
+  for (SigningKey& key : next) {
+    const auto same = std::ranges::find_if(
+        old, [&](const SigningKey& one) { return one.id == key.id && one.pem == key.pem; });
+    if (same != old.end()) key.grant = same->grant;
+  }
+}
+
+}  // namespace
+
 KeyCache::KeyCache(Fetch fetch, Duration refresh_interval, Executor& thread)
     : fetch_(std::move(fetch)), refresh_interval_(refresh_interval), thread_(thread) {
   thread_.post([this] { fetch_now(); });
@@ -17,9 +30,9 @@ std::shared_ptr<const KeySet> KeyCache::keys() const {
   return keys_;
 }
 
-bool KeyCache::is_failing() const {
+std::string KeyCache::trouble() const {
   MutexLock lock(mutex_);
-  return failing_;
+  return trouble_;
 }
 
 void KeyCache::refresh(Refreshed done) {
@@ -49,18 +62,22 @@ void KeyCache::fetch_now() {
   const absl::StatusOr<std::string> text = fetch_();
   absl::StatusOr<KeySet> keys = text.ok() ? parse_jwks(*text) : text.status();
   const bool fetched = keys.ok();
+  const std::string trouble(fetched && keys->empty() ? kNoUsableKey : keys.status().message());
   {
     MutexLock lock(mutex_);
-    LOG_IF(WARNING, !fetched && !failing_)
-        << "cannot refresh the keys from sasl.oauthbearer.jwks.endpoint.url: "
-        << keys.status().message() << ". " << keys_->size() << " known keys stay in use";
-    LOG_IF(INFO, fetched && failing_) << "the JWKS can be read again";
-    failing_ = !fetched;
-    if (fetched) keys_ = std::make_shared<KeySet>(*std::move(keys));
+    if (fetched) {
+      keep_grants(*keys_, *keys);
+      keys_ = std::make_shared<KeySet>(*std::move(keys));
+    }
+    LOG_IF(WARNING, !trouble.empty() && trouble_.empty())
+        << "cannot refresh the keys from sasl.oauthbearer.jwks.endpoint.url: " << trouble << ". "
+        << keys_->size() << " known keys stay in use";
+    LOG_IF(INFO, trouble.empty() && !trouble_.empty()) << "the JWKS can be read again";
+    trouble_ = trouble;
   }
   fetched_at_ = thread_.now();
   fetch_at(fetched_at_ +
-           (fetched ? refresh_interval_ : std::min(refresh_interval_, kRetryInterval)));
+           (trouble.empty() ? refresh_interval_ : std::min(refresh_interval_, kRetryInterval)));
   for (Refreshed& done : waiters) done(fetched);
 }
 

@@ -1,6 +1,6 @@
 // The signing keys from one JWKS URL. They are fetched on a thread that may block: at the start,
 // after each refresh interval, and when a token names an unknown key. A failed fetch leaves the
-// previous keys in use. Thread-safe.
+// previous keys in use. A key that a valid JWKS no longer lists is withdrawn. Thread-safe.
 
 #pragma once
 
@@ -35,8 +35,8 @@ class KeyCache {
   // Calls `done` after the next fetch with whether it succeeded; at once if too many calls wait.
   using Refreshed = absl::AnyInvocable<void(bool)>;
   void refresh(Refreshed done);
-  // Whether the last fetch failed.
-  bool is_failing() const;
+  // Why the last fetch failed or gave no key; empty if it did not.
+  std::string trouble() const;
 
  private:
   void fetch_now();
@@ -52,7 +52,7 @@ class KeyCache {
   mutable Mutex mutex_;
   std::shared_ptr<const KeySet> keys_ GUARDED_BY(mutex_) = std::make_shared<KeySet>();
   std::vector<Refreshed> waiters_ GUARDED_BY(mutex_);
-  bool failing_ GUARDED_BY(mutex_) = false;
+  std::string trouble_ GUARDED_BY(mutex_);
 };
 
 }  // namespace barnabas::sasl

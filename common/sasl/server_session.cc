@@ -99,6 +99,9 @@ Step ServerSession::finish_scram(ScramHash hash, std::string_view message, Insta
                       ? absl::StrCat("the user has no ", name_of(hash), " credential")
                       : "wrong password");
   }
+  if (seams_.find_credential(hash, scram.first.user) != scram.credential) {
+    return reject("the credential was changed or deleted during the login");
+  }
   const std::string signature = hmac(hash, scram.credential.server_key, transcript);
   return log_in(scram.first.user, "v=" + absl::Base64Escape(signature), std::nullopt, now);
 }

@@ -16,6 +16,7 @@
 #include <string_view>
 
 #include "common/clock.h"
+#include "common/sasl/grant.h"
 #include "common/sasl/messages.h"
 #include "common/sasl/settings.h"
 #include "common/scram_credential.h"
@@ -29,6 +30,7 @@ struct Verdict {
   std::string user = {};    // unless accepted, only what the client claimed
   std::string reason = {};  // for the log; never sent to the client
   std::optional<Duration> valid_for = {};
+  Grant grant = {};
 };
 
 // What the caller must do next.

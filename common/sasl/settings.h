@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/clock.h"
+#include "common/tls_settings.h"
 
 namespace barnabas::sasl {
 
@@ -52,7 +53,9 @@ struct TokenSource {
   std::string client_id = {};
   std::string client_secret = {};
   std::string scope = {};
-  std::string ca_file = {};  // empty: the system's CAs
+  bool encodes_header = false;                         // sasl.oauthbearer.header.urlencode
+  TlsSettings tls = {};                                // only its stores count
+  std::map<std::string, std::string> extensions = {};  // sent with the token (KIP-342)
 };
 
 struct ClientSettings {

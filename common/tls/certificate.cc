@@ -153,6 +153,17 @@ std::optional<CertificateInfo> describe_pem(std::string_view pem) {
   return describe(found.front().get());
 }
 
+CertificateId id_of(const X509* certificate) {
+  return {name_text(X509_get_issuer_name(certificate)),
+          serial_text(X509_get0_serialNumber(certificate))};
+}
+
+std::vector<CertificateId> ids_in_pem(std::string_view pem) {
+  std::vector<CertificateId> ids;
+  for (const Owned<X509>& one : read_certificates(pem)) ids.push_back(id_of(one.get()));
+  return ids;
+}
+
 std::string format_date(int64_t seconds) {
   return absl::FormatTime("%Y-%m-%d %H:%M:%S UTC", absl::FromUnixSeconds(seconds),
                           absl::UTCTimeZone());

@@ -33,6 +33,13 @@ std::optional<NodeName> parse_node(std::string_view text);
 // A node's certificate has this URI, followed by node_text(), as a subject alternative name.
 inline constexpr std::string_view kNodeUriPrefix = "urn:barnabas:node:";
 
+// What a revocation list names.
+struct CertificateId {
+  std::string issuer;
+  std::string serial;  // hexadecimal
+  friend auto operator<=>(const CertificateId&, const CertificateId&) = default;
+};
+
 struct CertificateInfo {
   std::string subject;  // RFC 2253, as Java's X500Principal.getName() writes it
   std::string issuer;
@@ -44,6 +51,8 @@ struct CertificateInfo {
 
 CertificateInfo describe(const X509* certificate);
 std::optional<CertificateInfo> describe_pem(std::string_view pem);  // the first certificate
-std::string format_date(int64_t seconds);                           // "2027-03-01 12:00:00 UTC"
+CertificateId id_of(const X509* certificate);
+std::vector<CertificateId> ids_in_pem(std::string_view pem);
+std::string format_date(int64_t seconds);  // "2027-03-01 12:00:00 UTC"
 
 }  // namespace barnabas::tls

@@ -27,8 +27,9 @@ constexpr std::array<std::string_view, 4> kKeySources = {
     "ssl.keystore.key.location"};
 constexpr std::array<std::string_view, 2> kTrustSources = {"ssl.truststore.location",
                                                            "ssl.truststore.certificates"};
-constexpr std::array<std::string_view, 13> kOtherTlsKeys = {"ssl.cipher.suites",
+constexpr std::array<std::string_view, 14> kOtherTlsKeys = {"ssl.cipher.suites",
                                                             kClientAuthKey,
+                                                            "ssl.crl.location",
                                                             "ssl.enabled.protocols",
                                                             "ssl.endpoint.identification.algorithm",
                                                             "ssl.key.password",
@@ -172,6 +173,10 @@ TlsSettings read_listener_settings(ConfigReader& reader, const std::string& list
   }
   fail_once(reader, keystore_key, load_credentials({.keystore = settings.keystore}).status());
   fail_once(reader, truststore_key, load_credentials({.truststore = settings.truststore}).status());
+  if (!settings.crl_location.empty()) {
+    fail_once(reader, listener_key(reader, listener, "ssl.crl.location"),
+              load_credentials(settings).status());
+  }
   return settings;
 }
 

@@ -214,6 +214,14 @@ absl::Status Context::check_own_certificate(Loaded& next) const {
   return absl::OkStatus();
 }
 
+bool Context::is_revoked(const std::vector<CertificateId>& chain) const {
+  if (settings_.crl_location.empty()) return false;
+  const std::shared_ptr<const Loaded> current = loaded();
+  return std::ranges::any_of(chain, [&](const CertificateId& certificate) {
+    return current->credentials.revocations.contains(certificate);
+  });
+}
+
 std::optional<NodeName> Context::node_of(const CertificateInfo& certificate) const {
   if (certificate.node.has_value()) return certificate.node;
   return parse_node(node_rules_.apply(certificate.subject).value_or(""));

@@ -68,6 +68,9 @@ class Context {
   // The principal of a verified certificate. A node is never locked out by the mapping rules.
   absl::StatusOr<Principal> principal_of(const CertificateInfo& certificate, bool is_node) const;
 
+  // Whether the revocation lists in force name a certificate of this chain.
+  bool is_revoked(const std::vector<CertificateId>& chain) const;
+
   struct Counters {
     std::atomic<uint64_t> handshakes{0};  // accepted connections only
     std::atomic<uint64_t> failed_handshakes{0};

@@ -95,8 +95,24 @@ void ContextSet::reload(Entry& entry) {
   }
   LOG_IF(ERROR, !changed.ok() && changed.status() != entry.last_result)
       << context.usage().name << " keeps its old certificates: " << changed.status().message();
-  entry.last_result = changed.status();
   context.counters().reload_fails = !changed.ok();
+  const std::lock_guard lock(mutex_);
+  entry.last_result = changed.status();
+}
+
+void ContextSet::raise_conditions(Conditions::Raise raise) const {
+  const std::lock_guard lock(mutex_);
+  for (const Entry& entry : entries_) {
+    const std::string& name = entry.context->usage().name;
+    if (!entry.last_result.ok()) {
+      raise(Condition::kCertificatesNotReloaded,
+            absl::StrCat(name, ": ", entry.last_result.message()));
+    }
+    const int64_t expiry = entry.context->loaded()->chain_expiry;
+    if (expiry != 0 && expiry < std::time(nullptr)) {
+      raise(Condition::kCertificateExpired, absl::StrCat(name, ", since ", format_date(expiry)));
+    }
+  }
 }
 
 void ContextSet::collect(Exposition& into) const {

@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include "common/metrics/conditions.h"
 #include "common/metrics/metrics.h"
 #include "common/tls/context.h"
 
@@ -24,19 +25,20 @@ class ContextSet {
   absl::StatusOr<std::shared_ptr<Context>> add(const TlsSettings& settings, Usage usage);
   void start_reloading();
 
-  void collect(Exposition& into) const;  // any thread
+  void collect(Exposition& into) const;                  // any thread
+  void raise_conditions(Conditions::Raise raise) const;  // any thread
 
  private:
   struct Entry {
     std::shared_ptr<Context> context;
     std::chrono::steady_clock::time_point due;
-    absl::Status last_result;
+    absl::Status last_result;  // written under mutex_
   };
   void run();
-  static void reload(Entry& entry);
+  void reload(Entry& entry);
 
   std::vector<Entry> entries_;
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::condition_variable stopped_;
   bool stopping_ = false;
   std::thread thread_;

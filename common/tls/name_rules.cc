@@ -27,9 +27,37 @@ std::optional<std::string> take_rule_part(std::string_view& text) {
   return std::nullopt;
 }
 
+// RE2 writes Java's (?<name>...) as (?P<name>...).
+std::string with_re2_group_names(const std::string& pattern) {
+  std::string out;
+  for (size_t i = 0; i < pattern.size(); ++i) {
+    out += pattern[i];
+    if (pattern[i] == '\\' && i + 1 < pattern.size()) {
+      out += pattern[++i];
+    } else if (pattern.compare(i, 3, "(?<") == 0 &&
+               absl::ascii_isalpha(static_cast<unsigned char>(pattern[i + 3]))) {
+      out += "?P";
+      ++i;
+    }
+  }
+  return out;
+}
+
+// The group of a ${name} at `at`, which is moved to its last character.
+std::optional<size_t> take_named_group(const std::string& replacement, size_t& at,
+                                       const RE2& pattern) {
+  const size_t end = replacement.find('}', at);
+  if (replacement.compare(at, 2, "${") != 0 || end == std::string::npos) return std::nullopt;
+  const auto& names = pattern.NamedCapturingGroups();
+  const auto found = names.find(replacement.substr(at + 2, end - at - 2));
+  if (found == names.end()) return std::nullopt;
+  at = end;
+  return static_cast<size_t>(found->second);
+}
+
 // As in Java, $12 is group 12 if that exists and otherwise group 1 followed by "2". As in Kafka, a
 // reference to a group that does not exist stays as it is.
-std::string expand_groups(const std::string& replacement,
+std::string expand_groups(const std::string& replacement, const RE2& pattern,
                           const std::vector<re2::StringPiece>& groups) {
   const auto group_at = [&](size_t at, size_t leading) -> std::optional<size_t> {
     if (at >= replacement.size() || replacement[at] < '0' || replacement[at] > '9') return {};
@@ -38,6 +66,10 @@ std::string expand_groups(const std::string& replacement,
   };
   std::string out;
   for (size_t i = 0; i < replacement.size(); ++i) {
+    if (const std::optional<size_t> named = take_named_group(replacement, i, pattern)) {
+      out.append(groups[*named].begin(), groups[*named].end());
+      continue;
+    }
     std::optional<size_t> group = replacement[i] == '$' ? group_at(i + 1, 0) : std::nullopt;
     if (!group.has_value()) {
       if (replacement[i] == '\\' && i + 1 < replacement.size()) ++i;
@@ -68,7 +100,7 @@ absl::StatusOr<NameRules::Rule> NameRules::take_rule(std::string_view& text) {
     const std::optional<std::string> pattern = take_rule_part(text);
     const std::optional<std::string> replacement = take_rule_part(text);
     if (!pattern.has_value() || !replacement.has_value()) return malformed;
-    rule.pattern = std::make_shared<RE2>(*pattern, RE2::Quiet);
+    rule.pattern = std::make_shared<RE2>(with_re2_group_names(*pattern), RE2::Quiet);
     if (!rule.pattern->ok()) {
       return absl::InvalidArgumentError(
           absl::StrCat("bad pattern (", rule.pattern->error(),
@@ -103,7 +135,7 @@ std::optional<std::string> NameRules::apply(const std::string& subject) const {
     if (!rule.pattern->Match(subject, 0, subject.size(), RE2::ANCHOR_BOTH, groups.data(), count)) {
       continue;
     }
-    std::string name = expand_groups(rule.replacement, groups);
+    std::string name = expand_groups(rule.replacement, *rule.pattern, groups);
     if (rule.letter_case == 'L') absl::AsciiStrToLower(&name);
     if (rule.letter_case == 'U') absl::AsciiStrToUpper(&name);
     return name;

@@ -25,6 +25,7 @@ TEST(NameRules, TheFirstRuleThatMatchesTheWholeSubjectWins) {
 TEST(NameRules, ReplacementsFollowJava) {
   EXPECT_EQ(mapped("RULE:CN=(a),O=(b)/$21 $4 \\$1 $0/", "CN=a,O=b"), "b1 $4 $1 CN=a,O=b");
   EXPECT_EQ(mapped("RULE:CN=a\\/(b)(c)?/x\\/$1$2/", "CN=a/b"), "x/b");
+  EXPECT_EQ(mapped("RULE:CN=(?<n>\\w+),O=\\(?<o>/${n}-$1-${x}/", "CN=a,O=<o>"), "a-a-${x}");
 }
 
 TEST(NameRules, RefusesMalformedRules) {

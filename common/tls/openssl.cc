@@ -57,6 +57,22 @@ std::string to_pem(X509* certificate) {
   return text_of(out.get());
 }
 
+std::string to_anchor_pem(X509* certificate) {
+  const Owned<X509> copy(X509_dup(certificate));
+  for (const int purpose : {NID_server_auth, NID_client_auth}) {
+    X509_add1_trust_object(copy.get(), OBJ_nid2obj(purpose));
+  }
+  const Owned<BIO> out(BIO_new(BIO_s_mem()));
+  PEM_write_bio_X509_AUX(out.get(), copy.get());
+  return text_of(out.get());
+}
+
+std::string serial_text(const ASN1_INTEGER* serial) {
+  const Owned<BIO> out(BIO_new(BIO_s_mem()));
+  i2a_ASN1_INTEGER(out.get(), serial);
+  return text_of(out.get());
+}
+
 std::string to_pem(EVP_PKEY* key) {
   const Owned<BIO> out(BIO_new(BIO_s_mem()));
   PEM_write_bio_PrivateKey(out.get(), key, nullptr, nullptr, 0, nullptr, nullptr);

@@ -20,6 +20,7 @@ struct Free {
   void operator()(GENERAL_NAMES* names) const { GENERAL_NAMES_free(names); }
   void operator()(PKCS12* store) const { PKCS12_free(store); }
   void operator()(X509* certificate) const { X509_free(certificate); }
+  void operator()(X509_CRL* list) const { X509_CRL_free(list); }
   void operator()(X509_EXTENSION* extension) const { X509_EXTENSION_free(extension); }
   void operator()(X509_STORE_CTX* check) const { X509_STORE_CTX_free(check); }
 };
@@ -40,5 +41,8 @@ Certificates read_certificates(std::string_view pem);
 Owned<EVP_PKEY> read_private_key(std::string_view pem, const std::string& password = "");
 std::string to_pem(X509* certificate);
 std::string to_pem(EVP_PKEY* key);  // unencrypted PKCS#8
+// In the form that makes OpenSSL accept a chain that ends there, even if it is not a root.
+std::string to_anchor_pem(X509* certificate);
+std::string serial_text(const ASN1_INTEGER* serial);
 
 }  // namespace barnabas::tls

@@ -93,6 +93,8 @@ class Session {
   void attach();
   bool accept_server(const CertificateInfo& certificate);
   bool accept_client(const CertificateInfo& certificate);
+  // Fails the session if a revocation list names the peer's chain.
+  bool check_revocation();
   // Keeps the first failure. Returns false.
   bool fail(Failure failure, std::string_view text);
   void fail_from_openssl();
@@ -116,6 +118,7 @@ class Session {
 
   Principal principal_;
   std::optional<CertificateInfo> peer_certificate_;
+  std::vector<CertificateId> peer_chain_;  // verified; empty without ssl.crl.location
   int64_t peer_expiry_ = 0;
   Failure failure_ = Failure::kNone;
   std::string failure_text_;

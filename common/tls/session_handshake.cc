@@ -65,6 +65,7 @@ std::pair<Failure, const char*> explain_openssl_reason(int reason) {
     case SSL_R_TLSV1_ALERT_DECRYPT_ERROR:
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
       return {Failure::kCertificateRefused, "it refused this side's certificate"};
@@ -145,9 +146,22 @@ int Session::verify_peer(X509_STORE_CTX* check, void* /*unused*/) {
   for (int i = 1; !is_server && i < sk_X509_num(chain); ++i) {
     self.peer_expiry_ = std::min(self.peer_expiry_, describe(sk_X509_value(chain, i)).not_after);
   }
+  for (int i = 0; !self.context_->settings().crl_location.empty() && i < sk_X509_num(chain); ++i) {
+    self.peer_chain_.push_back(id_of(sk_X509_value(chain, i)));
+  }
+  if (!self.check_revocation()) {
+    X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
+    return 0;
+  }
   if (is_server ? self.accept_client(certificate) : self.accept_server(certificate)) return 1;
   X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REJECTED);
   return 0;
+}
+
+bool Session::check_revocation() {
+  if (peer_chain_.empty() || !context_->is_revoked(peer_chain_)) return true;
+  return fail(Failure::kUntrusted, absl::StrCat("its certificate ", peer_certificate_->subject,
+                                                " or its CA is revoked (ssl.crl.location)"));
 }
 
 bool Session::accept_server(const CertificateInfo& certificate) {

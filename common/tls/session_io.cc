@@ -184,7 +184,7 @@ ssize_t Session::send(std::string_view bytes) {
 }
 
 ssize_t Session::receive(std::span<char> into) {
-  if (failure_ == Failure::kNone) {
+  if (failure_ == Failure::kNone && check_revocation()) {
     ERR_clear_error();
     size_t got = 0;
     if (SSL_read_ex(ssl_, into.data(), into.size(), &got) == 1) return static_cast<ssize_t>(got);
@@ -197,7 +197,7 @@ ssize_t Session::receive(std::span<char> into) {
 
 Session::Received Session::receive_many(std::span<char> first, std::span<char> second) {
   CHECK_GT(second.size(), kRecordBytes + 1);
-  if (failure_ != Failure::kNone) return {.ended = true};
+  if (failure_ != Failure::kNone || !check_revocation()) return {.ended = true};
   // Plaintext is shorter than its ciphertext, and OpenSSL holds at most one earlier record. So all
   // of this read fits, and nothing is left over.
   const size_t wanted =

@@ -9,10 +9,14 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include "common/escape.h"
 #include "common/status.h"
+#include "common/tls/java_key_store.h"
 #include "common/tls/openssl.h"
 
 namespace barnabas::tls {
@@ -31,6 +35,7 @@ struct StoreSource {
   std::string name;  // a path or a setting
   std::string password;
   const char* password_key;
+  std::optional<std::string> key_password = {};  // set if the key is wanted
 };
 
 absl::Status store_error(const std::string& name, const std::string& why) {
@@ -73,7 +78,7 @@ absl::StatusOr<Store> parse_pkcs12(const std::string& bytes, const StoreSource& 
   const Owned<PKCS12> file(d2i_PKCS12_bio(reading_bio(bytes).get(), nullptr));
   if (file == nullptr) {
     ERR_clear_error();
-    return store_error(source.name, "is neither PEM nor PKCS#12");
+    return store_error(source.name, "is not PEM, PKCS#12 or JKS");
   }
   EVP_PKEY* key = nullptr;
   X509* leaf = nullptr;
@@ -94,14 +99,43 @@ absl::StatusOr<Store> parse_pkcs12(const std::string& bytes, const StoreSource& 
                                   source.password.empty() ? " is missing" : " is wrong"));
 }
 
+// As in Java, a key store gives its first key, and a trust store the first certificate of each
+// entry.
+absl::StatusOr<Store> parse_jks(const std::string& bytes, const StoreSource& source) {
+  absl::StatusOr<std::vector<JavaKeyEntry>> entries = read_java_key_store(bytes, source.password);
+  if (absl::IsUnauthenticated(entries.status())) {
+    return store_error(source.name, absl::StrCat("cannot be opened: ", source.password_key,
+                                                 " is wrong, or the file is damaged"));
+  }
+  if (!entries.ok()) {
+    return store_error(source.name,
+                       absl::StrCat("is a damaged JKS file: ", entries.status().message()));
+  }
+  Store store;
+  for (JavaKeyEntry& entry : *entries) {
+    if (!source.key_password.has_value()) {
+      store.certificates.push_back(std::move(entry.chain[0]));
+    } else if (!entry.protected_key.empty()) {
+      store = {recover_java_key(entry.protected_key, *source.key_password), std::move(entry.chain)};
+      if (store.key != nullptr) return store;
+      return store_error(source.name,
+                         "has an encrypted key, and ssl.key.password is missing or wrong");
+    }
+  }
+  if (source.key_password.has_value()) return store_error(source.name, "has no private key");
+  return store;
+}
+
 bool is_pem(const std::string& bytes) { return bytes.find("-----BEGIN ") != std::string::npos; }
 
 absl::StatusOr<Store> parse_store(const std::string& bytes, const StoreSource& source) {
-  if (bytes.starts_with("\xFE\xED\xFE\xED") || bytes.starts_with("\xCE\xCE\xCE\xCE")) {
-    return conversion_advice(source.name, "is a Java key store (JKS), which Barnabas cannot read");
+  if (bytes.starts_with("\xCE\xCE\xCE\xCE")) {
+    return conversion_advice(source.name, "is a JCEKS key store, which Barnabas cannot read");
   }
   Store store;
-  if (is_pem(bytes)) {
+  if (is_java_key_store(bytes)) {
+    ASSIGN_OR_RETURN(store, parse_jks(bytes, source));
+  } else if (is_pem(bytes)) {
     store.certificates = read_certificates(bytes);
   } else {
     ASSIGN_OR_RETURN(store, parse_pkcs12(bytes, source));
@@ -112,14 +146,17 @@ absl::StatusOr<Store> parse_store(const std::string& bytes, const StoreSource& s
   return store;
 }
 
+const std::string& key_password_of(const KeyStore& settings) {
+  return settings.key_password.empty() ? settings.password : settings.key_password;
+}
+
 absl::StatusOr<Owned<EVP_PKEY>> parse_key(const std::string& pem, const std::string& name,
                                           const KeyStore& settings) {
   if (pem.find("PRIVATE KEY-----") == std::string::npos) {
     return store_error(name,
                        "has no private key. Add the key to it, or set ssl.keystore.key.location");
   }
-  Owned<EVP_PKEY> key = read_private_key(
-      pem, settings.key_password.empty() ? settings.password : settings.key_password);
+  Owned<EVP_PKEY> key = read_private_key(pem, key_password_of(settings));
   if (key != nullptr) return key;
   if (pem.find("ENCRYPTED") == std::string::npos) return store_error(name, "has a damaged key");
   return store_error(name, "has an encrypted key, and ssl.key.password is missing or wrong");
@@ -129,7 +166,8 @@ absl::Status parse_keystore(const KeyStore& settings, const StoreBytes& bytes, C
   const std::string name =
       settings.certificate_chain.empty() ? settings.location : "ssl.keystore.certificate.chain";
   ASSIGN_OR_RETURN(Store store,
-                   parse_store(bytes.keystore, {name, settings.password, "ssl.keystore.password"}));
+                   parse_store(bytes.keystore, {name, settings.password, "ssl.keystore.password",
+                                                key_password_of(settings)}));
   if (!settings.key.empty() || !settings.key_location.empty()) {
     const std::string key_name = settings.key.empty() ? settings.key_location : "ssl.keystore.key";
     ASSIGN_OR_RETURN(store.key, parse_key(bytes.key, key_name, settings));
@@ -154,6 +192,39 @@ absl::StatusOr<std::string> read_one_store(const std::string& text, const std::s
   if (!text.empty()) return restore_pem_lines(text);
   if (path.empty()) return std::string();
   return read_store_file(path);
+}
+
+// The certificates in a directory's PEM files, in the order of their names.
+absl::StatusOr<std::string> read_ca_directory(const std::string& path) {
+  std::set<std::filesystem::path> files;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(path, error), end; !error && at != end;
+       at.increment(error)) {
+    std::error_code dangling;
+    if (at->is_regular_file(dangling)) files.insert(std::filesystem::canonical(*at, dangling));
+  }
+  if (error) return store_error(path, "cannot be listed: " + error.message());
+  std::string bytes;
+  for (const std::filesystem::path& file : files) {
+    ASSIGN_OR_RETURN(const std::string text, read_store_file(file));
+    if (text.find("-----BEGIN CERTIFICATE-----") != std::string::npos) bytes += text + "\n";
+    if (bytes.size() > kMaxStoreBytes) return store_error(path, "holds more than 4 MiB");
+  }
+  if (bytes.empty()) return store_error(path, "is a directory without a certificate in PEM");
+  return bytes;
+}
+
+absl::Status parse_truststore(const TrustStore& trust, const std::string& bytes,
+                              Credentials& into) {
+  const std::string name =
+      trust.certificates.empty() ? trust.location : "ssl.truststore.certificates";
+  ASSIGN_OR_RETURN(const Store store,
+                   parse_store(bytes, {name, trust.password, "ssl.truststore.password"}));
+  for (const Owned<X509>& certificate : store.certificates) {
+    into.trust += to_pem(certificate.get());
+    into.anchors += to_anchor_pem(certificate.get());
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -185,7 +256,12 @@ absl::StatusOr<StoreBytes> read_stores(const TlsSettings& settings) {
   StoreBytes bytes;
   ASSIGN_OR_RETURN(bytes.keystore, read_one_store(own.certificate_chain, own.location));
   ASSIGN_OR_RETURN(bytes.key, read_one_store(own.key, own.key_location));
-  ASSIGN_OR_RETURN(bytes.truststore, read_one_store(trust.certificates, trust.location));
+  std::error_code missing;
+  ASSIGN_OR_RETURN(bytes.truststore, trust.certificates.empty() &&
+                                             std::filesystem::is_directory(trust.location, missing)
+                                         ? read_ca_directory(trust.location)
+                                         : read_one_store(trust.certificates, trust.location));
+  ASSIGN_OR_RETURN(bytes.revocations, read_one_store("", settings.crl_location));
   return bytes;
 }
 
@@ -194,15 +270,15 @@ absl::StatusOr<Credentials> parse_stores(const TlsSettings& settings, const Stor
   if (!settings.keystore.empty()) {
     RETURN_IF_ERROR(parse_keystore(settings.keystore, bytes, credentials));
   }
-  const TrustStore& trust = settings.truststore;
-  if (trust.empty()) return credentials;
-  const std::string name =
-      trust.certificates.empty() ? trust.location : "ssl.truststore.certificates";
-  ASSIGN_OR_RETURN(const Store store, parse_store(bytes.truststore, {name, trust.password,
-                                                                     "ssl.truststore.password"}));
-  for (const Owned<X509>& certificate : store.certificates) {
-    credentials.trust += to_pem(certificate.get());
+  if (!settings.truststore.empty()) {
+    RETURN_IF_ERROR(parse_truststore(settings.truststore, bytes.truststore, credentials));
   }
+  if (settings.crl_location.empty()) return credentials;
+  auto revocations = Revocations::parse(bytes.revocations, credentials.trust + credentials.chain);
+  if (!revocations.ok()) {
+    return store_error(settings.crl_location, std::string(revocations.status().message()));
+  }
+  credentials.revocations = *std::move(revocations);
   return credentials;
 }
 

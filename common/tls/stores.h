@@ -1,4 +1,4 @@
-// Loads key stores and trust stores, PEM or PKCS#12, into one form: checked, unencrypted PEM.
+// Loads key stores and trust stores, PEM, PKCS#12 or JKS, into one form: checked, unencrypted PEM.
 
 #pragma once
 
@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "common/tls/revocations.h"
 #include "common/tls_settings.h"
 
 namespace barnabas::tls {
@@ -15,6 +16,7 @@ struct StoreBytes {
   std::string keystore;
   std::string key;  // if it is stored separately
   std::string truststore;
+  std::string revocations = {};
   friend bool operator==(const StoreBytes&, const StoreBytes&) = default;
 };
 
@@ -22,6 +24,9 @@ struct Credentials {
   std::string key;    // empty without a key store
   std::string chain;  // begins with the certificate of `key`
   std::string trust;  // empty without a trust store
+  // `trust` for gRPC and librdkafka, which would otherwise accept only chains that end in a root.
+  std::string anchors;
+  Revocations revocations;
 };
 
 // Errors name the file and the fix, and never contain a secret.

@@ -62,8 +62,22 @@ TEST_F(Stores, EveryFormatGivesTheSameKeyPair) {
   }
 }
 
+TEST_F(Stores, AJavaKeyStoreGivesItsKeyOrAllItsCertificates) {
+  const std::string path = write("a.jks", test_java_key_store());
+  const auto loaded = load_credentials(
+      {.keystore = {.location = path, .password = "hunter2", .key_password = "hunter3"},
+       .truststore = {.location = path}});
+  ASSERT_TRUE(loaded.ok()) << loaded.status();
+  EXPECT_EQ(read_certificates(loaded->chain).size(), 1U);
+  EXPECT_EQ(describe_pem(loaded->chain).value_or(CertificateInfo()).subject, "CN=jks");
+  EXPECT_EQ(read_certificates(loaded->trust).size(), 2U);
+  EXPECT_THAT(error_of({.location = path, .password = "hunter2"}), HasSubstr("ssl.key.password"));
+  EXPECT_THAT(error_of({.location = path, .password = "hunter3"}),
+              HasSubstr("ssl.keystore.password is wrong"));
+}
+
 TEST_F(Stores, ErrorsNameTheFixAndNoSecret) {
-  const std::string jks = write("my store.jks", "\xFE\xED\xFE\xED....");
+  const std::string jks = write("my store.jks", "\xCE\xCE\xCE\xCE....");
   EXPECT_THAT(error_of({.location = jks}),
               HasSubstr("keytool -importkeystore -srckeystore '" + jks + "'"));
   const std::string wrong = error_of({.location = write("a.p12", pkcs12()), .password = "hunter3"});
@@ -79,9 +93,10 @@ TEST_F(Stores, ErrorsNameTheFixAndNoSecret) {
 
 TEST_F(Stores, ACutOrDamagedFileFailsOrStillHoldsAPair) {
   std::mt19937 random(1);
-  const TlsSettings settings{.keystore = {.location = "file", .password = "hunter2"}};
+  const TlsSettings settings{
+      .keystore = {.location = "file", .password = "hunter2", .key_password = "hunter3"}};
   int refused = 0;
-  for (const std::string& whole : {own_.key + own_.chain, pkcs12()}) {
+  for (const std::string& whole : {own_.key + own_.chain, pkcs12(), test_java_key_store()}) {
     for (int i = 0; i < 100; ++i) {
       std::string bytes = whole;
       bytes[random() % bytes.size()] = static_cast<char>(random());

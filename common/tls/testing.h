@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <absl/strings/escaping.h>
 #include <glog/logging.h>
 #include <stdlib.h>
 
@@ -13,6 +14,29 @@
 #include "common/tls/context.h"
 
 namespace barnabas::tls {
+
+// Made by keytool, with the store password "hunter2" and the key password "hunter3": a trusted
+// certificate, and an EC key for CN=jks.
+inline std::string test_java_key_store() {
+  std::string bytes;
+  CHECK(absl::Base64Unescape(
+      "/u3+7QAAAAIAAAACAAAAAgACY2EAAAGitPYtawAFWC41MDkAAAF2MIIBcjCCARegAwIBAgIUYdt9u+qYDaMXh1g1GHMh"
+      "ndZD1TUwCgYIKoZIzj0EAwIwDTELMAkGA1UEAwwCY2EwIBcNMjYxMjI3MDA0NjAxWhgPMjEyNjEyMDMwMDQ2MDFaMA0x"
+      "CzAJBgNVBAMMAmNhMFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAECvVBcb33/cgXcDW0me0BWoczSgkscK6YM9dEMCpd"
+      "pjB45u/71MPyxitILSYRUvCBE642ICtfR6usSZbRt2rgm6NTMFEwHQYDVR0OBBYEFFaP/fJurboQ4vRtbwjhaf9EM5NP"
+      "MB8GA1UdIwQYMBaAFFaP/fJurboQ4vRtbwjhaf9EM5NPMA8GA1UdEwEB/wQFMAMBAf8wCgYIKoZIzj0EAwIDSQAwRgIh"
+      "ALjxY+dr2x7G6cSohtzS3+oGXcxx3nEGoMH43GFF6MvtAiEA+Ab1DyvLhANSK+79BKaH4fvE/Lr888y5dWFRqUTB9hIA"
+      "AAABAARub2RlAAABorT2KfAAAAB/MH0wDgYKKwYBBAEqAhEBAQUABGs63nBrDvB0jK6jc2+jB/DJDCTzat76IxPK8Z0i"
+      "9UFwJ0WIUkmyEUiMtlsxv0VShk/4dx41mb6QINz02QXDrgB0qtGX+Cm2WGRhJs4r1mZ3W8qlrAArmFvtshXiiN/8ZPLN"
+      "P8b5WmJ9t1pAvAAAAAEABVguNTA5AAABOTCCATUwgdugAwIBAgIINLLrw0kgfHowCgYIKoZIzj0EAwIwDjEMMAoGA1UE"
+      "AxMDamtzMCAXDTI2MTIyNzAwNDYwMVoYDzIxMjYxMjAzMDA0NjAxWjAOMQwwCgYDVQQDEwNqa3MwWTATBgcqhkjOPQIB"
+      "BggqhkjOPQMBBwNCAARhFaiuocPCqBGUopinAA/0z4jz6uEeVUYV0hZVuchQPenRyyLLMwnk23Gdsi08CAZFYQ5L2ipI"
+      "jvJ2eKSmsS5PoyEwHzAdBgNVHQ4EFgQUYawDcFQZKNt0A/iR1wZRwvVcGyIwCgYIKoZIzj0EAwIDSQAwRgIhAL8Tl16H"
+      "XUIxWsY5I2cRKED6MRYGKRLT2MGrUffHP0C7AiEAxibnAr9d+drRYQ9ugPVYVXwjIyHPuPHUeT4z0z6yK6ZCYDkz5Eii"
+      "uGIrSiTUh7p8S9tv2g==",
+      &bytes));
+  return bytes;
+}
 
 class TestAuthority {
  public:

@@ -129,6 +129,9 @@ void Admin::execute(const AdminRequest& request, Answered answered) {
     if (const std::string doing = quorum_.doing(); !doing.empty()) {
       answer.mutable_describe_quorum()->set_doing(doing);
     }
+    if (state_.conditions != nullptr) {
+      state_.conditions->add_to(*answer.mutable_describe_quorum()->mutable_conditions());
+    }
     return answered(std::move(answer));
   }
   if (!ledger_.is_active()) return answered(without(Fate::kNotActive));

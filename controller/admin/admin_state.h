@@ -2,7 +2,10 @@
 
 #pragma once
 
+#include <memory>
+
 #include "common/executor.h"
+#include "common/metrics/conditions.h"
 #include "controller/events/event_log.h"
 #include "controller/recovery/backup.h"
 #include "controller/recovery/resume.h"
@@ -14,7 +17,8 @@ struct AdminState {
 
   EventLog events;
   BackupPages backups;
-  Inventories inventories;  // while a disaster recovery is pending
+  Inventories inventories;                       // while a disaster recovery is pending
+  std::shared_ptr<const Conditions> conditions;  // of this controller; may be null
 };
 
 }  // namespace barnabas::controller

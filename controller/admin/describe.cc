@@ -244,6 +244,7 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
       if (about.kept_tails > 0) view->set_kept_tails(about.kept_tails);
       view->set_disk_wait_ms(about.disk_wait_ms);
       view->mutable_damaged()->Add(about.damaged.begin(), about.damaged.end());
+      view->mutable_conditions()->Add(about.conditions.begin(), about.conditions.end());
       view->mutable_told()->Add(about.told.begin(), about.told.end());
       for (const std::string& host : about.unreached) view->add_unreached(host);
     }

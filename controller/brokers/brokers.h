@@ -76,6 +76,7 @@ class Brokers {
     std::vector<proto::DamagedRange> damaged;
     int32_t kept_replicas = 0;
     int32_t kept_tails = 0;
+    std::vector<proto::NodeCondition> conditions;
   };
   struct View {
     Duration since_heartbeat;

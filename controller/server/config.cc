@@ -275,7 +275,8 @@ ControllerConfig check_config(const Properties& properties, std::vector<ConfigFi
   config.broker_defaults = metadata::read_topic_defaults(reader, config.broker_default_lines);
   findings.insert(findings.end(), reader.findings().begin(), reader.findings().end());
   for (const std::string& remark : config.remarks) findings.push_back({0, "", remark, false});
-  for (std::string& warning : reader.warnings()) config.remarks.push_back(std::move(warning));
+  config.warnings = reader.warnings();
+  config.remarks.insert(config.remarks.end(), config.warnings.begin(), config.warnings.end());
   return config;
 }
 

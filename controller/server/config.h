@@ -45,6 +45,7 @@ struct ControllerConfig {
   std::map<std::string, std::string> broker_defaults;
   std::map<std::string, std::string> broker_default_lines;  // where each of those is set
   std::vector<std::string> remarks;                         // said once in the log
+  std::vector<std::string> warnings;  // those about lines that do not do what they say
   friend bool operator==(const ControllerConfig&, const ControllerConfig&) = default;
 };
 

@@ -1,6 +1,10 @@
 #include "controller/server/controller.h"
 
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 #include <glog/logging.h>
+
+#include <algorithm>
 
 #include "common/sasl/authenticator.h"
 #include "controller/admin/upgrade.h"
@@ -26,7 +30,9 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
             return found == options_.endpoints.end() ? std::string() : to_string(found->second);
           },
           AdminGuard(options_.authorizer, *options_.audit)),
-      sessions_(ledger_, feed_, brokers_, admin_, loop, options_.limits) {}
+      sessions_(ledger_, feed_, brokers_, admin_, loop, options_.limits, options_.authorizer) {
+  admin_.state().conditions = options_.conditions;
+}
 
 absl::Status Controller::load() {
   const absl::Status status = ledger_.load();
@@ -118,6 +124,7 @@ void Controller::report_level() const {
 
 void Controller::active(Term) {
   publish_acls();
+  compare_voters();
   brokers_.active(node_->status().cluster_id);
   const int32_t level = initial_level(node_->status().members);
   proto::Decision first = decide_bootstrap(ledger_.working(), options_.broker_defaults, level);
@@ -134,6 +141,29 @@ void Controller::active(Term) {
   repair_what_is_unfinished();
   if (options_.balance_leaders) balance_.active();
   if (is_active()) mover_.active();
+}
+
+// The file's voters count only when a cluster is founded. A change of the voters ends the suspicion
+// that the operator thinks otherwise.
+void Controller::compare_voters() {
+  const raft::Status status = node_->status();
+  std::vector<int32_t> others;
+  for (const auto& [id, endpoint] : options_.endpoints) {
+    if (std::ranges::none_of(status.members, [&](const auto& one) { return one.id == id; })) {
+      others.push_back(id.value());
+    }
+  }
+  const bool differ = is_active() && !others.empty() && status.configuration_index == LogIndex{0};
+  const std::string detail =
+      differ ? absl::StrCat("controller.quorum.voters also names ", absl::StrJoin(others, ", "),
+                            ", but cluster ", status.cluster_id, " was founded without them")
+             : "";
+  options_.conditions->set(Condition::kVotersDiffer, "", detail);
+  if (!differ) return;
+  LOG_FIRST_N(WARNING, 1) << detail << ": " << type_of(Condition::kVotersDiffer).meaning;
+  loop_.after(std::chrono::seconds(1), [this, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) compare_voters();
+  });
 }
 
 void Controller::publish_file() {

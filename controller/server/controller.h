@@ -18,6 +18,7 @@
 
 #include "common/caller.h"
 #include "common/executor.h"
+#include "common/metrics/conditions.h"
 #include "common/random.h"
 #include "common/transport.h"
 #include "controller/admin/admin.h"
@@ -53,6 +54,7 @@ struct Options {
   acl::Authorizer* authorizer = nullptr;  // nullptr: every operation is allowed
   AuditLog* audit = &no_audit_log();
   sasl::Authenticator* authenticator = nullptr;  // is given the committed credentials
+  std::shared_ptr<Conditions> conditions = std::make_shared<Conditions>();
 };
 
 class Controller final : private Ledger::Watcher {
@@ -93,6 +95,7 @@ class Controller final : private Ledger::Watcher {
   void report_level() const;
   void load_acls();
   void publish_acls();
+  void compare_voters();
   void publish_file();
   void repair_what_is_unfinished();
   void repair_next();

@@ -5,6 +5,15 @@
 
 namespace barnabas::controller {
 
+ControllerTls::ControllerTls(const ControllerConfig& config, AuditLog& audit,
+                             const acl::Authorizer* authorizer)
+    : status_(load(config, audit)) {
+  if (authorizer == nullptr) return;
+  grpc_options_.is_revoked_node = [authorizer](const Principal& caller, const std::string& host) {
+    return authorizer->is_revoked_node(caller, host);
+  };
+}
+
 absl::Status ControllerTls::load(const ControllerConfig& config, AuditLog& audit) {
   const tls::NodeName self{tls::Role::kController, config.node.value()};
   if (config.tls.has_value()) {

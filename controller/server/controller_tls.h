@@ -6,6 +6,7 @@
 
 #include <memory>
 
+#include "common/acl/authorizer.h"
 #include "common/audit_log.h"
 #include "common/grpc/grpc_link.h"
 #include "common/tls/context_set.h"
@@ -15,8 +16,9 @@ namespace barnabas::controller {
 
 class ControllerTls {
  public:
-  // Loads the certificates. `audit` must outlive all connections.
-  ControllerTls(const ControllerConfig& config, AuditLog& audit) : status_(load(config, audit)) {}
+  // Loads the certificates. `audit` and `authorizer`, which may be null, must outlive all
+  // connections.
+  ControllerTls(const ControllerConfig& config, AuditLog& audit, const acl::Authorizer* authorizer);
 
   // After an error the controller must not start.
   const absl::Status& status() const { return status_; }

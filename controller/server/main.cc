@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/config/properties.h"
+#include "common/config/providers.h"
 #include "common/net/event_loop.h"
 #include "common/process/logging.h"
 #include "common/process/process.h"
@@ -55,10 +56,9 @@ absl::Status serve(ControllerConfig config) {
 }
 
 int run(const std::string& file) {
-  absl::StatusOr<Properties> properties = Properties("the environment");
-  if (!file.empty()) properties = Properties::read_file(file);
+  std::vector<std::string> replaced;
+  const absl::StatusOr<Properties> properties = load_settings(file, environment(), replaced);
   if (!properties.ok()) return fail(properties.status());
-  const std::vector<std::string> replaced = properties->take_environment(environment());
   if (properties->entries().empty()) {
     return fail(absl::InvalidArgumentError(
         "no configuration was given: start it as barnabas-controller --config=FILE, or set KAFKA_* "

@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <filesystem>
 #include <string>
 #include <utility>
 
@@ -70,6 +71,24 @@ absl::Status refuse_newer_files(storage::Disk& disk, const std::string& director
   });
 }
 
+// The Raft log, the snapshots and the store hold the users' SCRAM keys. Other local users may still
+// read the process's logs and the files beside them.
+void close_to_others(const std::string& directory) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
+    const std::string name = at->path().filename();
+    if (name != "log" && name != "snapshots" && !name.starts_with("store") &&
+        !name.starts_with("before-recovery")) {
+      continue;
+    }
+    std::error_code refused;
+    fs::permissions(at->path(), fs::perms::others_all, fs::perm_options::remove, refused);
+    LOG_IF(WARNING, refused) << "other local users may read " << at->path().string() << ": "
+                             << refused.message();
+  }
+}
+
 }  // namespace
 
 ControllerProcess::ControllerProcess(ControllerConfig config, Events events)
@@ -78,7 +97,7 @@ ControllerProcess::ControllerProcess(ControllerConfig config, Events events)
       audit_(open_audit_log(config_.audit, config_.directory,
                             "controller-" + std::to_string(config_.node.value()))),
       authorizer_(acl::Authorizer::make(config_.authorizer, *audit_)),
-      tls_(config_, *audit_),
+      tls_(config_, *audit_, authorizer_.get()),
       thread_("controller"),
       random_(system_random()),
       transport_({}, tls_.grpc_options()) {
@@ -107,13 +126,20 @@ ControllerProcess::~ControllerProcess() {
 absl::Status ControllerProcess::open_port() {
   observation_ =
       std::make_shared<ControllerObservation>(config_.node, config_.directory, thread_.loop());
+  const http::OperationsOptions parts{.authorizer = authorizer_.get(),
+                                      .audit = audit_.get(),
+                                      .authenticator = logins_.authenticator(),
+                                      .tls = tls_.metrics(),
+                                      .certificates = &tls_.contexts(),
+                                      .conditions = conditions_.get()};
+  http::watch_security(parts, *conditions_);
+  conditions_->set_setting_warnings(config_.warnings);
+  if (config_.tls.has_value() && config_.accepts_plaintext) {
+    conditions_->set(Condition::kPlaintextListener, "", "controller.listener.mixed.protocols=true");
+  }
   if (!config_.metrics_address.has_value()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(port_, http::OperationsPort::start(*config_.metrics_address, observation_,
-                                                      {.authorizer = authorizer_.get(),
-                                                       .audit = audit_.get(),
-                                                       .authenticator = logins_.authenticator(),
-                                                       .tls = tls_.metrics(),
-                                                       .certificates = &tls_.contexts()}));
+  ASSIGN_OR_RETURN(port_,
+                   http::OperationsPort::start(*config_.metrics_address, observation_, parts));
   LOG(INFO) << "metrics and health at " << (tls_.metrics() ? "https://" : "http://")
             << port_->endpoint();
   http::write_address(config_.directory, port_->endpoint());
@@ -144,6 +170,7 @@ absl::Status ControllerProcess::start() {
   ASSIGN_OR_RETURN(
       node_, raft::Node::start(raft_options(config_, *directory_, bootstrap), disk_, transport_,
                                thread_.loop(), *random_, controller_->machine()));
+  close_to_others(config_.directory);
   node_->on_fatal([this](const absl::Status& status) { events_.fatal(status); });
   controller_->attach(*node_);
   serve_admin();
@@ -181,6 +208,7 @@ absl::Status ControllerProcess::load_store(const ScramUsers& initial_users) {
       options.authorizer = authorizer_.get();
       options.authenticator = logins_.authenticator();
       options.audit = audit_.get();
+      options.conditions = conditions_;
       controller_ = std::make_unique<Controller>(std::move(options), thread_.loop(), transport_,
                                                  *random_, *store_);
       status = controller_->load();

@@ -14,6 +14,7 @@
 #include "common/acl/authorizer.h"
 #include "common/grpc/real_transport.h"
 #include "common/http/operations_port.h"
+#include "common/metrics/conditions.h"
 #include "common/net/event_loop.h"
 #include "common/random.h"
 #include "common/sasl/authenticator_threads.h"
@@ -68,6 +69,7 @@ class ControllerProcess {
 
   const ControllerConfig config_;
   Events events_;
+  const std::shared_ptr<Conditions> conditions_ = std::make_shared<Conditions>();
   const std::unique_ptr<AuditLog> audit_;
   const std::unique_ptr<acl::Authorizer> authorizer_;  // null without authorizer.class.name
   sasl::AuthenticatorThreads logins_;

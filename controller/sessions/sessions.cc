@@ -50,13 +50,14 @@ struct Sessions::Session final : public LinkSink {
 };
 
 Sessions::Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Admin& admin,
-                   Executor& loop, const Limits& limits)
+                   Executor& loop, const Limits& limits, acl::Authorizer* authorizer)
     : ledger_(ledger),
       feed_(feed),
       brokers_(brokers),
       admin_(admin),
       loop_(loop),
-      limits_(limits) {}
+      limits_(limits),
+      authorizer_(authorizer) {}
 
 Sessions::~Sessions() = default;
 
@@ -122,6 +123,24 @@ void Sessions::passive() {
   for (const auto& [id, session] : sessions_) turn_away(*session);
 }
 
+bool Sessions::authorize(Session& session) {
+  if (authorizer_ == nullptr || session.closing) return true;
+  const Principal principal = session.link->principal();
+  const std::string host = session.link->peer().host;
+  std::string why;
+  if (authorizer_->is_revoked_node(principal, host)) {
+    why = absl::StrCat("A Deny ACL names ", principal.name, ".");
+  } else if (authorizer_->config().strict &&
+             !acl::Access(authorizer_, principal, host, "", "BrokerRegistration")
+                  .check(acl::Operation::kClusterAction, acl::Resource::kCluster)) {
+    why = acl::denial_message(principal.name, acl::Operation::kClusterAction,
+                              acl::Resource::kCluster);
+  }
+  // Not final: the broker returns once the ACLs are corrected.
+  if (!why.empty()) refuse(session, {ErrorCode::kClusterAuthorizationFailed, why}, /*final=*/false);
+  return why.empty();
+}
+
 void Sessions::receive(Session& session, const Buffer& frame) {
   if (session.closing) return;
   if (!ledger_.is_active()) return turn_away(session);
@@ -138,6 +157,7 @@ void Sessions::receive(Session& session, const Buffer& frame) {
     return session.link->close();
   }
   if (opening) {
+    if (!authorize(session)) return;
     const int32_t claimed =
         message.has_attach() ? message.attach().broker() : message.register_().broker();
     const std::optional<int32_t> certified = session.link->principal().node;
@@ -363,7 +383,9 @@ void Sessions::forward_admin(Session& session, const proto::ForwardedAdmin& comm
 }
 
 void Sessions::committed() {
-  for (const auto& [id, session] : sessions_) push(*session);
+  for (const auto& [id, session] : sessions_) {
+    if (authorize(*session)) push(*session);
+  }
   tell_who_may_stop();
 }
 

@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "common/acl/authorizer.h"
 #include "common/executor.h"
 #include "common/transport.h"
 #include "controller/admin/admin.h"
@@ -29,7 +30,7 @@ namespace barnabas::controller {
 class Sessions {
  public:
   Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Admin& admin, Executor& loop,
-           const Limits& limits);
+           const Limits& limits, acl::Authorizer* authorizer);
   ~Sessions();
 
   void accept(LinkPtr link);
@@ -44,6 +45,8 @@ class Sessions {
   struct Session;
   using SessionId = uint64_t;
 
+  // Closes the session unless the ACLs let its peer be a broker.
+  bool authorize(Session& session);
   void receive(Session& session, const Buffer& frame);
   void register_broker(Session& session, proto::Register command);
   void attach(Session& session, const proto::Attach& command);
@@ -69,6 +72,7 @@ class Sessions {
   Admin& admin_;
   Executor& loop_;
   const Limits& limits_;
+  acl::Authorizer* const authorizer_;  // may be null
   std::map<SessionId, std::unique_ptr<Session>> sessions_;
   std::map<BrokerId, SessionId> joined_;
   SessionId last_ = 0;

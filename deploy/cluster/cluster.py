@@ -84,6 +84,7 @@ class Cluster:
         self.metrics_port = 0  # of the first node, the next has the next; 0: free ones
         self.bin = os.path.join(self.directory, "bin")
         self.secure = False
+        self.strict = False  # security.strict
         self.patience = 30.0  # seconds for anything to come up
         # How to come by other ports or numbers where there is data.
         self.afresh = f"another --dir, or after deploy/cluster.sh down --wipe --dir {self.directory}"
@@ -126,12 +127,14 @@ class Cluster:
         self.patience = state["patience"]
         self.metrics_port = state.get("metrics_port", 0)
         self.secure = state.get("secure", False)
+        self.strict = state.get("strict", False)
         return self
 
     def save(self):
         state = {"nodes": [vars(node) for node in self.nodes], "settings": self.settings,
                  "controller_settings": self.controller_settings, "bin": self.bin,
-                 "patience": self.patience, "metrics_port": self.metrics_port, "secure": self.secure}
+                 "patience": self.patience, "metrics_port": self.metrics_port, "secure": self.secure,
+                 "strict": self.strict}
         with open(self.file + ".new", "w", encoding="utf-8") as file:
             json.dump(state, file, indent=1)
         os.replace(self.file + ".new", self.file)
@@ -207,6 +210,8 @@ class Cluster:
                  "metrics.address": f"127.0.0.1:{self.metrics_port_of(node)}"}
         if self.secure:
             lines.update(self.security.node_settings(node.name))
+        if self.strict:
+            lines["security.strict"] = "true"
         if node.role == "broker":
             lines["listeners"] = f"{self.protocol}://127.0.0.1:{node.port}"
             # No others will come, so the first consumer need not wait for them.

@@ -105,12 +105,15 @@ def up(cluster, args):
     if args.secure and not cluster.secure and running:
         raise ClusterError("secure the cluster", "it is running in plaintext", "",
                            f"deploy/cluster.sh down --dir {cluster.directory}, then the same again")
+    newly_secured = args.secure and not cluster.secure
     cluster.secure |= args.secure
     cluster.check_ports()
     if args.bin:
         cluster.bin = os.path.abspath(args.bin)
     elif args.build or not running:
         build(cluster, args.build or "opt")
+    if newly_secured:
+        cluster.strict = cluster.security.knows_strict()
     cluster.save()
     cluster.up()
     old = [node.name for node in running if args.build or told(cluster)[node.role] != before[node.role]]

@@ -316,6 +316,22 @@ groups:
           summary: "{{ $labels.instance }} cannot write its audit log, and loses events"
           description: Its log names the file and the error.
 
+      - alert: NodeDegraded
+        expr: barnabas_condition{severity="degraded"} == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.condition }}"
+          description: barnabas status names the cause and the fix.
+
+      - alert: NodeWarning
+        expr: barnabas_condition{severity="warning"} == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.condition }}"
+          description: barnabas status names the cause and the fix.
+
       - alert: LoginsFailing
         expr: sum without (mechanism) (rate(barnabas_login_failures_total[5m])) > 0.1
         for: 15m

@@ -17,7 +17,7 @@ Seeds certificate_seeds() {
   const tls::Credentials own = tls::load_credentials(authority.settings("broker-1")).value();
   const tls::Owned<BIO> der(BIO_new(BIO_s_mem()));
   i2d_X509_bio(der.get(), tls::read_certificates(own.chain).at(0).get());
-  return {own.key + own.chain, tls::text_of(der.get()),
+  return {own.key + own.chain, tls::text_of(der.get()), tls::test_java_key_store(),
           R"(RULE:^CN=(.*?),OU=(\w+)\/x$/$1@$2/L, RULE:.*/broker-1/,DEFAULT)"};
 }
 
@@ -33,12 +33,12 @@ bool run_certificate(std::string_view input) {
     CHECK(!info.node.has_value() || info.node->id >= 0);
     accepted = true;
   }
-  const TlsSettings settings{.keystore = {.location = "file"}};
+  const TlsSettings settings{.keystore = {.location = "file", .key_password = "hunter3"}};
   if (const auto own = tls::parse_stores(settings, {std::string(input), "", ""}); own.ok()) {
     CHECK(tls::describe_pem(own->chain).has_value());
     accepted = true;
   }
-  return accepted;
+  return tls::Revocations::parse(input, "").ok() || accepted;
 }
 
 }  // namespace

@@ -10,6 +10,7 @@ import tempfile
 import threading
 import time
 import urllib.error
+import urllib.parse
 import urllib.request
 
 import harness
@@ -31,7 +32,7 @@ def openssl(*words, stdin=b""):
 class Provider:
     """Serves /jwks, and at /token a token whose subject is the client's id."""
 
-    def __init__(self):
+    def __init__(self, tls=None):
         self.directory = tempfile.mkdtemp(dir=harness.temporary())
         self.keys = []
         self.add_key("first")
@@ -50,7 +51,8 @@ class Provider:
 
             def do_POST(self):
                 self.rfile.read(int(self.headers["Content-Length"]))
-                client, secret = base64.b64decode(self.headers["Authorization"].split()[1]).decode().split(":")
+                login = base64.b64decode(self.headers["Authorization"].split()[1]).decode()
+                client, secret = map(urllib.parse.unquote, login.split(":"))
                 if secret == CLIENT_SECRET:
                     self.reply(200, {"access_token": provider.token(client)})
                 else:
@@ -60,7 +62,9 @@ class Provider:
                 pass
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server.server_port}"
+        if tls:
+            self.server.socket = tls.wrap_socket(self.server.socket, server_side=True)
+        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server.server_port}"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     def add_key(self, name, publish=True):
@@ -70,11 +74,12 @@ class Provider:
         if publish:
             self.keys.append({"kty": "RSA", "kid": name, "n": base64url(modulus), "e": "AQAB"})
 
-    def token(self, subject, key="first", **claims):
+    def token(self, subject, key="first", algorithm="RS256", **claims):
         now = int(time.time())
         claims = {"sub": subject, "iss": "provider", "aud": "kafka", "iat": now, "exp": now + 600, **claims}
-        signed = ".".join(base64url(json.dumps(part).encode()) for part in ({"alg": "RS256", "kid": key}, claims))
-        signature = openssl("dgst", "-sha256", "-sign", os.path.join(self.directory, key), stdin=signed.encode())
+        signed = ".".join(base64url(json.dumps(part).encode()) for part in ({"alg": algorithm, "kid": key}, claims))
+        pss = ("-sigopt", "rsa_padding_mode:pss", "-sigopt", "rsa_pss_saltlen:32") if algorithm == "PS256" else ()
+        signature = openssl("dgst", "-sha256", "-sign", os.path.join(self.directory, key), *pss, stdin=signed.encode())
         return f"{signed}.{base64url(signature)}"
 
 

@@ -16,6 +16,7 @@
 
 #include "broker/api/access_of.h"
 #include "broker/api/addresses.h"
+#include "broker/api/brokers_only.h"
 #include "broker/api/config_views.h"
 #include "broker/api/data/held_batches.h"
 #include "broker/api/internal_topics.h"
@@ -23,6 +24,7 @@
 #include "broker/api/table.h"
 #include "kafka/records/batch.h"
 #include "metadata/feature_levels.h"
+#include "metadata/group_settings.h"
 
 namespace barnabas::api {
 namespace {
@@ -50,18 +52,34 @@ std::string place_of(std::string_view key, const metadata::Image& image, std::st
   return "not known";
 }
 
-// The error for all partitions of the topic, whether or not they exist. An unknown topic id has no
-// name to check.
+// The error for all partitions of the topic, whether or not they exist. `is_exempt`: the topic
+// needs no Write, as for an unknown topic id, which has no name to check.
 ErrorCode authorize_produce(const acl::Access& access, const ProduceRequest& message,
-                            std::string_view topic, bool unknown_id) {
+                            std::string_view topic, bool is_exempt) {
   if (message.transactional_id.has_value() &&
       !access.check(acl::Operation::kWrite, acl::Resource::kTransactionalId,
                     *message.transactional_id)) {
     return ErrorCode::kTransactionalIdAuthorizationFailed;
   }
   const bool allowed =
-      unknown_id || access.check(acl::Operation::kWrite, acl::Resource::kTopic, topic);
+      is_exempt || access.check(acl::Operation::kWrite, acl::Resource::kTopic, topic);
   return allowed ? ErrorCode::kNone : ErrorCode::kTopicAuthorizationFailed;
+}
+
+// On a plaintext listener a broker is an anonymous client with ClusterAction. The Write on the dead
+// letter topic was checked when a group's settings named it.
+bool is_dead_letter(const Services& services, const Request& request, const acl::Access& access,
+                    std::string_view topic) {
+  if (access.unrestricted() || request.client_id != kPeerClientId ||
+      !trusts_any_broker(services, *request.connection) ||
+      !access.allows(acl::Operation::kClusterAction, acl::Resource::kCluster)) {
+    return false;
+  }
+  bool takes_letters = false;
+  services.session.with_image([&](const metadata::Image& image) {
+    takes_letters = metadata::check_dead_letter_topic(image, topic).ok();
+  });
+  return takes_letters;
 }
 
 class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
@@ -128,6 +146,12 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
     return refuse(ErrorCode::kInvalidTopicException,
                   absl::StrCat("the topic ", std::string(topic.name),
                                " is internal: only the cluster itself writes to it"));
+  }
+  if (const AuthorizerConfig& access = services_.options.access;
+      access.strict && is_internal_topic(topic.name) &&
+      !access.super_users.contains(connection_->principal.name)) {
+    return refuse(ErrorCode::kTopicAuthorizationFailed,
+                  "with security.strict=true, only super.users may write to an internal topic");
   }
   if (!data.records.has_value() || data.records->empty()) {
     return refuse(ErrorCode::kInvalidRecord, "the request carries no record batch for a partition");
@@ -199,7 +223,9 @@ void ProduceCall::run(const Request& request, ProduceRequest& message) {
   const acl::Access access = access_of(services_, *connection_, "Produce");
   for (size_t t = 0; t < message.topic_data.size(); ++t) {
     const std::string_view name = message.topic_data[t].name;
-    const ErrorCode denied = authorize_produce(access, message, name, by_id() && name.empty());
+    const bool is_exempt =
+        (by_id() && name.empty()) || is_dead_letter(services_, request, access, name);
+    const ErrorCode denied = authorize_produce(access, message, name, is_exempt);
     for (size_t p = 0; p < message.topic_data[t].partition_data.size(); ++p) {
       const ProduceRequest::PartitionProduceData& data = message.topic_data[t].partition_data[p];
       ProduceAnswer refusal;

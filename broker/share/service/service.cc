@@ -21,6 +21,7 @@ Coordinator::Options coordinator_options(const broker::ShareSettings& settings,
   out.topic.segment_bytes = settings.log_segment_bytes;
   out.topic.configs = {{"min.insync.replicas", std::to_string(settings.log_min_isr)}};
   out.runner.commit_timeout = settings.write_timeout;
+  out.runner.skips_bad_records = settings.skip_bad_records;
   out.runner.shard.max_states = static_cast<size_t>(settings.max_stored);
   out.runner.shard.partition_exists = [&session =
                                            services.session](const metadata::TopicPartition& id) {

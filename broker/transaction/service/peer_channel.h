@@ -25,6 +25,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/api/brokers_only.h"
 #include "broker/partition/partitions.h"
 #include "broker/replication/request_link.h"
 #include "broker/transaction/service/peer_context.h"
@@ -185,7 +186,7 @@ class PeerChannel : public std::enable_shared_from_this<PeerChannel<Call>> {
     header.request_api_key = Call::Request::kApiKey;
     header.request_api_version = Call::kVersion;
     header.correlation_id = lane.link.next_correlation();
-    header.client_id = "barnabas-transactions";
+    header.client_id = api::kPeerClientId;
     kafka::MessageWriter out(256);
     absl::Status status =
         header.write(out, kafka::request_header_version(Call::Request::kApiKey, Call::kVersion));

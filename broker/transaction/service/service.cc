@@ -24,6 +24,7 @@ CoordinatorOptions coordinator_options(const broker::TransactionSettings& settin
   out.topic.replication = settings.log_replication;
   out.topic.segment_bytes = settings.log_segment_bytes;
   out.topic.configs = {{"min.insync.replicas", std::to_string(settings.log_min_isr)}};
+  out.runner.skips_bad_records = settings.skip_bad_records;
   MachineOptions& machine = out.runner.shard;
   machine.max_timeout = settings.max_timeout;
   machine.id_expiration = settings.id_expiration;

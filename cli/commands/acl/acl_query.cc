@@ -68,9 +68,11 @@ struct TestOutcome {
 };
 
 void add_outcome(const AuthorizerConfig& config, const acl::AclSet& acls, const acl::Action& action,
-                 std::string node, std::vector<TestOutcome>& outcomes) {
+                 bool as_node, std::string node, std::vector<TestOutcome>& outcomes) {
   TestOutcome outcome{true, "authorizer.class.name is not set, so everything is allowed"};
-  if (config.enabled) {
+  if (config.enabled && as_node) {
+    outcome.rule = "a node needs no ACL, and no Deny names its principal";
+  } else if (config.enabled) {
     const acl::Verdict verdict = acl::decide(config, &acls, action);
     outcome = {verdict.allowed, to_string(verdict), verdict.acl};
   }
@@ -106,7 +108,8 @@ int print_outcomes(const Output& output, const std::vector<TestOutcome>& outcome
   return static_cast<int>(allowed ? ExitCode::kOk : ExitCode::kUnauthorised);
 }
 
-int test_access(const Context& context, const AclFlags& flags, const std::string& host) {
+int test_access(const Context& context, const AclFlags& flags, const std::string& host,
+                bool as_node) {
   const Output& output = context.output;
   const auto [resource, name] = flags.resources().front();
   const auto stored = read_acls(
@@ -114,17 +117,22 @@ int test_access(const Context& context, const AclFlags& flags, const std::string
   if (!stored.ok()) return output.fail(stored.problem());
   const acl::AclSet acls = stored.value().as_set();
   const acl::Action action{flags.principal, host, *flags.operations.begin(), resource, name};
+  if (as_node) {
+    const auto own = read_acls(context.client, {.principal = flags.principal});
+    if (!own.ok()) return output.fail(own.problem());
+    as_node = !own.value().as_set().denies_by_name(flags.principal, host);
+  }
   std::vector<TestOutcome> outcomes;
   const auto brokers = read_broker_access(context.client, context.brokers);
   if (brokers.ok()) {
     for (const auto& [id, broker] : brokers.value()) {
-      add_outcome(broker.authorizer, acls, action, absl::StrCat("broker ", id), outcomes);
+      add_outcome(broker.authorizer, acls, action, as_node, absl::StrCat("broker ", id), outcomes);
     }
   }
   // A controller without an authorizer says nothing about the brokers.
   if (stored.value().controller.enabled) {
     if (!brokers.ok()) output.note("no broker told its settings; this uses the controller's");
-    add_outcome(stored.value().controller, acls, action, "the controller", outcomes);
+    add_outcome(stored.value().controller, acls, action, as_node, "the controller", outcomes);
   } else if (outcomes.empty()) {
     return output.fail(
         brokers.ok() ? Problem{ExitCode::kPrecondition, "test the ACLs", "no broker is running",
@@ -149,6 +157,8 @@ void define_acl_test(Command& command) {
   const AclFlags& flags = acl_flags(command, /*needs_principal=*/true);
   auto& host = command.store<std::string>();
   command.option("--host", host, "The client's IP address");
+  auto& as_node = command.store<bool>();
+  command.option("--node", as_node, "The principal is that of a node's certificate");
   command.validate([&](const Input&) -> std::optional<Problem> {
     if (flags.resources().size() != 1 || flags.operations.size() != 1 ||
         flags.operations.contains(acl::Operation::kAll)) {
@@ -158,7 +168,7 @@ void define_acl_test(Command& command) {
     }
     return check_operation(*flags.operations.begin(), flags.resources().front().first);
   });
-  command.run = [&](const Context& context) { return test_access(context, flags, host); };
+  command.run = [&](const Context& context) { return test_access(context, flags, host, as_node); };
 }
 
 }  // namespace barnabas::cli

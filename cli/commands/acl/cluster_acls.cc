@@ -65,7 +65,8 @@ BrokerAccess broker_access(const std::map<std::string, std::string>& settings) {
     }
   }
   return {{!value("authorizer.class.name").empty(), split_super_users(value("super.users")),
-           absl::EqualsIgnoreCase(value("allow.everyone.if.no.acl.found"), "true")},
+           absl::EqualsIgnoreCase(value("allow.everyone.if.no.acl.found"), "true"),
+           absl::EqualsIgnoreCase(value(kStrictSecurityKey), "true")},
           absl::EqualsIgnoreCase(protocol, "PLAINTEXT")};
 }
 

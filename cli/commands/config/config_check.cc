@@ -14,6 +14,7 @@
 #include "cli/output/json_text.h"
 #include "cli/server/plan.h"
 #include "common/config/properties.h"
+#include "common/config/providers.h"
 #include "common/config/text_file.h"
 #include "controller/server/config.h"
 
@@ -67,7 +68,8 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
     return output.fail({ExitCode::kNotFound, absl::StrCat("check ", options.file), findings[0].text,
                         "it is elsewhere, or this user may not read it", "ls -l " + options.file});
   }
-  const Properties properties = Properties::parse_all(text, options.file, findings);
+  Properties properties = Properties::parse_all(text, options.file, findings);
+  resolve_providers(properties, findings);
   const std::string role = role_of(properties, options);
   if (role == "server") {
     findings = server::plan_server(server::read_node_settings({.file = options.file})).findings;

@@ -86,9 +86,10 @@ Result<std::unique_ptr<FileLock>> lock_directory(const std::string& directory) {
   return lock;
 }
 
-bool was_secure(const std::string& directory) {
+// `mode` is "secure" or "strict".
+bool had_mode(const std::string& directory, const char* mode) {
   const auto about = Properties::read_file(absl::StrCat(directory, "/", kAbout));
-  return about.ok() && about->find("secure") != nullptr;
+  return about.ok() && about->find(mode) != nullptr;
 }
 
 bool is_ours(const std::string& name, bool secure) {
@@ -104,7 +105,7 @@ bool is_ours(const std::string& name, bool secure) {
 std::error_code empty(const std::string& directory) {
   std::error_code error;
   std::vector<fs::path> found;
-  const bool secure = was_secure(directory);
+  const bool secure = had_mode(directory, "secure");
   for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
        entry.increment(error)) {
     if (is_ours(entry->path().filename().string(), secure)) found.push_back(entry->path());
@@ -226,7 +227,9 @@ std::optional<Problem> look_at_data(const DevOptions& options, DevPlan& plan) {
   auto there = nodes_of_data(plan.directory);
   if (!there.ok()) return there.problem();
   plan.had_data = there.value() > 0;
-  plan.secure = options.secure || was_secure(plan.directory);
+  const bool was_secure = had_mode(plan.directory, "secure");
+  plan.secure = options.secure || was_secure;
+  plan.strict = was_secure ? had_mode(plan.directory, "strict") : options.secure;
   plan.nodes = options.nodes.value_or(plan.had_data ? there.value() : 1);
   if (plan.nodes < 1 || plan.nodes > kNodesMax) {
     return problem(ExitCode::kUsage, absl::StrCat("--nodes ", plan.nodes),
@@ -271,7 +274,7 @@ std::optional<Problem> fill(const DevOptions& options, DevPlan& plan) {
   }
   std::ofstream about(absl::StrCat(plan.directory, "/", kAbout));
   about << "# Made by `barnabas dev`.\nnodes=" << plan.nodes << '\n'
-        << (plan.secure ? "secure=true\n" : "");
+        << (plan.secure ? "secure=true\n" : "") << (plan.strict ? "strict=true\n" : "");
   if (!about.flush()) {
     return problem(ExitCode::kFailed, absl::StrCat("cannot write ", plan.directory, "/", kAbout),
                    "the disk is full", "df ., or barnabas dev --dir DIRECTORY");

@@ -23,6 +23,7 @@ struct DevPlan {
   bool temporary = false;  // it goes when the run ends
   bool had_data = false;
   bool secure = false;  // asked for now, or by the run that made the data
+  bool strict = false;  // security.strict; off if an earlier release secured the data
   uint16_t kafka_port = 0;
   uint16_t controller_port = 0;
   std::vector<controller::ControllerConfig> controllers;

@@ -109,6 +109,7 @@ void add_dev_security(const DevPlan& plan, const std::string& node, Properties& 
   properties.set("authorizer.class.name",
                  "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
   properties.set("super.users", absl::StrCat("User:", kDevAdmin));
+  if (plan.strict) properties.set("security.strict", "true");
 }
 
 std::optional<Problem> admit_dev_admin(const DevPlan& plan) {

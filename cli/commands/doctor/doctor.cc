@@ -12,6 +12,7 @@
 
 #include "cli/commands/doctor/doctor_acls.h"
 #include "cli/commands/doctor/doctor_advice.h"
+#include "cli/commands/doctor/doctor_conditions.h"
 #include "cli/commands/doctor/doctor_damage.h"
 #include "cli/commands/doctor/doctor_disk.h"
 #include "cli/commands/doctor/doctor_elections.h"
@@ -19,6 +20,7 @@
 #include "cli/commands/doctor/doctor_lost_replicas.h"
 #include "cli/commands/doctor/doctor_moves.h"
 #include "cli/commands/doctor/doctor_quotas.h"
+#include "cli/commands/doctor/doctor_readiness.h"
 #include "cli/commands/doctor/doctor_recovery.h"
 #include "cli/commands/doctor/doctor_report.h"
 #include "cli/commands/doctor/doctor_settings.h"
@@ -26,6 +28,7 @@
 #include "cli/commands/doctor/doctor_talk.h"
 #include "cli/commands/doctor/doctor_tls.h"
 #include "cli/commands/doctor/doctor_transactions.h"
+#include "cli/commands/quorum/quorum_verbs.h"
 #include "cli/commands/table.h"
 #include "client/addresses.h"
 #include "client/admin_grpc.h"
@@ -238,7 +241,10 @@ class Doctor {
       return end(code(ExitCode::kPrecondition), "reachable, but not able to work");
     }
     if (!intact) return end(code(ExitCode::kPrecondition), "some records are damaged");
-    return end(0, "all is well, seen from here");
+    const auto warnings = static_cast<int64_t>(report_.warnings());
+    return end(0, warnings == 0
+                      ? "all is well, seen from here"
+                      : "clients can work, but see " + counted(warnings, "warning", "warnings"));
   }
 
   bool examine_node(const AdvertisedNode& node, const std::string& cluster_id, bool by_loopback) {
@@ -357,17 +363,27 @@ class Doctor {
     for (const Advice& advice : advise_kept_tails(*cluster)) report_.warn("elections", advice);
     const std::optional<Advice> waiting = advise_waiting_elections(*cluster);
     if (waiting.has_value()) report_.fail("elections", "", *waiting);
-    examine_moves(*cluster);
+    examine_nodes_and_topics(*cluster);
     const std::vector<Advice> damage = advise_damage(*cluster);
     for (const Advice& advice : damage) report_.fail("damage", "", advice);
     return damage.empty() && !waiting.has_value();
   }
 
-  void examine_moves(const proto::DescribeClusterAnswer& cluster) {
+  void examine_nodes_and_topics(const proto::DescribeClusterAnswer& cluster) {
     client::ConnectionSettings settings = options_.connection;
     settings.controllers = controllers_;
     AdminClient admin = client::connect_controllers(settings, options_.timeout);
     for (const Advice& advice : advise_moves(admin, cluster)) report_.warn("moves", advice);
+    const auto quorum = describe_quorum(admin);
+    std::vector<proto::DescribeQuorumAnswer> voters;
+    if (quorum.ok()) voters = ask_each_voter(admin, quorum.value());
+    for (const ConditionAdvice& one : advise_conditions(cluster, voters)) {
+      report_.warn("conditions", one.advice);
+    }
+    for (const Advice& advice : advise_degraded(cluster, quorum.ok() ? &quorum.value() : nullptr)) {
+      report_.warn("replicas", advice);
+    }
+    for (const Advice& advice : advise_readiness(admin, cluster)) report_.warn("readiness", advice);
   }
 
   const DoctorOptions& options_;

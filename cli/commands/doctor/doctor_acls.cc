@@ -16,6 +16,11 @@ std::string broker_list(const std::vector<int32_t>& ids) {
   return absl::StrCat(ids.size() == 1 ? "broker " : "brokers ", absl::StrJoin(ids, ", "));
 }
 
+bool decide_alike(const AuthorizerConfig& a, const AuthorizerConfig& b) {
+  return a.super_users == b.super_users &&
+         a.allow_everyone_if_no_acl_found == b.allow_everyone_if_no_acl_found;
+}
+
 void advise_stored_acls(const StoredAcls& stored, bool enforced, std::vector<Advice>& out) {
   if (enforced && !stored.controller.enabled) {
     out.push_back({"the controllers do not enforce ACLs",
@@ -59,6 +64,7 @@ AclFindings advise_acls(const std::map<int32_t, BrokerAccess>& brokers, const St
   const acl::AclSet acls = stored == nullptr ? acl::AclSet() : stored->as_set();
   std::vector<int32_t> open;
   std::vector<int32_t> refusing;
+  std::vector<int32_t> lax;
   const AuthorizerConfig* enforcing = nullptr;
   bool differ = false;
   for (const auto& [id, broker] : brokers) {
@@ -66,7 +72,8 @@ AclFindings advise_acls(const std::map<int32_t, BrokerAccess>& brokers, const St
       open.push_back(id);
       continue;
     }
-    differ |= enforcing != nullptr && *enforcing != broker.authorizer;
+    differ |= enforcing != nullptr && !decide_alike(*enforcing, broker.authorizer);
+    if (!broker.authorizer.strict) lax.push_back(id);
     enforcing = &broker.authorizer;
     if (stored != nullptr && broker.denies_replication(acls)) refusing.push_back(id);
   }
@@ -77,12 +84,20 @@ AclFindings advise_acls(const std::map<int32_t, BrokerAccess>& brokers, const St
                                          " and super.users, and restart")});
   }
   if (stored != nullptr && stored->controller.enabled && enforcing != nullptr) {
-    differ |= *enforcing != stored->controller;
+    differ |= !decide_alike(*enforcing, stored->controller);
   }
   if (differ) {
     out.warnings.push_back({"the nodes authorize differently",
                             "super.users or allow.everyone.if.no.acl.found differs between them",
                             "give both the same value on every broker and controller"});
+  }
+  if (!lax.empty()) {
+    out.warnings.push_back(
+        {absl::StrCat("security.strict is off on ", broker_list(lax)),
+         "Write on topic * lets a client damage the internal topics, and plaintext listeners trust "
+         "whoever claims to be a broker",
+         "read \"Strict mode\" in docs/guide/acls.md, then set security.strict=true on every "
+         "node"});
   }
   if (stored != nullptr) advise_stored_acls(*stored, enforcing != nullptr, out.warnings);
   if (!refusing.empty() && brokers.size() > 1) {

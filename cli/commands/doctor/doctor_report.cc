@@ -28,6 +28,7 @@ void DoctorReport::fail(const std::string& step, const std::string& what, const 
 }
 
 void DoctorReport::warn(const std::string& step, const Advice& advice) {
+  ++warnings_;
   JsonObject json;
   json.add("step", step).add("ok", true).add("warning", true).add("text", advice.met);
   json.add("cause", advice.cause).add("fix", advice.fix);

@@ -18,17 +18,19 @@ class DoctorReport {
   // node, leaders, quorum, certificate, settings, disk.
   void ok(const std::string& step, const std::string& text);
   void fail(const std::string& step, const std::string& what, const Advice& advice);
-  // Needs attention, but changes neither the verdict nor the exit code.
+  // Needs attention, but changes no exit code.
   void warn(const std::string& step, const Advice& advice);
   // Prints what is left to print; `exit` is what the process is going to end with.
   void finish(int exit, const std::string& verdict) const;
 
   size_t failures() const { return failures_; }
+  size_t warnings() const { return warnings_; }
 
  private:
   const Output& output_;
   std::vector<std::string> steps_;  // JSON
   size_t failures_ = 0;
+  size_t warnings_ = 0;
 };
 
 }  // namespace barnabas::cli

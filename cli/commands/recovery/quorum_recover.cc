@@ -13,6 +13,7 @@
 #include "cli/output/record_layout.h"
 #include "cli/server/plan.h"
 #include "client/admin_grpc.h"
+#include "common/config/providers.h"
 #include "common/process/process.h"
 #include "common/status.h"
 #include "controller/recovery/restore.h"
@@ -43,10 +44,9 @@ Problem recover_problem(const absl::Status& status, std::string cause, std::stri
 }
 
 absl::StatusOr<controller::ControllerConfig> read_controller_config(const std::string& file) {
-  absl::StatusOr<Properties> properties = Properties("the environment");
-  if (!file.empty()) properties = Properties::read_file(file);
+  std::vector<std::string> remarks;
+  const absl::StatusOr<Properties> properties = load_settings(file, environment(), remarks);
   RETURN_IF_ERROR(properties.status());
-  properties->take_environment(environment());
   absl::StatusOr<controller::ControllerConfig> config = controller::parse_config(*properties);
   if (config.ok()) return config;
   // It may be a file for barnabas start.

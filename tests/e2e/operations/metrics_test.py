@@ -204,8 +204,8 @@ class Metrics(Watched):
             "ClientsLimited", "ClientsThrottled", "DiskFillingIn4h", "DiskFull", "DiskSlow",
             "ElectionWaiting", "FilesDamaged", "GroupMembersTooSlow", "GroupRebalanceStuck",
             "JwksUnavailable", "KeptReplicas", "LagGrowing", "LastStableOffsetBlocked", "LoginsFailing",
-            "MetadataBackupOld", "MovesBlocked", "MovesStalled", "NoController", "Offline",
-            "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "ReplicationDenied",
+            "MetadataBackupOld", "MovesBlocked", "MovesStalled", "NoController", "NodeDegraded",
+            "NodeWarning", "Offline", "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "ReplicationDenied",
             "ShareDeadLettersBlocked", "ShareLimitReached", "ShareStateUnavailable", "TransactionHanging",
             "TransactionLimitReached", "TransactionMarkersStuck", "UnderMinIsr", "UnderReplicated",
             "UpgradeNotFinalized"])

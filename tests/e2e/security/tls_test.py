@@ -161,7 +161,7 @@ class Mistakes(TlsTest):
         foreign = shutil.copy(f"{self.other}/ca.pem", self.cluster.tls_file("foreign.crt"))
         self.cluster.tls_init("--broker", 2)
         file = self.cluster.tls_file
-        for changes, words in (({"ssl.keystore.location": jks}, "keytool -importkeystore"),
+        for changes, words in (({"ssl.keystore.location": jks}, "is a damaged JKS file"),
                                ({"ssl.keystore.location": file("broker-1.pem")}, "belongs to broker-1"),
                                ({"ssl.keystore.location": file("client-alice.pem")}, "names no node"),
                                ({"ssl.truststore.location": foreign}, "other nodes would refuse")):

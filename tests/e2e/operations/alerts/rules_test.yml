@@ -637,3 +637,29 @@ tests:
             exp_annotations:
               summary: "a partition move or a decommission cannot proceed"
               description: barnabas partition moves names the stopped broker or the full disk.
+
+  - interval: 1m
+    input_series:
+      - series: barnabas_condition{instance="a", condition="coordinator_not_loading", severity="degraded"}
+        values: 1x30
+      - series: barnabas_condition{instance="b", condition="setting_not_enforced", severity="warning"}
+        values: 1x30
+      - series: barnabas_condition{instance="b", condition="setting_ignored", severity="notice"}
+        values: 1x30
+      - series: barnabas_condition{instance="c", condition="coordinator_not_loading", severity="degraded"}
+        values: 0x30
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: NodeDegraded
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a, condition: coordinator_not_loading }
+            exp_annotations:
+              summary: "a reports coordinator_not_loading"
+              description: barnabas status names the cause and the fix.
+      - eval_time: 20m
+        alertname: NodeWarning
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: b, condition: setting_not_enforced }
+            exp_annotations:
+              summary: "b reports setting_not_enforced"
+              description: barnabas status names the cause and the fix.

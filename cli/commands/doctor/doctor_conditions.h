@@ -1,0 +1,29 @@
+// The conditions that nodes report (common/metrics/conditions.h), for `doctor` and `status`.
+
+#pragma once
+
+#include <vector>
+
+#include "cli/commands/doctor/doctor_advice.h"
+#include "client/admin_client.h"
+#include "proto/admin.pb.h"
+
+namespace barnabas::cli {
+
+struct ConditionAdvice {
+  Advice advice;
+  bool degrades = false;  // the verdict of `status`
+};
+
+// `quorum`, and what the other voters that its leader hears from say of themselves.
+std::vector<proto::DescribeQuorumAnswer> ask_each_voter(client::AdminClient& client,
+                                                        const proto::DescribeQuorumAnswer& quorum);
+// Whether the leader has heard from this voter just now.
+bool is_heard(const proto::VoterView& voter);
+
+// Those of the running brokers, and of the controllers that gave `quorums`.
+std::vector<ConditionAdvice> advise_conditions(
+    const proto::DescribeClusterAnswer& cluster,
+    const std::vector<proto::DescribeQuorumAnswer>& quorums);
+
+}  // namespace barnabas::cli

@@ -1,0 +1,162 @@
+#include "cli/commands/doctor/doctor_readiness.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+
+#include "cli/commands/config/settings.h"
+#include "cli/commands/doctor/doctor_conditions.h"
+#include "cli/output/output.h"
+
+namespace barnabas::cli {
+namespace {
+
+constexpr int32_t kSafeReplicas = 3;
+constexpr int32_t kReviewedTopicsPerPage = 1000;
+
+// "topics a, b, c and 4 more"
+std::string some_topics(const std::vector<std::string>& names) {
+  constexpr size_t kShown = 3;
+  const size_t shown = std::min(names.size(), kShown);
+  return absl::StrCat(
+      names.size() == 1 ? "topic " : "topics ",
+      absl::StrJoin(names.begin(), names.begin() + static_cast<ptrdiff_t>(shown), ", "),
+      names.size() > shown ? absl::StrCat(" and ", names.size() - shown, " more") : "");
+}
+
+struct TopicReview {
+  int32_t wanted_replicas = 0;
+  std::map<int32_t, std::string> racks;  // of all brokers; empty unless there are several racks
+  std::string default_min_in_sync;
+
+  std::vector<std::string> thin_internal;
+  std::vector<std::string> thin;
+  std::vector<std::string> one_in_sync;
+  std::vector<std::string> one_rack;
+
+  bool is_in_one_rack(const proto::PartitionView& partition) const {
+    std::set<std::string> used;
+    for (const int32_t broker : partition.replicas()) {
+      if (const auto rack = racks.find(broker); rack != racks.end()) used.insert(rack->second);
+    }
+    return partition.replicas_size() > 1 && used.size() == 1;
+  }
+
+  void add(const proto::TopicView& topic) {
+    if (topic.replication_factor() < wanted_replicas) {
+      (topic.internal() ? thin_internal : thin).push_back(topic.name());
+    }
+    std::string min_in_sync = default_min_in_sync;
+    for (const proto::ConfigEntry& entry : topic.configs()) {
+      if (entry.key() == "min.insync.replicas") min_in_sync = entry.value();
+    }
+    if (topic.replication_factor() >= kSafeReplicas && min_in_sync == "1") {
+      one_in_sync.push_back(topic.name());
+    }
+    if (std::ranges::any_of(topic.partitions(),
+                            [&](const auto& partition) { return is_in_one_rack(partition); })) {
+      one_rack.push_back(topic.name());
+    }
+  }
+};
+
+std::string default_min_in_sync(client::AdminClient& client) {
+  std::string note;
+  const auto settings = settings_of(client, nullptr, {}, note);
+  if (!settings.ok()) return "";
+  const auto found = std::ranges::find(settings.value(), "min.insync.replicas", &Setting::key);
+  return found == settings.value().end() ? "" : found->value;
+}
+
+void review_topics(client::AdminClient& client, TopicReview& review) {
+  proto::AdminRequest request;
+  proto::DescribeTopicsRequest& next = *request.mutable_describe_topics();
+  next.set_page_size(kReviewedTopicsPerPage);
+  next.set_partitions(!review.racks.empty());
+  do {
+    const auto answer = client.call(request, "list topics");
+    if (!answer.ok()) return;
+    for (const proto::TopicView& topic : answer.value().describe_topics().topics()) {
+      review.add(topic);
+    }
+    next.set_page_token(answer.value().describe_topics().next_page_token());
+  } while (!next.page_token().empty());
+}
+
+}  // namespace
+
+std::vector<Advice> advise_degraded(const proto::DescribeClusterAnswer& cluster,
+                                    const proto::DescribeQuorumAnswer* quorum) {
+  std::vector<Advice> out;
+  for (const proto::BrokerView& broker : cluster.brokers()) {
+    if (broker.state() == "running") continue;
+    out.push_back({absl::StrCat("broker ", broker.id(), " is ", broker.state()),
+                   "it is down, starts or stops, or cannot reach the controllers",
+                   absl::StrCat("start it and read its log; if it is gone for good, barnabas node "
+                                "decommission ",
+                                broker.id())});
+  }
+  if (quorum != nullptr && quorum->answered_by() == quorum->leader()) {
+    for (const proto::VoterView& voter : quorum->voters()) {
+      if (voter.id() == quorum->leader() || is_heard(voter)) continue;
+      out.push_back({absl::StrCat("controller ", voter.id(), " is not heard from"),
+                     "the quorum can lose one controller fewer",
+                     "start it; barnabas quorum status shows the voters"});
+    }
+  }
+  const auto add_partitions = [&](int32_t count, const char* what, const char* cause) {
+    if (count == 0) return;
+    out.push_back({counted(count, "partition has", "partitions have") + what, cause,
+                   "barnabas topic describe names the replicas; start their brokers, or check "
+                   "their logs for why they do not fetch"});
+  };
+  add_partitions(cluster.under_min_in_sync(), " fewer replicas in sync than min.insync.replicas",
+                 "acks=all is refused there");
+  add_partitions(cluster.under_replicated(), " a replica that is not in sync",
+                 "its broker is down or slow, or its fetches fail");
+  return out;
+}
+
+std::vector<Advice> advise_readiness(client::AdminClient& client,
+                                     const proto::DescribeClusterAnswer& cluster) {
+  std::vector<Advice> out;
+  if (cluster.brokers_size() < 2) return out;
+  TopicReview review;
+  review.wanted_replicas = std::min(cluster.brokers_size(), kSafeReplicas);
+  review.default_min_in_sync = default_min_in_sync(client);
+  std::set<std::string> racks;
+  for (const proto::BrokerView& broker : cluster.brokers()) {
+    racks.insert(review.racks[broker.id()] = broker.rack());
+  }
+  if (racks.size() > 1 && racks.contains("")) {
+    out.push_back({"only some brokers have a rack", "replicas cannot be spread over all racks",
+                   "set broker.rack on every broker"});
+  }
+  if (racks.size() == 1 || racks.contains("")) review.racks.clear();
+  review_topics(client, review);
+
+  const auto add = [&](const std::vector<std::string>& topics, const std::string& what,
+                       const char* cause, const std::string& fix) {
+    if (!topics.empty()) out.push_back({some_topics(topics) + what, cause, fix});
+  };
+  const std::string thin = absl::StrCat(": fewer than ", review.wanted_replicas, " replicas");
+  const std::string more =
+      absl::StrCat("barnabas partition move TOPIC --replication-factor ", review.wanted_replicas);
+  add(review.thin_internal, thin,
+      "the cluster had fewer brokers when it was created; groups or transactions stop with a "
+      "broker",
+      more);
+  add(review.thin, thin, "a broker's failure makes it unavailable, or loses its records", more);
+  add(review.one_in_sync, ": min.insync.replicas is 1",
+      "one replica alone can acknowledge acks=all, and lose those records",
+      "barnabas topic alter TOPIC -c min.insync.replicas=2, and set it in the brokers' files");
+  add(review.one_rack, ": a partition has all its replicas in one rack",
+      "it was placed before the brokers had these racks", "barnabas balance");
+  return out;
+}
+
+}  // namespace barnabas::cli

@@ -1,0 +1,139 @@
+// What is wrong on a node and would otherwise be only in its log: a setting that is not in force, a
+// part that does not work, a weakened guarantee. A condition reaches `status`, `doctor`, the metric
+// barnabas_condition and its alerts. To add one, add a row below and raise it.
+
+#pragma once
+
+#include <absl/functional/function_ref.h>
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/mutex.h"
+
+namespace barnabas {
+
+class Exposition;
+
+enum class Condition : uint8_t {
+  kSettingNotEnforced,
+  kSettingIgnored,
+  kTopicDefaultsNotInForce,
+  kLevelNotRecorded,
+  kPlaintextListener,
+  kReplicationImpossible,
+  kCertificateExpired,
+  kCertificatesNotReloaded,
+  kJwksUnavailable,
+  kAuditLogFailing,
+  kCoordinatorNotLoading,
+  kBadRecordsSkipped,
+  kFewOpenFiles,
+  kVotersDiffer,
+};
+
+enum class Severity : uint8_t {
+  kNotice,    // no alert
+  kWarning,   // an alert
+  kDegraded,  // an alert, and `status` is degraded
+};
+
+struct ConditionType {
+  const char* name;  // stable: programs match it
+  Severity severity;
+  const char* meaning;
+  const char* fix;
+};
+
+// In the order of Condition.
+inline constexpr ConditionType kConditionTypes[] = {
+    {"setting_not_enforced", Severity::kWarning,
+     "a setting asks for a rule or a limit that the node does not enforce",
+     "correct or remove the line, and restart the node"},
+    {"setting_ignored", Severity::kNotice, "a line of the settings does not do what it says",
+     "barnabas config check FILE lists these lines; correct them, and restart the node"},
+    {"topic_defaults_not_in_force", Severity::kDegraded,
+     "topics do not get the defaults in this broker's file, such as min.insync.replicas",
+     "correct what the controller names; the broker keeps trying"},
+    {"level_not_recorded", Severity::kWarning,
+     "the broker does not use the finalized metadata.version until it can record it",
+     "make the data directory writable, or free some space"},
+    {"plaintext_listener", Severity::kWarning,
+     "the nodes use TLS, but this one still accepts plaintext from anybody",
+     "finish the last step of \"Secure a running cluster\" in docs/guide/security.md"},
+    {"replication_impossible", Severity::kDegraded,
+     "other brokers cannot authenticate on the inter-broker listener",
+     "name an SSL or SASL_SSL listener in inter.broker.listener.name, with a certificate from "
+     "barnabas tls init"},
+    {"certificate_expired", Severity::kDegraded, "new connections to that listener fail",
+     "barnabas tls init DIR --renew, then copy the key store to the node"},
+    {"certificates_not_reloaded", Severity::kWarning,
+     "the node keeps its old key store, trust store and revocation lists",
+     "correct the file; no restart is needed"},
+    {"jwks_unavailable", Severity::kWarning,
+     "tokens signed with a new key are refused, and a withdrawn key may still work",
+     "check sasl.oauthbearer.jwks.endpoint.url and what it returns"},
+    {"audit_log_failing", Severity::kWarning, "audit events are lost",
+     "make audit.log.file writable, or free some space"},
+    {"coordinator_not_loading", Severity::kDegraded,
+     "the groups or transactions of a partition of an internal topic are not served",
+     "if the replica is damaged, move the leadership; if a client wrote the record, set "
+     "coordinator.skip.bad.records=true on the brokers"},
+    {"bad_records_skipped", Severity::kNotice,
+     "a coordinator serves without records that it cannot read",
+     "keep coordinator.skip.bad.records=true, and set security.strict=true so that no more come"},
+    {"few_open_files", Severity::kNotice,
+     "the limit of open files leaves little room for connections and segments",
+     "raise the hard limit to 100000 or more (LimitNOFILE, ulimit -Hn), and restart the node"},
+    {"voters_differ", Severity::kWarning,
+     "controllers that were first started alone are separate clusters, whatever their files say",
+     "to join them, give the others an empty directory and run barnabas quorum add"},
+};
+
+inline const ConditionType& type_of(Condition condition) {
+  return kConditionTypes[static_cast<size_t>(condition)];
+}
+// nullptr for one of a newer release.
+const ConditionType* find_condition_type(std::string_view name);
+
+// The conditions of one node. Thread-safe.
+class Conditions {
+ public:
+  // Named limit: of the text for one condition, which every heartbeat repeats.
+  static constexpr size_t kMaxDetailBytes = 400;
+
+  // Raises the condition for `subject`, such as a partition. An empty `detail` clears it.
+  void set(Condition condition, const std::string& subject, std::string detail);
+
+  // `source` is asked at each look, on any thread. What it refers to must outlive the last look.
+  using Raise = absl::FunctionRef<void(Condition, std::string detail)>;
+  void watch(std::function<void(Raise)> source);
+
+  // The warnings about a node's settings, as ConfigReader words them.
+  void set_setting_warnings(const std::vector<std::string>& warnings);
+
+  // For each condition that holds, its first detail and the number of others. It is safe to print.
+  std::map<Condition, std::string> list() const;
+  void collect(Exposition& into) const;
+
+  // Adds list() to a repeated field of proto::NodeCondition.
+  template <class Messages>
+  void add_to(Messages& messages) const {
+    for (const auto& [condition, detail] : list()) {
+      auto& message = *messages.Add();
+      message.set_name(type_of(condition).name);
+      message.set_detail(detail);
+    }
+  }
+
+ private:
+  mutable Mutex mutex_;
+  std::map<std::pair<Condition, std::string>, std::string> raised_ GUARDED_BY(mutex_);
+  std::vector<std::function<void(Raise)>> sources_ GUARDED_BY(mutex_);
+};
+
+}  // namespace barnabas

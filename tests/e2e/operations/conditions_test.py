@@ -1,0 +1,83 @@
+"""What a node would only log reaches `status`, `doctor` and its metrics."""
+
+import os
+import urllib.request
+
+import harness
+from harness import wait_until
+
+
+class ConditionTest(harness.ClusterTest):
+    def doctor(self):
+        return self.cluster.barnabas("doctor", self.cluster.bootstrap).stdout
+
+    def wait_warning(self, text):
+        wait_until(f"status warns of {text}", lambda: text in "".join(self.cluster.asked("status")["warnings"]), every=0.1)
+
+
+class Settings(ConditionTest):
+    controllers, brokers = 3, 1
+    settings = {"create.topic.policy.class.name": "a.Policy"}
+    controller_settings = {"super.users": "User:admin"}
+
+    def test_a_setting_that_is_not_enforced_shows_for_every_node(self):
+        for node in self.cluster.nodes:
+            self.wait_warning(f"{node.role} {node.number}: setting_not_enforced")
+            with urllib.request.urlopen(f"http://{self.cluster.metrics_of(node)}/metrics", timeout=20) as response:
+                self.assertIn('barnabas_condition{condition="setting_not_enforced",severity="warning"} 1',
+                              response.read().decode())
+        said = self.doctor()
+        self.assertIn("create.topic.policy.class.name", said)
+        self.assertNotIn("all is well", said)
+
+    def test_a_failing_audit_log_shows_until_it_works_again(self):
+        path = os.path.join(self.cluster.directory, self.cluster.active_controller().name, "logs", "audit.log")
+        if os.path.exists(path):
+            os.remove(path)
+        os.mkdir(path)
+        self.cluster.create("first", replicas=1)
+        self.wait_warning("audit_log_failing")
+        os.rmdir(path)
+        self.cluster.create("second", replicas=1)
+        wait_until("it clears", lambda: "audit_log_failing" not in self.cluster.barnabas("status").stdout, every=0.1)
+
+
+class SeparateClusters(ConditionTest):
+    controllers, brokers = 1, 1
+
+    def test_voters_that_were_listed_after_the_founding_are_named(self):
+        controller = self.cluster.node("controller", 1)
+        self.assertEqual(self.cluster.asked("status")["warnings"], [])
+        self.cluster.controller_settings["controller.quorum.voters"] = (
+            f"1@127.0.0.1:{controller.port},2@127.0.0.1:{harness.free_ports(1)}")
+        self.cluster.kill(controller)
+        self.cluster.restart(controller)
+        self.wait_warning("voters_differ")
+        self.assertIn("founded without them", self.doctor())
+        self.assertIn("founded without them", self.cluster.log_of(controller))
+
+
+class Readiness(ConditionTest):
+    controllers, brokers = 1, 3
+    settings = {"offsets.topic.replication.factor": 1, "offsets.topic.num.partitions": 1}
+
+    def test_doctor_names_thin_topics_and_a_stopped_broker_with_exit_code_0(self):
+        self.cluster.create("safe", min_insync_replicas=2)
+        self.assertIn("all is well", self.doctor())
+        self.cluster.create("lax")
+        self.cluster.barnabas("group", "seek", "g", "--topic", "safe", "--to", "start", "--execute")
+        said = self.doctor()
+        self.assertIn("topic __consumer_offsets: fewer than 3 replicas", said)
+        self.assertIn("topic lax: min.insync.replicas is 1", said)
+
+        self.cluster.barnabas("topic", "alter", "lax", "__consumer_offsets", "-c", "min.insync.replicas=2")
+        self.cluster.barnabas("partition", "move", "__consumer_offsets", "--replication-factor", 3)
+        wait_until("the advice has helped", lambda: "all is well" in self.doctor(), every=0.2)
+        broker = self.cluster.node("broker", 3)
+        self.cluster.kill(broker)
+        wait_until("doctor names it", lambda: all(
+            words in self.doctor() for words in ("broker 3 is fenced", "a replica that is not in sync")), every=0.2)
+
+
+if __name__ == "__main__":
+    harness.main()
