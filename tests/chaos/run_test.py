@@ -100,6 +100,10 @@ class Secured(SuiteTest):
                              "--workloads idempotent,transactions,admin", 0, "^CLEAN: .* 0 unconfirmed")
         self.assertIn("brokers throttled a client", output)
 
+    def test_spare_brokers_have_certificates(self):
+        self.expect("--seed 1 --minutes 0.2 --secure --faults move-partitions --workloads idempotent", 0,
+                    "^CLEAN: .* 0 unconfirmed")
+
 
 class PowerCuts(SuiteTest):
     OPTIONS = "--seed 1 --minutes 0.1 --faults power-cut-all --workloads acks-all"
@@ -152,6 +156,11 @@ class Interrupts(SuiteTest):
 class AllFaults(SuiteTest):
     def test_four_minutes_of_all_faults_are_clean(self):
         self.expect("--seed 1 --minutes 4 --faults all", 0, "^CLEAN")
+
+
+class AllFaultsSecured(SuiteTest):
+    def test_four_minutes_of_all_faults_are_clean(self):
+        self.expect("--seed 2 --minutes 4 --faults all --secure", 0, "^CLEAN")
 
 
 if __name__ == "__main__":

@@ -139,7 +139,7 @@ class Testbed(harness.Barnabas):
         self.secure = True
         controllers = self.of("controller")
         with self.securing() as security:
-            for node in self.nodes:
+            for node in self.machines:
                 security.certify(node.role, node.number, node.address)
             self.start_nodes(controllers)
             self.poll_until(lambda: all(map(self.serves, controllers)), RECOVERY_SECONDS)
