@@ -188,6 +188,9 @@ constexpr ConfigKey kStaticKeys[] = {
     key("sasl.jaas.config", KeyType::kPassword, kNone,
         "A PlainLoginModule line with user_NAME=PASSWORD options. Without such users, PLAIN checks "
         "the stored SCRAM credentials."),
+    key("sasl.mechanism.inter.broker.protocol", KeyType::kString, kNone,
+        "PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512: how brokers without node certificates log in to "
+        "each other, with the username and password of the listener's sasl.jaas.config."),
     key("sasl.oauthbearer.clock.skew.seconds", KeyType::kInt, "30",
         "Tolerance for a token's exp and nbf claims.", 0, 86'400),
     key("sasl.oauthbearer.expected.audience", KeyType::kList, kNone,
@@ -208,7 +211,7 @@ constexpr ConfigKey kStaticKeys[] = {
         1024, kStaticIntMax),
     key("security.inter.broker.protocol", KeyType::kString, "PLAINTEXT",
         "Picks the listener for replication by its protocol.", INT64_MIN, INT64_MAX,
-        "PLAINTEXT,SSL,SASL_SSL"),
+        "PLAINTEXT,SSL,SASL_PLAINTEXT,SASL_SSL"),
     key("security.strict", KeyType::kBool, "false",
         "Refuses broker requests on a leftover plaintext listener, sessions without ClusterAction, "
         "and writes to internal topics by others than super.users. Controllers read it too."),

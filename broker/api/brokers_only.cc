@@ -103,7 +103,9 @@ bool may_act_as_broker(const Services& services, const ConnectionFacts& connecti
                        const char* api) {
   if (trusts_any_broker(services, connection) || connection.principal.node == id) return true;
   report_not_a_broker(services, connection, api,
-                      "it needs the certificate of broker " + std::to_string(id));
+                      services.options.broker_logins.enabled
+                          ? "it needs the brokers' own login, or a super user's"
+                          : "it needs the certificate of broker " + std::to_string(id));
   return false;
 }
 

@@ -1,7 +1,7 @@
 // Replica fetches, durable reports, transaction markers and AddPartitionsToTxn from version 4 come
-// from brokers. On any listener but a plaintext one they need a broker's certificate, whatever the
-// ACLs say and even without an authorizer. With security.strict, so they do on a plaintext one that
-// is left over beside a secured inter-broker listener.
+// from brokers. On any listener but a plaintext one they need a broker's certificate or login,
+// whatever the ACLs say and even without an authorizer. With security.strict, so they do on a
+// plaintext one that is left over beside a secured inter-broker listener.
 
 #pragma once
 
@@ -23,10 +23,21 @@ bool may_act_as_broker(const Services& services, const ConnectionFacts& connecti
 bool may_act_as_some_broker(const Services& services, const ConnectionFacts& connection,
                             const char* api);
 
-// Whether anybody on this connection's listener may claim to be a broker.
+// Decision 0048.
+inline bool is_broker_login(const Options& options, const ConnectionFacts& connection) {
+  const Options::BrokerLogins& logins = options.broker_logins;
+  if (!logins.enabled || !uses_sasl(connection.protocol)) return false;
+  const std::string& name = connection.principal.name;
+  return (name == logins.principal && connection.listener == logins.listener) ||
+         options.access.super_users.contains(name);
+}
+
+// Whether this connection may claim to be any broker, if the ACLs allow it ClusterAction.
 inline bool trusts_any_broker(const Services& services, const ConnectionFacts& connection) {
-  return connection.protocol == SecurityProtocol::kPlaintext &&
-         (services.options.brokers_use_plaintext || !services.options.access.strict);
+  if (connection.protocol != SecurityProtocol::kPlaintext) {
+    return is_broker_login(services.options, connection);
+  }
+  return services.options.brokers_use_plaintext || !services.options.access.strict;
 }
 
 // Whether the requests of this connection must pass refuse_coordinator_request().

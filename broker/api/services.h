@@ -64,6 +64,11 @@ struct Options {
   bool advertise_reached = true;   // advertised.listeners=auto
   AuthorizerConfig access;
   bool brokers_use_plaintext = true;  // the inter-broker listener's protocol is PLAINTEXT
+  struct BrokerLogins {
+    bool enabled = false;
+    std::string listener;   // the inter-broker listener
+    std::string principal;  // that this broker logs in as; empty: it does not
+  } broker_logins;
   std::vector<broker::AdvertisedRule> advertised_map;
   broker::HostFacts host;
   std::vector<std::string> single_address_listeners;  // not bound to a wildcard address

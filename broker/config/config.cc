@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "broker/config/access_warnings.h"
+#include "broker/config/broker_login.h"
 #include "broker/config/config_keys.h"
 #include "broker/config/listener_settings.h"
 #include "common/config/config_reader.h"
@@ -309,6 +310,7 @@ BrokerConfig check_config(const Properties& properties, int cores,
   read_limits(reader, cores, out);
   read_groups(reader, out);
   read_sasl(reader, out);
+  read_broker_login(reader, out);
   out.authorizer = read_authorizer_config(reader);
   out.audit = read_audit_config(reader);
   warn_if_replication_is_denied(reader, out);

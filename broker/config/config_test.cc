@@ -52,6 +52,7 @@ TEST(BrokerConfig, TheDefaultsThatAreShownAreThoseThatHold) {
     ASSERT_TRUE(said.ok()) << said.status();
     said->file = silent->file;
     said->remarks = silent->remarks;  // a SASL key warns if no listener uses it
+    said->warnings = silent->warnings;
     EXPECT_TRUE(*said == *silent) << name;
     ++compared;
   }

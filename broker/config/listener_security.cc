@@ -19,7 +19,7 @@ const ListenerConfig* choose_inter_broker_listener(ConfigReader& reader,
                                                    const std::vector<ListenerConfig>& listeners) {
   const auto protocol = parse_security_protocol(reader.text(kInterBrokerProtocolKey, "PLAINTEXT"));
   if (!protocol.has_value()) {
-    reader.fail(kInterBrokerProtocolKey, "must be PLAINTEXT, SSL or SASL_SSL");
+    reader.fail(kInterBrokerProtocolKey, "must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
     return nullptr;
   }
   if (reader.has(kInterBrokerNameKey)) {
@@ -45,15 +45,7 @@ const ListenerConfig* choose_inter_broker_listener(ConfigReader& reader,
   return found == listeners.end() ? &listeners.front() : &*found;
 }
 
-void remark_on_inter_broker_listener(ConfigReader& reader, const ListenerConfig& chosen,
-                                     BrokerConfig& config) {
-  if (chosen.protocol == SecurityProtocol::kSaslPlaintext) {
-    reader.warn("listeners",
-                absl::StrCat("brokers cannot connect to each other on ", chosen.name,
-                             ": they authenticate with certificates, not with SASL. A cluster of "
-                             "several brokers needs inter.broker.listener.name to name an SSL, "
-                             "SASL_SSL or PLAINTEXT listener"));
-  }
+void remark_on_inter_broker_listener(const ListenerConfig& chosen, BrokerConfig& config) {
   if (!uses_tls(chosen.protocol)) return;
   for (const ListenerConfig& listener : config.listeners) {
     if (listener.protocol != SecurityProtocol::kPlaintext) continue;
@@ -85,7 +77,7 @@ void read_listener_security(ConfigReader& reader, BrokerConfig& config) {
   if (config.listeners.empty()) return;
   if (const ListenerConfig* chosen = choose_inter_broker_listener(reader, config.listeners)) {
     config.inter_broker_listener = chosen->name;
-    remark_on_inter_broker_listener(reader, *chosen, config);
+    remark_on_inter_broker_listener(*chosen, config);
   }
 }
 

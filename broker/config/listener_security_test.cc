@@ -51,7 +51,7 @@ TEST(ListenerSecurity, MistakesAreRefusedWithoutShowingSecrets) {
            {"ssl.keystore.pasword=hunter2", "is ssl.keystore.password meant?"},
            {"ssl.enabled.protocols=TLSv1.1", "TLSv1.2"},
            {"ssl.principal.mapping.rules=RULE:(/x/", "bad pattern"},
-           {"ssl.keystore.certificate.chain=hunter2", "neither PEM nor PKCS#12"},
+           {"ssl.keystore.certificate.chain=hunter2", "not PEM, PKCS#12 or JKS"},
            {"principal.builder.class=com.example.Builder", "Java plugins"},
            {"metrics.security.protocol=SASL_SSL", "PLAINTEXT or SSL"}}) {
     const std::string message(

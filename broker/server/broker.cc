@@ -8,6 +8,7 @@
 
 #include "broker/config/self_check.h"
 #include "broker/config/topic_defaults.h"
+#include "broker/network/login_transport.h"
 #include "broker/quota/quotas.h"
 #include "broker/server/recovery.h"
 #include "broker/share/service/service.h"
@@ -45,9 +46,9 @@ SecurityProtocol inter_broker_protocol(const BrokerConfig& config) {
 
 void raise_listener_conditions(const BrokerConfig& config, SecurityProtocol between_brokers,
                                Conditions& conditions) {
-  if (between_brokers == SecurityProtocol::kSaslPlaintext) {
+  if (between_brokers == SecurityProtocol::kSaslPlaintext && !config.broker_login.has_value()) {
     conditions.set(Condition::kReplicationImpossible, "",
-                   config.inter_broker_listener + " uses SASL_PLAINTEXT");
+                   "this broker has no login for " + config.inter_broker_listener);
   }
   for (const ListenerConfig& listener : config.listeners) {
     if (uses_tls(between_brokers) && listener.protocol == SecurityProtocol::kPlaintext) {
@@ -78,6 +79,13 @@ Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
   const SecurityProtocol between_brokers = inter_broker_protocol(config_);
   options_.brokers_use_plaintext = between_brokers == SecurityProtocol::kPlaintext;
   raise_listener_conditions(config_, between_brokers, *seams_.conditions);
+  options_.broker_logins = {config_.logins_may_be_brokers, config_.inter_broker_listener, ""};
+  if (const std::optional<BrokerLogin>& login = config_.broker_login; login.has_value()) {
+    options_.broker_logins.principal = "User:" + login->user;
+    login_transport_ = std::make_unique<network::LoginTransport>(
+        seams_.transport, sasl::ClientSettings{login->mechanism, login->user, login->password},
+        seams_.conditions);
+  }
   options_.advertise_reached = config_.advertised.empty();
   options_.host = config_.host;
   for (const ListenerConfig& listener : config_.listeners) {

@@ -12,6 +12,13 @@ namespace barnabas::broker {
 
 absl::Status BrokerTls::load(const BrokerConfig& config, AuditLog& audit) {
   const tls::NodeName self{tls::Role::kBroker, config.node.value()};
+  for (const ListenerConfig& listener : config.listeners) {
+    if (!config.logins_may_be_brokers || !uses_tls(listener.protocol)) continue;
+    // Below, the same error names its listener.
+    const auto trial = tls::Context::create(listener.tls, {.self = self});
+    overrides_logins_ |= trial.ok() && (*trial)->loaded()->is_node;
+  }
+  const bool logs_in = config.broker_login.has_value() && !overrides_logins_;
   const auto inter_broker =
       std::ranges::find(config.listeners, config.inter_broker_listener, &ListenerConfig::name);
   const bool brokers_use_tls =
@@ -27,12 +34,15 @@ absl::Status BrokerTls::load(const BrokerConfig& config, AuditLog& audit) {
     if (!brokers_use_tls || listener.tls.truststore == inter_broker->tls.truststore) {
       usage.accepts_nodes = tls::Role::kBroker;
     }
-    if (listener.name == config.inter_broker_listener) usage.dials_nodes = tls::Role::kBroker;
+    // A password goes only to a host that its certificate names.
+    if (listener.name == config.inter_broker_listener && !logs_in) {
+      usage.dials_nodes = tls::Role::kBroker;
+    }
     ASSIGN_OR_RETURN(listeners_[listener.name], contexts_.add(listener.tls, std::move(usage)));
   }
   if (brokers_use_tls) {
     inter_broker_ = listeners_.at(inter_broker->name);
-    LOG_IF(WARNING, !inter_broker_->loaded()->is_node)
+    LOG_IF(WARNING, !logs_in && !inter_broker_->loaded()->is_node)
         << "brokers cannot replicate over " << inter_broker->name << ": its certificate names no "
         << "node. Use one from `barnabas tls init`, or set ssl.node.mapping.rules";
   }
@@ -55,7 +65,10 @@ absl::Status BrokerTls::load(const BrokerConfig& config, AuditLog& audit) {
 }
 
 void BrokerTls::raise_conditions(Conditions::Raise raise) const {
-  if (inter_broker_ == nullptr || inter_broker_->loaded()->is_node) return;
+  if (inter_broker_ == nullptr || !inter_broker_->usage().dials_nodes.has_value() ||
+      inter_broker_->loaded()->is_node) {
+    return;
+  }
   raise(Condition::kReplicationImpossible,
         "the certificate of " + inter_broker_->usage().name + " names no node");
 }

@@ -27,6 +27,8 @@ class BrokerTls {
   GrpcOptions grpc_options() const;
   const std::shared_ptr<tls::Context>& metrics() const { return metrics_; }
   const tls::ContextSet& contexts() const { return contexts_; }
+  // Whether the settings ask for logins between brokers, although a certificate names this node.
+  bool overrides_logins() const { return overrides_logins_; }
   void raise_conditions(Conditions::Raise raise) const;  // any thread
 
  private:
@@ -37,6 +39,7 @@ class BrokerTls {
   std::shared_ptr<tls::Context> inter_broker_;
   std::shared_ptr<tls::Context> controllers_;
   std::shared_ptr<tls::Context> metrics_;
+  bool overrides_logins_ = false;
   const absl::Status status_;
 };
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/config/broker_login.h"
 #include "broker/server/tcp_limits.h"
 #include "common/audit/audit_file.h"
 #include "common/process/process.h"
@@ -70,6 +71,13 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
       rings_.push_back(std::move(ring));
     }));
   }
+  if (tls_.overrides_logins()) {
+    config.broker_login.reset();
+    config.logins_may_be_brokers = false;
+    config.warnings.push_back(std::string(kBrokerMechanismKey) +
+                              ": has no effect: this broker has a node certificate");
+    LOG(WARNING) << config.warnings.back();
+  }
   absl::Status status = tls_.status();
   if (status.ok())
     status = storage::check_formats(disk_, config.directory, metadata::kNewestMetadataVersion);
@@ -124,6 +132,7 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
                                       .conditions = conditions_.get()};
   http::watch_security(parts, *conditions_);
   conditions_->set_setting_warnings(config.warnings);
+  conditions_->set_open_listeners(config.remarks);
   conditions_->watch([this](Conditions::Raise raise) { tls_.raise_conditions(raise); });
   if (const uint64_t files = raise_file_limit(); files < kAdvisedFiles) {
     conditions_->set(Condition::kFewOpenFiles, "", "the limit is " + std::to_string(files));

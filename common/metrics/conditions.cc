@@ -37,6 +37,14 @@ void Conditions::set_setting_warnings(const std::vector<std::string>& warnings) 
   }
 }
 
+void Conditions::set_open_listeners(const std::vector<std::string>& remarks) {
+  for (const std::string& remark : remarks) {
+    if (remark.find("allow.insecure.listener=true") != std::string::npos) {
+      set(Condition::kOpenListener, remark, remark);
+    }
+  }
+}
+
 std::map<Condition, std::string> Conditions::list() const {
   std::map<Condition, std::string> out;
   std::map<Condition, size_t> others;

@@ -25,6 +25,7 @@ enum class Condition : uint8_t {
   kTopicDefaultsNotInForce,
   kLevelNotRecorded,
   kPlaintextListener,
+  kOpenListener,
   kReplicationImpossible,
   kCertificateExpired,
   kCertificatesNotReloaded,
@@ -65,10 +66,12 @@ inline constexpr ConditionType kConditionTypes[] = {
     {"plaintext_listener", Severity::kWarning,
      "the nodes use TLS, but this one still accepts plaintext from anybody",
      "finish the last step of \"Secure a running cluster\" in docs/guide/security.md"},
+    {"open_listener", Severity::kNotice, "only the network protects that port",
+     "if others can reach it, follow \"Secure a running cluster\" in docs/guide/security.md"},
     {"replication_impossible", Severity::kDegraded,
      "other brokers cannot authenticate on the inter-broker listener",
-     "name an SSL or SASL_SSL listener in inter.broker.listener.name, with a certificate from "
-     "barnabas tls init"},
+     "give the brokers certificates from barnabas tls init, or a login: see \"Brokers\" in "
+     "docs/guide/authentication.md"},
     {"certificate_expired", Severity::kDegraded, "new connections to that listener fail",
      "barnabas tls init DIR --renew, then copy the key store to the node"},
     {"certificates_not_reloaded", Severity::kWarning,
@@ -115,6 +118,8 @@ class Conditions {
 
   // The warnings about a node's settings, as ConfigReader words them.
   void set_setting_warnings(const std::vector<std::string>& warnings);
+  // Of the remarks on a node's settings, those about ports that allow.insecure.listener opened.
+  void set_open_listeners(const std::vector<std::string>& remarks);
 
   // For each condition that holds, its first detail and the number of others. It is safe to print.
   std::map<Condition, std::string> list() const;

@@ -43,17 +43,17 @@ struct IgnoredKey {
   std::string_view prefix;
   const char* why;
 };
-constexpr char kNodesUseCertificates[] =
-    "has no effect: nodes do not log in to each other with SASL";
+constexpr char kOnlyBrokersLogIn[] =
+    "has no effect: only brokers log in to each other, with PLAIN or SCRAM";
 constexpr IgnoredKey kIgnoredKeys[] = {
-    {"sasl.client.callback.handler.class", kNodesUseCertificates},
-    {"sasl.login.", kNodesUseCertificates},
-    {"sasl.mechanism.", kNodesUseCertificates},
-    {"sasl.oauthbearer.assertion.", kNodesUseCertificates},
-    {"sasl.oauthbearer.client.", kNodesUseCertificates},
-    {"sasl.oauthbearer.header.urlencode", kNodesUseCertificates},
-    {"sasl.oauthbearer.jwt.retriever.class", kNodesUseCertificates},
-    {"sasl.oauthbearer.token.endpoint.url", kNodesUseCertificates},
+    {"sasl.client.callback.handler.class", kOnlyBrokersLogIn},
+    {"sasl.login.", kOnlyBrokersLogIn},
+    {"sasl.mechanism.", kOnlyBrokersLogIn},
+    {"sasl.oauthbearer.assertion.", kOnlyBrokersLogIn},
+    {"sasl.oauthbearer.client.", kOnlyBrokersLogIn},
+    {"sasl.oauthbearer.header.urlencode", kOnlyBrokersLogIn},
+    {"sasl.oauthbearer.jwt.retriever.class", kOnlyBrokersLogIn},
+    {"sasl.oauthbearer.token.endpoint.url", kOnlyBrokersLogIn},
     {"sasl.oauthbearer.jwks.endpoint.retry.",
      "has no effect: a failed read is repeated every 10 s"},
     {"sasl.oauthbearer.scope", "has no effect: ACLs, not scopes, decide what a user may do"},
@@ -208,6 +208,7 @@ class ServerReader {
   }
 
   void report_other_key(const std::string& key) {
+    if (key == "sasl.mechanism.inter.broker.protocol") return;  // the broker reads it
     const std::string base(base_key(key));
     if (base.starts_with("sasl.kerberos.") || base.starts_with("gssapi.")) {
       return fail(key, kNoKerberos);

@@ -134,6 +134,7 @@ absl::Status ControllerProcess::open_port() {
                                       .conditions = conditions_.get()};
   http::watch_security(parts, *conditions_);
   conditions_->set_setting_warnings(config_.warnings);
+  conditions_->set_open_listeners(config_.remarks);
   if (config_.tls.has_value() && config_.accepts_plaintext) {
     conditions_->set(Condition::kPlaintextListener, "", "controller.listener.mixed.protocols=true");
   }

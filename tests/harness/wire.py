@@ -122,6 +122,17 @@ class Connection:
         assert partition == options.get("partition", 0)
         return code
 
+    def log_in(self, mechanism, message):
+        """For the mechanisms that need one message."""
+        self.ask(header(17, 1) + string(mechanism))
+        self.ask(header(36, 1) + struct.pack(">i", len(message)) + message.encode())
+
+    def commit_marker_error(self):
+        """The error code for a commit marker to a topic that does not exist."""
+        answer = self.ask(header(27, 1) + b"\0\2" + struct.pack(">qh?", 7, 0, True) + b"\2\5none\2"
+                          + struct.pack(">i", 0) + b"\0" + struct.pack(">i", -1) + b"\0\0")
+        return struct.unpack_from(">h", answer, 25)[0]
+
     def offset_at(self, topic, timestamp):
         """The error code and the offset that the broker gives for a time; -3: the latest."""
         answer = self.ask(list_offsets(topic, timestamp))

@@ -66,7 +66,7 @@ ErrorCode authorize_produce(const acl::Access& access, const ProduceRequest& mes
   return allowed ? ErrorCode::kNone : ErrorCode::kTopicAuthorizationFailed;
 }
 
-// On a plaintext listener a broker is an anonymous client with ClusterAction. The Write on the dead
+// Without a node certificate a broker is a client with ClusterAction. The Write on the dead
 // letter topic was checked when a group's settings named it.
 bool is_dead_letter(const Services& services, const Request& request, const acl::Access& access,
                     std::string_view topic) {

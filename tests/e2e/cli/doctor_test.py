@@ -297,6 +297,7 @@ class DoctorFromAnotherMachine(unittest.TestCase):
             "barnabas", "doctor", f"localhost:{port}"), capture_output=True, text=True, timeout=60)
         self.assertEqual(inside.returncode, 0, inside.stdout)
         self.assertIn(f"node 1 at 127.0.0.1:{port}", inside.stdout)
+        wait_until("status warns", lambda: "broker 1: open_listener" in self.inside_barnabas("status"), every=0.1)
         with open(os.path.join(self.cluster.directory, "broker-1.properties"),
                   encoding="utf-8") as file:
             self.assertNotIn("advertised", file.read())

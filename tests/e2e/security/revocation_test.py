@@ -2,7 +2,6 @@
 
 import os
 import stat
-import struct
 
 import harness
 import wire
@@ -113,8 +112,7 @@ class Logins(LoginTest):
         connection = wire.Connection(self.cluster.node("broker", 1).port)
         connection.socket = self.cluster.security.context().wrap_socket(connection.socket, server_hostname="localhost")
         self.addCleanup(connection.socket.close)
-        connection.ask(wire.header(17, 1) + wire.string(mechanism))
-        connection.ask(wire.header(36, 1) + struct.pack(">i", len(message)) + message.encode())
+        connection.log_in(mechanism, message)
         return connection
 
     def with_token(self, key, algorithm="RS256"):

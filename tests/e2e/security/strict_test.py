@@ -20,12 +20,6 @@ def write_junk(connection):
     return struct.unpack_from(">h", answer, 4 + 4 + 2 + len("__consumer_offsets") + 4 + 4)[0]
 
 
-def commit_marker(connection):
-    response = connection.ask(wire.header(27, 1) + b"\0\2" + struct.pack(">qh?", 7, 0, True) + b"\2\5none\2"
-                              + struct.pack(">i", 0) + b"\0" + struct.pack(">i", -1) + b"\0\0")
-    return struct.unpack_from(">h", response, 25)[0]
-
-
 class Brokers(TlsTest):
     controller_settings = STRICT
     settings = {**STRICT, "offsets.topic.num.partitions": 1, "allow.everyone.if.no.acl.found": "true"}
@@ -44,12 +38,12 @@ class Brokers(TlsTest):
 
     def test_a_leftover_plaintext_listener_takes_no_request_of_a_broker(self):
         with wire.Connection(self.plain) as connection:
-            self.assertEqual(commit_marker(connection), CLUSTER_AUTHORIZATION_FAILED)
+            self.assertEqual(connection.commit_marker_error(), CLUSTER_AUTHORIZATION_FAILED)
         wait_until("status warns", lambda: "plaintext_listener" in self.cluster.barnabas("status").stdout)
         self.restart(security_strict="false")
         self.addCleanup(self.restart, security_strict="true")
         with wire.Connection(self.plain) as connection:
-            self.assertEqual(commit_marker(connection), 3, "as released")
+            self.assertEqual(connection.commit_marker_error(), 3, "as released")
         self.assertIn("security.strict is off", self.cluster.barnabas("doctor", self.cluster.bootstrap).stdout)
 
     def test_only_a_super_user_writes_to_an_internal_topic_and_a_bad_record_can_be_skipped(self):

@@ -1,0 +1,16 @@
+// How brokers without node certificates log in to each other (decision 0048).
+
+#pragma once
+
+#include "broker/config/config.h"
+#include "common/config/config_reader.h"
+
+namespace barnabas::broker {
+
+inline constexpr char kBrokerMechanismKey[] = "sasl.mechanism.inter.broker.protocol";
+
+// Needs the listeners and their SASL settings. A login that cannot work is a warning, because a
+// single broker needs none.
+void read_broker_login(ConfigReader& reader, BrokerConfig& out);
+
+}  // namespace barnabas::broker
