@@ -19,8 +19,9 @@ void warn_if_replication_is_denied(ConfigReader& reader, const BrokerConfig& con
     if (listener.name != config.inter_broker_listener || !(is_plaintext || logs_in)) continue;
     reader.warn("authorizer.class.name",
                 "brokers are " + principal + " on the plaintext listener " + listener.name +
-                    ". Replication stops unless that principal is in super.users or an ACL allows "
-                    "it ClusterAction on the cluster");
+                    ". Replication stops unless that principal is in super.users" +
+                    (logs_in ? ", or all brokers share it and have ACLs for ClusterAction and Read"
+                             : " or an ACL allows it ClusterAction on the cluster"));
   }
 }
 

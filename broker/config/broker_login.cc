@@ -35,7 +35,7 @@ absl::StatusOr<BrokerLogin> login_on(const ConfigReader& reader, const std::stri
   const std::string key =
       reader.has(own) ? own : listener_key(reader, listener, "sasl.jaas.config");
   const sasl::JaasEntry entry = sasl::parse_jaas(reader.text(key, "")).value_or(sasl::JaasEntry{});
-  const BrokerLogin login{mechanism, entry.option("username"), entry.option("password")};
+  BrokerLogin login{mechanism, entry.option("username"), entry.option("password")};
   if (entry.module != sasl::module_of(mechanism) || login.user.empty() || login.password.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(own, " needs a username and a password"));
   }

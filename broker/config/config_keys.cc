@@ -68,6 +68,8 @@ constexpr std::string_view kEffective[] = {
     "producer.id.expiration.ms",
     "queued.max.request.bytes",
     "queued.max.request.bytes.per.ip",
+    "quota.window.num",
+    "quota.window.size.seconds",
     "replica.fetch.max.bytes",
     "replica.fetch.response.max.bytes",
     "replica.fetch.wait.max.ms",

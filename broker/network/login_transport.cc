@@ -96,7 +96,12 @@ class LoginTransport::LoginLink final : public Link, private LinkSink {
 
   void opened() override { begin_login(); }
   void drained() override { sink_.drained(); }
-  void closed(Close why) override { end(why); }
+  void closed(Close why) override {
+    if (phase_ == Phase::kConnecting && why == Close::kProtocol) {
+      refusals_->add(to_, "the TLS handshake failed; this broker's log says why", loop_);
+    }
+    end(why);
+  }
 
   void frame(Buffer bytes) override {
     if (phase_ == Phase::kServing) {

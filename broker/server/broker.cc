@@ -51,8 +51,12 @@ void raise_listener_conditions(const BrokerConfig& config, SecurityProtocol betw
                    "this broker has no login for " + config.inter_broker_listener);
   }
   for (const ListenerConfig& listener : config.listeners) {
-    if (uses_tls(between_brokers) && listener.protocol == SecurityProtocol::kPlaintext) {
+    if (listener.protocol != SecurityProtocol::kPlaintext) continue;
+    if (uses_tls(between_brokers)) {
       conditions.set(Condition::kPlaintextListener, listener.name, "listener " + listener.name);
+    } else if (config.broker_login.has_value() && !config.authorizer.strict) {
+      conditions.set(Condition::kOpenListener, listener.name,
+                     "clients of the listener " + listener.name + " can pose as brokers");
     }
   }
 }

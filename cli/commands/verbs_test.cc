@@ -173,8 +173,9 @@ TEST_F(VerbsTest, StatusWithoutAnActiveControllerIsDegraded) {
   given(proto::AdminRequest::kDescribeQuorum, R"(describe_quorum { leader: -1 role: "follower" })");
   given(proto::AdminRequest::kDescribeCluster, R"(error { code: 41 message: "not active" })");
   EXPECT_EQ(status(client, output(Format::kJson)), kStatusDegraded);
-  EXPECT_NE(out.str().find("\"reasons\":[\"no controller is active\"],\"cluster\":null"),
-            std::string::npos)
+  EXPECT_NE(
+      out.str().find("\"reasons\":[\"no controller is active\"],\"warnings\":[],\"cluster\":null"),
+      std::string::npos)
       << out.str();
 }
 

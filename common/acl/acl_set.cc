@@ -18,7 +18,10 @@ bool covers_operation(const Acl& acl, Operation wanted) {
 }
 
 bool is_named_denial(const Acl& acl) {
-  return acl.effect == Effect::kDeny && acl.principal != kWildcardPrincipal;
+  const bool is_broad = acl.resource == Resource::kCluster ||
+                        (acl.pattern == Pattern::kLiteral && acl.name == kWildcard);
+  return acl.effect == Effect::kDeny && acl.principal != kWildcardPrincipal && is_broad &&
+         covers_operation(acl, Operation::kClusterAction);
 }
 
 }  // namespace

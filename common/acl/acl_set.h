@@ -51,7 +51,8 @@ class AclSet {
   // The same for any name: `allow` is an ACL that allows the action on some resource that no ACL
   // denies. `deny` and `covered` refer to the wildcard.
   Match match_any_name(const Action& action) const;
-  // Whether a Deny on any resource names this very principal, and applies to the host.
+  // Whether a Deny of All or ClusterAction, on the cluster or on the name "*", names this very
+  // principal and applies to the host.
   bool denies_by_name(std::string_view principal, std::string_view host) const;
   bool has_named_denials() const { return !named_denials_.empty(); }
 
@@ -76,7 +77,7 @@ class AclSet {
   static void add_matches(const Entries& entries, const Action& action, Match& match);
 
   std::array<Index, static_cast<size_t>(Resource::kUser) + 1> indexes_;
-  // Principal and host -> number of Deny ACLs. Without the wildcard principal.
+  // Principal and host -> number of the ACLs that denies_by_name() looks for.
   std::map<std::pair<std::string, std::string>, size_t> named_denials_;
   size_t size_ = 0;
 };

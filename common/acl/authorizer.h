@@ -1,7 +1,7 @@
 // Decides whether a principal may do something, like Kafka's StandardAuthorizer:
 //
 //   1. A super user is allowed. So is a node that has proved its identity with a certificate,
-//      until a Deny names its principal.
+//      until a Deny revokes it (AclSet::denies_by_name).
 //   2. Until the ACLs have loaded, every other principal is refused.
 //   3. A matching Deny denies. Otherwise a matching Allow allows.
 //   4. Otherwise the request is denied, unless allow.everyone.if.no.acl.found is set and no ACL at
@@ -62,7 +62,7 @@ class Authorizer {
   std::shared_ptr<const AclSet> acls() const;  // null until loaded
   bool loaded() const { return loaded_.load(std::memory_order_acquire); }
   const AuthorizerConfig& config() const { return config_; }
-  // Whether this is a node that a Deny ACL names. It is then to be treated as any other client.
+  // Whether this is a node that a Deny revokes. It is then to be treated as any other client.
   bool is_revoked_node(const Principal& principal, std::string_view host) const;
 
   // `authorizer` may be null: a daemon has the same metrics with and without one.

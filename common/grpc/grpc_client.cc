@@ -113,13 +113,16 @@ void GrpcClientStream::answered(bool ok) {
       cancel();
       return over(Close::kProtocol);
     }
-    auto is_revoked = [tls = options().dial_tls,
+    auto is_revoked = [this, host = parse_endpoint(address_).value_or(Endpoint{}).host,
                        chain =
                            grpc_peer_chain(*options().dial_tls, context_.auth_context().get())] {
-      return tls->is_revoked(chain);
+      const GrpcOptions& own = options();
+      return own.dial_tls->is_revoked(chain) ||
+             (own.is_revoked_node && own.is_revoked_node(principal(), host) &&
+              !shares_principal(*own.dial_tls, principal()));
     };
     if (is_revoked()) {
-      log_tls_dial(address_, "its certificate or its CA is revoked (ssl.crl.location)");
+      log_tls_dial(address_, "ssl.crl.location or a Deny ACL revokes its certificate");
       cancel();
       return over(Close::kProtocol);
     }

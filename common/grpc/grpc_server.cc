@@ -43,8 +43,12 @@ Caller caller_of(const GrpcCall& call) {
   return caller;
 }
 
-bool is_revoked_node(const GrpcOptions& options, const Principal& caller, const std::string& host) {
-  return options.is_revoked_node && options.is_revoked_node(caller, host);
+bool is_revoked_node(const GrpcOptions& options, const Principal& caller, const std::string& host,
+                     const std::string& method) {
+  if (!options.is_revoked_node || !options.is_revoked_node(caller, host)) return false;
+  const bool is_raft =
+      method == method_of(Channel::kRaft) || method == method_of(Channel::kRaftBulk);
+  return !is_raft || !shares_principal(*options.accept_tls, caller);
 }
 
 class GrpcServerStream final : public GrpcStream {
@@ -54,10 +58,10 @@ class GrpcServerStream final : public GrpcStream {
       : GrpcStream(std::move(queue), options, loop), call_(std::move(call)) {
     set_principal(caller.principal);
     if (options.accept_tls == nullptr) return;
-    end_when([this, host = caller.peer.host,
+    end_when([this, host = caller.peer.host, method = call_->context.method(),
               chain = grpc_peer_chain(*options.accept_tls, call_->context.auth_context().get())] {
       return this->options().accept_tls->is_revoked(chain) ||
-             is_revoked_node(this->options(), principal(), host);
+             is_revoked_node(this->options(), principal(), host, method);
     });
   }
 
@@ -287,11 +291,11 @@ class GrpcListening final : public Listening {
         return deny(std::move(call), caller, "the certificate or its CA is revoked");
       }
     }
-    const bool was_node = is_revoked_node(options_, caller.principal, caller.peer.host);
+    const bool was_node = is_revoked_node(options_, caller.principal, caller.peer.host, method);
     if (was_node) caller.principal.node.reset();
     for (const Channel channel : channels_) {
       if (method != method_of(channel)) continue;
-      if (was_node) return deny(std::move(call), caller, "a Deny ACL names this node's principal");
+      if (was_node) return deny(std::move(call), caller, "a Deny ACL revokes this node");
       const tls::Role needed =
           channel == Channel::kController ? tls::Role::kBroker : tls::Role::kController;
       if (options_.accept_tls != nullptr && (caller.tls || !options_.also_accept_plaintext) &&

@@ -146,7 +146,7 @@ void GrpcStream::mute(bool muted) {
 bool GrpcStream::send(BufferChain chain) {
   if (is_over() || closing_ || refused_) return true;
   Outgoing frame{{}, {}, total_size(chain), looks_like_bundle(chain)};
-  if (frame.size > options_.max_message_bytes) {
+  if (frame.size > options_.max_message_bytes || (is_revoked_ && is_revoked_())) {
     refused_ = true;
     loop_.post([self = shared_from_this()] {
       self->cancel();

@@ -59,7 +59,7 @@ class GrpcStream : public std::enable_shared_from_this<GrpcStream> {
   // The peer takes several frames in one message. Before begun().
   void bundle() { bundles_ = true; }
   void set_principal(Principal principal) { principal_ = std::move(principal); }
-  // Asked for each message that arrives. The stream ends once the result is true.
+  // Asked for each message, in either direction. The stream ends once the result is true.
   void end_when(std::function<bool()> is_revoked) { is_revoked_ = std::move(is_revoked); }
   bool is_over() const { return state_ == State::kOver; }
   bool closing() const { return closing_; }

@@ -3,11 +3,13 @@
 #include <grpc/grpc_security.h>
 #include <grpcpp/security/tls_credentials_options.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "common/mutex.h"
 #include "common/status.h"
+#include "common/tls/openssl.h"
 
 namespace barnabas {
 namespace {
@@ -109,7 +111,26 @@ std::vector<tls::CertificateId> grpc_peer_chain(const tls::Context& context,
       pem.append(value.data(), value.size());
     }
   }
-  return tls::ids_in_pem(pem);
+  std::vector<tls::CertificateId> chain = tls::ids_in_pem(pem);
+  // gRPC does not tell which chain it has verified.
+  const tls::Certificates trusted = tls::read_certificates(context.loaded()->credentials.trust);
+  for (size_t i = 0; i < chain.size(); ++i) {
+    for (const auto& ca : trusted) {
+      const tls::CertificateId id = tls::id_of(ca.get());
+      if (tls::describe(ca.get()).subject == chain[i].issuer &&
+          std::ranges::count(chain, id) == 0) {
+        chain.push_back(id);
+      }
+    }
+  }
+  return chain;
+}
+
+bool shares_principal(const tls::Context& context, const Principal& peer) {
+  const std::shared_ptr<const tls::Loaded> own = context.loaded();
+  if (!own->certificate.has_value()) return false;
+  const auto principal = context.principal_of(*own->certificate, /*is_node=*/true);
+  return principal.ok() && principal->name == peer.name;
 }
 
 std::optional<tls::CertificateInfo> grpc_peer_certificate(const grpc::AuthContext* peer) {

@@ -23,9 +23,13 @@ std::shared_ptr<grpc::ChannelCredentials> grpc_channel_tls(const tls::Context& c
 absl::StatusOr<std::optional<tls::Role>> identify_grpc_caller(const tls::Context& context,
                                                               const grpc::AuthContext* peer,
                                                               Caller& caller);
-// The peer's certificate and the CAs that it sent. Empty without ssl.crl.location.
+// The peer's certificate, the CAs that it sent, and their issuers in the trust store. Empty without
+// ssl.crl.location.
 std::vector<tls::CertificateId> grpc_peer_chain(const tls::Context& context,
                                                 const grpc::AuthContext* peer);
+// Whether `peer` has the principal of the context's own certificate. A Deny for such a controller
+// does not end its Raft streams: without a quorum nobody could remove that ACL.
+bool shares_principal(const tls::Context& context, const Principal& peer);
 // gRPC has verified it.
 std::optional<tls::CertificateInfo> grpc_peer_certificate(const grpc::AuthContext* peer);
 

@@ -85,6 +85,7 @@ absl::StatusOr<TokenSource> read_token_source(const ClientProperties& properties
   out.encodes_header = absl::EqualsIgnoreCase(
       first_value(properties, {"sasl.oauthbearer.header.urlencode"}), "true");
   for (const auto& [name, value] : jaas.options) {
+    if (!name.starts_with("ssl.key") && !name.starts_with("ssl.truststore.")) continue;
     const absl::Status status = apply_tls_setting(name, value, out.tls);
     if (!absl::IsNotFound(status)) RETURN_IF_ERROR(annotate(status, "sasl.jaas.config: " + name));
   }

@@ -108,7 +108,9 @@ void ContextSet::raise_conditions(Conditions::Raise raise) const {
       raise(Condition::kCertificatesNotReloaded,
             absl::StrCat(name, ": ", entry.last_result.message()));
     }
-    const int64_t expiry = entry.context->loaded()->chain_expiry;
+    // The key store may also hold CAs that no chain needs.
+    const int64_t expiry =
+        entry.context->loaded()->certificate.value_or(CertificateInfo{}).not_after;
     if (expiry != 0 && expiry < std::time(nullptr)) {
       raise(Condition::kCertificateExpired, absl::StrCat(name, ", since ", format_date(expiry)));
     }

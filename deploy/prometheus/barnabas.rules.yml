@@ -317,7 +317,10 @@ groups:
           description: Its log names the file and the error.
 
       - alert: NodeDegraded
-        expr: barnabas_condition{severity="degraded"} == 1
+        # A single broker replicates nothing.
+        expr: >
+          barnabas_condition{severity="degraded"} == 1
+          unless (barnabas_condition{condition="replication_impossible"} and on () count(barnabas_broker_attached) == 1)
         for: 2m
         labels: { severity: critical }
         annotations:

@@ -22,6 +22,7 @@
 #include "broker/api/internal_topics.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
+#include "common/acl/acl_set.h"
 #include "kafka/records/batch.h"
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
@@ -67,14 +68,20 @@ ErrorCode authorize_produce(const acl::Access& access, const ProduceRequest& mes
 }
 
 // Without a node certificate a broker is a client with ClusterAction. The Write on the dead
-// letter topic was checked when a group's settings named it.
+// letter topic was checked when a group's settings named it, but a Deny still wins.
 bool is_dead_letter(const Services& services, const Request& request, const acl::Access& access,
                     std::string_view topic) {
-  if (access.unrestricted() || request.client_id != kPeerClientId ||
-      !trusts_any_broker(services, *request.connection) ||
-      !access.allows(acl::Operation::kClusterAction, acl::Resource::kCluster)) {
+  if (access.unrestricted() || request.client_id != kPeerClientId) return false;
+  const ConnectionFacts& from = *request.connection;
+  const bool may_be_broker =
+      is_broker_login(services.options, from) ||
+      (from.protocol == SecurityProtocol::kPlaintext && services.options.brokers_use_plaintext);
+  if (!may_be_broker || !access.allows(acl::Operation::kClusterAction, acl::Resource::kCluster)) {
     return false;
   }
+  const acl::Action write{from.principal.name, from.peer.host, acl::Operation::kWrite,
+                          acl::Resource::kTopic, topic};
+  if (services.authorizer->acls()->match(write).deny != nullptr) return false;
   bool takes_letters = false;
   services.session.with_image([&](const metadata::Image& image) {
     takes_letters = metadata::check_dead_letter_topic(image, topic).ok();

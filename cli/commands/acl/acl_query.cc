@@ -71,7 +71,7 @@ void add_outcome(const AuthorizerConfig& config, const acl::AclSet& acls, const 
                  bool as_node, std::string node, std::vector<TestOutcome>& outcomes) {
   TestOutcome outcome{true, "authorizer.class.name is not set, so everything is allowed"};
   if (config.enabled && as_node) {
-    outcome.rule = "a node needs no ACL, and no Deny names its principal";
+    outcome.rule = "a node needs no ACL, and only a Deny of all on the cluster revokes it";
   } else if (config.enabled) {
     const acl::Verdict verdict = acl::decide(config, &acls, action);
     outcome = {verdict.allowed, to_string(verdict), verdict.acl};

@@ -363,9 +363,9 @@ class Doctor {
     for (const Advice& advice : advise_kept_tails(*cluster)) report_.warn("elections", advice);
     const std::optional<Advice> waiting = advise_waiting_elections(*cluster);
     if (waiting.has_value()) report_.fail("elections", "", *waiting);
-    examine_nodes_and_topics(*cluster);
     const std::vector<Advice> damage = advise_damage(*cluster);
     for (const Advice& advice : damage) report_.fail("damage", "", advice);
+    examine_nodes_and_topics(*cluster);
     return damage.empty() && !waiting.has_value();
   }
 

@@ -67,6 +67,20 @@ class Destructive(CliTest):
         self.assertIn("warning: this deletes topic scripted", self.said)
         self.assertEqual(self.typed("yes", "topic", "delete", "typed").stdout, "deleted topic typed\n")
 
+    def test_a_script_that_runs_on_a_terminal_is_not_asked(self):
+        def on_terminal(script):
+            keyboard, terminal = pty.openpty()
+            self.addCleanup(os.close, keyboard)
+            self.addCleanup(os.close, terminal)
+            os.write(keyboard, b"no\n")
+            command = self.cluster.tool("barnabas", "topic", "delete", "old", "--controllers", self.cluster.controllers)
+            return subprocess.run(["setsid", "--ctty", "--wait", "sh", "-c", script, "sh", *command], stdin=terminal,
+                                  stderr=terminal, timeout=60, check=False).returncode
+
+        self.cluster.create("old", replicas=2)
+        self.assertEqual(on_terminal('exec "$@"'), NOT_CONFIRMED)
+        self.assertEqual(on_terminal('"$@"; exit $?'), 0)
+
     def test_z_a_lag_without_a_partition_is_a_lower_bound(self):
         self.run_cli("topic", "create", "split", "--assign", "0=1", "--assign", "1=2")
         self.cluster.wait_led("split")

@@ -76,6 +76,7 @@ class BrokerLogins(harness.ClusterTest):
             self.restart(broker, {"inter.broker.listener.name": "INSIDE"})
             self.cluster.wait_in_sync("orders")
             producer.wait_progress()
+        self.assertIn("clients of the listener PLAINTEXT can pose as brokers", self.status())
         leader = self.cluster.leader_node("orders")
         wait_until("its followers re-authenticate", lambda: re.search(
             r"reauthentications_total [1-9]", self.cluster.get(leader, "/metrics")[1]), every=0.2)
@@ -131,7 +132,7 @@ class BrokerLogins(harness.ClusterTest):
         self.cluster.up()
         self.cluster.barnabas("topic", "create", "orders", "--assign", "0=1,2", "-c", "min.insync.replicas=2")
         leader, follower = self.cluster.of("broker")
-        wait_until("the follower refuses it", lambda: "TLS connection with" in self.cluster.log_of(follower), every=0.1)
+        wait_until("the follower refuses it", lambda: "the TLS handshake failed" in self.status(), every=0.1)
         self.assertNotRegex(self.cluster.get(leader, "/metrics")[1], r"barnabas_login(s|_failures)_total\S* [1-9]")
         self.certify("127.0.0.1")
         for broker in (leader, follower):

@@ -18,7 +18,8 @@ SSH = """#!/bin/sh
 machine=${1#root@}; shift
 exec nsenter --net --mount --target "$(cat "$HOME/$machine.pid")" sh -c "$*"
 """
-# The first process of the machine starts the daemon, so that it ends with the machine. Type=notify waits until it serves.
+# The first process of the machine starts the daemon, so that it ends with the machine.
+# Type=notify waits until it serves.
 SYSTEMCTL = """#!/bin/sh
 role=${3#barnabas-}
 echo "$role" >/var/lib/start
@@ -27,13 +28,13 @@ for _ in $(seq 600); do
   else grep -qs "listens on" /var/lib/barnabas/controller/logs/*.log && exit; fi
   sleep 0.1
 done
-cat "/var/lib/$role.out"; exit 1
+cat "/var/lib/$role.out" /var/lib/barnabas/$role/logs/*.log; exit 1
 """
 MACHINE = """
 mount --bind "$1" /etc && mount -t tmpfs tmpfs /var/lib && mkfifo /var/lib/start && touch "$1/ready" || exit
-while read -r role </var/lib/start; do
+while read -r role; do
   "barnabas-$role" --config="/etc/barnabas/$role.properties" >"/var/lib/$role.out" 2>&1 &
-done
+done <>/var/lib/start  # also open for writing, or the first writer would end the loop
 """
 
 
@@ -79,8 +80,9 @@ class Recipe(unittest.TestCase):
 
         steps = "".join(text for kind, text in pages.blocks("docs/guide/secure-cluster.md") if kind == "bash")
         afterwards = "barnabas doctor kafka2:9092\n! echo x | kcat -F alice.conf -P -t other\n"
-        ran = subprocess.run(["bash", "-euo", "pipefail", "-c", steps + afterwards], cwd=self.home, env=self.environment,
-                             stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=150, check=False)
+        ran = subprocess.run(["bash", "-euo", "pipefail", "-c", steps + afterwards], cwd=self.home,
+                             env=self.environment, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                             timeout=150, check=False)
         self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
         self.assertIn("\nfirst order\n", ran.stdout)
         self.assertIn("6 partitions, 3 replicas each", ran.stdout)

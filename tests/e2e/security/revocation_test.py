@@ -2,6 +2,7 @@
 
 import os
 import stat
+from pathlib import Path
 
 import harness
 import wire
@@ -45,6 +46,7 @@ class DeniedNodes(NodeTest):
         question = ("acl", "test", principal, "--node", "--op", "write", "--topic", "t")
         batch = wire.batch(wire.record(b"x"))
         self.cluster.barnabas("acl", "add", "*", *deny)
+        self.cluster.barnabas("acl", "add", principal, "--deny", "--op", "all", "--topic", "payroll")
         self.cluster.barnabas("topic", "create", "t", "--assign", "0=1,2")
         self.cluster.wait_led("t")
         early = self.connect("broker-2")
@@ -61,6 +63,36 @@ class DeniedNodes(NodeTest):
         self.cluster.barnabas("acl", "remove", principal, "--all")
         wait_until("it returns", lambda: self.state_of(2) == "running")
         self.cluster.wait_in_sync("t")
+
+
+class DeniedControllers(NodeTest):
+    controllers, brokers = 3, 1
+    settings = controller_settings = AUTHORIZER
+
+    def test_a_revoked_standby_gets_no_more_metadata(self):
+        active = self.cluster.active_controller()
+        standby, other = (node for node in self.cluster.of("controller") if node is not active)
+
+        def has_topic(node, name):
+            return any(name.encode() in path.read_bytes()
+                       for path in Path(self.cluster.directory, node.name, "log").iterdir() if path.is_file())
+
+        self.cluster.barnabas("acl", "add", f"User:CN={standby.name},OU=nodes", "--deny", "--op", "all", "--cluster")
+        self.cluster.barnabas("topic", "create", "after-the-deny", "-r", 1)
+        wait_until("status names it",
+                   lambda: "is not heard from" in self.cluster.barnabas("status", check=False).stdout, every=0.1)
+        self.assertEqual((has_topic(other, "after-the-deny"), has_topic(standby, "after-the-deny")), (True, False))
+
+
+class SharedPrincipal(NodeTest):
+    controllers, brokers = 3, 1
+    settings = controller_settings = {**AUTHORIZER, "ssl.principal.mapping.rules": "RULE:^.*OU=nodes$/nodes/,DEFAULT"}
+
+    def test_a_deny_for_all_nodes_can_be_removed(self):
+        self.cluster.barnabas("acl", "add", "nodes", "--deny", "--op", "all", "--cluster")
+        wait_until("the broker is fenced", lambda: self.state_of(1) == "fenced")
+        self.cluster.barnabas("acl", "remove", "nodes", "--all")
+        wait_until("it returns", lambda: self.state_of(1) == "running")
 
 
 class RevocationLists(NodeTest):
@@ -95,6 +127,19 @@ class RevocationLists(NodeTest):
         refused = self.run_as("client-alice", "topic", "list")
         self.assertEqual(refused.returncode, UNAUTHORISED, refused.stderr)
         self.assertTrue(is_served(admin))
+
+        # A revoked issuing CA that only the trust store has.
+        issuing, bob = self.cluster.tls_file("issuing"), self.cluster.tls_file("bob.pem")
+        new = ("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "1")
+        openssl(*new, "-subj", "/CN=issuing", "-CA", self.cluster.tls_file("ca.pem"), "-CAkey",
+                self.cluster.tls_file("ca.key"), "-keyout", issuing + ".key", "-out", issuing + ".pem")
+        openssl(*new, "-subj", "/CN=bob", "-CA", issuing + ".pem", "-CAkey", issuing + ".key", "-keyout", bob,
+                "-out", bob)
+        with open(self.cluster.tls_file("ca.pem"), "a", encoding="utf-8") as trusted:
+            trusted.write(Path(issuing + ".pem").read_text(encoding="utf-8"))
+        wait_until("bob is known", lambda: self.run_as("bob", "topic", "list").returncode == 0)
+        self.revoke("issuing")
+        wait_until("bob is refused", lambda: self.run_as("bob", "topic", "list").returncode == UNAUTHORISED)
 
         # Another CA's list must not take the place of this one.
         other = os.path.join(self.cluster.directory, "other")

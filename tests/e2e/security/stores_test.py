@@ -82,7 +82,8 @@ class IssuingCa(RoundTrip):
     @classmethod
     def prepare(cls):
         root = os.path.join(cls.cluster.directory, "root")
-        openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=root", "-keyout", root, "-out", root + ".pem")
+        openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=root", "-keyout", root,
+                "-out", root + ".pem")
         ca = cls.cluster.tls_file("ca.pem")
         extensions = write(root + ".cnf", "authorityKeyIdentifier=keyid\n")
         issued = openssl("x509", "-in", ca, "-CA", root + ".pem", "-CAkey", root, "-extfile", extensions, "-days", "90")
@@ -112,8 +113,9 @@ class TokenEndpoint(LoginTest):
         openssl("pkcs12", "-export", "-nokeys", "-in", self.ca, "-out", trust, "-passout", "pass:trusted")
         jaas = (f"org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required clientId=\"a:b\" "
                 f"clientSecret={json.dumps(CLIENT_SECRET)} ssl.truststore.location={json.dumps(trust)} "
-                f"ssl.truststore.password=trusted extension_logicalCluster=\"one\";")
-        settings = self.java_settings("p12", "OAUTHBEARER", sasl_jaas_config=jaas, sasl_oauthbearer_header_urlencode="true",
+                f"ssl.truststore.password=trusted ssl.protocol=SSL extension_logicalCluster=\"one\";")
+        settings = self.java_settings("p12", "OAUTHBEARER", sasl_jaas_config=jaas,
+                                      sasl_oauthbearer_header_urlencode="true",
                                       sasl_oauthbearer_token_endpoint_url=secure.url + "/token")
         self.cluster.create("t", replicas=1)
         self.cluster.barnabas("acl", "add", "User:a:b", "--producer", "--topic", "t")

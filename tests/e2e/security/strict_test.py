@@ -57,7 +57,8 @@ class Brokers(TlsTest):
             self.cluster.asked("status", check=False)["reasons"]))
         self.restart(coordinator_skip_bad_records="true")
         self.assertEqual(self.cluster.barnabas("group", "lag", "g", "-q").stdout, "0\n")
-        wait_until("status is healthy, and tells", lambda: "bad_records_skipped" in self.cluster.barnabas("status").stdout)
+        wait_until("status is healthy, and tells",
+                   lambda: "bad_records_skipped" in self.cluster.barnabas("status").stdout)
 
 
 class PlaintextSessions(harness.ClusterTest):
@@ -86,10 +87,17 @@ class PlaintextDeadLetters(ShareTest):
                      "errors.deadletterqueue.topic.name=dlq.jobs", "errors.deadletterqueue.copy.record.enable=true")
         self.run_cli("acl", "add", "ANONYMOUS", "--op", "read", "--topic", "dlq.jobs")
         with wire.Connection(self.cluster.node("broker", 2).port) as connection:
-            wait_until("a client is refused", lambda: connection.produce_error("dlq.jobs", b"") == TOPIC_AUTHORIZATION_FAILED)
+            wait_until("a client is refused",
+                       lambda: connection.produce_error("dlq.jobs", b"") == TOPIC_AUTHORIZATION_FAILED)
         self.run_cli("produce", "jobs", stdin="bad\n")
         self.take("jobs", 1, "--ack", "reject")
         self.assertEqual(self.run_cli("consume", "dlq.jobs", "-o", "start", "-n", 1), "bad\n")
+
+        self.run_cli("acl", "add", "ANONYMOUS", "--deny", "--op", "write", "--topic", "dlq.jobs")
+        as_broker = wire.produce("dlq.jobs", b"").replace(wire.string("by-hand"), wire.string("barnabas-transactions"))
+        with wire.Connection(self.cluster.node("broker", 2).port) as connection:
+            wait_until("a Deny wins", lambda: struct.unpack_from(
+                ">h", connection.ask(as_broker), 4 + 4 + 2 + len("dlq.jobs") + 4 + 4)[0] == TOPIC_AUTHORIZATION_FAILED)
 
 
 if __name__ == "__main__":

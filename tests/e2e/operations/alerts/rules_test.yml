@@ -644,6 +644,10 @@ tests:
         values: 1x30
       - series: barnabas_condition{instance="b", condition="setting_not_enforced", severity="warning"}
         values: 1x30
+      - series: barnabas_condition{instance="a", condition="replication_impossible", severity="degraded"}
+        values: 1x30
+      - series: barnabas_broker_attached{instance="a"}
+        values: 1x30
       - series: barnabas_condition{instance="b", condition="setting_ignored", severity="notice"}
         values: 1x30
       - series: barnabas_condition{instance="c", condition="coordinator_not_loading", severity="degraded"}
