@@ -3,10 +3,14 @@
 # are free, and nothing it does reaches beyond. Where that is not allowed it takes part in the host's
 # network, on ports that the test picks.
 #
-#   run.sh tests/e2e/FOLDER/NAME_test.py [test names]
+#   run.sh [--secure] tests/e2e/FOLDER/NAME_test.py [test names]
 set -euo pipefail
 python=${BARNABAS_PYTHON:-python3}
 export PYTHONPATH=$PWD/tests/harness
+if [[ $1 == --secure ]]; then # tests/harness/secure_mode.py
+  export BARNABAS_SECURE=1 PYTHONPATH=$PYTHONPATH:$PYTHONPATH/secure_site
+  shift
+fi
 if unshare --net --mount true 2>/dev/null; then
   export BARNABAS_OWN_NETWORK=1
   exec unshare --net --mount sh -c 'ip link set lo up; exec "$@"' sh "$python" -B "$@"

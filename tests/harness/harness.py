@@ -20,8 +20,10 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.path.insert(0, os.path.join(ROOT, "deploy", "cluster"))
 
 import ports  # noqa: E402
+import secure_mode  # noqa: E402
 import slow_disk  # noqa: E402
 from cluster import Cluster, ClusterError  # noqa: E402,F401
+from secure_mode import command_config, plaintext_only  # noqa: E402,F401
 
 # A daemon that is killed has said everything up to then.
 os.environ["GLOG_logbuflevel"] = "-1"
@@ -101,11 +103,12 @@ class Barnabas(Cluster):
     def tool(self, name, *words):
         return [os.path.join(self.bin, name), *map(str, words)]
 
+    def login_flags(self):
+        return ["--command-config", self.security.client_files()["BARNABAS_CONFIG"]] if self.secure else []
+
     def barnabas(self, *words, check=True, stdin=None, timeout=120):
         """The completed command; JSON verbs: .json()."""
-        command = self.tool("barnabas", *words, "--controllers", self.controllers)
-        if self.secure:
-            command += ["--command-config", self.security.client_files()["BARNABAS_CONFIG"]]
+        command = self.tool("barnabas", *words, "--controllers", self.controllers, *self.login_flags())
         ran = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=timeout)
         if check and ran.returncode != 0:
             raise AssertionError(f"barnabas {' '.join(map(str, words))}: {ran.returncode}\n"
@@ -176,6 +179,10 @@ class Barnabas(Cluster):
                         text += file.read()
         with open(self.output_of(node), errors="replace", encoding="utf-8") as file:
             return text + file.read()
+
+
+if secure_mode.ON:
+    Barnabas = secure_mode.secured(Barnabas)
 
 
 class Producer:

@@ -169,6 +169,7 @@ class Confluent(AdminTest):
             TopicPartition("trimmed", 0): confluent.OffsetSpec.earliest()}))
         self.assertEqual([where.offset for where in told.values()], [10])
 
+    @harness.plaintext_only("the brokers' files set other defaults")
     def test_an_unknown_topic_is_made_for_producers_and_not_for_consumers(self):
         consumer = Consumer({**self.names, "group.id": "none"})
         self.addCleanup(consumer.close)

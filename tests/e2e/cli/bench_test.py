@@ -117,6 +117,7 @@ class PerfTools(Case):
         self.assertEqual(re.findall(SUMMARY, printed), [("60", ""), ("40", " steady state")])
         self.assertRegex(b"\n".join(self.values()), rb"\A([A-Z]{10}\n){59}[A-Z]{10}\Z")
 
+    @harness.plaintext_only("it has its own client properties")
     def test_the_producer_takes_old_options_and_java_properties(self):
         printed = self.producer("--producer-props", f"bootstrap.servers={self.cluster.bootstrap}", "acks=1",
                                 "buffer.memory=67108864", "batch.size=0", "compression.type=zstd", "client.id=mine",
@@ -127,6 +128,7 @@ class PerfTools(Case):
         self.assertRegex(printed, r"\nproducer-metrics:record-send-total:\{client-id=mine\} +: 50\.000\n")
         self.assertEqual(set(self.values()), {b"a", b"b", b"c"})
 
+    @harness.plaintext_only("it has its own client properties")
     def test_the_producer_commits_its_transactions(self):
         printed = self.producer("--command-config", self.file(f"bootstrap.servers={self.cluster.bootstrap}\n"),
                                 "--num-records", 30, "--payload-monotonic", "--transaction-duration-ms", 100,

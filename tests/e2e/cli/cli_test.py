@@ -196,6 +196,7 @@ class Settings(CliTest):
         config, = self.asked("config", "get", *words)["configs"]
         return config["value"], config["source"]
 
+    @harness.plaintext_only("the brokers' files set other defaults")
     def test_a_setting_comes_from_the_topic_else_from_the_cluster_else_from_the_default(self):
         self.create("set")
         words = ("--topic", "set", "segment.bytes")
@@ -338,6 +339,7 @@ class Shape(CliTest):
     def complete(self, *words, **options):
         return self.run_cli("__complete", *words, **options).split()
 
+    @harness.plaintext_only("completion gives up after 120 ms, which a login can exceed")
     def test_completion_knows_verbs_flags_and_live_names(self):
         self.assertIn("describe", self.complete("topic", ""))
         self.assertEqual(self.complete("topic", "des"), ["describe"])

@@ -57,7 +57,7 @@ class Tools(ClusterTest):
         os.makedirs(f"{self.directory}/names", exist_ok=True)
 
     def command(self, step):
-        words = ["--bootstrap-server", self.cluster.bootstrap, *step.words]
+        words = ["--bootstrap-server", self.cluster.bootstrap, *harness.command_config(), *step.words]
         if RECORDER:
             return [RECORDER, step.tool, *words]
         link = f"{self.directory}/names/{step.tool}.sh"

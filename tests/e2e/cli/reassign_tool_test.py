@@ -22,7 +22,8 @@ class DropIn(clicase.CliTest):
         return self.cluster.tool("barnabas", "kafka-reassign-partitions")
 
     def tool(self, *words, exit_code=0):
-        ran = subprocess.run([*self.command(), "--bootstrap-server", self.cluster.bootstrap, *words],
+        ran = subprocess.run([*self.command(), "--bootstrap-server", self.cluster.bootstrap, *words,
+                              *harness.command_config()],
                              capture_output=True, text=True, timeout=120)
         self.assertEqual(ran.returncode, exit_code, ran.stdout + ran.stderr)
         return ran.stdout

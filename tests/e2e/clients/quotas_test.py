@@ -39,6 +39,7 @@ class Quotas(harness.ClusterTest):
         self.assertEqual(errors, [None] * count)
         return throttles
 
+    @harness.plaintext_only("it needs a cluster without logins")
     def test_doctor_names_a_tiny_byte_rate_and_a_user_quota_without_logins(self):
         self.assertNotIn("quota", self.cluster.barnabas("doctor", self.cluster.bootstrap).stdout)
         self.limit("--user", "alice", "producer_byte_rate=10")
@@ -72,6 +73,7 @@ class Quotas(harness.ClusterTest):
         admin.create_topics([NewTopic("many", 6, 1)])["many"].result()
         harness.wait_until("the client hears of it", lambda: admin.poll(0.1) is not None and throttles)
 
+    @harness.plaintext_only("it opens connections without a TLS handshake")
     def test_an_address_that_connects_too_fast_is_refused(self):
         self.limit("--ip", "127.0.0.77", "connection_creation_rate=1")
         for _ in range(20):

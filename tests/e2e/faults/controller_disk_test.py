@@ -363,6 +363,7 @@ class BehindItsSnapshots(ControllerDisk):
                          to_do="It is made anew from snapshot and log")
         self.assert_whole(node)
 
+    @harness.plaintext_only("a controller without metadata knows no user")
     def test_without_store_and_snapshots_it_takes_those_of_another_voter(self):
         node = self.follower()
         for one in self.cluster.of("controller"):

@@ -12,7 +12,8 @@ class ConditionTest(harness.ClusterTest):
         return self.cluster.barnabas("doctor", self.cluster.bootstrap).stdout
 
     def wait_warning(self, text):
-        wait_until(f"status warns of {text}", lambda: text in "".join(self.cluster.asked("status")["warnings"]), every=0.1)
+        wait_until(f"status warns of {text}", lambda: text in "".join(self.cluster.asked("status")["warnings"]),
+                   every=0.1)
 
 
 class Settings(ConditionTest):
@@ -20,6 +21,7 @@ class Settings(ConditionTest):
     settings = {"create.topic.policy.class.name": "a.Policy"}
     controller_settings = {"super.users": "User:admin"}
 
+    @harness.plaintext_only("it needs a cluster without an authorizer")
     def test_a_setting_that_is_not_enforced_shows_for_every_node(self):
         for node in self.cluster.nodes:
             self.wait_warning(f"{node.role} {node.number}: setting_not_enforced")
@@ -61,6 +63,7 @@ class Readiness(ConditionTest):
     controllers, brokers = 1, 3
     settings = {"offsets.topic.replication.factor": 1, "offsets.topic.num.partitions": 1}
 
+    @harness.plaintext_only("the brokers' files set other defaults")
     def test_doctor_names_thin_topics_and_a_stopped_broker_with_exit_code_0(self):
         self.cluster.create("safe", min_insync_replicas=2)
         self.assertIn("all is well", self.doctor())

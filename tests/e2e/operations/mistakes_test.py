@@ -57,10 +57,11 @@ class Disks(harness.ClusterTest):
         self.assertNotIn("start them", said)
         command = said[said.index("barnabas kafka-leader-election"):].splitlines()[0]
         subprocess.run(cluster.tool(*shlex.split(command)), check=True, capture_output=True, timeout=60)
-        wait_until("doctor is content", lambda: "all is well" in doctor())
+        wait_until("doctor is content", lambda: "lonely-0" not in (said := doctor()) and "clients can work" in said)
         cluster.barnabas("produce", "lonely", stdin="again\n")
 
 
+@harness.plaintext_only("it has its own listeners")
 class UnreachableListener(harness.ClusterTest):
     """The only advertised listener refuses connections from the controller."""
 

@@ -1,0 +1,52 @@
+"""Which end-to-end tests also run in secure mode (tests/harness/secure_mode.py)."""
+
+# One of each feature. `tests/run.sh --full=secure` runs the others too.
+SECURED_IN_CI = [
+    "admin_test",
+    "compaction_test",
+    "election_test",
+    "exactly_once_test",
+    "moves_test",
+    "moving_group_test",
+    "recovery_test",
+    "share_admin_test",
+]
+
+# Paths under tests/, by their beginning.
+NOT_SECURED = [
+    # They set up their own security.
+    "e2e/security/",
+    # They start no cluster, or start it as a user does and not through the harness.
+    "e2e/cli/dev_test.py",
+    "e2e/cli/docs_test.py",
+    "e2e/cli/reference_test.py",
+    "e2e/operations/archive_test.py",
+    "e2e/operations/benchmarks_test.py",
+    "e2e/operations/deploy_test.py",
+    "e2e/operations/service_test.py",
+    "e2e/start/",
+    "e2e/upgrades/",
+    "differential/",
+    "harness/",
+    # They have their own listeners or sockets, or start the nodes themselves.
+    "e2e/cli/doctor_test.py",
+    "e2e/clients/advertised_test.py",
+    "e2e/faults/crowded_test.py",
+    "e2e/faults/slow_clients_test.py",
+    "e2e/faults/slow_disk_test.py",
+    "e2e/operations/metrics_test.py",
+    "e2e/operations/slow_dns_test.py",
+    # They type the guide's commands as written.
+    "e2e/cli/typed_pages_test.py",
+    "e2e/operations/operations_test.py",
+    # Ten thousand logins take too long.
+    "e2e/clients/large_group_test.py",
+    # Their clients do not log in.
+    "e2e/console/",
+    "e2e/clients/go_clients_test.py",
+    "e2e/clients/other_clients_test.py",
+    "e2e/clients/streams_test.py",
+    "e2e/operations/grpc_api_test.py",
+    "e2e/operations/tools_test.py",
+    "e2e/shares/delivery_test.py",
+]
