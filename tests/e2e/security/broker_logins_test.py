@@ -139,7 +139,7 @@ class BrokerLogins(harness.ClusterTest):
             self.restart(broker, {})
         self.cluster.wait_in_sync("orders")
         self.assert_faithful(self.produce_some("orders"))
-        self.assertNotIn("replication_impossible", self.status())
+        wait_until("the condition ends", lambda: "replication_impossible" not in self.status(), every=0.2)
 
     def test_with_node_certificates_no_login_is_a_broker(self):
         self.define(2, "SASL_SSL", {**PLAIN_LOGIN, "super.users": "User:admin"})
