@@ -71,6 +71,7 @@ class Tools(ClusterTest):
 
 
 class AgainstKafka(Tools):
+    @harness.plaintext_only("the brokers' files set other defaults")
     def test_each_tool_prints_the_lines_of_kafkas_own(self):
         slowest = ("", 0.0)
         for step in steps(self.directory):
@@ -258,6 +259,7 @@ class LiveCluster(Tools):
         self.assertEqual(ran.returncode, 1)
         self.assertIn("BrokerIdNotRegisteredException", ran.stderr)
 
+    @harness.plaintext_only("it has its own client properties")
     def test_the_console_tools_take_kafkas_sample_files(self):
         self.cluster.create("iota")
         with open(f"{self.directory}/client.properties", "w") as out:
@@ -396,6 +398,7 @@ class LiveCluster(Tools):
             1, "", "ERROR: The given brokers do not exist from --broker-list: 98,99. "
                    "Current existent brokers: 1,2,3\n"))
 
+    @harness.plaintext_only("it has its own client properties")
     def test_the_quorum_is_shown_in_kafkas_words(self):
         def ask(*words):
             return self.run_step(Step("", "kafka-metadata-quorum", words)).stdout
