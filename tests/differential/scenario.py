@@ -178,6 +178,10 @@ class Scenario:
         self.check(f"delete records before {offset}", *self.both(lambda side: side.delete_records(offset)))
         self.start = self.kafka.list_offset(EARLIEST)[2]
         self.history.append(f"delete records before {offset}: the log is [{self.start}, {self.end})")
+        if self.start == self.end:
+            # Barnabas has rolled, to free the active segment. A record past segment.ms makes Apache Kafka roll too.
+            self.clock += 4 * HOUR
+            self.append("a much later record", datapath.batch([Record(0, self.clock, b"k0", b"v")], 0))
 
     def start_cleaning(self):
         if self.cleanup == "compact":
