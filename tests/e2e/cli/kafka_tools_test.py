@@ -382,6 +382,8 @@ class LiveCluster(Tools):
         def ask(*words):
             return self.run_step(Step("", "kafka-log-dirs", ["--describe", *words]))
 
+        wait_until("the brokers have opened all replicas",
+                   lambda: ask("--topic-list", "delta").stdout.count('"delta-') == 9, every=0.1)
         lines = ask("--topic-list", "delta", "--broker-list", "2,1").stdout.splitlines()
         self.assertEqual(lines[:2], ["Querying brokers for log directories information",
                                      "Received log directory information from brokers 1,2"])
