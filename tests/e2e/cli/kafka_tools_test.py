@@ -36,12 +36,21 @@ def join_as_worker(cluster, group):
         error, _, length = struct.unpack_from(">hih", answer, 4)
         return struct.unpack_from(">i", answer, 12 + length)[0] if error == 0 else 0
 
-    with wire.Connection(wait_until("there is a coordinator", coordinator, seconds=60)) as connection:
-        answer = connection.ask(
-            wire.header(11, 0) + wire.string(group) + struct.pack(">i", 60_000) + wire.string("")
-            + wire.string("connect") + struct.pack(">i", 1) + wire.string("default")
-            + struct.pack(">i", 4) + b"work")
-    assert struct.unpack_from(">h", answer, 4) == (0,), answer
+    # Only a group that has synced is stored, and so survives the return of a preferred leader.
+    def join_and_sync():
+        with wire.Connection(coordinator()) as connection:
+            answer = connection.ask(
+                wire.header(11, 0) + wire.string(group) + struct.pack(">i", 60_000) + wire.string("")
+                + wire.string("connect") + struct.pack(">i", 1) + wire.string("default")
+                + struct.pack(">i", 4) + b"work")
+            assert struct.unpack_from(">h", answer, 4) == (0,), answer
+            at = 10 + len(wire.string("default"))  # the group's leader, which is this member
+            member = answer[at:at + 2 + struct.unpack_from(">h", answer, at)[0]]
+            answer = connection.ask(wire.header(14, 0) + wire.string(group) + answer[6:10] + member
+                                    + struct.pack(">i", 1) + member + struct.pack(">i", 4) + b"work")
+        return struct.unpack_from(">h", answer, 4) == (0,)
+
+    wait_until("the worker has joined", join_and_sync, seconds=60)
 
 
 class Tools(ClusterTest):
