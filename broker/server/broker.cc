@@ -10,6 +10,7 @@
 #include "broker/config/topic_defaults.h"
 #include "broker/network/login_transport.h"
 #include "broker/quota/quotas.h"
+#include "broker/server/listener_conditions.h"
 #include "broker/server/recovery.h"
 #include "broker/share/service/service.h"
 #include "common/acl/authorizer.h"
@@ -38,29 +39,6 @@ int32_t in_milliseconds(Duration time) {
   return static_cast<int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
 }
 
-SecurityProtocol inter_broker_protocol(const BrokerConfig& config) {
-  const auto found =
-      std::ranges::find(config.listeners, config.inter_broker_listener, &ListenerConfig::name);
-  return found == config.listeners.end() ? SecurityProtocol::kPlaintext : found->protocol;
-}
-
-void raise_listener_conditions(const BrokerConfig& config, SecurityProtocol between_brokers,
-                               Conditions& conditions) {
-  if (between_brokers == SecurityProtocol::kSaslPlaintext && !config.broker_login.has_value()) {
-    conditions.set(Condition::kReplicationImpossible, "",
-                   "this broker has no login for " + config.inter_broker_listener);
-  }
-  for (const ListenerConfig& listener : config.listeners) {
-    if (listener.protocol != SecurityProtocol::kPlaintext) continue;
-    if (uses_tls(between_brokers)) {
-      conditions.set(Condition::kPlaintextListener, listener.name, "listener " + listener.name);
-    } else if (config.broker_login.has_value() && !config.authorizer.strict) {
-      conditions.set(Condition::kOpenListener, listener.name,
-                     "clients of the listener " + listener.name + " can pose as brokers");
-    }
-  }
-}
-
 }  // namespace
 
 Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
@@ -80,9 +58,8 @@ Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
   options_.auto_create_topics = config_.auto_create_topics;
   options_.delete_topics = config_.delete_topics;
   options_.access = config_.authorizer;
-  const SecurityProtocol between_brokers = inter_broker_protocol(config_);
-  options_.brokers_use_plaintext = between_brokers == SecurityProtocol::kPlaintext;
-  raise_listener_conditions(config_, between_brokers, *seams_.conditions);
+  options_.brokers_use_plaintext = inter_broker_protocol(config_) == SecurityProtocol::kPlaintext;
+  raise_listener_conditions(config_, *seams_.conditions);
   options_.broker_logins = {config_.logins_may_be_brokers, config_.inter_broker_listener, ""};
   if (const std::optional<BrokerLogin>& login = config_.broker_login; login.has_value()) {
     options_.broker_logins.principal = "User:" + login->user;
