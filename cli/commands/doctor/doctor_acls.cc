@@ -94,8 +94,8 @@ AclFindings advise_acls(const std::map<int32_t, BrokerAccess>& brokers, const St
   if (!lax.empty()) {
     out.warnings.push_back(
         {absl::StrCat("security.strict is off on ", broker_list(lax)),
-         "Write on topic * lets a client damage the internal topics, and plaintext listeners trust "
-         "whoever claims to be a broker",
+         "Write on topic * lets a client damage the internal topics, and any client of a plaintext "
+         "listener can act as a broker",
          "read \"Strict mode\" in docs/guide/acls.md, then set security.strict=true on every "
          "node"});
   }
