@@ -26,6 +26,14 @@ std::string resolved_target(const std::string& endpoint) {
   return addresses.ok() ? grpc_target(*addresses) : endpoint;
 }
 
+// The header has the password itself. Without TLS, only a user who chose PLAIN for the controllers
+// has agreed to that.
+bool sends_login(const ConnectionSettings& settings) {
+  return settings.controllers_use_tls() ||
+         (settings.controller_protocol == SecurityProtocol::kSaslPlaintext &&
+          settings.sasl.mechanism == sasl::Mechanism::kPlain);
+}
+
 class GrpcController final : public Controller {
  public:
   GrpcController(const ConnectionSettings& settings, const std::string& endpoint) {
@@ -48,7 +56,7 @@ class GrpcController final : public Controller {
     }
     channel_ = grpc::CreateCustomChannel(resolved_target(endpoint), credentials, arguments);
     stub_ = AdminService::NewStub(channel_);
-    if (settings.controllers_use_tls()) login_ = settings.sasl;
+    if (sends_login(settings)) login_ = settings.sasl;
   }
 
   Reply call(const proto::AdminRequest& request, Milliseconds patience) override {
@@ -92,7 +100,7 @@ class GrpcController final : public Controller {
     return reply;
   }
 
-  sasl::ClientSettings login_;  // empty without TLS, which must protect the header
+  sasl::ClientSettings login_;  // may be empty
   std::shared_ptr<grpc::Channel> channel_;
   std::unique_ptr<AdminService::Stub> stub_;
 };

@@ -95,6 +95,8 @@ class Link {
   // accepted or opened. Over TLS, `node` is a broker on Kafka links and on an accepted kController
   // link, and a controller on the other gRPC links.
   virtual Principal principal() const { return {}; }
+  // For gRPC links, known with the principal: false unless both ends expect a node's login first.
+  virtual bool peer_uses_logins() const { return true; }
 };
 using LinkPtr = std::unique_ptr<Link>;
 

@@ -188,6 +188,10 @@ constexpr ConfigKey kStaticKeys[] = {
     key("sasl.jaas.config", KeyType::kPassword, kNone,
         "A PlainLoginModule line with user_NAME=PASSWORD options. Without such users, PLAIN checks "
         "the stored SCRAM credentials."),
+    key("sasl.mechanism.controller.protocol", KeyType::kString, kNone,
+        "PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512: how nodes without node certificates log in at "
+        "controllers, with the username and password of the controller listener's "
+        "sasl.jaas.config."),
     key("sasl.mechanism.inter.broker.protocol", KeyType::kString, kNone,
         "PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512: how brokers without node certificates log in to "
         "each other, with the username and password of the listener's sasl.jaas.config."),

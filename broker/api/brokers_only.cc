@@ -77,7 +77,7 @@ bool refuse_client_markers(const Services& services, const Request& request, Res
   }
   report_not_a_broker(
       services, *request.connection, "WriteTxnMarkers",
-      commits ? "a commit marker needs a broker's certificate"
+      commits ? "a commit marker needs a broker's certificate or login"
               : "an abort marker needs a super user, or an ACL for Alter on the cluster");
   kafka::WriteTxnMarkersResponse response;
   for (const auto& marker : message.markers) {
@@ -112,7 +112,7 @@ bool may_act_as_broker(const Services& services, const ConnectionFacts& connecti
 bool may_act_as_some_broker(const Services& services, const ConnectionFacts& connection,
                             const char* api) {
   if (!is_secured_client(services, connection)) return true;
-  report_not_a_broker(services, connection, api, "it needs a broker's certificate");
+  report_not_a_broker(services, connection, api, "it needs a broker's certificate or login");
   return false;
 }
 
@@ -126,7 +126,7 @@ bool refuse_coordinator_request(const Services& services, const Request& request
     return false;
   }
   report_not_a_broker(services, *request.connection, "AddPartitionsToTxn",
-                      "this version needs a broker's certificate");
+                      "this version needs a broker's certificate or login");
   kafka::AddPartitionsToTxnResponse response;
   response.error_code = kNotABroker;
   responder.send(response, kNotABroker);

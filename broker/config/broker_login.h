@@ -7,8 +7,6 @@
 
 namespace barnabas::broker {
 
-inline constexpr char kBrokerMechanismKey[] = "sasl.mechanism.inter.broker.protocol";
-
 // Needs the listeners and their SASL settings. A login that cannot work is a warning, because a
 // single broker needs none.
 void read_broker_login(ConfigReader& reader, BrokerConfig& out);

@@ -40,20 +40,15 @@ struct ListenerConfig {
   friend bool operator==(const ListenerConfig&, const ListenerConfig&) = default;
 };
 
-struct BrokerLogin {
-  sasl::Mechanism mechanism = sasl::Mechanism::kPlain;
-  std::string user;
-  std::string password;
-  friend bool operator==(const BrokerLogin&, const BrokerLogin&) = default;
-};
-
 struct BrokerConfig {
   BrokerId node;
   std::string directory;  // log.dirs
   std::string rack;
   std::vector<ListenerConfig> listeners;
   std::string inter_broker_listener;
-  std::optional<BrokerLogin> broker_login;  // at other brokers
+  std::optional<sasl::Login> broker_login;  // at other brokers
+  std::optional<sasl::Login> controller_login;
+  std::string controller_listener;  // its name
   bool logins_may_be_brokers = false;
   sasl::ServerSettings sasl;
   AuthorizerConfig authorizer;

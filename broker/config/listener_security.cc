@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "common/sasl/login_config.h"
 #include "common/tls/config.h"
 
 namespace barnabas::broker {
@@ -67,6 +68,9 @@ void read_listener_security(ConfigReader& reader, BrokerConfig& config) {
   const tls::ControllerListener controllers =
       tls::read_controller_listener(reader, /*is_controller=*/false);
   config.controller_tls = controllers.settings;
+  config.controller_listener = controllers.name;
+  config.controller_login =
+      sasl::read_controller_login(reader, controllers, /*is_controller=*/false);
   if (controllers.uses_tls) tls_listeners.push_back(controllers.name);
   config.metrics_tls = tls::read_metrics_settings(reader);
   if (config.metrics_tls.has_value()) tls_listeners.emplace_back(tls::kMetricsListener);

@@ -230,7 +230,9 @@ void read_sasl(ConfigReader& reader, BrokerConfig& out) {
   for (const ListenerConfig& listener : out.listeners) {
     if (uses_sasl(listener.protocol)) names.push_back(listener.name);
   }
-  out.sasl = sasl::read_server_settings(reader, names, out.metrics_tls.has_value());
+  out.sasl =
+      sasl::read_server_settings(reader, names, out.metrics_tls.has_value(),
+                                 out.controller_login.has_value() ? out.controller_listener : "");
   for (const ListenerConfig& listener : out.listeners) {
     if (listener.protocol != SecurityProtocol::kSaslPlaintext || out.allow_insecure_listener ||
         is_loopback(listener.bind.host) ||

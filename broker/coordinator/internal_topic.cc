@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "common/metrics/conditions.h"
 #include "kafka/java_hash.h"
 #include "metadata/internal_topics.h"
 #include "proto/admin.pb.h"
@@ -85,10 +86,20 @@ void InternalTopic::create(Executor& loop, Task then) {
     first = !std::exchange(under_way_, true);
   }
   loop.after(kMoment, [waiter] { Waiter::tell(waiter); });
-  if (first) ask();
+  if (first) ask(loop);
 }
 
-void InternalTopic::ask() {
+// Another broker may create the topic, and this one is then not asked again.
+void InternalTopic::report(Executor& loop, std::string trouble) {
+  const std::shared_ptr<Conditions> conditions = session_.conditions();
+  if (conditions == nullptr) return;
+  loop.post([&loop, conditions, topic = std::string(names_.topic), trouble = std::move(trouble)] {
+    conditions->set_for_a_while(Condition::kInternalTopicMissing, topic, topic + ": " + trouble,
+                                loop);
+  });
+}
+
+void InternalTopic::ask(Executor& loop) {
   const int32_t replication = std::clamp(brokers(), 1, options_.replication);
   proto::AdminRequest request;
   proto::NewTopic& topic = *request.mutable_create_topics()->add_topics();
@@ -101,7 +112,7 @@ void InternalTopic::ask() {
   for (const auto& [key, value] : configs) add_config(topic, key.c_str(), value);
   session_.admin(
       std::move(request), kDeadline,
-      [this, replication](absl::StatusOr<proto::AdminAnswer> answer) {
+      [this, &loop, replication](absl::StatusOr<proto::AdminAnswer> answer) {
         if (!answer.ok() || answer->create_topics().topics().empty()) return finished();
         const proto::CreatedTopic& created = answer->create_topics().topics(0);
         const auto error = static_cast<kafka::ErrorCode>(created.error().code());
@@ -119,6 +130,7 @@ void InternalTopic::ask() {
           LOG_EVERY_N(WARNING, 20)
               << "could not create " << names_.topic << ", without which there are no "
               << names_.subject << ": " << created.error().message();
+          report(loop, created.error().message());
         }
         session_.when_applied(LogIndex{answer->create_topics().index()}, kMoment,
                               [this] { finished(); });

@@ -73,7 +73,8 @@ class InternalTopic {
   struct Waiter;
   int32_t brokers() const;
   bool waits_for_brokers(Instant now);
-  void ask();
+  void ask(Executor& loop);
+  void report(Executor& loop, std::string trouble);
   void finished();
 
   const Names names_;

@@ -7,21 +7,17 @@
 
 #include "broker/api/replicas.h"
 #include "broker/partition/partitions.h"
-#include "common/bytes.h"
+#include "broker/peer/kafka_client.h"
 #include "common/status.h"
 #include "kafka/messages/fetch.h"
-#include "kafka/messages/headers.h"
 #include "kafka/messages/list_offsets.h"
 #include "kafka/records/batch.h"
-#include "kafka/wire/message_writer.h"
 
 namespace barnabas::broker {
 namespace {
 
 constexpr int16_t kOffsetsVersion = 7;
 constexpr int16_t kFetchVersion = 12;  // the newest that names topics by name
-constexpr int16_t kRequestHeader = 2;
-constexpr int16_t kResponseHeader = 1;
 constexpr int64_t kLatest = -1;
 constexpr int64_t kEarliest = -2;
 
@@ -29,13 +25,15 @@ constexpr int64_t kEarliest = -2;
 
 // To one leader, on a connection of its own. Two requests for the ends, as one names a partition
 // only once; then a fetch for each record that waits, one after the other, as a batch may be large.
-class RemoteOffsets::Question final : private LinkSink {
+class RemoteOffsets::Question final : private peer::KafkaClient::Events {
  public:
   Question(RemoteOffsets& owner, BrokerId leader, const Leader& asked)
       : owner_(owner),
         leader_(leader),
         committed_(asked.committed),
-        link_(owner.transport_.dial(asked.at, Channel::kKafka, owner.loop_, *this)) {}
+        client_(owner.dialer_, owner.loop_, Channel::kKafka, *this) {
+    client_.connect(asked.at);
+  }
 
  private:
   struct Unread {
@@ -44,27 +42,27 @@ class RemoteOffsets::Question final : private LinkSink {
     Offset offset;
   };
 
-  void opened() override {
+  void connected() override {
     ask_offsets(kEarliest);
     ask_offsets(kLatest);
   }
-  void frame(Buffer bytes) override {
+  void answered(const absl::Status& status) {
     const bool about_ends = answers_ < 2;
-    if (absl::Status status = about_ends ? read_ends(bytes) : read_batch(bytes); !status.ok()) {
+    if (!status.ok()) {
       LOG(WARNING) << "answer of broker " << leader_ << " about "
                    << (about_ends ? "the ends of its partitions" : "a record that waits") << ": "
                    << status.message();
-      return link_->close();
+      return client_.disconnect();
     }
     if (++answers_ < 2) return;
     if (answers_ == 2) {
       look_for_waiting();
       owner_.told(leader_, ranges_);
     }
-    if (unread_.empty()) return link_->close();
+    if (unread_.empty()) return client_.disconnect();
     ask_batch(unread_.back());
   }
-  void closed(Close) override {}
+  void ended(Close) override {}
 
   void ask_offsets(int64_t timestamp) {
     kafka::ListOffsetsRequest request;
@@ -77,7 +75,7 @@ class RemoteOffsets::Question final : private LinkSink {
       line.partition_index = place.second;
       line.timestamp = timestamp;
     }
-    send(request, kOffsetsVersion);
+    call<kafka::ListOffsetsResponse>(request, kOffsetsVersion);
   }
 
   void ask_batch(const Unread& unread) {
@@ -88,34 +86,19 @@ class RemoteOffsets::Question final : private LinkSink {
     line.partition = unread.place.second;
     line.fetch_offset = unread.offset.value();
     line.partition_max_bytes = 1;  // one batch comes in any case
-    send(request, kFetchVersion);
+    call<kafka::FetchResponse>(request, kFetchVersion);
   }
 
-  template <class Message>
-  void send(const Message& request, int16_t version) {
-    kafka::RequestHeader header;
-    header.request_api_key = Message::kApiKey;
-    header.request_api_version = version;
-    header.client_id = "barnabas-lag";
-    kafka::MessageWriter out(128 + 32 * committed_.size());
-    absl::Status written = header.write(out, kRequestHeader);
-    if (written.ok()) written = request.write(out, version);
-    CHECK(written.ok()) << written;
-    link_->send(out.finish());
-  }
-
-  template <class Message>
-  static absl::Status parse(ByteReader& in, int16_t version, Message& response) {
-    kafka::ResponseHeader header;
-    RETURN_IF_ERROR(header.read(in, kResponseHeader));
-    return response.read(in, version);
+  template <class Response, class Request>
+  void call(const Request& request, int16_t version) {
+    client_.call<Response>(request, {version, "barnabas-lag", 128 + 32 * committed_.size()},
+                           [this](const absl::Status& status, const Response& response) {
+                             answered(status.ok() ? read(response) : status);
+                           });
   }
 
   // Answers come in the order of the requests: first offsets, then high watermarks.
-  absl::Status read_ends(const Buffer& bytes) {
-    ByteReader in(bytes.view());
-    kafka::ListOffsetsResponse response;
-    RETURN_IF_ERROR(parse(in, kOffsetsVersion, response));
+  absl::Status read(const kafka::ListOffsetsResponse& response) {
     for (const auto& topic : response.topics) {
       for (const auto& line : topic.partitions) {
         const Place place(topic.name, line.partition_index);
@@ -150,12 +133,9 @@ class RemoteOffsets::Question final : private LinkSink {
   }
 
   // Each is told at once: the next question may come before the last of them.
-  absl::Status read_batch(const Buffer& bytes) {
+  absl::Status read(const kafka::FetchResponse& response) {
     const Unread unread = std::move(unread_.back());
     unread_.pop_back();
-    ByteReader in(bytes.view());
-    kafka::FetchResponse response;
-    RETURN_IF_ERROR(parse(in, kFetchVersion, response));
     for (const auto& topic : response.responses) {
       for (const auto& line : topic.partitions) {
         if (line.error_code != 0 || !line.records.has_value() || line.records->empty()) continue;
@@ -175,12 +155,12 @@ class RemoteOffsets::Question final : private LinkSink {
   Ranges ranges_;
   std::vector<Unread> unread_;
   int answers_ = 0;
-  const LinkPtr link_;
+  peer::KafkaClient client_;
 };
 
-RemoteOffsets::RemoteOffsets(BrokerId self, Transport& transport, Executor& loop,
+RemoteOffsets::RemoteOffsets(BrokerId self, const peer::Dialer& dialer, Executor& loop,
                              std::string listener)
-    : self_(self), transport_(transport), loop_(loop), listener_(std::move(listener)) {}
+    : self_(self), dialer_(dialer), loop_(loop), listener_(std::move(listener)) {}
 
 RemoteOffsets::~RemoteOffsets() = default;
 

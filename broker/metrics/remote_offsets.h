@@ -21,12 +21,12 @@
 #include <vector>
 
 #include "broker/group/coordinator.h"
+#include "broker/peer/dialer.h"
 #include "broker/session/controller_session.h"
 #include "common/clock.h"
 #include "common/executor.h"
 #include "common/ids.h"
 #include "common/mutex.h"
-#include "common/transport.h"
 
 namespace barnabas::broker {
 
@@ -57,7 +57,7 @@ class RemoteOffsets final : public std::enable_shared_from_this<RemoteOffsets> {
   using Ranges = std::map<Place, Range>;
 
   // Leaders are asked on `loop`, at their listener of that name.
-  RemoteOffsets(BrokerId self, Transport& transport, Executor& loop, std::string listener);
+  RemoteOffsets(BrokerId self, const peer::Dialer& dialer, Executor& loop, std::string listener);
   ~RemoteOffsets();
 
   // What is known of the partitions in which somebody has committed. Thread-safe.
@@ -81,7 +81,7 @@ class RemoteOffsets final : public std::enable_shared_from_this<RemoteOffsets> {
   std::optional<Waiting> known(const Place& place, const std::string& group, Offset offset);
 
   const BrokerId self_;
-  Transport& transport_;
+  const peer::Dialer dialer_;
   Executor& loop_;
   const std::string listener_;
   std::vector<std::unique_ptr<Question>> questions_;  // on the loop

@@ -21,12 +21,12 @@ std::optional<Endpoint> endpoint_of(const metadata::BrokerImage& broker,
   return std::nullopt;
 }
 
-Leaders::Leaders(replication::FetcherOptions options, std::string listener, Transport& transport,
-                 std::vector<Executor*> loops, Random& random,
+Leaders::Leaders(replication::FetcherOptions options, std::string listener,
+                 const peer::Dialer& dialer, std::vector<Executor*> loops, Random& random,
                  std::shared_ptr<replication::RateLimit> limit)
     : options_(options),
       listener_(std::move(listener)),
-      transport_(transport),
+      dialer_(dialer),
       loops_(std::move(loops)),
       random_(random),
       limit_(std::move(limit)) {}
@@ -44,8 +44,8 @@ Leaders::Leader& Leaders::leader(Source source) {
     replication::FetcherOptions options = options_;
     options.lane = lane;
     if (lane == replication::Lane::kThrottled) options.limit = limit_;
-    out.replication = std::make_shared<replication::LeaderReplication>(options, id, transport_,
-                                                                       loop, random_.fork(stream));
+    out.replication = std::make_shared<replication::LeaderReplication>(options, id, dialer_, loop,
+                                                                       random_.fork(stream));
     out.replication->set_epoch(own_epoch_);
   }
   return out;

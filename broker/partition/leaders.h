@@ -11,16 +11,16 @@
 #include <vector>
 
 #include "broker/partition/partition_shell.h"
+#include "broker/peer/dialer.h"
 #include "broker/replication/leader_replication.h"
 #include "common/random.h"
-#include "common/transport.h"
 #include "metadata/image.h"
 
 namespace barnabas::partition {
 
 class Leaders {
  public:
-  Leaders(replication::FetcherOptions options, std::string listener, Transport& transport,
+  Leaders(replication::FetcherOptions options, std::string listener, const peer::Dialer& dialer,
           std::vector<Executor*> loops, Random& random,
           std::shared_ptr<replication::RateLimit> limit);
   ~Leaders();
@@ -53,7 +53,7 @@ class Leaders {
 
   const replication::FetcherOptions options_;
   const std::string listener_;
-  Transport& transport_;
+  const peer::Dialer dialer_;
   const std::vector<Executor*> loops_;
   Random& random_;
   const std::shared_ptr<replication::RateLimit> limit_;

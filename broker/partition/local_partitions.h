@@ -27,6 +27,7 @@
 #include "broker/partition/partitions.h"
 #include "broker/partition/size_reporter.h"
 #include "broker/partition/throttles.h"
+#include "broker/peer/dialer.h"
 #include "common/mutex.h"
 #include "storage/disk/error_policy.h"
 #include "storage/journal/replay.h"
@@ -39,7 +40,7 @@ using metadata::TopicPartition;
 class LocalPartitions final : public Partitions, private LogStarts, private ActiveReplicas {
  public:
   LocalPartitions(PartitionsOptions options, storage::Disk& disk, storage::DataDirectory& directory,
-                  Transport& transport, Executor& loop, std::vector<Executor*> fetch_loops,
+                  const peer::Dialer& dialer, Executor& loop, std::vector<Executor*> fetch_loops,
                   Random& random)
       : options_(with_resources(std::move(options), directory)),
         disk_(disk),
@@ -52,7 +53,7 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
         leaders_({options_.surroundings.self, options_.directory_id, options_.fetch_wait,
                   options_.fetch_bytes, options_.fetch_response_bytes, options_.lost_leaders,
                   options_.quiet_rechecks},
-                 options_.inter_broker_listener, transport, std::move(fetch_loops), *random_,
+                 options_.inter_broker_listener, dialer, std::move(fetch_loops), *random_,
                  throttles_.incoming()),
         files_(options_.files, loop),
         upkeep_(options_.upkeep, loop) {}

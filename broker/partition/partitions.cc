@@ -444,9 +444,9 @@ std::vector<std::shared_ptr<Partition>> LocalPartitions::all() const {
 
 std::unique_ptr<Partitions> Partitions::make(PartitionsOptions options, storage::Disk& disk,
                                              storage::DataDirectory& directory,
-                                             Transport& transport, Executor& loop,
+                                             const peer::Dialer& dialer, Executor& loop,
                                              std::vector<Executor*> fetch_loops, Random& random) {
-  return std::make_unique<LocalPartitions>(std::move(options), disk, directory, transport, loop,
+  return std::make_unique<LocalPartitions>(std::move(options), disk, directory, dialer, loop,
                                            std::move(fetch_loops), random);
 }
 

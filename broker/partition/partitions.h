@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "broker/partition/partition.h"
+#include "broker/peer/dialer.h"
 #include "broker/replication/follower.h"
-#include "common/transport.h"
 #include "metadata/image.h"
 #include "storage/directory/data_directory.h"
 #include "storage/disk/disk.h"
@@ -59,6 +59,7 @@ struct PartitionsOptions {
   Executor* upkeep = nullptr;  // ticks replicas: rolls, retention, removal of deleted files
   // On the metadata loop: the replicas in `delta.partitions` were created after apply() returned.
   std::function<void(const metadata::Delta& delta)> opened = nullptr;
+  std::shared_ptr<Conditions> conditions = nullptr;  // gets upkeep_failing
 };
 
 // Where other brokers reach that one; nullopt: it has no listener of that name.
@@ -69,9 +70,9 @@ class Partitions {
  public:
   // `loop`: the broker's metadata loop; `fetch_loops`: where fetchers live, in turn.
   static std::unique_ptr<Partitions> make(PartitionsOptions options, storage::Disk& disk,
-                                          storage::DataDirectory& directory, Transport& transport,
-                                          Executor& loop, std::vector<Executor*> fetch_loops,
-                                          Random& random);
+                                          storage::DataDirectory& directory,
+                                          const peer::Dialer& dialer, Executor& loop,
+                                          std::vector<Executor*> fetch_loops, Random& random);
   virtual ~Partitions() = default;
 
   // Start: opens every partition directory, in parallel where the disk gains by it. Progress and

@@ -1,10 +1,12 @@
 // Upkeep: checkpoints, retention, log starts, directories of deleted replicas, and the clean end.
 
+#include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
 #include <algorithm>
 
 #include "broker/partition/local_partitions.h"
+#include "common/metrics/conditions.h"
 #include "common/status.h"
 
 namespace barnabas::partition {
@@ -18,6 +20,14 @@ constexpr Duration kLeftoversEvery = std::chrono::seconds(60);
 constexpr size_t kTickedAtOnce = 5000;
 constexpr Duration kMoment = std::chrono::milliseconds(100);
 constexpr size_t kLookedAtOnce = 1000;  // for retention, which may have to read an index
+
+// A success ends the condition of that job.
+void report_upkeep(const PartitionsOptions& options, const char* job, const absl::Status& status) {
+  const std::string trouble = status.ok() ? "" : absl::StrCat(job, ": ", status.message());
+  LOG_IF(WARNING, !status.ok()) << trouble;
+  if (options.conditions != nullptr)
+    options.conditions->set(Condition::kUpkeepFailing, job, trouble);
+}
 
 }  // namespace
 
@@ -91,8 +101,7 @@ LocalPartitions::Upkeep LocalPartitions::keep_up(const std::vector<Shell>& here,
   const absl::StatusOr<bool> more = remove_leftovers();
   result.leftovers = more.value_or(true);
   if (is_disk_failure(more.status())) result.disk_failure.Update(more.status());
-  LOG_IF(WARNING, !more.ok()) << "removing deleted replicas in " << directory_.path() << ": "
-                              << more.status().message();
+  report_upkeep(options_, "removing deleted replicas", more.status());
   return result;
 }
 
@@ -107,8 +116,7 @@ void LocalPartitions::write_checkpoints(Shells here, Instant now) {
       // On a very slow disk the files thread still gets a pause for its other jobs.
       written_ = std::max(now, options_.surroundings.clock.now() - kCheckpointsEvery / 2);
       note_disk_failure(status);
-      LOG_IF(WARNING, !status.ok())
-          << "checkpoints in " << directory_.path() << ": " << status.message();
+      report_upkeep(options_, "writing checkpoints", status);
     };
   });
 }
@@ -248,11 +256,9 @@ absl::Status LocalPartitions::write_log_starts(const std::set<TopicPartition>& w
     moves.emplace_back(here, *due);
   }
   if (moves.empty()) return absl::OkStatus();
-  if (absl::Status status = checkpoints_.write_starts(starts); !status.ok()) {
-    LOG(WARNING) << "writing down where logs in " << directory_.path()
-                 << " start: " << status.message() << "; nothing is deleted until that works";
-    return status;
-  }
+  absl::Status status = checkpoints_.write_starts(starts);
+  report_upkeep(options_, "writing checkpoints", status);
+  if (!status.ok()) return status;
   for (const auto& [here, to] : moves) here->move_log_start(to);
   return absl::OkStatus();
 }

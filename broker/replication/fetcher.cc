@@ -3,15 +3,12 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
-#include "common/bytes.h"
 #include "common/probe.h"
-#include "common/status.h"
 #include "kafka/extensions/on_disk.h"
 #include "kafka/messages/fetch.h"
-#include "kafka/messages/headers.h"
-#include "kafka/wire/message_writer.h"
 
 namespace barnabas::replication {
 namespace {
@@ -19,8 +16,6 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr int16_t kVersion = 17;  // the first with the replica's directory id
-constexpr int16_t kRequestHeader = 2;
-constexpr int16_t kResponseHeader = 1;
 // When a partition that has too much unflushed is looked at again, if no flush says so before.
 constexpr Duration kPausedLook = Fetcher::kLastBackoff / 50;
 
@@ -31,13 +26,13 @@ bool same_place(const FetchPosition& a, const FetchPosition& b) {
 
 }  // namespace
 
-Fetcher::Fetcher(FetcherOptions options, BrokerId leader, Transport& transport, Executor& loop,
-                 Random& random, Untold untold)
+Fetcher::Fetcher(FetcherOptions options, BrokerId leader, const peer::Dialer& dialer,
+                 Executor& loop, Random& random, Untold untold)
     : options_(options),
       leader_(leader),
       loop_(loop),
       untold_(std::move(untold)),
-      link_(transport, loop, Channel::kFetch, random, *this) {}
+      link_(dialer, loop, Channel::kFetch, random, *this) {}
 
 Fetcher::~Fetcher() {
   loop_.cancel(timer_);
@@ -243,19 +238,13 @@ void Fetcher::poll() {
   request.session_id = session_id_;
   request.session_epoch = options_.lane == Lane::kLive ? session_epoch_ : -1;
 
-  kafka::RequestHeader header;
-  header.request_api_key = kafka::FetchRequest::kApiKey;
-  header.request_api_version = kVersion;
-  header.correlation_id = link_.next_correlation();
-  header.client_id = options_.lane == Lane::kThrottled ? kThrottledClientId : "barnabas-replica";
-  kafka::MessageWriter out(128 + 48 * in_request_.size());
-  absl::Status written = header.write(out, kRequestHeader);
-  if (written.ok()) written = request.write(out, kVersion);
-  CHECK(written.ok()) << written;
   sent_at_ = now;
   unasked_ = false;
   asked_wait_ = look.wait;
-  link_.send(out.finish(), look.wait);
+  const std::string_view client_id =
+      options_.lane == Lane::kThrottled ? kThrottledClientId : "barnabas-replica";
+  link_.call<kafka::FetchResponse>(request, {kVersion, client_id, 128 + 48 * in_request_.size()},
+                                   look.wait, std::bind_front(&Fetcher::answered, this));
 }
 
 size_t Fetcher::response_bytes() const {
@@ -267,8 +256,9 @@ size_t Fetcher::response_bytes() const {
   return bytes;
 }
 
-void Fetcher::link_answered(Buffer frame) {
-  if (absl::Status status = read_answer(frame); !status.ok()) {
+void Fetcher::answered(absl::Status status, const kafka::FetchResponse& response) {
+  if (status.ok()) status = read_answer(response);
+  if (!status.ok()) {
     LOG(WARNING) << "fetch answer of broker " << leader_ << ": " << status.message();
     reset_session();
     refused_until_ = loop_.now() + refused_backoff_;
@@ -277,6 +267,7 @@ void Fetcher::link_answered(Buffer frame) {
     return;
   }
   refused_backoff_ = kFirstBackoff;
+  link_.clear_refusal();
   const bool alone = brought_ == 1 && alone_ == 1;
   if (alone && leader_listens_ && loop_.now() >= may_hold_from_) {
     return poll_at(loop_.now() + kFlushPatience);
@@ -289,13 +280,11 @@ void Fetcher::link_answered(Buffer frame) {
   poll();
 }
 
-absl::Status Fetcher::read_answer(const Buffer& frame) {
-  ByteReader in(frame.view());
-  kafka::ResponseHeader header;
-  kafka::FetchResponse response;
-  RETURN_IF_ERROR(header.read(in, kResponseHeader));
-  RETURN_IF_ERROR(response.read(in, kVersion));
+absl::Status Fetcher::read_answer(const kafka::FetchResponse& response) {
   const auto error = static_cast<ErrorCode>(response.error_code);
+  if (error == ErrorCode::kClusterAuthorizationFailed) {
+    link_.report_refusal("it does not accept this one as a broker; its audit log says why");
+  }
   if (error != ErrorCode::kNone) {
     return absl::UnavailableError(absl::StrCat("error ", std::string(kafka::error_name(error))));
   }

@@ -29,10 +29,10 @@
 #include <set>
 #include <vector>
 
+#include "broker/peer/request_link.h"
 #include "broker/replication/follower.h"
 #include "broker/replication/lost_leaders.h"
 #include "broker/replication/rate_limit.h"
-#include "broker/replication/request_link.h"
 #include "common/uuid.h"
 #include "kafka/messages/fetch.h"
 
@@ -54,7 +54,7 @@ struct FetcherOptions {
   std::shared_ptr<RateLimit> limit = nullptr;  // set for Lane::kThrottled only
 };
 
-class Fetcher final : private RequestLinkEvents {
+class Fetcher final : private peer::RequestLinkEvents {
  public:
   // After a refusal; doubles up to the last one.
   static constexpr Duration kFirstBackoff = std::chrono::milliseconds(5);
@@ -80,7 +80,7 @@ class Fetcher final : private RequestLinkEvents {
   // What a request said of this disk, and was not answered: somebody else has to.
   using Untold = absl::AnyInvocable<void(const std::vector<metadata::TopicPartition>&)>;
 
-  Fetcher(FetcherOptions options, BrokerId leader, Transport& transport, Executor& loop,
+  Fetcher(FetcherOptions options, BrokerId leader, const peer::Dialer& dialer, Executor& loop,
           Random& random, Untold untold);
   ~Fetcher();
 
@@ -111,7 +111,6 @@ class Fetcher final : private RequestLinkEvents {
   };
 
   void link_ready() override;
-  void link_answered(Buffer frame) override;
   void link_lost() override;
   void link_closed_by_peer() override;
 
@@ -123,7 +122,8 @@ class Fetcher final : private RequestLinkEvents {
   void poll_at(Instant when);
   void reset_session();
   void hurry();
-  absl::Status read_answer(const Buffer& frame);
+  void answered(absl::Status status, const kafka::FetchResponse& response);
+  absl::Status read_answer(const kafka::FetchResponse& response);
   void bring(const metadata::TopicPartition& id, const FetchedData& data);
   void put_off(Entry& entry);
   size_t response_bytes() const;
@@ -132,7 +132,7 @@ class Fetcher final : private RequestLinkEvents {
   const BrokerId leader_;
   Executor& loop_;
   Untold untold_;
-  RequestLink link_;
+  peer::RequestLink link_;
   BrokerEpoch own_epoch_ = kNoBrokerEpoch;
   Entries entries_;
   size_t asked_ = 0;  // of them have `sent`

@@ -7,14 +7,14 @@
 namespace barnabas::replication {
 
 LeaderReplication::LeaderReplication(const FetcherOptions& options, BrokerId leader,
-                                     Transport& transport, Executor& loop,
+                                     const peer::Dialer& dialer, Executor& loop,
                                      std::unique_ptr<Random> random)
     : loop_(loop),
       random_(std::move(random)),
-      fetcher_(std::make_unique<Fetcher>(options, leader, transport, loop, *random_,
+      fetcher_(std::make_unique<Fetcher>(options, leader, dialer, loop, *random_,
                                          [this](const auto& untold) { reporter_->due(untold); })),
       reporter_(
-          std::make_unique<Reporter>(options.self, leader, *fetcher_, transport, loop, *random_)) {}
+          std::make_unique<Reporter>(options.self, leader, *fetcher_, dialer, loop, *random_)) {}
 
 void LeaderReplication::post(absl::AnyInvocable<void(Fetcher&, Reporter&)> what) {
   loop_.post([self = shared_from_this(), what = std::move(what)]() mutable {

@@ -8,6 +8,7 @@
 #include <set>
 #include <vector>
 
+#include "broker/peer/dialer.h"
 #include "broker/replication/fetcher.h"
 #include "broker/replication/follower.h"
 #include "broker/replication/reporter.h"
@@ -18,7 +19,7 @@ namespace barnabas::replication {
 class LeaderReplication final : public FollowerNews,
                                 public std::enable_shared_from_this<LeaderReplication> {
  public:
-  LeaderReplication(const FetcherOptions& options, BrokerId leader, Transport& transport,
+  LeaderReplication(const FetcherOptions& options, BrokerId leader, const peer::Dialer& dialer,
                     Executor& loop, std::unique_ptr<Random> random);
 
   // All thread-safe; carried out on the loop, in order.

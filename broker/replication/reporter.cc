@@ -3,13 +3,8 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
-
-#include "common/bytes.h"
-#include "common/status.h"
-#include "kafka/messages/durable_report.h"
-#include "kafka/messages/headers.h"
-#include "kafka/wire/message_writer.h"
 
 namespace barnabas::replication {
 namespace {
@@ -17,18 +12,16 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr int16_t kReportVersion = 0;
-constexpr int16_t kReportRequestHeader = 2;
-constexpr int16_t kReportResponseHeader = 1;
 
 }  // namespace
 
-Reporter::Reporter(BrokerId self, BrokerId leader, const Fetcher& fetcher, Transport& transport,
-                   Executor& loop, Random& random)
+Reporter::Reporter(BrokerId self, BrokerId leader, const Fetcher& fetcher,
+                   const peer::Dialer& dialer, Executor& loop, Random& random)
     : self_(self),
       leader_(leader),
       fetcher_(fetcher),
       loop_(loop),
-      link_(transport, loop, Channel::kReport, random, *this) {}
+      link_(dialer, loop, Channel::kReport, random, *this) {}
 
 Reporter::~Reporter() { loop_.cancel(timer_); }
 
@@ -114,20 +107,14 @@ void Reporter::send() {
     request.topics.back().partitions = std::move(lines);
   }
 
-  kafka::RequestHeader header;
-  header.request_api_key = kafka::DurableReportRequest::kApiKey;
-  header.request_api_version = kReportVersion;
-  header.correlation_id = link_.next_correlation();
-  header.client_id = "barnabas-replica";
-  kafka::MessageWriter out(64 + 32 * outstanding_.size());
-  absl::Status written = header.write(out, kReportRequestHeader);
-  if (written.ok()) written = request.write(out, kReportVersion);
-  CHECK(written.ok()) << written;
-  link_.send(out.finish());
+  link_.call<kafka::DurableReportResponse>(
+      request, {kReportVersion, "barnabas-replica", 64 + 32 * outstanding_.size()},
+      Duration::zero(), std::bind_front(&Reporter::answered, this));
 }
 
-void Reporter::link_answered(Buffer frame) {
-  if (absl::Status status = read_answer(frame); !status.ok()) {
+void Reporter::answered(absl::Status status, const kafka::DurableReportResponse& response) {
+  if (status.ok()) status = read_answer(response);
+  if (!status.ok()) {
     LOG(WARNING) << "answer of broker " << leader_ << " to a durable report: " << status.message();
   }
   // Whatever was not acknowledged is asked for again, a little later.
@@ -140,12 +127,7 @@ void Reporter::link_answered(Buffer frame) {
   send();
 }
 
-absl::Status Reporter::read_answer(const Buffer& frame) {
-  ByteReader in(frame.view());
-  kafka::ResponseHeader header;
-  kafka::DurableReportResponse response;
-  RETURN_IF_ERROR(header.read(in, kReportResponseHeader));
-  RETURN_IF_ERROR(response.read(in, kReportVersion));
+absl::Status Reporter::read_answer(const kafka::DurableReportResponse& response) {
   const auto error = static_cast<ErrorCode>(response.error_code);
   if (error != ErrorCode::kNone) {
     return absl::UnavailableError(absl::StrCat("error ", std::string(kafka::error_name(error))));

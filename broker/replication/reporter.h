@@ -13,20 +13,21 @@
 #include <set>
 #include <vector>
 
+#include "broker/peer/request_link.h"
 #include "broker/replication/fetcher.h"
 #include "broker/replication/follower.h"
-#include "broker/replication/request_link.h"
+#include "kafka/messages/durable_report.h"
 
 namespace barnabas::replication {
 
-class Reporter final : private RequestLinkEvents {
+class Reporter final : private peer::RequestLinkEvents {
  public:
   static constexpr size_t kMaxLines = 10'000;  // of one report; the rest goes with the next
   static constexpr Duration kFirstBackoff = std::chrono::milliseconds(5);
   static constexpr Duration kLastBackoff = std::chrono::seconds(1);
 
   // `fetcher`: what its outstanding request says is not said twice.
-  Reporter(BrokerId self, BrokerId leader, const Fetcher& fetcher, Transport& transport,
+  Reporter(BrokerId self, BrokerId leader, const Fetcher& fetcher, const peer::Dialer& dialer,
            Executor& loop, Random& random);
   ~Reporter();
 
@@ -46,19 +47,19 @@ class Reporter final : private RequestLinkEvents {
   };
 
   void link_ready() override { send(); }
-  void link_answered(Buffer frame) override;
   void link_lost() override;
 
   void send();
   void send_at(Instant when);
-  absl::Status read_answer(const Buffer& frame);
+  void answered(absl::Status status, const kafka::DurableReportResponse& response);
+  absl::Status read_answer(const kafka::DurableReportResponse& response);
   void put_off(Entry& entry);
 
   const BrokerId self_;
   const BrokerId leader_;
   const Fetcher& fetcher_;
   Executor& loop_;
-  RequestLink link_;
+  peer::RequestLink link_;
   BrokerEpoch own_epoch_ = kNoBrokerEpoch;
   std::map<metadata::TopicPartition, Entry> entries_;
   std::set<metadata::TopicPartition> due_;

@@ -9,21 +9,15 @@
 
 #include "broker/partition/partitions.h"
 #include "broker/partition/repair_fetch.h"
-#include "common/bytes.h"
-#include "common/status.h"
 #include "kafka/errors.h"
-#include "kafka/messages/fetch.h"
-#include "kafka/messages/headers.h"
-#include "kafka/wire/message_writer.h"
 
 namespace barnabas::scrub {
 namespace {
 
 constexpr int16_t kFetchVersion = 13;  // the first with topic ids
-constexpr int16_t kRequestHeader = 2;
-constexpr int16_t kResponseHeader = 1;
 
-BufferChain fetch_request(const metadata::TopicPartition& id, LeaderEpoch epoch, Offset offset) {
+kafka::FetchRequest fetch_request(const metadata::TopicPartition& id, LeaderEpoch epoch,
+                                  Offset offset) {
   kafka::FetchRequest request;
   request.max_wait_ms = 0;
   request.min_bytes = 1;
@@ -35,23 +29,12 @@ BufferChain fetch_request(const metadata::TopicPartition& id, LeaderEpoch epoch,
   line.current_leader_epoch = epoch.value();
   line.fetch_offset = offset.value();
   line.partition_max_bytes = BrokerPeers::kFetchBytes;
-  kafka::RequestHeader header;
-  header.request_api_key = kafka::FetchRequest::kApiKey;
-  header.request_api_version = kFetchVersion;
-  header.client_id = partition::kRepairClientId;
-  kafka::MessageWriter out(256);
-  absl::Status written = header.write(out, kRequestHeader);
-  if (written.ok()) written = request.write(out, kFetchVersion);
-  CHECK(written.ok()) << written;
-  return out.finish();
+  return request;
 }
 
-absl::StatusOr<std::string> fetched_records(const Buffer& frame) {
-  ByteReader in(frame.view());
-  kafka::ResponseHeader header;
-  kafka::FetchResponse response;
-  RETURN_IF_ERROR(header.read(in, kResponseHeader));
-  RETURN_IF_ERROR(response.read(in, kFetchVersion));
+absl::StatusOr<std::string> fetched_records(const absl::Status& status,
+                                            const kafka::FetchResponse& response) {
+  if (!status.ok()) return status;
   if (response.responses.empty() || response.responses[0].partitions.empty()) {
     return absl::UnavailableError("sent an empty response");
   }
@@ -66,12 +49,12 @@ absl::StatusOr<std::string> fetched_records(const Buffer& frame) {
 }  // namespace
 
 BrokerPeers::BrokerPeers(BrokerId self, const broker::ControllerSession& session,
-                         Transport& transport, Executor& loop, std::string listener)
+                         const peer::Dialer& dialer, Executor& loop, std::string listener)
     : self_(self),
       session_(session),
-      transport_(transport),
       loop_(loop),
-      listener_(std::move(listener)) {}
+      listener_(std::move(listener)),
+      client_(dialer, loop, Channel::kKafka, *this) {}
 
 Peers::View BrokerPeers::view(const metadata::TopicPartition& id) {
   View view;
@@ -105,19 +88,22 @@ void BrokerPeers::fetch(BrokerId replica, const metadata::TopicPartition& id, Of
   timeout_ = loop_.after(kFetchTimeout, [this, alive = std::weak_ptr<char>(alive_)] {
     if (!alive.expired()) finish(absl::DeadlineExceededError("did not respond"));
   });
-  link_ = transport_.dial(*endpoint, Channel::kKafka, loop_, *this);
+  client_.connect(*endpoint);
 }
 
-void BrokerPeers::opened() { link_->send(std::move(request_)); }
+void BrokerPeers::connected() {
+  client_.call<kafka::FetchResponse>(request_, {kFetchVersion, partition::kRepairClientId},
+                                     [this](const auto& status, const auto& response) {
+                                       finish(fetched_records(status, response));
+                                     });
+}
 
-void BrokerPeers::frame(Buffer bytes) { finish(fetched_records(bytes)); }
-
-void BrokerPeers::closed(Close /*why*/) { finish(absl::UnavailableError("cannot be reached")); }
+void BrokerPeers::ended(Close /*why*/) { finish(absl::UnavailableError("cannot be reached")); }
 
 void BrokerPeers::finish(absl::StatusOr<std::string> result) {
   if (done_ == nullptr) return;
   loop_.cancel(std::exchange(timeout_, 0));
-  link_.reset();
+  client_.disconnect();
   loop_.post([alive = std::weak_ptr<char>(alive_), done = std::exchange(done_, nullptr),
               result = std::move(result)]() mutable {
     if (!alive.expired()) done(std::move(result));

@@ -6,21 +6,22 @@
 #include <memory>
 #include <string>
 
+#include "broker/peer/kafka_client.h"
 #include "broker/scrub/peers.h"
 #include "broker/session/controller_session.h"
 #include "common/executor.h"
-#include "common/transport.h"
+#include "kafka/messages/fetch.h"
 
 namespace barnabas::scrub {
 
-class BrokerPeers final : public Peers, private LinkSink {
+class BrokerPeers final : public Peers, private peer::KafkaClient::Events {
  public:
   // Named limits of one fetch.
   static constexpr int32_t kFetchBytes = 1 << 20;
   static constexpr Duration kFetchTimeout = std::chrono::seconds(5);
 
   // `listener`: the name of the inter-broker listener.
-  BrokerPeers(BrokerId self, const broker::ControllerSession& session, Transport& transport,
+  BrokerPeers(BrokerId self, const broker::ControllerSession& session, const peer::Dialer& dialer,
               Executor& loop, std::string listener);
 
   View view(const metadata::TopicPartition& id) override;
@@ -28,21 +29,19 @@ class BrokerPeers final : public Peers, private LinkSink {
              Fetched done) override;
 
  private:
-  void opened() override;
-  void frame(Buffer bytes) override;
-  void closed(Close why) override;
+  void connected() override;
+  void ended(Close why) override;
   // The first result of a fetch counts.
   void finish(absl::StatusOr<std::string> result);
 
   const BrokerId self_;
   const broker::ControllerSession& session_;
-  Transport& transport_;
   Executor& loop_;
   const std::string listener_;
-  BufferChain request_;
+  kafka::FetchRequest request_;
   Fetched done_;
   TimerId timeout_ = 0;
-  LinkPtr link_;
+  peer::KafkaClient client_;
   const std::shared_ptr<char> alive_ = std::make_shared<char>();
 };
 

@@ -1,6 +1,7 @@
 #include "broker/server/broker.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 #include <glog/logging.h>
 
 #include <algorithm>
@@ -8,13 +9,13 @@
 
 #include "broker/config/self_check.h"
 #include "broker/config/topic_defaults.h"
-#include "broker/network/login_transport.h"
 #include "broker/quota/quotas.h"
 #include "broker/server/listener_conditions.h"
 #include "broker/server/recovery.h"
 #include "broker/share/service/service.h"
 #include "common/acl/authorizer.h"
 #include "common/sasl/authenticator.h"
+#include "common/sasl/node_login.h"
 #include "common/status.h"
 #include "kafka/errors.h"
 #include "metadata/advertised.h"
@@ -61,11 +62,18 @@ Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
   options_.brokers_use_plaintext = inter_broker_protocol(config_) == SecurityProtocol::kPlaintext;
   raise_listener_conditions(config_, *seams_.conditions);
   options_.broker_logins = {config_.logins_may_be_brokers, config_.inter_broker_listener, ""};
-  if (const std::optional<BrokerLogin>& login = config_.broker_login; login.has_value()) {
-    options_.broker_logins.principal = "User:" + login->user;
-    login_transport_ = std::make_unique<network::LoginTransport>(
-        seams_.transport, sasl::ClientSettings{login->mechanism, login->user, login->password},
-        seams_.conditions);
+  dialer_.conditions = seams_.conditions;
+  if (config_.broker_login.has_value()) {
+    options_.broker_logins.principal = "User:" + config_.broker_login->user;
+    dialer_.login = std::make_shared<sasl::Login>(*config_.broker_login);
+  }
+  if (config_.controller_login.has_value()) {
+    login_transport_ = std::make_unique<sasl::NodeLoginTransport>(
+        seams_.transport,
+        sasl::NodeLoginOptions{*config_.controller_login, seams_.conditions, [this] {
+                                 return config_.authorizer.strict ||
+                                        config_.controller_tls.has_value();
+                               }});
   }
   options_.advertise_reached = config_.advertised.empty();
   options_.host = config_.host;
@@ -265,6 +273,7 @@ void Broker::offer_defaults(Task then) {
     LOG_IF(WARNING, std::find(shadowed_.begin(), shadowed_.end(), line) == shadowed_.end()) << line;
   }
   shadowed_ = std::move(shadowed);
+  seams_.conditions->set(Condition::kTopicDefaultOverridden, "", absl::StrJoin(shadowed_, "; "));
   auto request = publish_topic_defaults(session_->image(), config_);
   if (!request.has_value()) {
     seams_.conditions->set(Condition::kTopicDefaultsNotInForce, "", "");
@@ -433,6 +442,7 @@ void Broker::tick() {
   partitions_->tick();
   shares_->tick();
   catalog_.save();
+  seams_.conditions->set(Condition::kUpkeepFailing, "catalog", catalog_.trouble());
   look_for_damaged_files(seams_.metadata_loop.now());
   tick_timer_ = seams_.metadata_loop.after(kTick, [this] { tick(); });
 }

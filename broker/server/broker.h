@@ -125,7 +125,6 @@ class Broker final : public SessionEvents {
   void offer_defaults(Task then);
   void serve();
   std::vector<metadata::ListenerAddress> registered_listeners() const;
-  Transport& transport() { return login_transport_ ? *login_transport_ : seams_.transport; }
   void make_parts();
   void epoch_written(const absl::Status& status);
 
@@ -169,7 +168,8 @@ class Broker final : public SessionEvents {
   std::vector<std::string> shadowed_;  // warnings about them that were logged
   std::string advertised_;             // what was set for this broker and looked at; empty: nothing
 
-  std::unique_ptr<Transport> login_transport_;  // null unless this broker logs in at others
+  peer::Dialer dialer_{seams_.transport};
+  std::unique_ptr<Transport> login_transport_;  // null unless this broker logs in at controllers
   api::Options options_;
   std::shared_ptr<api::DiskState> disk_state_ = std::make_shared<api::DiskState>();
   api::RequestMetrics metrics_;

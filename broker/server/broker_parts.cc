@@ -102,12 +102,13 @@ void Broker::make_parts() {
     }
   };
 
-  session_ = std::make_unique<Session>(std::move(session), transport(), seams_.metadata_loop,
-                                       *random_, *this);
+  session_ = std::make_unique<Session>(std::move(session),
+                                       login_transport_ ? *login_transport_ : seams_.transport,
+                                       seams_.metadata_loop, *random_, *this);
   if (Executor* loop = seams_.background_loop) {
     scrubber_ = std::make_unique<scrub::Scrubber>(
         scrub::ScrubOptions{config_.scrub_bytes_per_second, config_.scrub_interval}, seams_.disk,
-        std::make_unique<scrub::BrokerPeers>(config_.node, *session_, transport(), *loop,
+        std::make_unique<scrub::BrokerPeers>(config_.node, *session_, dialer_, *loop,
                                              config_.inter_broker_listener),
         *loop);
   }
@@ -138,6 +139,7 @@ void Broker::make_parts() {
   partitions.compaction_bytes_per_second = config_.compaction_bytes_per_second;
   partitions.compaction_keys_bytes = config_.compaction_keys_bytes;
   partitions.lost_leaders = &lost_leaders_;
+  partitions.conditions = seams_.conditions;
   partitions.recovery = seams_.recovery;
   partitions.files = seams_.files_loop;
   partitions.upkeep = seams_.upkeep_loop;
@@ -149,7 +151,7 @@ void Broker::make_parts() {
     shares_->image_changed(session_->image(), delta, /*registered=*/true);
   };
   partitions_ =
-      partition::Partitions::make(std::move(partitions), seams_.disk, *directory_, transport(),
+      partition::Partitions::make(std::move(partitions), seams_.disk, *directory_, dialer_,
                                   seams_.metadata_loop, seams_.io_loops, *random_);
   fetch_sessions_ = std::make_unique<api::FetchSessions>(config_.fetch_session_slots, kSessionIdle,
                                                          quiet_rechecks, *random_);
@@ -157,7 +159,7 @@ void Broker::make_parts() {
   auto_creation_ = std::make_unique<api::AutoCreation>(*session_);
   groups_ = std::make_unique<group::Coordinator>(group_options(config_), *session_, *partitions_,
                                                  seams_.io_loops, *random_, config_.topic_defaults);
-  remote_offsets_ = std::make_shared<RemoteOffsets>(config_.node, transport(), seams_.metadata_loop,
+  remote_offsets_ = std::make_shared<RemoteOffsets>(config_.node, dialer_, seams_.metadata_loop,
                                                     config_.inter_broker_listener);
   if (!seams_.read_loops.empty()) readers_ = std::make_unique<api::ReaderPool>(seams_.read_loops);
   services_ = std::make_unique<api::Services>(
@@ -169,13 +171,13 @@ void Broker::make_parts() {
   services_->audit = seams_.audit;
   quotas_ = std::make_shared<quota::Quotas>(config_.quota_burst);
   services_->quotas = quotas_.get();
-  transactions_ = std::make_unique<transaction::Service>(config_.transactions, *services_,
-                                                         transport(), config_.inter_broker_listener,
+  transactions_ = std::make_unique<transaction::Service>(config_.transactions, *services_, dialer_,
+                                                         config_.inter_broker_listener,
                                                          seams_.io_loops, *random_);
   shares_ =
-      std::make_unique<share::Service>(config_.shares, *services_, transport(),
+      std::make_unique<share::Service>(config_.shares, *services_, dialer_,
                                        config_.inter_broker_listener, seams_.io_loops, *random_);
-  server_ = std::make_unique<network::Server>(transport(), seams_.io_loops, *services_,
+  server_ = std::make_unique<network::Server>(seams_.transport, seams_.io_loops, *services_,
                                               network::ConnectionLimits{});
 }
 

@@ -12,12 +12,15 @@ namespace barnabas::broker {
 
 absl::Status BrokerTls::load(const BrokerConfig& config, AuditLog& audit) {
   const tls::NodeName self{tls::Role::kBroker, config.node.value()};
+  const bool has_tls_login =
+      config.controller_login.has_value() && config.controller_tls.has_value();
+  overrides_logins_ = has_tls_login && tls::Context::names_node(*config.controller_tls, self);
   for (const ListenerConfig& listener : config.listeners) {
     if (!config.logins_may_be_brokers || !uses_tls(listener.protocol)) continue;
-    // Below, the same error names its listener.
-    const auto trial = tls::Context::create(listener.tls, {.self = self});
-    overrides_logins_ |= trial.ok() && (*trial)->loaded()->is_node;
+    overrides_logins_ |= tls::Context::names_node(listener.tls, self);
   }
+  logs_in_at_controllers_ =
+      config.controller_login.has_value() && !(has_tls_login && overrides_logins_);
   const bool logs_in = config.broker_login.has_value() && !overrides_logins_;
   const auto inter_broker =
       std::ranges::find(config.listeners, config.inter_broker_listener, &ListenerConfig::name);
@@ -47,11 +50,9 @@ absl::Status BrokerTls::load(const BrokerConfig& config, AuditLog& audit) {
         << "node. Use one from `barnabas tls init`, or set ssl.node.mapping.rules";
   }
   if (config.controller_tls.has_value()) {
-    ASSIGN_OR_RETURN(controllers_, contexts_.add(*config.controller_tls,
-                                                 {.name = tls::kControllerListener,
-                                                  .self = self,
-                                                  .needs_node_certificate = true,
-                                                  .dials_nodes = tls::Role::kController}));
+    ASSIGN_OR_RETURN(controllers_,
+                     contexts_.add(*config.controller_tls,
+                                   tls::controller_usage(self, logs_in_at_controllers_)));
   }
   if (config.metrics_tls.has_value()) {
     ASSIGN_OR_RETURN(metrics_,
@@ -79,6 +80,8 @@ TcpOptions BrokerTls::add_to(TcpOptions options) const {
   return options;
 }
 
-GrpcOptions BrokerTls::grpc_options() const { return {.dial_tls = controllers_}; }
+GrpcOptions BrokerTls::grpc_options() const {
+  return {.dial_tls = controllers_, .nodes_log_in = logs_in_at_controllers_};
+}
 
 }  // namespace barnabas::broker

@@ -27,8 +27,9 @@ class BrokerTls {
   GrpcOptions grpc_options() const;
   const std::shared_ptr<tls::Context>& metrics() const { return metrics_; }
   const tls::ContextSet& contexts() const { return contexts_; }
-  // Whether the settings ask for logins between brokers, although a certificate names this node.
+  // Whether the settings ask for logins between nodes, although a certificate names this node.
   bool overrides_logins() const { return overrides_logins_; }
+  bool logs_in_at_controllers() const { return logs_in_at_controllers_; }
   void raise_conditions(Conditions::Raise raise) const;  // any thread
 
  private:
@@ -40,6 +41,7 @@ class BrokerTls {
   std::shared_ptr<tls::Context> controllers_;
   std::shared_ptr<tls::Context> metrics_;
   bool overrides_logins_ = false;
+  bool logs_in_at_controllers_ = false;
   const absl::Status status_;
 };
 

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/config/broker_login.h"
 #include "broker/server/tcp_limits.h"
 #include "common/audit/audit_file.h"
 #include "common/process/process.h"
@@ -25,7 +24,7 @@ constexpr size_t kAdvisedFiles = 2 * kOtherFiles;
 // Named limit: uncached reads that wait for the disk at the same time.
 constexpr int kReadThreads = 8;
 
-TcpOptions tcp_options(const BrokerConfig& config) {
+TcpOptions tcp_options(const BrokerConfig& config, Conditions& conditions) {
   TcpOptions tcp;
   tcp.max_frame_bytes = config.request_max_bytes;
   tcp.max_unfinished_bytes =
@@ -40,7 +39,7 @@ TcpOptions tcp_options(const BrokerConfig& config) {
   tcp.idle_timeout = std::max(config.connections_idle, Duration::zero());
   tcp.send_buffer_bytes = config.send_buffer_bytes;
   tcp.receive_buffer_bytes = config.receive_buffer_bytes;
-  apply_client_limits(config.client_limits, tcp);
+  apply_client_limits(config.client_limits, tcp, conditions);
   return tcp;
 }
 
@@ -53,7 +52,7 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
       authorizer_(acl::Authorizer::make(config.authorizer, *audit_)),
       tls_(config, *audit_),
       random_(system_random()),
-      transport_(tls_.add_to(tcp_options(config)), tls_.grpc_options()),
+      transport_(tls_.add_to(tcp_options(config, *conditions_)), tls_.grpc_options()),
       disk_loop_("disk"),
       disk_(&disk_loop_.loop()),
       background_("background"),
@@ -74,10 +73,11 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
   if (tls_.overrides_logins()) {
     config.broker_login.reset();
     config.logins_may_be_brokers = false;
-    config.warnings.push_back(std::string(kBrokerMechanismKey) +
-                              ": has no effect: this broker has a node certificate");
+    config.warnings.emplace_back(
+        "sasl.mechanism.*.protocol: has no effect: this broker has a node certificate");
     LOG(WARNING) << config.warnings.back();
   }
+  if (!tls_.logs_in_at_controllers()) config.controller_login.reset();
   absl::Status status = tls_.status();
   if (status.ok())
     status = storage::check_formats(disk_, config.directory, metadata::kNewestMetadataVersion);

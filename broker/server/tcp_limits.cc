@@ -8,7 +8,7 @@
 
 namespace barnabas::broker {
 
-void apply_client_limits(const ClientLimits& limits, TcpOptions& tcp) {
+void apply_client_limits(const ClientLimits& limits, TcpOptions& tcp, Conditions& conditions) {
   tcp.max_unfinished_bytes_per_ip = limits.request_bytes_per_ip > 0
                                         ? static_cast<size_t>(limits.request_bytes_per_ip)
                                         : tcp.max_unfinished_bytes / 2;
@@ -17,8 +17,11 @@ void apply_client_limits(const ClientLimits& limits, TcpOptions& tcp) {
   for (const auto& [host, count] : limits.connections_by_host) {
     const auto addresses = look_up_addresses({host, 0});
     if (!addresses.ok()) {
-      LOG(WARNING) << "an entry of max.connections.per.ip.overrides is NOT ENFORCED until the "
-                   << "next start: " << addresses.status().message();
+      const std::string warning =
+          "an entry of max.connections.per.ip.overrides is NOT ENFORCED until the next start: " +
+          std::string(addresses.status().message());
+      LOG(WARNING) << warning;
+      conditions.set_setting_warnings({warning});
       continue;
     }
     for (const SocketAddress& address : *addresses) {

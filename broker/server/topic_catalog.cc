@@ -134,7 +134,8 @@ void TopicCatalog::save() {
       LOG_EVERY_N(WARNING, 60) << "cannot write " << path_ << ": " << status.message()
                                << "; retrying";
     }
-    return [this, written = status.ok()] {
+    return [this, written = status.ok(), why = std::string(status.message())] {
+      trouble_ = why;
       writing_ = false;
       if (written) return save();
       outdated_ = true;

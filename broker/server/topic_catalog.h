@@ -37,6 +37,8 @@ class TopicCatalog {
   void verify();
   // How often the file was found damaged since the last call.
   uint64_t take_damaged() { return std::exchange(damaged_, 0); }
+  // Why the last write failed; empty if it did not.
+  const std::string& trouble() const { return trouble_; }
   void add_to(proto::Inventory& inventory) const;
 
  private:
@@ -61,6 +63,7 @@ class TopicCatalog {
   bool outdated_ = false;
   bool writing_ = false;
   uint64_t damaged_ = 0;
+  std::string trouble_;
 };
 
 }  // namespace barnabas::broker

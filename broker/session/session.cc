@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "broker/session/session_errors.h"
+#include "common/metrics/conditions.h"
 #include "common/utf8.h"
 #include "metadata/feature_levels.h"
 #include "metadata/recovery.h"
@@ -249,6 +250,8 @@ void Session::attach(ControllerLink& link, const proto::Registered& registered) 
   }
   active_ = std::move(candidates_[link.endpoint()].link);
   give_up_searching();
+  if (options_.conditions != nullptr)
+    options_.conditions->set(Condition::kNodeLoginFailing, "session", "");
   LOG(INFO) << (epoch_ == kNoBrokerEpoch ? "registered with" : "attached to")
             << " the active controller at " << active_->endpoint() << " as epoch " << epoch;
   if (epoch_ == kNoBrokerEpoch) {
@@ -290,6 +293,12 @@ void Session::refuse(const proto::Refused& refused) {
   if (!final) {
     inventory_wanted_ = refused.wants_inventory();
     said_that_it_searches_ |= inventory_wanted_;
+    if (error == ErrorCode::kClusterAuthorizationFailed && options_.conditions != nullptr) {
+      const std::string text = "the controller refuses this broker: " + refused.error().message();
+      const bool is_new = options_.conditions->set_for_a_while(Condition::kNodeLoginFailing,
+                                                               "session", text, loop_);
+      LOG_IF(WARNING, is_new) << text;
+    }
     LOG_EVERY_N(INFO, 50) << "the controller does not register this broker yet: "
                           << kafka::error_name(error) << ": " << refused.error().message();
     return;  // the controller closes the link, and we try again

@@ -41,7 +41,7 @@ Health judge(const proto::DescribeClusterAnswer& cluster, const proto::DescribeQ
   for (const Advice& damage : advise_damage(cluster)) {
     reason(kStatusDegraded, absl::StrCat(damage.met, "; ", damage.cause, "; ", damage.fix));
   }
-  for (const auto& [advice, degrades] : advise_conditions(cluster, voters)) {
+  for (const auto& [advice, degrades, has_own_check] : advise_conditions(cluster, voters)) {
     const std::string text = absl::StrCat(advice.met, "; ", advice.cause, "; ", advice.fix);
     degrades ? reason(kStatusDegraded, text) : health.warnings.push_back(text);
   }

@@ -16,11 +16,15 @@
 #include "common/config/listener_keys.h"
 #include "common/config/text_file.h"
 #include "common/sasl/jaas.h"
+#include "common/sasl/login_config.h"
+#include "common/sasl/mechanism.h"
 #include "common/sasl/messages.h"
+#include "common/sasl/server_config.h"
 
 namespace barnabas::cli::server {
 namespace {
 
+constexpr char kInterBrokerVariables[] = "KAFKA_INTER_BROKER_";
 constexpr std::string_view kBitnamiPrefix = "KAFKA_CFG_";
 
 // The images' scripts read these. An entry that ends in _ is a prefix.
@@ -74,6 +78,29 @@ bool any_listener_uses(const NodeSettings& settings, const char* word) {
     }
   }
   return false;
+}
+
+// A listener at which the settings let this node log in.
+struct LoginPlace {
+  std::string listener;
+  sasl::Mechanism mechanism;
+  std::string variables;  // the prefix of Bitnami's USER and PASSWORD
+};
+
+std::vector<LoginPlace> login_places(const NodeSettings& settings) {
+  const ConfigReader reader(settings.properties);
+  std::vector<LoginPlace> out;
+  const auto add = [&](const char* key, const std::string& listener, const char* variables) {
+    const auto mechanism = sasl::read_login_mechanism(reader, key);
+    if (mechanism.ok() && !listener.empty()) out.push_back({listener, *mechanism, variables});
+  };
+  add(sasl::kBrokerMechanismKey,
+      reader.text("inter.broker.listener.name", reader.text("security.inter.broker.protocol", "")),
+      kInterBrokerVariables);
+  const std::vector<std::string> controllers = reader.list("controller.listener.names");
+  add(sasl::kControllerMechanismKey, controllers.empty() ? "" : controllers[0],
+      "KAFKA_CONTROLLER_");
+  return out;
 }
 
 void add_variable_error(NodeSettings& settings, const std::string& name, const std::string& why) {
@@ -142,7 +169,9 @@ void ImageVariables::add_defaults(NodeSettings& settings) const {
     add_bitnami_tls(settings);
   }
   add_bitnami_users(settings);
-  if (any_listener_uses(settings, "SASL")) add_jaas_file(settings);
+  if (!any_listener_uses(settings, "SASL")) return;
+  add_jaas_file(settings);
+  add_bitnami_logins(settings);
 }
 
 // Apache and Confluent name files in /etc/kafka/secrets.
@@ -218,6 +247,37 @@ void ImageVariables::add_bitnami_users(NodeSettings& settings) const {
   settings.set_default("sasl.jaas.config", sasl::format_jaas(plain), "KAFKA_CLIENT_USERS");
 }
 
+void ImageVariables::add_bitnami_logins(NodeSettings& settings) const {
+  for (const auto& [listener, mechanism, variables] : login_places(settings)) {
+    const std::string user = get(variables + "USER");
+    const std::string password = get(variables + "PASSWORD");
+    if (user.empty() || password.empty()) continue;
+    if (const absl::Status name = sasl::check_user_name(user); !name.ok()) {
+      return add_variable_error(settings, variables + "USER", std::string(name.message()));
+    }
+    sasl::JaasEntry entry{sasl::module_of(mechanism), {}};
+    // A controller accepts its own login anyway. Brokers need theirs among the listener's users.
+    if (variables == kInterBrokerVariables) {
+      const std::string key =
+          listener_key(ConfigReader(settings.properties), listener, "sasl.jaas.config");
+      const sasl::JaasEntry replaced = sasl::parse_jaas(settings.text(key)).value_or(entry);
+      if (mechanism == sasl::Mechanism::kPlain && replaced.module == entry.module) entry = replaced;
+      // The first user in a JAAS line would lock the stored users out.
+      if (std::ranges::any_of(entry.options,
+                              [](const auto& one) { return one.first.starts_with("user_"); })) {
+        entry.options.emplace("user_" + user, password);
+      }
+      if (std::ranges::count(settings.users, user, &Pairs::value_type::first) == 0) {
+        settings.users.emplace_back(user, password);
+      }
+    }
+    entry.options.insert({{"username", user}, {"password", password}});
+    settings.set_default("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
+    settings.set_default(sasl::jaas_key(listener, mechanism), sasl::format_jaas(entry),
+                         variables + "USER");
+  }
+}
+
 void ImageVariables::add_jaas_file(NodeSettings& settings) const {
   std::string path;
   const std::string options = get("KAFKA_OPTS");
@@ -231,7 +291,16 @@ void ImageVariables::add_jaas_file(NodeSettings& settings) const {
     return add_variable_error(settings, "KAFKA_OPTS",
                               absl::StrCat(path, ": ", lines.status().message()));
   }
-  for (const auto& [key, value] : *lines) settings.set_default(key, value, path);
+  for (const auto& [key, value] : *lines) {
+    if (!key.ends_with(kScramLogin)) settings.set_default(key, value, path);
+  }
+  const std::map<std::string, std::string> entries(lines->begin(), lines->end());
+  for (const auto& [listener, mechanism, variables] : login_places(settings)) {
+    auto found = entries.find(listener_prefix(listener) + kScramLogin);
+    if (found == entries.end()) found = entries.find(kScramLogin);
+    if (found == entries.end() || mechanism == sasl::Mechanism::kPlain) continue;
+    settings.set_default(sasl::jaas_key(listener, mechanism), found->second, path);
+  }
 }
 
 }  // namespace barnabas::cli::server

@@ -23,6 +23,7 @@ class ImageVariables {
   void add_default(NodeSettings& settings, const std::string& key, const std::string& name) const;
   void add_secret_files(NodeSettings& settings) const;
   void add_bitnami_tls(NodeSettings& settings) const;
+  void add_bitnami_logins(NodeSettings& settings) const;
   void add_bitnami_users(NodeSettings& settings) const;
   void add_jaas_file(NodeSettings& settings) const;
 

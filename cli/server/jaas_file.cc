@@ -30,14 +30,19 @@ size_t skip_quote_or_comment(const std::string& text, size_t at) {
 
 absl::Status add_jaas_entry(const std::string& section, const std::string& entry, Pairs& out) {
   absl::string_view listener = section;
-  std::string key = "sasl.jaas.config";
+  std::string prefix;
   if (absl::ConsumeSuffix(&listener, ".KafkaServer")) {
-    key = listener_prefix(std::string(listener)) + "plain." + key;
+    prefix = listener_prefix(std::string(listener));
   } else if (section != "KafkaServer") {
     return absl::OkStatus();
   }
   ASSIGN_OR_RETURN(const sasl::JaasEntry parsed, sasl::parse_jaas(entry));
-  if (parsed.module == sasl::LoginModule::kPlain) out.emplace_back(key, sasl::format_jaas(parsed));
+  if (parsed.module == sasl::LoginModule::kPlain) {
+    out.emplace_back(prefix.empty() ? "sasl.jaas.config" : prefix + "plain.sasl.jaas.config",
+                     sasl::format_jaas(parsed));
+  } else if (parsed.module == sasl::LoginModule::kScram && !parsed.option("username").empty()) {
+    out.emplace_back(prefix + kScramLogin, sasl::format_jaas(parsed));
+  }
   return absl::OkStatus();
 }
 

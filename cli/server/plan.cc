@@ -12,6 +12,7 @@
 #include "cli/server/quorum.h"
 #include "common/config/listener_keys.h"
 #include "common/process/cpu_limit.h"
+#include "common/sasl/login_config.h"
 #include "common/sasl/mechanism.h"
 #include "common/sasl/scram.h"
 #include "common/sasl/server_config.h"
@@ -30,6 +31,12 @@ bool has_errors(const std::vector<ConfigFinding>& findings) {
 
 bool is_security_key(const std::string& key) {
   return tls::is_config_key(key) || sasl::is_server_key(key);
+}
+
+// Without TLS, earlier releases gave a controller no sasl.* key, so it must not fail on others now.
+bool is_login_key(const std::string& key) {
+  return key == sasl::kControllerMechanismKey || key.ends_with("sasl.enabled.mechanisms") ||
+         (key.ends_with("sasl.jaas.config") && key.find(".gssapi.") == std::string::npos);
 }
 
 // Messages still quote the line that the user wrote.
@@ -67,6 +74,13 @@ Properties normalized(ConfigReader& reader, const NodeLayout& layout) {
   return out;
 }
 
+bool has_controller_login(const Properties& all, const NodeLayout& layout) {
+  ConfigReader trial(all);
+  const tls::ControllerListener listener =
+      tls::read_controller_listener(trial, /*is_controller=*/true, layout.controller_listener.name);
+  return sasl::read_controller_login(trial, listener, /*is_controller=*/false).has_value();
+}
+
 Properties broker_properties(const Properties& all, const ServerPlan& plan) {
   const NodeLayout& layout = plan.layout;
   Properties out = all;
@@ -79,9 +93,10 @@ Properties broker_properties(const Properties& all, const ServerPlan& plan) {
   for (const Endpoint& server : layout.bootstrap_servers) servers.push_back(to_string(server));
   if (layout.is_controller) {
     const std::string prefix = listener_prefix(layout.controller_listener.name);
+    const bool logs_in = has_controller_login(all, layout);
     for (const auto& [key, entry] : all.entries()) {
       if (metadata::find_controller_key(key) != nullptr ||
-          (sasl::is_server_key(key) && key.starts_with(prefix))) {
+          (!logs_in && sasl::is_server_key(key) && key.starts_with(prefix))) {
         out.erase(key);
       }
     }
@@ -96,8 +111,9 @@ Properties broker_properties(const Properties& all, const ServerPlan& plan) {
 // Decides which keys the controller gets.
 class ControllerKeys {
  public:
-  ControllerKeys(ConfigReader& reader, const NodeLayout& layout)
-      : shares_file_(layout.is_broker),
+  ControllerKeys(ConfigReader& reader, const NodeLayout& layout, bool logs_in)
+      : logs_in_(logs_in),
+        shares_file_(layout.is_broker),
         own_prefix_(listener_prefix(layout.controller_listener.name)),
         metrics_tls_(reader.text("metrics.security.protocol", "PLAINTEXT") != "PLAINTEXT" &&
                      (!shares_file_ || reader.has(kControllerMetricsKey))) {
@@ -117,7 +133,8 @@ class ControllerKeys {
       return metrics_tls_;
     }
     if (is_security_key(key)) {
-      return uses_tls_ && (without_listener_prefix(key) == key || key.starts_with(own_prefix_));
+      const bool is_used = uses_tls_ || (logs_in_ && is_login_key(key));
+      return is_used && (without_listener_prefix(key) == key || key.starts_with(own_prefix_));
     }
     if (key == "metrics.address") return !shares_file_;
     for (const char* shared : {"allow.insecure.listener", "controller.listener.names",
@@ -130,6 +147,7 @@ class ControllerKeys {
   }
 
  private:
+  const bool logs_in_;
   const bool shares_file_;
   const std::string own_prefix_;
   const bool metrics_tls_;
@@ -139,7 +157,7 @@ class ControllerKeys {
 Properties controller_properties(const Properties& all, ConfigReader& reader,
                                  const ServerPlan& plan) {
   const NodeLayout& layout = plan.layout;
-  const ControllerKeys keys(reader, layout);
+  const ControllerKeys keys(reader, layout, has_controller_login(all, layout));
   Properties out = all;
   std::vector<std::string> unused;
   for (const auto& [key, entry] : all.entries()) {
@@ -203,8 +221,16 @@ void plan_roles(ConfigReader& reader, ServerPlan& plan) {
   plan.controller = controller::check_config(controller_properties(all, reader, plan), findings);
   for (ConfigFinding& finding : findings) {
     // A key without effect on the controller may have one on the broker.
-    if (finding.is_warning && of_broker.find(finding.key) != nullptr) continue;
+    const bool is_rule = finding.text.find("NOT ENFORCED for") != std::string::npos;
+    if (finding.is_warning && !is_rule && of_broker.find(finding.key) != nullptr) continue;
     plan.findings.push_back(std::move(finding));
+  }
+  const controller::ControllerConfig& config = *plan.controller;
+  if (plan.bootstrap.voters.empty() && config.authorizer.strict && !config.tls.has_value() &&
+      config.login.has_value() && config.login->mechanism != sasl::Mechanism::kPlain) {
+    reader.fail(sasl::kControllerMechanismKey,
+                "to find the quorum, this controller would send its password unencrypted. Name the "
+                "voters and this controller in controller.quorum.voters, or use SASL_SSL");
   }
 }
 

@@ -58,6 +58,50 @@ class ServerPlans : public testing::Test {
   std::string root_;
 };
 
+std::vector<std::string> with_logins(std::vector<std::string> variables) {
+  for (const char* setting :
+       {"PROCESS_ROLES=broker,controller", "NODE_ID=1", "CONTROLLER_LISTENER_NAMES=CONTROLLER",
+        "LISTENERS=INSIDE://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093",
+        "LISTENER_SECURITY_PROTOCOL_MAP=INSIDE:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+        "INTER_BROKER_LISTENER_NAME=INSIDE", "SASL_MECHANISM_INTER_BROKER_PROTOCOL=SCRAM-SHA-512",
+        "SASL_MECHANISM_CONTROLLER_PROTOCOL=PLAIN",
+        "SASL_ENABLED_MECHANISMS=PLAIN,SCRAM-SHA-512"}) {
+    variables.push_back(std::string("KAFKA_CFG_") + setting);
+  }
+  return variables;
+}
+
+TEST_F(ServerPlans, BitnamisVariablesGiveBothRolesTheirLogins) {
+  const ServerPlan plan =
+      of_variables(with_logins({"KAFKA_CFG_LOG_DIRS=" + data(), "KAFKA_INTER_BROKER_USER=in",
+                                "KAFKA_INTER_BROKER_PASSWORD=a", "KAFKA_CONTROLLER_USER=ctl",
+                                "KAFKA_CONTROLLER_PASSWORD=b"}));
+  ASSERT_EQ(everything(plan), "");
+  EXPECT_EQ(plan.broker->broker_login, (sasl::Login{sasl::Mechanism::kScramSha512, "in", "a"}));
+  EXPECT_EQ(plan.broker->controller_login, (sasl::Login{sasl::Mechanism::kPlain, "ctl", "b"}));
+  EXPECT_EQ(plan.controller->login, plan.broker->controller_login);
+  EXPECT_TRUE(plan.bootstrap.users.contains("in"));
+}
+
+TEST_F(ServerPlans, AJaasFileGivesBothRolesTheirLogins) {
+  write("/jaas.conf", R"(KafkaServer {
+    org.apache.kafka.common.security.scram.ScramLoginModule required username=in password=a;
+    org.apache.kafka.common.security.plain.PlainLoginModule required username=ctl password=b; };)");
+  const ServerPlan plan = of_variables(
+      with_logins({"KAFKA_CFG_LOG_DIRS=" + data(),
+                   "KAFKA_OPTS=-Djava.security.auth.login.config=" + root_ + "/jaas.conf"}));
+  ASSERT_EQ(everything(plan), "");
+  EXPECT_EQ(plan.broker->broker_login, (sasl::Login{sasl::Mechanism::kScramSha512, "in", "a"}));
+  EXPECT_EQ(plan.controller->login, (sasl::Login{sasl::Mechanism::kPlain, "ctl", "b"}));
+}
+
+TEST_F(ServerPlans, AControllerLoginThatCannotWorkStillStartsWithAWarning) {
+  const ServerPlan plan = of_variables(with_logins({"KAFKA_CFG_LOG_DIRS=" + data()}));
+  ASSERT_EQ(errors(plan), "");
+  EXPECT_THAT(everything(plan), HasSubstr("NOT ENFORCED for CONTROLLER:SASL_PLAINTEXT"));
+  EXPECT_EQ(plan.controller->login, std::nullopt);
+}
+
 TEST_F(ServerPlans, EachRoleGetsItsListenersKeysAndDirectory) {
   const ServerPlan plan =
       of_file(std::string(kCombined) +

@@ -9,6 +9,7 @@
 #include "broker/config/host_facts.h"
 #include "client/admin_grpc.h"
 #include "common/net/socket_address.h"
+#include "common/tls/context.h"
 
 namespace barnabas::cli::server {
 namespace {
@@ -87,7 +88,16 @@ absl::StatusOr<controller::VoterAddresses> ask_for_voters(
   for (const Endpoint& server : layout.bootstrap_servers) {
     settings.controllers.push_back(to_string(server));
   }
-  if (config.dials_tls && config.tls.has_value()) {
+  const tls::NodeName self{tls::Role::kController, config.node.value()};
+  if (config.login.has_value() &&
+      !(config.tls.has_value() && tls::Context::names_node(*config.tls, self))) {
+    settings.protocol =
+        config.tls.has_value() ? SecurityProtocol::kSaslSsl : SecurityProtocol::kSaslPlaintext;
+    settings.controller_protocol = settings.protocol;
+    settings.sasl = {config.login->mechanism, config.login->user, config.login->password};
+    settings.tls = config.tls.value_or(TlsSettings{});
+    if (settings.tls.client_auth != ClientAuth::kRequired) settings.tls.keystore = {};
+  } else if (config.dials_tls && config.tls.has_value()) {
     settings.protocol = SecurityProtocol::kSsl;
     settings.tls = *config.tls;
     // The response only names addresses. Raft checks the identity of each peer.

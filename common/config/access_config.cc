@@ -59,8 +59,11 @@ AuthorizerConfig read_authorizer_config(ConfigReader& reader) {
   check_super_users(reader, config);
   config.allow_everyone_if_no_acl_found = reader.boolean(kAllowEveryoneKey, false);
   config.strict = reader.boolean(kStrictSecurityKey, false);
-  for (const char* key : {kSuperUsersKey, kAllowEveryoneKey}) {
+  const bool nodes_log_in = reader.has("sasl.mechanism.controller.protocol") ||
+                            reader.has("sasl.mechanism.inter.broker.protocol");
+  for (const std::string_view key : {kSuperUsersKey, kAllowEveryoneKey}) {
     if (config.enabled || !reader.has(key)) continue;
+    if (key == kSuperUsersKey && nodes_log_in) continue;  // they may act as nodes
     reader.warn(key, "NOT ENFORCED: authorizer.class.name is not set, so every request is allowed");
   }
   return config;

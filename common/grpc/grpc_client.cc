@@ -18,8 +18,11 @@ int milliseconds_of(Duration time) {
   return static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
 }
 
-grpc::ChannelArguments arguments(const GrpcOptions& options, Channel channel) {
+grpc::ChannelArguments arguments(const GrpcOptions& options, const std::string& host,
+                                 Channel channel) {
   grpc::ChannelArguments args;
+  // The target is an address by now, and a password goes only to a host that its certificate names.
+  if (options.nodes_log_in && options.dial_tls != nullptr) args.SetSslTargetNameOverride(host);
   args.SetMaxReceiveMessageSize(static_cast<int>(options.max_message_bytes));
   args.SetMaxSendMessageSize(static_cast<int>(options.max_message_bytes));
   args.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 20);
@@ -39,6 +42,14 @@ grpc::ChannelArguments arguments(const GrpcOptions& options, Channel channel) {
     args.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);  // no limit
   }
   return args;
+}
+
+std::shared_ptr<grpc::ChannelCredentials> credentials(const GrpcOptions& options) {
+  if (options.dial_tls == nullptr) return grpc::InsecureChannelCredentials();
+  // A certificate that names only a host may not allow clientAuth.
+  const bool anonymous =
+      options.nodes_log_in && options.dial_tls->settings().client_auth != ClientAuth::kRequired;
+  return grpc_channel_tls(*options.dial_tls, anonymous);
 }
 
 Close meaning(const grpc::Status& status, bool opened) {
@@ -68,17 +79,15 @@ void log_tls_dial(const std::string& address, const std::string& reason) {
 }  // namespace
 
 GrpcClientStream::GrpcClientStream(std::shared_ptr<GrpcQueue> queue, const GrpcOptions& options,
-                                   Executor& loop, const std::vector<SocketAddress>& to,
-                                   Channel channel)
+                                   Executor& loop, const std::string& host,
+                                   const std::vector<SocketAddress>& to, Channel channel)
     : GrpcStream(queue, options, loop),
-      channel_(grpc::CreateCustomChannel(grpc_target(to),
-                                         options.dial_tls == nullptr
-                                             ? grpc::InsecureChannelCredentials()
-                                             : grpc_channel_tls(*options.dial_tls),
-                                         arguments(options, channel))),
+      channel_(grpc::CreateCustomChannel(grpc_target(to), credentials(options),
+                                         arguments(options, host, channel))),
       address_(to.empty() ? "" : to_string(to.front().endpoint())) {
   context_.set_wait_for_ready(false);
   context_.AddMetadata(kBundleKey, "1");
+  if (options.nodes_log_in) context_.AddMetadata(kNodeLoginKey, "1");
   grpc::GenericStub stub(channel_);
   call_ = stub.PrepareCall(&context_, method_of(channel), queue->get());
 }
@@ -105,10 +114,14 @@ void GrpcClientStream::answered(bool ok) {
   loop().cancel(std::exchange(connect_timer_, 0));
   if (is_over()) return;
   if (!ok) return ended();
+  // A server that refuses the call sends no headers, and its status follows.
+  if ((options().dial_tls != nullptr || options().nodes_log_in) &&
+      context_.GetServerInitialMetadata().count(kBundleKey) == 0) {
+    return ended();
+  }
+  note_logins(context_.GetServerInitialMetadata());
   if (options().dial_tls != nullptr) {
-    // A server that refuses the call sends no headers, and its status follows.
-    if (context_.GetServerInitialMetadata().count(kBundleKey) == 0) return ended();
-    if (!is_controller()) {
+    if (!options().nodes_log_in && !is_controller()) {
       log_tls_dial(address_, "its certificate names no controller");
       cancel();
       return over(Close::kProtocol);

@@ -13,7 +13,7 @@ namespace barnabas {
 class GrpcClientStream final : public GrpcStream {
  public:
   GrpcClientStream(std::shared_ptr<GrpcQueue> queue, const GrpcOptions& options, Executor& loop,
-                   const std::vector<SocketAddress>& to, Channel channel);
+                   const std::string& host, const std::vector<SocketAddress>& to, Channel channel);
 
   void connect(LinkSink& to_tell);
   void cancel() override { context_.TryCancel(); }

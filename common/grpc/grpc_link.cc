@@ -90,7 +90,7 @@ LinkPtr GrpcTransport::dial(const Endpoint& to, Channel channel, Executor& loop,
             std::make_shared<GrpcQueue>(std::make_unique<grpc::CompletionQueue>(), "grpc-client");
       }
       stream = std::make_shared<GrpcClientStream>(shared->client_queue, shared->options, loop,
-                                                  addresses, channel);
+                                                  to.host, addresses, channel);
       std::erase_if(shared->streams, [](const auto& weak) { return weak.expired(); });
       shared->streams.push_back(stream);
     }

@@ -52,6 +52,9 @@ struct GrpcOptions {
   std::shared_ptr<tls::Context> accept_tls = nullptr;
   bool also_accept_plaintext = false;                // on the same port
   std::shared_ptr<tls::Context> dial_tls = nullptr;  // nullptr: dials in plaintext
+  // Certificates name hosts and nothing else. The transport's user must then demand a login on
+  // every link (sasl::NodeLoginTransport).
+  bool nodes_log_in = false;
   // True for a caller that has a node's certificate and no longer counts as a node. Any thread.
   std::function<bool(const Principal&, const std::string& host)> is_revoked_node = {};
 };

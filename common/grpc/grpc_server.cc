@@ -57,6 +57,7 @@ class GrpcServerStream final : public GrpcStream {
                    std::unique_ptr<GrpcCall> call, const Caller& caller)
       : GrpcStream(std::move(queue), options, loop), call_(std::move(call)) {
     set_principal(caller.principal);
+    note_logins(call_->context.client_metadata());
     if (options.accept_tls == nullptr) return;
     end_when([this, host = caller.peer.host, method = call_->context.method(),
               chain = grpc_peer_chain(*options.accept_tls, call_->context.auth_context().get())] {
@@ -66,6 +67,7 @@ class GrpcServerStream final : public GrpcStream {
   }
 
   void open() {
+    if (peer_uses_logins()) call_->context.AddInitialMetadata(kNodeLoginKey, "1");
     if (call_->context.client_metadata().count(kBundleKey) > 0) {
       call_->context.AddInitialMetadata(kBundleKey, "1");
       bundle();
@@ -286,11 +288,13 @@ class GrpcListening final : public Listening {
     if (options_.accept_tls != nullptr) {
       const auto peer = call->context.auth_context();
       role = identify_grpc_caller(*options_.accept_tls, peer.get(), caller);
-      if (!role.ok()) return deny(std::move(call), caller, std::string(role.status().message()));
+      if (!role.ok() && !options_.nodes_log_in)
+        return deny(std::move(call), caller, std::string(role.status().message()));
       if (options_.accept_tls->is_revoked(grpc_peer_chain(*options_.accept_tls, peer.get()))) {
         return deny(std::move(call), caller, "the certificate or its CA is revoked");
       }
     }
+    if (options_.nodes_log_in) caller.principal = {};
     const bool was_node = is_revoked_node(options_, caller.principal, caller.peer.host, method);
     if (was_node) caller.principal.node.reset();
     for (const Channel channel : channels_) {
@@ -298,7 +302,8 @@ class GrpcListening final : public Listening {
       if (was_node) return deny(std::move(call), caller, "a Deny ACL revokes this node");
       const tls::Role needed =
           channel == Channel::kController ? tls::Role::kBroker : tls::Role::kController;
-      if (options_.accept_tls != nullptr && (caller.tls || !options_.also_accept_plaintext) &&
+      if (options_.accept_tls != nullptr && !options_.nodes_log_in &&
+          (caller.tls || !options_.also_accept_plaintext) &&
           !(role->has_value() && tls::may_act_as(**role, needed))) {
         return deny(std::move(call), caller,
                     absl::StrCat("it needs a ", tls::role_name(needed), "'s certificate"));

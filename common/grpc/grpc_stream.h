@@ -18,6 +18,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -27,6 +28,9 @@
 #include "common/transport.h"
 
 namespace barnabas {
+
+// A header of both ends. Earlier releases ignore it, and so get no frame that they do not know.
+inline constexpr char kNodeLoginKey[] = "barnabas-node-login";
 
 grpc::ByteBuffer to_byte_buffer(BufferChain chain);
 Buffer to_buffer(grpc::ByteBuffer bytes);
@@ -46,6 +50,7 @@ class GrpcStream : public std::enable_shared_from_this<GrpcStream> {
   // Thread-safe: ends all operations that are under way.
   virtual void cancel() = 0;
   const Principal& principal() const { return principal_; }
+  bool peer_uses_logins() const { return peer_uses_logins_; }
 
  protected:
   enum class State { kBeginning, kOpen, kEnding, kOver };
@@ -58,6 +63,9 @@ class GrpcStream : public std::enable_shared_from_this<GrpcStream> {
   void over(Close why);
   // The peer takes several frames in one message. Before begun().
   void bundle() { bundles_ = true; }
+  void note_logins(const std::multimap<grpc::string_ref, grpc::string_ref>& headers) {
+    peer_uses_logins_ = options_.nodes_log_in && headers.count(kNodeLoginKey) > 0;
+  }
   void set_principal(Principal principal) { principal_ = std::move(principal); }
   // Asked for each message, in either direction. The stream ends once the result is true.
   void end_when(std::function<bool()> is_revoked) { is_revoked_ = std::move(is_revoked); }
@@ -123,6 +131,7 @@ class GrpcStream : public std::enable_shared_from_this<GrpcStream> {
   bool refused_ = false;  // a frame was too large: none may arrive that was sent after it
   bool graceful_end_started_ = false;
   Principal principal_;
+  bool peer_uses_logins_ = false;
   std::function<bool()> is_revoked_;
 };
 
@@ -139,6 +148,7 @@ class GrpcLink final : public Link {
   Endpoint local() const override { return local_; }
   Endpoint peer() const override { return peer_; }
   Principal principal() const override { return stream_->principal(); }
+  bool peer_uses_logins() const override { return stream_->peer_uses_logins(); }
 
  private:
   const std::shared_ptr<GrpcStream> stream_;

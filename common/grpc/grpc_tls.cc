@@ -60,10 +60,11 @@ std::shared_ptr<grpc::ServerCredentials> grpc_server_tls(std::shared_ptr<tls::Co
   return std::make_shared<ReloadingCredentials>(std::move(context));
 }
 
-std::shared_ptr<grpc::ChannelCredentials> grpc_channel_tls(const tls::Context& context) {
+std::shared_ptr<grpc::ChannelCredentials> grpc_channel_tls(const tls::Context& context,
+                                                           bool anonymous) {
   namespace experimental = grpc::experimental;
-  const std::shared_ptr<const tls::Loaded> loaded = context.loaded();
-  const tls::Credentials& own = loaded->credentials;
+  tls::Credentials own = context.loaded()->credentials;
+  if (anonymous) own.key = own.chain = "";
   if (context.settings().verify_host && !context.usage().dials_nodes.has_value()) {
     return grpc::SslCredentials({own.anchors, own.key, own.chain});
   }

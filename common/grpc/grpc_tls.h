@@ -16,7 +16,9 @@ namespace barnabas {
 // Each new connection uses the context's current certificates. Clients are always asked for one.
 std::shared_ptr<grpc::ServerCredentials> grpc_server_tls(std::shared_ptr<tls::Context> context);
 // For one channel. It verifies the server's chain; a node must then check grpc_peer_certificate().
-std::shared_ptr<grpc::ChannelCredentials> grpc_channel_tls(const tls::Context& context);
+// `anonymous`: it presents no certificate.
+std::shared_ptr<grpc::ChannelCredentials> grpc_channel_tls(const tls::Context& context,
+                                                           bool anonymous = false);
 
 // Fills the principal and `tls` of `caller`, and returns the caller's role if it is a node. Fails
 // if the mapping rules give its certificate no name.

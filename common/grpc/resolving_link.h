@@ -29,6 +29,7 @@ class ResolvingLink final : public Link {
   Principal principal() const override {
     return link_ == nullptr ? Principal{} : link_->principal();
   }
+  bool peer_uses_logins() const override { return link_ != nullptr && link_->peer_uses_logins(); }
 
  private:
   void resolved(const Resolver::Addresses& found);

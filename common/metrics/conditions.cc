@@ -3,11 +3,13 @@
 #include <absl/strings/str_cat.h>
 
 #include "common/escape.h"
+#include "common/executor.h"
 #include "common/metrics/metrics.h"
 
 namespace barnabas {
 
-static_assert(std::size(kConditionTypes) == static_cast<size_t>(Condition::kVotersDiffer) + 1);
+static_assert(std::size(kConditionTypes) ==
+              static_cast<size_t>(Condition::kCredentialsReadable) + 1);
 
 const ConditionType* find_condition_type(std::string_view name) {
   for (const ConditionType& type : kConditionTypes) {
@@ -21,8 +23,20 @@ void Conditions::set(Condition condition, const std::string& subject, std::strin
   if (detail.empty()) {
     raised_.erase({condition, subject});
   } else {
-    raised_[{condition, subject}] = std::move(detail);
+    raised_[{condition, subject}] = {std::move(detail), ++serial_};
   }
+}
+
+bool Conditions::set_for_a_while(Condition condition, const std::string& subject,
+                                 std::string detail, Executor& loop) {
+  const std::pair key(condition, subject);
+  const MutexLock lock(mutex_);
+  loop.after(kShownFor, [self = shared_from_this(), key, serial = ++serial_] {
+    const MutexLock later(self->mutex_);
+    const auto found = self->raised_.find(key);
+    if (found != self->raised_.end() && found->second.serial == serial) self->raised_.erase(found);
+  });
+  return raised_.insert_or_assign(key, Raised{std::move(detail), serial_}).second;
 }
 
 void Conditions::watch(std::function<void(Raise)> source) {
@@ -56,7 +70,7 @@ std::map<Condition, std::string> Conditions::list() const {
     }
   };
   const MutexLock lock(mutex_);
-  for (const auto& [key, detail] : raised_) raise(key.first, detail);
+  for (const auto& [key, raised] : raised_) raise(key.first, raised.detail);
   for (const auto& source : sources_) source(raise);
   for (const auto& [condition, count] : others) {
     absl::StrAppend(&out[condition], " (and ", count, " more)");

@@ -6,8 +6,10 @@
 
 #include <absl/functional/function_ref.h>
 
+#include <chrono>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,6 +19,7 @@
 
 namespace barnabas {
 
+class Executor;
 class Exposition;
 
 enum class Condition : uint8_t {
@@ -35,6 +38,12 @@ enum class Condition : uint8_t {
   kBadRecordsSkipped,
   kFewOpenFiles,
   kVotersDiffer,
+  kNodeLoginFailing,
+  kNodeWithoutLogin,
+  kTopicDefaultOverridden,
+  kInternalTopicMissing,
+  kUpkeepFailing,
+  kCredentialsReadable,
 };
 
 enum class Severity : uint8_t {
@@ -95,6 +104,24 @@ inline constexpr ConditionType kConditionTypes[] = {
     {"voters_differ", Severity::kWarning,
      "controllers that were first started alone are separate clusters, whatever their files say",
      "to join them, give the others an empty directory and run barnabas quorum add"},
+    {"node_login_failing", Severity::kDegraded, "this node cannot connect to that controller",
+     "give all nodes the same user and password: see \"Controllers\" in "
+     "docs/guide/authentication.md"},
+    {"node_without_login", Severity::kWarning,
+     "that connection works only until metadata.version 8 or security.strict",
+     "upgrade both nodes, and give them the same user and password"},
+    {"topic_default_overridden", Severity::kNotice,
+     "a topic default in this node's file is not the value in force",
+     "remove the line, or what overrides it"},
+    {"internal_topic_missing", Severity::kDegraded,
+     "clients wait for a coordinator that cannot exist without that topic",
+     "correct what the controller names; the next client's request tries again"},
+    {"upkeep_failing", Severity::kWarning,
+     "retention may delete nothing, and a restart or a quorum recovery finds old files",
+     "make the data directory writable, or free some space"},
+    {"credentials_readable", Severity::kWarning,
+     "other local users may read the SCRAM keys in the controller's directory",
+     "chmod o= on that path, and restart the controller"},
 };
 
 inline const ConditionType& type_of(Condition condition) {
@@ -104,13 +131,19 @@ inline const ConditionType& type_of(Condition condition) {
 const ConditionType* find_condition_type(std::string_view name);
 
 // The conditions of one node. Thread-safe.
-class Conditions {
+class Conditions : public std::enable_shared_from_this<Conditions> {
  public:
   // Named limit: of the text for one condition, which every heartbeat repeats.
   static constexpr size_t kMaxDetailBytes = 400;
 
   // Raises the condition for `subject`, such as a partition. An empty `detail` clears it.
   void set(Condition condition, const std::string& subject, std::string detail);
+
+  // Likewise, for a failed attempt that nobody may repeat: it clears itself after kShownFor. On
+  // `loop`, and a shared_ptr must own this object. Returns whether it was clear before.
+  static constexpr std::chrono::seconds kShownFor{15};
+  bool set_for_a_while(Condition condition, const std::string& subject, std::string detail,
+                       Executor& loop);
 
   // `source` is asked at each look, on any thread. What it refers to must outlive the last look.
   using Raise = absl::FunctionRef<void(Condition, std::string detail)>;
@@ -137,7 +170,12 @@ class Conditions {
 
  private:
   mutable Mutex mutex_;
-  std::map<std::pair<Condition, std::string>, std::string> raised_ GUARDED_BY(mutex_);
+  struct Raised {
+    std::string detail;
+    uint64_t serial;
+  };
+  std::map<std::pair<Condition, std::string>, Raised> raised_ GUARDED_BY(mutex_);
+  uint64_t serial_ GUARDED_BY(mutex_) = 0;
   std::vector<std::function<void(Raise)>> sources_ GUARDED_BY(mutex_);
 };
 

@@ -53,6 +53,8 @@ class Authenticator {
   Grant grant_of(const std::string& user) const;
   void raise_conditions(Conditions::Raise raise) const;
 
+  // A decoy if the user has none.
+  ScramCredential find_credential(ScramHash hash, const std::string& user) const;
   // `listener` is one of settings().listeners.
   ServerSession begin_session(const ListenerSettings& listener);
 
@@ -79,7 +81,6 @@ class Authenticator {
   using KeySource = std::pair<std::string, std::string>;  // URL and CA file
 
   void add_key_cache(const TokenSettings& tokens);
-  ScramCredential find_credential(ScramHash hash, const std::string& user) const;
 
   // Whether the listener's JAAS line has this user and password.
   bool matches_jaas_user(const ListenerSettings& listener, const Secret& secret) const;

@@ -10,6 +10,7 @@
 #include "common/config/listener_keys.h"
 #include "common/sasl/fetch_url.h"
 #include "common/sasl/jaas.h"
+#include "common/sasl/login_config.h"
 #include "common/sasl/mechanism.h"
 #include "common/sasl/messages.h"
 
@@ -43,17 +44,17 @@ struct IgnoredKey {
   std::string_view prefix;
   const char* why;
 };
-constexpr char kOnlyBrokersLogIn[] =
-    "has no effect: only brokers log in to each other, with PLAIN or SCRAM";
+constexpr char kNodesLogInOtherwise[] =
+    "has no effect: nodes log in to each other with PLAIN or SCRAM";
 constexpr IgnoredKey kIgnoredKeys[] = {
-    {"sasl.client.callback.handler.class", kOnlyBrokersLogIn},
-    {"sasl.login.", kOnlyBrokersLogIn},
-    {"sasl.mechanism.", kOnlyBrokersLogIn},
-    {"sasl.oauthbearer.assertion.", kOnlyBrokersLogIn},
-    {"sasl.oauthbearer.client.", kOnlyBrokersLogIn},
-    {"sasl.oauthbearer.header.urlencode", kOnlyBrokersLogIn},
-    {"sasl.oauthbearer.jwt.retriever.class", kOnlyBrokersLogIn},
-    {"sasl.oauthbearer.token.endpoint.url", kOnlyBrokersLogIn},
+    {"sasl.client.callback.handler.class", kNodesLogInOtherwise},
+    {"sasl.login.", kNodesLogInOtherwise},
+    {"sasl.mechanism.", kNodesLogInOtherwise},
+    {"sasl.oauthbearer.assertion.", kNodesLogInOtherwise},
+    {"sasl.oauthbearer.client.", kNodesLogInOtherwise},
+    {"sasl.oauthbearer.header.urlencode", kNodesLogInOtherwise},
+    {"sasl.oauthbearer.jwt.retriever.class", kNodesLogInOtherwise},
+    {"sasl.oauthbearer.token.endpoint.url", kNodesLogInOtherwise},
     {"sasl.oauthbearer.jwks.endpoint.retry.",
      "has no effect: a failed read is repeated every 10 s"},
     {"sasl.oauthbearer.scope", "has no effect: ACLs, not scopes, decide what a user may do"},
@@ -124,8 +125,12 @@ class ServerReader {
     return out;
   }
 
-  void report_other_keys() {
+  void report_other_keys(const std::string& logs_in_at) {
     for (const auto& [key, entry] : reader_.properties().entries()) {
+      if (!logs_in_at.empty() &&
+          (key == kJaasKey || key.starts_with(listener_prefix(logs_in_at)))) {
+        continue;
+      }
       if (is_server_key(key) && !used_.contains(key)) report_other_key(key);
     }
   }
@@ -208,7 +213,7 @@ class ServerReader {
   }
 
   void report_other_key(const std::string& key) {
-    if (key == "sasl.mechanism.inter.broker.protocol") return;  // the broker reads it
+    if (key == kBrokerMechanismKey || key == kControllerMechanismKey) return;  // login_config.h
     const std::string base(base_key(key));
     if (base.starts_with("sasl.kerberos.") || base.starts_with("gssapi.")) {
       return fail(key, kNoKerberos);
@@ -236,6 +241,10 @@ class ServerReader {
 
 }  // namespace
 
+std::string jaas_key(const std::string& listener, Mechanism mechanism) {
+  return listener_prefix(listener) + mechanism_prefix(mechanism) + kJaasKey;
+}
+
 bool is_server_key(std::string_view key) {
   const std::string_view base = base_key(key);
   return base.starts_with("sasl.") || base.starts_with("gssapi.") ||
@@ -243,7 +252,7 @@ bool is_server_key(std::string_view key) {
 }
 
 ServerSettings read_server_settings(ConfigReader& reader, const std::vector<std::string>& listeners,
-                                    bool reads_header) {
+                                    bool reads_header, const std::string& logs_in_at) {
   ServerReader server(reader);
   ServerSettings out;
   if (reads_header || !listeners.empty()) server.read_limits(out);
@@ -253,7 +262,7 @@ ServerSettings read_server_settings(ConfigReader& reader, const std::vector<std:
     out.header.plain_users.insert(listener.plain_users.begin(), listener.plain_users.end());
     if (out.header.tokens.jwks_url.empty()) out.header.tokens = listener.tokens;
   }
-  server.report_other_keys();
+  server.report_other_keys(logs_in_at);
   return out;
 }
 

@@ -47,6 +47,14 @@ struct ServerSettings {
   friend bool operator==(const ServerSettings&, const ServerSettings&) = default;
 };
 
+// Of a node at other nodes: PLAIN or SCRAM.
+struct Login {
+  Mechanism mechanism = Mechanism::kPlain;
+  std::string user;
+  std::string password;
+  friend bool operator==(const Login&, const Login&) = default;
+};
+
 // Where a client gets its OAUTHBEARER token.
 struct TokenSource {
   std::string url = {};  // file: holds the token; http: and https: are OAuth token endpoints

@@ -194,19 +194,19 @@ ControllerListener read_controller_listener(ConfigReader& reader, bool is_contro
   std::vector<std::string> names = reader.list("controller.listener.names");
   names.resize(1, "CONTROLLER");
   ControllerListener listener{.name = own_name.empty() ? names[0] : own_name};
-  const SecurityProtocol protocol = mapped_protocol(reader, listener.name);
+  const SecurityProtocol protocol = listener.protocol = mapped_protocol(reader, listener.name);
   listener.mixed = is_controller && reader.boolean(kMixedKey, false);
   if (!is_controller && reader.has(kMixedKey)) {
     reader.warn(kMixedKey, "has no effect in a broker's file: set it in every controller's file");
   }
   // Earlier releases accepted a file without ssl.* keys with this warning, so it must still start.
   listener.uses_tls = uses_tls(protocol) && has_ssl_keys(reader);
-  if (protocol != SecurityProtocol::kPlaintext && !listener.uses_tls) {
+  if (uses_tls(protocol) && !listener.uses_tls) {
     reader.warn(
         reader.has(kProtocolMapKey) ? kProtocolMapKey : "controller.listener.names",
         absl::StrCat("NOT ENFORCED for ", listener.name, ":", to_string(protocol),
                      ": connections to controllers are neither encrypted nor authenticated. ",
-                     uses_tls(protocol) ? "Set ssl.keystore.location" : "Use SSL or SASL_SSL"));
+                     "Set ssl.keystore.location"));
   }
   if (!listener.uses_tls && !listener.mixed) return listener;
   TlsSettings settings = read_listener_settings(reader, listener.name, protocol);

@@ -31,9 +31,10 @@ std::optional<TlsSettings> read_metrics_settings(ConfigReader& reader);
 
 struct ControllerListener {
   std::string name;
-  std::optional<TlsSettings> settings = {};  // set if either flag is
-  bool uses_tls = false;                     // its protocol is SSL or SASL_SSL
-  bool mixed = false;                        // a controller accepts both TLS and plaintext
+  SecurityProtocol protocol = SecurityProtocol::kPlaintext;  // as the file maps it
+  std::optional<TlsSettings> settings = {};                  // set if either flag is
+  bool uses_tls = false;                                     // its protocol is SSL or SASL_SSL
+  bool mixed = false;  // a controller accepts both TLS and plaintext
 };
 // `own_name` is the name in a controller's `listeners`, if any.
 ControllerListener read_controller_listener(ConfigReader& reader, bool is_controller,

@@ -55,6 +55,12 @@ class Context {
  public:
   static absl::StatusOr<std::shared_ptr<Context>> create(TlsSettings settings, Usage usage = {});
 
+  // Whether the key store's certificate names `self`. False if it does not load.
+  static bool names_node(const TlsSettings& settings, NodeName self) {
+    const auto trial = create(settings, {.self = self});
+    return trial.ok() && (*trial)->loaded()->is_node;
+  }
+
   const TlsSettings& settings() const { return settings_; }
   const Usage& usage() const { return usage_; }
   std::shared_ptr<const Loaded> loaded() const EXCLUDES(mutex_);

@@ -9,6 +9,7 @@
 
 #include "common/escape.h"
 #include "common/status.h"
+#include "common/tls/config.h"
 
 namespace barnabas::tls {
 namespace {
@@ -45,6 +46,12 @@ void collect_listener(const std::string& name, const Loaded& loaded,
 }
 
 }  // namespace
+
+Usage controller_usage(NodeName self, bool logs_in) {
+  Usage usage{.name = kControllerListener, .self = self, .needs_node_certificate = !logs_in};
+  if (!logs_in) usage.dials_nodes = Role::kController;
+  return usage;
+}
 
 ContextSet::~ContextSet() {
   {

@@ -14,6 +14,9 @@
 
 namespace barnabas::tls {
 
+// Of the controller listener, for all nodes. Nodes that log in check host names, and not roles.
+Usage controller_usage(NodeName self, bool logs_in);
+
 class ContextSet {
  public:
   ContextSet() = default;

@@ -19,10 +19,17 @@ proto::AdminAnswer refused_login(ErrorCode code, absl::string_view message) {
 
 struct CallerLogin : std::enable_shared_from_this<CallerLogin> {
   CallerLogin(sasl::Authenticator& checker, Executor& on, std::function<bool()> active,
-              AdminCall then)
-      : authenticator(checker), loop(on), is_active(std::move(active)), next(std::move(then)) {}
+              PlaintextLogins without_tls, AdminCall then)
+      : authenticator(checker),
+        loop(on),
+        is_active(std::move(active)),
+        plaintext(without_tls),
+        next(std::move(then)) {}
 
-  void call(const Caller& caller, proto::AdminRequest request, LoginAnswered answered) {
+  void call(Caller caller, proto::AdminRequest request, LoginAnswered answered) {
+    const bool is_encrypted = caller.tls;
+    caller.tls |= plaintext == PlaintextLogins::kRequired ||
+                  (plaintext == PlaintextLogins::kAccepted && !caller.authorization.empty());
     if (!sasl::Authenticator::has_credentials(caller)) {
       if (authenticator.settings().listeners.empty() || !caller.tls ||
           caller.principal.name != kAnonymousPrincipal) {
@@ -33,7 +40,12 @@ struct CallerLogin : std::enable_shared_from_this<CallerLogin> {
                                    "no authorization header and no client certificate");
       return answered(refused_login(
           ErrorCode::kSaslAuthenticationFailed,
-          "Authentication failed: this controller requires a password, a token or a certificate"));
+          is_encrypted
+              ? "Authentication failed: this controller requires a password, a token or a "
+                "certificate"
+              : "Authentication failed: this controller requires a password. Without TLS, "
+                "barnabas sends one only with controller.security.protocol=SASL_PLAINTEXT and "
+                "sasl.mechanism=PLAIN"));
     }
     authenticator.identify(
         caller, "gRPC",
@@ -66,15 +78,17 @@ struct CallerLogin : std::enable_shared_from_this<CallerLogin> {
   sasl::Authenticator& authenticator;
   Executor& loop;
   const std::function<bool()> is_active;
+  const PlaintextLogins plaintext;
   const AdminCall next;
 };
 
 }  // namespace
 
 AdminCall with_caller_login(sasl::Authenticator& authenticator, Executor& loop,
-                            std::function<bool()> is_active, AdminCall next) {
+                            std::function<bool()> is_active, PlaintextLogins plaintext,
+                            AdminCall next) {
   return [login = std::make_shared<CallerLogin>(authenticator, loop, std::move(is_active),
-                                                std::move(next))](
+                                                plaintext, std::move(next))](
              const Caller& caller, proto::AdminRequest request, LoginAnswered answered) {
     login->call(caller, std::move(request), std::move(answered));
   };

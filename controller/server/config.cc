@@ -11,6 +11,8 @@
 
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"
+#include "common/config/listener_keys.h"
+#include "common/sasl/login_config.h"
 #include "common/sasl/server_config.h"
 #include "common/tls/config.h"
 #include "metadata/config_keys.h"
@@ -141,6 +143,7 @@ void read_tls(ConfigReader& reader, ControllerConfig& config) {
                                     name_end == std::string::npos ? "" : text.substr(0, name_end));
   config.tls = listener.settings;
   config.dials_tls = listener.uses_tls;
+  config.login = sasl::read_controller_login(reader, listener, /*is_controller=*/true);
   config.accepts_plaintext = !listener.uses_tls || listener.mixed;
   config.metrics_tls = tls::read_metrics_settings(reader);
   std::vector<std::string> names;
@@ -181,6 +184,11 @@ void read_listener(ConfigReader& reader, ControllerConfig& config) {
     if (reader.has(key)) return reader.fail(key, why);
     return reader.fail("controller.quorum.voters", why);
   }
+  if (config.login.has_value() && config.authorizer.strict) {
+    config.remarks.push_back(absl::StrCat("allow.insecure.listener=true: nothing on ",
+                                          to_string(config.listen), " is encrypted"));
+    return;
+  }
   config.remarks.push_back(
       absl::StrCat("allow.insecure.listener=true: everybody who reaches ", to_string(config.listen),
                    " can change this cluster; nothing on that port is encrypted or authenticated"));
@@ -219,13 +227,22 @@ void read_sasl(ConfigReader& reader, ControllerConfig& config) {
     names = {listener.substr(0, end)};
   }
   names.resize(1, "CONTROLLER");
-  bool requires_login = absl::EqualsIgnoreCase(names[0], "SASL_SSL");
+  bool requires_login = config.login.has_value() || absl::EqualsIgnoreCase(names[0], "SASL_SSL");
   for (const std::string& entry : reader.list("listener.security.protocol.map")) {
     requires_login |= absl::EqualsIgnoreCase(entry, names[0] + ":SASL_SSL");
   }
   if (!requires_login) names.clear();
   config.sasl = sasl::read_server_settings(
       reader, names, config.tls.has_value() || config.metrics_tls.has_value());
+  if (!config.login.has_value()) return;
+  config.node_users = config.authorizer.super_users;
+  // A line for this listener alone names its users on purpose. With ACLs they may be operators.
+  const bool has_own_line = reader.has(sasl::jaas_key(names[0], sasl::Mechanism::kPlain)) ||
+                            reader.has(listener_prefix(names[0]) + "sasl.jaas.config");
+  if (!has_own_line || config.authorizer.enabled) return;
+  for (const auto& [user, password] : config.sasl.listeners[names[0]].plain_users) {
+    config.node_users.insert("User:" + user);
+  }
 }
 
 void read_duration(ConfigReader& reader, std::string_view key, Duration& into,
@@ -265,12 +282,12 @@ ControllerConfig check_config(const Properties& properties, std::vector<ConfigFi
   read_identity(reader, config);
   read_voters(reader, config);
   read_directory(reader, config);
+  config.authorizer = read_authorizer_config(reader);
   read_tls(reader, config);
   read_listener(reader, config);
   read_metrics_address(reader, config);
   read_timers(reader, config);
   read_sasl(reader, config);
-  config.authorizer = read_authorizer_config(reader);
   config.audit = read_audit_config(reader);
   config.broker_defaults = metadata::read_topic_defaults(reader, config.broker_default_lines);
   findings.insert(findings.end(), reader.findings().begin(), reader.findings().end());

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,7 +32,9 @@ struct ControllerConfig {
   // Of the listener; nullopt: it accepts plaintext only.
   std::optional<TlsSettings> tls;
   bool accepts_plaintext = true;
-  bool dials_tls = false;  // to the other controllers
+  bool dials_tls = false;                         // to the other controllers
+  std::optional<sasl::Login> login;               // at them, and of all nodes at this one
+  std::set<std::string, std::less<>> node_users;  // other principals that may be nodes
   sasl::ServerSettings sasl;
   AuthorizerConfig authorizer;
   AuditConfig audit;

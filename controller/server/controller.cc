@@ -76,7 +76,9 @@ void Controller::publish_acls() {
 void Controller::committed(LogIndex index, Term term, std::string_view payload,
                            const metadata::Delta& delta) {
   feed_.add(index, term, payload);
-  if (options_.authenticator != nullptr && !delta.users.empty()) {
+  if (delta.features) {
+    publish_users();
+  } else if (options_.authenticator != nullptr && !delta.users.empty()) {
     options_.authenticator->update_users(ledger_.committed().users(), delta.users);
   }
   publish_acls();
@@ -108,13 +110,19 @@ std::optional<Duration> Controller::silence(BrokerId broker) const {
 
 void Controller::replaced() {
   feed_.restart(ledger_.committed().index());
-  if (options_.authenticator != nullptr) {
-    // A controller runs no SCRAM exchange, so it shows no salt that the cluster id would seed.
-    options_.authenticator->replace_users(ledger_.committed().users(), /*cluster_id=*/"");
-  }
+  publish_users();
   publish_acls();
   admin_.state().events.restart(ledger_.committed().index(), ledger_.committed_term());
   report_level();
+}
+
+// Until the cluster is founded, the controllers can log in to each other only as its first users.
+void Controller::publish_users() {
+  if (options_.authenticator == nullptr) return;
+  const metadata::Image& image = ledger_.committed();
+  const bool is_founded = image.feature_level(kMetadataVersion) > 0;
+  options_.authenticator->replace_users(is_founded ? image.users() : options_.initial_users,
+                                        /*cluster_id=*/"");
 }
 
 void Controller::report_level() const {
@@ -171,6 +179,8 @@ void Controller::publish_file() {
   const ControllerFileChange change = decide_controller_file(
       ledger_.working(), options_.broker_defaults, options_.broker_default_lines, options_.limits);
   for (const std::string& warning : change.warnings) LOG(WARNING) << warning;
+  options_.conditions->set(Condition::kTopicDefaultOverridden, "",
+                           absl::StrJoin(change.warnings, "; "));
   if (!change.decision.records().empty()) ledger_.commit(change.decision, [](Fate) {});
 }
 
@@ -216,6 +226,7 @@ void Controller::repair_later() {
 }
 
 void Controller::passive() {
+  options_.conditions->set(Condition::kTopicDefaultOverridden, "", "");
   repair_ = {};
   balance_.passive();
   mover_.passive();

@@ -92,6 +92,7 @@ class Controller final : private Ledger::Watcher {
   void active(Term term) override;
   void passive() override;
 
+  void publish_users();
   void report_level() const;
   void load_acls();
   void publish_acls();

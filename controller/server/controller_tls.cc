@@ -16,13 +16,13 @@ ControllerTls::ControllerTls(const ControllerConfig& config, AuditLog& audit,
 
 absl::Status ControllerTls::load(const ControllerConfig& config, AuditLog& audit) {
   const tls::NodeName self{tls::Role::kController, config.node.value()};
+  grpc_options_.nodes_log_in =
+      config.login.has_value() &&
+      !(config.tls.has_value() && tls::Context::names_node(*config.tls, self));
   if (config.tls.has_value()) {
-    ASSIGN_OR_RETURN(grpc_options_.accept_tls,
-                     contexts_.add(*config.tls, {.name = tls::kControllerListener,
-                                                 .self = self,
-                                                 .needs_node_certificate = true,
-                                                 .dials_nodes = tls::Role::kController,
-                                                 .audit = &audit}));
+    tls::Usage usage = tls::controller_usage(self, grpc_options_.nodes_log_in);
+    usage.audit = &audit;
+    ASSIGN_OR_RETURN(grpc_options_.accept_tls, contexts_.add(*config.tls, std::move(usage)));
     grpc_options_.also_accept_plaintext = config.accepts_plaintext;
     if (config.dials_tls) grpc_options_.dial_tls = grpc_options_.accept_tls;
   }

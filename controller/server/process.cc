@@ -8,6 +8,8 @@
 
 #include "common/audit/audit_file.h"
 #include "common/process/process.h"
+#include "common/sasl/login_config.h"
+#include "common/sasl/node_login.h"
 #include "common/status.h"
 #include "controller/rpc/admin_service.h"
 #include "controller/server/bootstrap.h"
@@ -71,9 +73,16 @@ absl::Status refuse_newer_files(storage::Disk& disk, const std::string& director
   });
 }
 
+// Releases before level 8 ran SASL_PLAINTEXT as plaintext. A controller without metadata cannot
+// know that its cluster is that old.
+bool requires_logins(const metadata::Image& image) {
+  return image.feature_level(metadata::kMetadataVersion) == 0 ||
+         metadata::is_finalized(image, metadata::Level::kVerifiedData);
+}
+
 // The Raft log, the snapshots and the store hold the users' SCRAM keys. Other local users may still
 // read the process's logs and the files beside them.
-void close_to_others(const std::string& directory) {
+void close_to_others(const std::string& directory, Conditions& conditions) {
   namespace fs = std::filesystem;
   std::error_code error;
   for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
@@ -84,8 +93,10 @@ void close_to_others(const std::string& directory) {
     }
     std::error_code refused;
     fs::permissions(at->path(), fs::perms::others_all, fs::perm_options::remove, refused);
-    LOG_IF(WARNING, refused) << "other local users may read " << at->path().string() << ": "
-                             << refused.message();
+    if (!refused) continue;
+    const std::string detail = at->path().string() + ": " + refused.message();
+    LOG(WARNING) << "other local users may read " << detail;
+    conditions.set(Condition::kCredentialsReadable, name, detail);
   }
 }
 
@@ -104,9 +115,7 @@ ControllerProcess::ControllerProcess(ControllerConfig config, Events events)
   raise_file_limit();
   absl::Status port = tls_.status();
   if (port.ok()) port = refuse_newer_files(disk_, config_.directory);
-  if (port.ok() && (config_.tls.has_value() || config_.metrics_tls.has_value())) {
-    port = logins_.start(config_.sasl, *audit_);
-  }
+  if (port.ok()) port = start_logins();
   if (port.ok()) port = open_port();
   thread_.loop().post([this, port] {
     if (!port.ok()) return events_.ended(port);
@@ -121,6 +130,36 @@ ControllerProcess::~ControllerProcess() {
   listening_.reset();
   if (store_ == nullptr) return;
   if (const absl::Status status = store_->flush(); !status.ok()) LOG(ERROR) << status;
+}
+
+absl::Status ControllerProcess::start_logins() {
+  if (config_.login.has_value() && !nodes_log_in()) {
+    const std::string warning = std::string(sasl::kControllerMechanismKey) +
+                                ": has no effect: this controller has a node certificate";
+    LOG(WARNING) << warning;
+    conditions_->set_setting_warnings({warning});
+  }
+  if (!nodes_log_in()) {
+    const bool has_tls = config_.tls.has_value() || config_.metrics_tls.has_value();
+    return has_tls ? logins_.start(config_.sasl, *audit_) : absl::OkStatus();
+  }
+  sasl::ServerSettings settings = config_.sasl;
+  settings.header.plain_users.emplace(config_.login->user, config_.login->password);
+  RETURN_IF_ERROR(logins_.start(settings, *audit_));
+  const bool always = config_.authorizer.strict || config_.tls.has_value();
+  if (!always) {
+    const std::string warning =
+        "SASL is NOT ENFORCED for admin calls at this controller until security.strict=true";
+    LOG(WARNING) << warning;
+    conditions_->set_setting_warnings({warning});
+  }
+  login_transport_ = std::make_unique<sasl::NodeLoginTransport>(
+      transport_,
+      sasl::NodeLoginOptions{
+          *config_.login, conditions_,
+          [this, always] { return always || requires_logins(controller_->committed_image()); },
+          logins_.authenticator(), config_.node_users});
+  return absl::OkStatus();
 }
 
 absl::Status ControllerProcess::open_port() {
@@ -169,9 +208,9 @@ absl::Status ControllerProcess::start() {
   RETURN_IF_ERROR(load_store(bootstrap.users));
   controller_->on_fatal([this](const absl::Status& status) { events_.fatal(status); });
   ASSIGN_OR_RETURN(
-      node_, raft::Node::start(raft_options(config_, *directory_, bootstrap), disk_, transport_,
+      node_, raft::Node::start(raft_options(config_, *directory_, bootstrap), disk_, transport(),
                                thread_.loop(), *random_, controller_->machine()));
-  close_to_others(config_.directory);
+  close_to_others(config_.directory, *conditions_);
   node_->on_fatal([this](const absl::Status& status) { events_.fatal(status); });
   controller_->attach(*node_);
   serve_admin();
@@ -179,14 +218,14 @@ absl::Status ControllerProcess::start() {
 
   ASSIGN_OR_RETURN(
       listening_,
-      transport_.listen(config_.listen, {Channel::kRaft, Channel::kRaftBulk, Channel::kController},
-                        {&thread_.loop()}, [this](Channel channel, LinkPtr link) {
-                          if (channel == Channel::kController) {
-                            controller_->accept(std::move(link));
-                          } else {
-                            node_->accept(channel, std::move(link));
-                          }
-                        }));
+      transport().listen(config_.listen, {Channel::kRaft, Channel::kRaftBulk, Channel::kController},
+                         {&thread_.loop()}, [this](Channel channel, LinkPtr link) {
+                           if (channel == Channel::kController) {
+                             controller_->accept(std::move(link));
+                           } else {
+                             node_->accept(channel, std::move(link));
+                           }
+                         }));
   LOG(INFO) << "controller " << config_.node << " listens on " << listening_->endpoint();
   observation_->show(*controller_, *node_);
   events_.listening(listening_->endpoint());
@@ -230,8 +269,11 @@ void ControllerProcess::serve_admin() {
     controller_->call(request, std::move(answered), caller);
   };
   if (sasl::Authenticator* authenticator = logins_.authenticator()) {
+    const PlaintextLogins plaintext = !nodes_log_in()             ? PlaintextLogins::kIgnored
+                                      : config_.authorizer.strict ? PlaintextLogins::kRequired
+                                                                  : PlaintextLogins::kAccepted;
     call = with_caller_login(
-        *authenticator, thread_.loop(), [this] { return controller_->is_active(); },
+        *authenticator, thread_.loop(), [this] { return controller_->is_active(); }, plaintext,
         std::move(call));
   }
   serve_admin_service(transport_.grpc(), thread_.loop(), call);

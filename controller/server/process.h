@@ -66,6 +66,9 @@ class ControllerProcess {
   absl::Status start();
   absl::Status load_store(const ScramUsers& initial_users);
   void serve_admin();
+  absl::Status start_logins();
+  bool nodes_log_in() const { return tls_.grpc_options().nodes_log_in; }
+  Transport& transport() { return login_transport_ ? *login_transport_ : transport_; }
 
   const ControllerConfig config_;
   Events events_;
@@ -77,6 +80,7 @@ class ControllerProcess {
   LoopThread thread_;
   const std::unique_ptr<Random> random_;
   RealTransport transport_;
+  std::unique_ptr<Transport> login_transport_;  // null unless nodes log in
   storage::PosixDisk disk_;
   // On the loop, until it has stopped.
   std::unique_ptr<storage::DataDirectory> directory_;

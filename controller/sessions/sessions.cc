@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/acl/authorizer.h"
+#include "common/log_limit.h"
 #include "controller/decide/alter_partition.h"
 #include "controller/decide/producer_ids.h"
 #include "metadata/records.h"
@@ -93,7 +94,10 @@ void Sessions::turn_away(Session& session) {
 }
 
 void Sessions::refuse(Session& session, const Failure& failure, bool final) {
-  LOG(WARNING) << "a broker at " << session.link->peer() << " is refused: " << failure.message;
+  static LogLimit limit(std::chrono::seconds(5));
+  const bool repeats = !final && failure.code == ErrorCode::kClusterAuthorizationFailed;
+  LOG_IF(WARNING, !repeats || limit.admit(loop_.now()).has_value())
+      << "a broker at " << session.link->peer() << " is refused: " << failure.message;
   ControllerMessage message;
   set_error(message.mutable_refused()->mutable_error(), failure);
   // A finalized level is never lowered, so a broker that lacks it has nothing to wait for.

@@ -31,6 +31,7 @@ _FOLDERS = {
     ],
     "broker": [
         "config",
+        "peer",
         "replication",
         "partition/core",
         "partition/producers",
@@ -88,7 +89,6 @@ _FOLDERS = {
         "commands/node",
         "commands/moves",
         "commands/records",
-        "commands/upgrade",
         "commands/quota",
         "commands/user",
         "commands/tls",
@@ -97,6 +97,7 @@ _FOLDERS = {
         "commands/console",
         "commands/dev",
         "commands/doctor",
+        "commands/upgrade",
         "commands/bench",
         "kafka_tools/node",
         "kafka_tools/perf",

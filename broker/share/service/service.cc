@@ -47,7 +47,7 @@ Coordinator::Options coordinator_options(const broker::ShareSettings& settings,
 }  // namespace
 
 Service::Service(const broker::ShareSettings& settings, api::Services& services,
-                 Transport& transport, const std::string& listener,
+                 const peer::Dialer& dialer, const std::string& listener,
                  const std::vector<Executor*>& loops, Random& random)
     : settings_(settings),
       services_(services),
@@ -55,7 +55,7 @@ Service::Service(const broker::ShareSettings& settings, api::Services& services,
                    loops, random),
       admin_([this](const Executor& loop) { return links_of(loop); }),
       random_(random.fork("share partitions in use")) {
-  const transaction::PeerContext peers{services.session, transport, listener};
+  const transaction::PeerContext peers{services.session, dialer, listener};
   for (Executor* loop : loops) {
     const auto stream = random.fork(absl::StrCat("share links ", links_.size()));
     links_.push_back(std::make_shared<Links>(services, coordinator_, peers, *loop, *stream));

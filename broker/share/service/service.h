@@ -12,6 +12,7 @@
 
 #include "broker/api/services.h"
 #include "broker/config/share_settings.h"
+#include "broker/peer/dialer.h"
 #include "broker/share/service/admin.h"
 #include "broker/share/service/partition_runner.h"
 #include "broker/share/service/sessions.h"
@@ -23,8 +24,9 @@ namespace barnabas::share {
 class Service {
  public:
   // Registers itself in `services`, which must outlive it. `listener`: the inter-broker listener.
-  Service(const broker::ShareSettings& settings, api::Services& services, Transport& transport,
-          const std::string& listener, const std::vector<Executor*>& loops, Random& random);
+  Service(const broker::ShareSettings& settings, api::Services& services,
+          const peer::Dialer& dialer, const std::string& listener,
+          const std::vector<Executor*>& loops, Random& random);
   ~Service();
 
   // ---- On the metadata loop ----

@@ -19,6 +19,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -27,12 +28,8 @@
 
 #include "broker/api/brokers_only.h"
 #include "broker/partition/partitions.h"
-#include "broker/replication/request_link.h"
+#include "broker/peer/request_link.h"
 #include "broker/transaction/service/peer_context.h"
-#include "common/bytes.h"
-#include "kafka/api_table.h"
-#include "kafka/messages/headers.h"
-#include "kafka/wire/message_writer.h"
 
 namespace barnabas::transaction {
 
@@ -71,18 +68,21 @@ class PeerChannel : public std::enable_shared_from_this<PeerChannel<Call>> {
   };
   struct Peer;
 
-  struct Lane final : replication::RequestLinkEvents {
+  struct Lane final : peer::RequestLinkEvents {
     Lane(PeerChannel& owner, Peer& to)
         : channel(owner),
           peer(to),
-          link(owner.context_.transport, owner.loop_, Channel::kReport, *owner.random_, *this) {}
+          link(owner.context_.dialer, owner.loop_, Channel::kReport, *owner.random_, *this) {}
 
     void link_ready() override {
       opened = true;
       channel.post_service();
     }
-    void link_answered(Buffer frame) override {
-      channel.deliver(frame, std::exchange(calls, {}));
+    void answered(const absl::Status& status, const typename Call::Response& response) {
+      std::vector<Call> done = std::exchange(calls, {});
+      for (size_t i = 0; i < done.size(); ++i) {
+        status.ok() ? done[i].finish(response, i) : done[i].fail();
+      }
       if (!peer.queue.empty()) channel.post_service();
     }
     void link_lost() override {
@@ -92,7 +92,7 @@ class PeerChannel : public std::enable_shared_from_this<PeerChannel<Call>> {
 
     PeerChannel& channel;
     Peer& peer;
-    replication::RequestLink link;
+    peer::RequestLink link;
     std::vector<Call> calls;  // in flight
     Instant deadline{};       // for the connection or the response
     bool opened = false;
@@ -182,34 +182,10 @@ class PeerChannel : public std::enable_shared_from_this<PeerChannel<Call>> {
     }
     typename Call::Request request;
     for (Call& call : lane.calls) call.add_to(request);
-    kafka::RequestHeader header;
-    header.request_api_key = Call::Request::kApiKey;
-    header.request_api_version = Call::kVersion;
-    header.correlation_id = lane.link.next_correlation();
-    header.client_id = api::kPeerClientId;
-    kafka::MessageWriter out(256);
-    absl::Status status =
-        header.write(out, kafka::request_header_version(Call::Request::kApiKey, Call::kVersion));
-    if (status.ok()) status = request.write(out, Call::kVersion);
-    CHECK(status.ok()) << status;
     lane.deadline = loop_.now() + kTimeout;
-    lane.link.send(out.finish());
-  }
-
-  static void deliver(const Buffer& frame, std::vector<Call> calls) {
-    ByteReader in(frame.view());
-    kafka::ResponseHeader header;
-    typename Call::Response response;
-    absl::Status status =
-        header.read(in, kafka::response_header_version(Call::Request::kApiKey, Call::kVersion));
-    if (status.ok()) status = response.read(in, Call::kVersion);
-    for (size_t i = 0; i < calls.size(); ++i) {
-      if (status.ok()) {
-        calls[i].finish(response, i);
-      } else {
-        calls[i].fail();
-      }
-    }
+    lane.link.template call<typename Call::Response>(request, {Call::kVersion, api::kPeerClientId},
+                                                     Duration::zero(),
+                                                     std::bind_front(&Lane::answered, &lane));
   }
 
   const PeerContext context_;

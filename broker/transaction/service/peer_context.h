@@ -4,8 +4,8 @@
 
 #include <string>
 
+#include "broker/peer/dialer.h"
 #include "broker/session/controller_session.h"
-#include "common/transport.h"
 
 namespace barnabas::transaction {
 
@@ -14,7 +14,7 @@ class PeerChannel;
 
 struct PeerContext {
   const broker::ControllerSession& session;
-  Transport& transport;
+  peer::Dialer dialer;
   std::string listener;  // the name of the inter-broker listener
 };
 

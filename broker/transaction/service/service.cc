@@ -76,10 +76,10 @@ Service::LoopParts& Service::parts_here(const AllLoops& loops) {
 }
 
 Service::Service(const broker::TransactionSettings& settings, api::Services& services,
-                 Transport& transport, const std::string& listener,
+                 const peer::Dialer& dialer, const std::string& listener,
                  const std::vector<Executor*>& loops, Random& random)
     : services_(services), max_partitions_(static_cast<size_t>(settings.max_partitions)) {
-  const PeerContext peers{services.session, transport, listener};
+  const PeerContext peers{services.session, dialer, listener};
   for (Executor* loop : loops) {
     const auto stream = random.fork(absl::StrCat("transaction links ", loops_.size()));
     loops_.push_back(std::make_shared<LoopParts>(services, peers, *loop, *stream));

@@ -13,6 +13,7 @@
 #include "broker/api/services.h"
 #include "broker/api/transaction_verifier.h"
 #include "broker/config/transaction_settings.h"
+#include "broker/peer/dialer.h"
 #include "broker/transaction/coordinator.h"
 
 namespace barnabas::transaction {
@@ -21,8 +22,8 @@ class Service final : public api::TransactionVerifier {
  public:
   // Registers itself in `services`, which must outlive it. `listener`: the inter-broker listener.
   Service(const broker::TransactionSettings& settings, api::Services& services,
-          Transport& transport, const std::string& listener, const std::vector<Executor*>& loops,
-          Random& random);
+          const peer::Dialer& dialer, const std::string& listener,
+          const std::vector<Executor*>& loops, Random& random);
 
   Coordinator& coordinator() { return *coordinator_; }
   size_t max_partitions() const { return max_partitions_; }

@@ -378,7 +378,7 @@ class Doctor {
     std::vector<proto::DescribeQuorumAnswer> voters;
     if (quorum.ok()) voters = ask_each_voter(admin, quorum.value());
     for (const ConditionAdvice& one : advise_conditions(cluster, voters)) {
-      report_.warn("conditions", one.advice);
+      if (!one.has_own_check) report_.warn("conditions", one.advice);
     }
     for (const Advice& advice : advise_degraded(cluster, quorum.ok() ? &quorum.value() : nullptr)) {
       report_.warn("replicas", advice);

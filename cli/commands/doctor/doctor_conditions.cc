@@ -39,7 +39,9 @@ std::vector<ConditionAdvice> advise_conditions(
         known == &type_of(Condition::kReplicationImpossible) && cluster.brokers_size() == 1;
     out.push_back({{absl::StrCat(role, " ", id, ": ", condition.name(), ": ", condition.detail()),
                     type.meaning, type.fix},
-                   type.severity == Severity::kDegraded && !is_harmless});
+                   type.severity == Severity::kDegraded && !is_harmless,
+                   known == &type_of(Condition::kTopicDefaultOverridden) &&
+                       role == std::string_view("broker")});
   };
   for (const proto::DescribeQuorumAnswer& quorum : quorums) {
     for (const auto& one : quorum.conditions()) add("controller", quorum.answered_by(), one);

@@ -12,7 +12,8 @@ namespace barnabas::cli {
 
 struct ConditionAdvice {
   Advice advice;
-  bool degrades = false;  // the verdict of `status`
+  bool degrades = false;       // the verdict of `status`
+  bool has_own_check = false;  // in `doctor`, which then need not repeat it
 };
 
 // `quorum`, and what the other voters that its leader hears from say of themselves.

@@ -10,6 +10,7 @@
 #include "cli/commands/topic/topic_verbs.h"
 #include "cli/output/message_json.h"
 #include "cli/output/table.h"
+#include "common/principal.h"
 #include "common/uuid.h"
 
 namespace barnabas::cli {
@@ -27,10 +28,13 @@ std::optional<Problem> hidden_topics(const Context& context) {
   request.mutable_describe_cluster();
   const auto answer = context.client.call(std::move(request), "list topics");
   if (answer.ok() || answer.problem().exit != ExitCode::kUnauthorised) return std::nullopt;
-  return Problem{ExitCode::kUnauthorised, "list topics",
-                 "the controllers show only the topics that User:ANONYMOUS may describe",
-                 "a login is sent to the controllers only over TLS",
-                 "kafka-topics.sh --list, which asks the brokers; or use TLS on the controllers"};
+  if (answer.problem().came_back.find(kAnonymousPrincipal) == std::string::npos)
+    return std::nullopt;
+  return Problem{
+      ExitCode::kUnauthorised, "list topics",
+      "the controllers show only the topics that User:ANONYMOUS may describe",
+      "a controller takes a login only over TLS, or with PLAIN on a SASL_PLAINTEXT listener",
+      "kafka-topics.sh --list, which asks the brokers; or use TLS on the controllers"};
 }
 
 int topic_list(AdminClient& client, const Output& output, const TopicListOptions& options) {

@@ -2,9 +2,12 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "cli/commands/doctor/doctor_conditions.h"
 #include "cli/commands/table.h"
 #include "cli/output/message_json.h"
 #include "common/escape.h"
+#include "common/metrics/conditions.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::cli {
 namespace {
@@ -45,6 +48,30 @@ void print_upgrade(const Output& output, const proto::UpgradeAnswer& state) {
   }
 }
 
+// The active controller checks only its own links, and has none of this kind if it takes no logins.
+std::optional<Problem> find_node_without_login(client::AdminClient& client, int32_t level) {
+  constexpr auto kLoginLevel = static_cast<int32_t>(metadata::Level::kVerifiedData);
+  proto::AdminRequest request;
+  request.mutable_describe_upgrade();
+  const auto upgrade = client.call(request, "finalize the upgrade");
+  if (!upgrade.ok()) return upgrade.problem();
+  if (level < kLoginLevel || upgrade.value().describe_upgrade().finalized() >= kLoginLevel)
+    return std::nullopt;
+  request.mutable_describe_quorum();
+  const auto quorum = client.call(request, "finalize the upgrade");
+  if (!quorum.ok()) return quorum.problem();
+  const ConditionType& type = type_of(Condition::kNodeWithoutLogin);
+  for (const auto& voter : ask_each_voter(client, quorum.value().describe_quorum())) {
+    for (const proto::NodeCondition& condition : voter.conditions()) {
+      if (condition.name() != type.name) continue;
+      return Problem{ExitCode::kPrecondition, "finalize the upgrade",
+                     absl::StrCat("controller ", voter.answered_by(), ": ", condition.detail()),
+                     type.meaning, type.fix};
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 void define_upgrade_status(Command& command) {
@@ -74,6 +101,9 @@ void define_upgrade_finalize(Command& command) {
   command.option("--dry-run", dry_run, "Check that the level can be finalized, and change nothing");
   command.run = [&](const Context& context) {
     const Output& output = context.output;
+    if (const auto problem = find_node_without_login(context.client, level.value_or(INT32_MAX))) {
+      return fail_upgrade(output, *problem);
+    }
     proto::AdminRequest request;
     request.mutable_finalize_upgrade()->set_level(level.value_or(0));
     request.mutable_finalize_upgrade()->set_validate_only(dry_run);

@@ -1,7 +1,7 @@
 // A connection to another broker on which requests are sent one at a time: dialled, dialled again
 // after a break, with a delay that grows while nobody answers.
 //
-//   [down] --delay--> [connecting] --> [open, idle] --send()--> [open, waiting]
+//   [down] --delay--> [connecting] --> [open, idle] --call()--> [open, waiting]
 //     ^                    |               ^------ answer ---------/     |
 //     +-------- closed ----+------------- closed, no answer -------------+
 //
@@ -16,19 +16,16 @@
 #include <memory>
 #include <optional>
 
-#include "common/buffer.h"
+#include "broker/peer/kafka_client.h"
 #include "common/executor.h"
 #include "common/random.h"
-#include "common/transport.h"
 
-namespace barnabas::replication {
+namespace barnabas::peer {
 
 class RequestLinkEvents {
  public:
   // A request may be sent now.
   virtual void link_ready() = 0;
-  // The answer to the one outstanding, response header included.
-  virtual void link_answered(Buffer frame) = 0;
   // Whatever was outstanding will not be answered. It dials again by itself.
   virtual void link_lost() = 0;
   // Before link_lost(): the other side has closed a connection that was open, as a dying process
@@ -39,7 +36,7 @@ class RequestLinkEvents {
   ~RequestLinkEvents() = default;
 };
 
-class RequestLink final : private LinkSink {
+class RequestLink final : private KafkaClient::Events {
  public:
   // Delays before dialling again: short at first, because a leader that restarts is back soon.
   static constexpr Duration kFirstDelay = std::chrono::milliseconds(10);
@@ -47,7 +44,7 @@ class RequestLink final : private LinkSink {
   // For an answer, beyond the time for which the request lets itself be parked.
   static constexpr Duration kPatience = std::chrono::seconds(30);
 
-  RequestLink(Transport& transport, Executor& loop, Channel channel, Random& random,
+  RequestLink(const Dialer& dialer, Executor& loop, Channel channel, Random& random,
               RequestLinkEvents& events);
   ~RequestLink();
 
@@ -57,33 +54,40 @@ class RequestLink final : private LinkSink {
   void reconnect() { connect(Endpoint(*to_)); }
   bool ready() const { return open_ && !outstanding_; }
   bool waiting() const { return outstanding_; }
-  // The number that the next request must carry in its header.
-  int32_t next_correlation() { return ++correlation_; }
-  // Only when ready(). Header and body of one request, which may be parked for `parked`.
-  void send(BufferChain frame, Duration parked = Duration::zero());
+  // Only when ready(). As KafkaClient::call(), for a request that may be parked for `parked`.
+  template <class Response, class Request, class Done>
+  void call(const Request& request, const CallOptions& options, Duration parked, Done done) {
+    expect_answer(parked);
+    client_.call<Response>(request, options,
+                           [this, done = std::move(done)](const absl::Status& status,
+                                                          const Response& response) mutable {
+                             outstanding_ = false;
+                             // An open port alone does not prove that somebody serves there.
+                             delay_ = kFirstDelay;
+                             done(status, response);
+                           });
+  }
+  void report_refusal(const std::string& why) { client_.report_refusal(why); }
+  void clear_refusal() { client_.clear_refusal(); }
 
  private:
-  void opened() override;
-  void frame(Buffer bytes) override;
-  void closed(Close why) override;
-  void dial();
+  void connected() override;
+  void ended(Close why) override;
+  void expect_answer(Duration parked);
   void dial_later();
   void watch();
 
-  Transport& transport_;
   Executor& loop_;
-  const Channel channel_;
   Random& random_;
   RequestLinkEvents& events_;
   std::optional<Endpoint> to_;
-  LinkPtr link_;
+  KafkaClient client_;
   bool open_ = false;
   bool outstanding_ = false;
-  int32_t correlation_ = 0;
   Duration delay_ = kFirstDelay;
   TimerId timer_ = 0;
   Instant answer_due_;
   TimerId watch_ = 0;  // set later than due, if at all: an answer does not touch it
 };
 
-}  // namespace barnabas::replication
+}  // namespace barnabas::peer

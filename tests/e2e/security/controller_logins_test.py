@@ -1,0 +1,204 @@
+"""Nodes without node certificates log in at the controllers with SASL."""
+
+import os
+import unittest
+
+import harness
+from harness import wait_until
+from logins import openssl
+from tls_cluster import TlsCluster
+
+MODULES = {"PLAIN": "plain.PlainLoginModule", "SCRAM-SHA-256": "scram.ScramLoginModule"}
+RELEASE = os.environ.get("BARNABAS_SECOND_RELEASE_BIN", "")
+UNAUTHORISED = 5
+
+
+def login(mechanism="PLAIN", user="node", password="secret"):
+    users = " user_node=secret user_alice=secret" if mechanism == "PLAIN" else ""
+    return {"sasl.mechanism.controller.protocol": mechanism,
+            "listener.name.controller.sasl.enabled.mechanisms": mechanism,
+            f"listener.name.controller.{mechanism.lower()}.sasl.jaas.config":
+                f"org.apache.kafka.common.security.{MODULES[mechanism]} required username={user} "
+                f"password={password}{users};"}
+
+
+class LoginCluster(TlsCluster):
+    """Only the controller listener uses SASL."""
+
+    def __init__(self, controllers, brokers, protocol, shared):
+        super().__init__(controllers, brokers)
+        self.cli_flags = []
+        self.shared = {"listener.security.protocol.map": f"CONTROLLER:{protocol}", **shared}
+
+    def security_of(self, node):
+        return self.shared
+
+    def log_in_as(self, *settings):
+        self.cli_flags = [word for setting in settings for word in ("-X", setting)]
+
+
+class LoginCase(harness.ClusterTest):
+    @classmethod
+    def setUpClass(cls):
+        """Each case has a cluster of its own."""
+
+    def define(self, *shape):
+        self.cluster = LoginCluster(*shape)
+        for node in self.cluster.nodes:
+            self.addCleanup(self.cluster.kill, node)
+
+    def restart(self, node, changes):
+        self.cluster.changes[node.name] = changes
+        self.cluster.stop([node])
+        self.cluster.start(node)
+
+    def status(self):
+        return self.cluster.barnabas("status", check=False).stdout
+
+    def wait_logged(self, node, text):
+        wait_until(f"{node.name} says: {text}", lambda: text in self.cluster.log_of(node), every=0.1)
+
+    def wait_healthy(self):
+        wait_until("the cluster is healthy", lambda: self.cluster.barnabas("status"), 60, every=0.2)
+
+
+class ControllerLogins(LoginCase):
+    def test_a_quorum_forms_with_scram_and_keeps_out_nodes_that_cannot_log_in(self):
+        self.define(3, 2, "SASL_PLAINTEXT", login("SCRAM-SHA-256"))
+        cluster = self.cluster
+        cluster.up()
+        self.assertIn("NOT ENFORCED for admin calls", self.status())
+        cluster.create("orders", 2, 2)
+        producer = self.produce("orders")
+        active = cluster.active_controller()
+        cluster.kill(active)
+        cluster.create("later", 1, 2)
+        producer.wait_progress()
+        self.assert_faithful(producer.finish())
+
+        self.restart(active, login("SCRAM-SHA-256", password="wrong"))
+        wait_until("its metric says why", lambda: cluster.metric(
+            active, 'barnabas_condition{condition="node_login_failing",severity="degraded"}'))
+        wait_until("it is out of the quorum", lambda: "is not heard from" in self.status(), every=0.2)
+        self.restart(active, {})
+
+        cluster.barnabas("user", "add", "alice", stdin="secret")
+        broker = cluster.node("broker", 2)
+        no_login = dict.fromkeys([*login("SCRAM-SHA-256"), "listener.security.protocol.map"])
+        for changes, node, text in ((login("SCRAM-SHA-256", "alice"), broker, "the controller's own user"),
+                                    (login("SCRAM-SHA-256", password="wrong"), broker, "Invalid username or password"),
+                                    (no_login, cluster.active_controller(), "it sent no login")):
+            self.restart(broker, changes)
+            self.wait_logged(node, text)
+            self.assertFalse(cluster.ready(broker))
+        self.restart(broker, {})
+        self.wait_healthy()
+
+    def test_a_broker_may_have_its_own_user_and_scripts_need_none(self):
+        self.define(1, 1, "SASL_PLAINTEXT", login())
+        self.cluster.changes["broker-1"] = login(user="alice")
+        self.cluster.up()
+        self.cluster.log_in_as("security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN", "sasl.username=client",
+                               "sasl.password=unknown-here")
+        self.assertEqual(self.cluster.asked("status")["verdict"], "healthy")
+
+    def test_in_strict_mode_admin_calls_need_a_login_and_acls_apply(self):
+        self.define(1, 1, "SASL_PLAINTEXT", {**login(), "security.strict": "true"})
+        self.cluster.controller_settings = {"authorizer.class.name": "StandardAuthorizer", "super.users": "User:node"}
+        self.cluster.up()
+        refused = self.cluster.barnabas("topic", "create", "orders", check=False)
+        self.assertEqual(refused.returncode, UNAUTHORISED)
+        self.assertIn("sasl.mechanism=PLAIN", refused.stderr)
+        for user, password, code in (("node", "wrong", UNAUTHORISED), ("alice", "secret", UNAUTHORISED),
+                                     ("node", "secret", 0)):
+            self.cluster.log_in_as("controller.security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN",
+                                   f"sasl.username={user}", f"sasl.password={password}")
+            ran = self.cluster.barnabas("topic", "create", "orders", "-r", 1, check=False)
+            self.assertEqual(ran.returncode, code, ran.stderr)
+        self.assertNotIn("NOT ENFORCED", self.status())
+
+    def certify(self, address):
+        """An ordinary server certificate, which names no node."""
+        key, certificate = self.cluster.tls_file("own.key"), self.cluster.tls_file("own.pem")
+        openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=kafka",
+                "-addext", f"subjectAltName=IP:{address}", "-addext", "extendedKeyUsage=serverAuth",
+                "-keyout", key, "-out", certificate)
+        self.cluster.shared |= {"ssl.keystore.location": certificate, "ssl.keystore.key.location": key,
+                                "ssl.truststore.location": certificate}
+        self.cluster.log_in_as("controller.security.protocol=SASL_SSL", "sasl.mechanism=PLAIN", "sasl.username=node",
+                               "sasl.password=secret", f"ssl.truststore.location={certificate}")
+
+    def test_over_tls_the_password_goes_only_to_a_host_that_its_certificate_names(self):
+        self.define(2, 1, "SASL_SSL", login())
+        self.certify("127.0.0.9")
+        for node in self.cluster.nodes:
+            self.cluster.start(node)
+        self.wait_logged(self.cluster.node("broker", 1), "cannot connect with TLS to the controller")
+        for controller in self.cluster.of("controller"):
+            self.wait_logged(controller, "cannot connect with TLS to the controller")
+            self.assertNotRegex(self.cluster.get(controller, "/metrics")[1],
+                                r"barnabas_login(s|_failures)_total\S* [1-9]")
+        self.cluster.down()
+        self.certify("127.0.0.1")
+        self.cluster.up()
+        self.cluster.create("orders", 1, 1)
+
+    def test_with_node_certificates_no_login_is_a_node(self):
+        self.define(1, 2, "SASL_SSL", login())
+        controller, first, second = self.cluster.nodes
+        for node in self.cluster.nodes:
+            self.cluster.changes[node.name] = {**self.cluster.stores_of(node), "ssl.client.auth": None}
+        self.cluster.up()
+        self.cluster.cli_flags = self.cluster.flags_of("admin")
+        self.assertIn("this controller has a node certificate", self.status())
+        self.restart(second, {**self.cluster.changes[second.name],
+                              "ssl.keystore.location": self.cluster.tls_file("client-alice.pem")})
+        self.wait_logged(second, "it needs a broker's certificate")
+        self.assertEqual([self.cluster.ready(node) for node in (controller, first, second)], [True, True, False])
+
+
+@unittest.skipUnless(RELEASE, "needs the release: tests/run.sh --full=long builds it")
+class Upgrade(LoginCase):
+    def test_a_wrong_password_that_the_release_ignored_stops_nothing_but_the_finalization(self):
+        self.define(3, 2, "SASL_PLAINTEXT", login())
+        cluster, careless = self.cluster, self.cluster.node("broker", 2)
+        cluster.changes[careless.name] = login(password="wrong")
+        current, cluster.bin = cluster.bin, RELEASE
+        cluster.up()
+        cluster.bin = current
+        cluster.create("orders", 2, 2)
+        producer = self.produce("orders")
+        for node in (cluster.nodes[3], *cluster.nodes[:3], careless):
+            self.restart(node, cluster.changes[node.name])
+            cluster.wait_writable(watched=[node])
+            cluster.wait_in_sync("orders")
+            producer.wait_progress()
+        self.wait_healthy()
+        self.assertIn("node_without_login", self.status())
+        wait_until("only that broker is in the way", lambda: cluster.barnabas(
+            "upgrade", "finalize", check=False).stderr.count("wrong password") == 1)
+        self.restart(careless, {})
+        wait_until("it is finalized", lambda: cluster.barnabas("upgrade", "finalize"), every=0.2)
+        self.wait_healthy()
+        self.assert_faithful(producer.finish())
+        self.restart(careless, login(password="wrong"))
+        wait_until("it is refused now", lambda: cluster.metric(
+            careless, 'barnabas_condition{condition="node_login_failing",severity="degraded"}'))
+
+    def test_an_active_controller_without_a_login_stops_the_finalization(self):
+        self.define(3, 1, "SASL_PLAINTEXT", login())
+        cluster = self.cluster
+        cluster.changes["controller-1"] = dict.fromkeys(login())
+        current, cluster.bin = cluster.bin, RELEASE
+        cluster.up()
+        cluster.bin = current
+        cluster.down()
+        cluster.up()
+        wait_until("controller 1 is active", lambda: cluster.active_controller().number == 1
+                   or not cluster.barnabas("quorum", "transfer", 1), every=0.2)
+        wait_until("the others object", lambda: "login" in cluster.barnabas(
+            "upgrade", "finalize", "--dry-run", check=False).stderr, every=0.2)
+
+
+if __name__ == "__main__":
+    harness.main()
