@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <string_view>
 #include <utility>
 
@@ -81,6 +82,30 @@ Denial check_deletion(GuardedCall& call, std::string_view name) {
   return {code(kafka::ErrorCode::kUnknownTopicOrPartition), "The topic does not exist."};
 }
 
+void guard_deletion_by_id(GuardedCall& call, bool is_current) {
+  using Response = kafka::DeleteTopicsResponse;
+  kafka::DeleteTopicsRequest message;
+  if (!call.decode(message)) return;
+  call.pass_allowed<Response>(
+      message, message.topics,
+      [&](const auto& topic) {
+        Denial denial;
+        if (topic.name.has_value()) denial = check_deletion(call, *topic.name);
+        if (!denial && !topic.topic_id.is_none()) denial = call.check_topic_id(topic.topic_id);
+        if (!is_current && denial.code == code(kafka::ErrorCode::kUnknownTopicId)) {
+          return Denial{code(kafka::ErrorCode::kRequestTimedOut),
+                        "This broker does not know the id, and cannot ask the controller."};
+        }
+        return denial;
+      },
+      [](const auto& topic, const Denial& denial, Response& response) {
+        auto& out = response.responses.emplace_back();
+        out.name = topic.name;
+        out.topic_id = topic.topic_id;
+        denial.write_to(out);
+      });
+}
+
 }  // namespace
 
 void guard_create_topics(GuardedCall& call) {
@@ -124,20 +149,15 @@ void guard_delete_topics(GuardedCall& call) {
           denial.write_to(out);
         });
   }
-  call.pass_allowed<Response>(
-      message, message.topics,
-      [&](const auto& topic) {
-        Denial denial;
-        if (topic.name.has_value()) denial = check_deletion(call, *topic.name);
-        if (!denial && !topic.topic_id.is_none()) denial = call.check_topic_id(topic.topic_id);
-        return denial;
-      },
-      [](const auto& topic, const Denial& denial, Response& response) {
-        auto& out = response.responses.emplace_back();
-        out.name = topic.name;
-        out.topic_id = topic.topic_id;
-        denial.write_to(out);
+  // "No topic has this id" tells the client that its topic is gone, so an old image must not say
+  // it.
+  const bool knows_all =
+      call.allowed_on_cluster() || std::ranges::all_of(message.topics, [&](const auto& topic) {
+        return topic.topic_id.is_none() ||
+               topic_name_of(call.services(), topic.topic_id).has_value();
       });
+  knows_all ? guard_deletion_by_id(call, /*is_current=*/true)
+            : call.after_catching_up(guard_deletion_by_id);
 }
 
 void guard_create_partitions(GuardedCall& call) {

@@ -4,6 +4,7 @@
 
 #include "broker/api/replicas.h"
 #include "common/utf8.h"
+#include "proto/admin.pb.h"
 
 namespace barnabas::api {
 namespace {
@@ -70,6 +71,27 @@ Denial GuardedCall::check_topic_id(const Uuid& id) {
   const std::optional<std::string> name = topic_name_of(services_, id);
   if (!name.has_value()) return {code(kafka::ErrorCode::kUnknownTopicId), "No topic has this id."};
   return check(acl::Resource::kTopic, *name);
+}
+
+void GuardedCall::after_catching_up(void (*then)(GuardedCall& call, bool is_current)) {
+  broker::ControllerSession& session = services_.session;
+  proto::AdminRequest request;
+  request.mutable_describe_upgrade();  // the smallest response with an index
+  auto resume = [&session, then, loop = kept_->request.connection->loop,
+                 call = std::make_unique<GuardedCall>(std::move(*this))](int64_t index) mutable {
+    bool is_current = false;
+    session.with_image([&](const metadata::Image& image) {
+      is_current = index > 0 && image.index().value() >= index;
+    });
+    loop->post([then, is_current, call = std::move(call)] { then(*call, is_current); });
+  };
+  session.admin(
+      std::move(request), kCatchUpTime,
+      [&session, resume = std::move(resume)](absl::StatusOr<proto::AdminAnswer> answer) mutable {
+        const int64_t index = answer.ok() ? answer->describe_upgrade().index() : 0;
+        session.when_applied(LogIndex{index}, kCatchUpTime,
+                             [index, resume = std::move(resume)]() mutable { resume(index); });
+      });
 }
 
 void GuardedCall::pass_rewritten(const absl::Status& written, kafka::MessageWriter& body) {

@@ -82,6 +82,11 @@ class GuardedCall {
     });
   }
 
+  // Goes on with `then` once this broker has the controller's present metadata, or has waited
+  // kCatchUpTime for it. This object is moved from.
+  static constexpr Duration kCatchUpTime = std::chrono::seconds(2);
+  void after_catching_up(void (*then)(GuardedCall& call, bool is_current));
+
   void pass() { api_.handle(services_, kept_->request, std::move(responder_)); }
 
   template <class Response>

@@ -228,6 +228,25 @@ TEST_F(AccessTest, DeleteTopicsTellsThatATopicIsMissingOnlyWithDescribe) {
             (Errors{{"absent", 29}, {"board", 29}, {"gone", 3}, {"secret", 29}}));
 }
 
+TEST_F(AccessTest, DeleteTopicsCallsAnIdUnknownOnlyWithTheControllersMetadata) {
+  allow(Op::kDelete, "board");
+  kafka::DeleteTopicsRequest request;
+  request.topics.emplace_back().name.reset();
+  request.topics.back().topic_id = Uuid::make(*seeded_random(14));
+  proto::AdminAnswer current;
+  current.mutable_describe_upgrade()->set_index(port.session.image.index().value());
+  for (const auto& [from_controller, error] :
+       {std::pair<absl::StatusOr<proto::AdminAnswer>, int>(absl::UnavailableError("cut off"), 7),
+        {current, 100}}) {
+    send(*client, request, 6);
+    ASSERT_TRUE(port.until([&] { return !port.session.admin_requests.empty(); }));
+    port.session.admin_requests.front().second(from_controller);
+    port.session.admin_requests.clear();
+    EXPECT_EQ(answer<kafka::DeleteTopicsResponse>(*client, 6).body.responses.at(0).error_code,
+              error);
+  }
+}
+
 TEST_F(AccessTest, OffsetsOfHiddenTopicsAreNeitherCommittedNorListed) {
   make_offsets_topic();
   ASSERT_EQ(commit(*client, "crew", {}, 5, "secret"), 0);
