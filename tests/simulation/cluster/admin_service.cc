@@ -15,11 +15,14 @@ struct AdminService::Call final : public LinkSink {
     proto::AdminRequest request;
     if (!request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return link->close();
     // Whoever asked may be gone by then.
-    owner.controller_.call(request, [&service = owner, id = id](const proto::AdminAnswer& answer) {
-      const auto found = service.calls_.find(id);
-      if (found == service.calls_.end()) return;
-      found->second->link->send({Buffer::own(answer.SerializeAsString())});
-    });
+    owner.controller_.call(
+        request,
+        [&service = owner, id = id](const proto::AdminAnswer& answer) {
+          const auto found = service.calls_.find(id);
+          if (found == service.calls_.end()) return;
+          found->second->link->send({Buffer::own(answer.SerializeAsString())});
+        },
+        owner.caller_);
   }
   void closed(Close) override { owner.calls_.erase(id); }
 
@@ -28,7 +31,10 @@ struct AdminService::Call final : public LinkSink {
   const LinkPtr link;
 };
 
-AdminService::AdminService(controller::Controller& controller) : controller_(controller) {}
+AdminService::AdminService(controller::Controller& controller, const char* principal)
+    : controller_(controller) {
+  caller_.principal.name = principal;
+}
 
 AdminService::~AdminService() = default;
 

@@ -19,7 +19,8 @@ inline Endpoint admin_endpoint(const Endpoint& controller) {
 
 class AdminService {
  public:
-  explicit AdminService(controller::Controller& controller);
+  // All calls come from `principal`.
+  AdminService(controller::Controller& controller, const char* principal);
   ~AdminService();
 
   void accept(LinkPtr link);
@@ -28,6 +29,7 @@ class AdminService {
   struct Call;
 
   controller::Controller& controller_;
+  Caller caller_;
   std::map<uint64_t, std::unique_ptr<Call>> calls_;
   uint64_t last_ = 0;
 };

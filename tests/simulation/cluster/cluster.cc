@@ -7,6 +7,8 @@
 
 #include <utility>
 
+#include "tests/simulation/cluster/security.h"
+
 namespace barnabas::simulation {
 namespace {
 
@@ -32,6 +34,7 @@ Cluster::Cluster(uint64_t seed, ClusterOptions options)
     machine.disk = new_disk();
     if (!is_broker(name)) machine.store = std::make_unique<storage::MemoryStore>();
     network_.assign(endpoint(name), name);
+    if (is_broker(name)) network_.assign(broker_endpoint(endpoint(name)), name);
   }
 }
 
@@ -73,6 +76,10 @@ broker::BrokerConfig Cluster::broker_config(const std::string& name) const {
   config.directory = "/broker";
   config.listeners = {{kListener, SecurityProtocol::kPlaintext, endpoint(name)}};
   config.inter_broker_listener = kListener;
+  if (options_.secure) {
+    make_secure(config);
+    config.topic_defaults.insert(options_.broker_defaults.begin(), options_.broker_defaults.end());
+  }
   config.controllers.clear();
   // Those that vote only later, too: who changes the voters keeps the brokers' files in step, or a
   // broker that starts later finds nobody that it knows.
@@ -141,8 +148,9 @@ absl::Status Cluster::start_controller(const std::string& name, SimExecutor& loo
   }
   settings.brokers = options_.liveness;
   settings.max_level = options_.level;
-  settings.broker_defaults = options_.broker_defaults;
-  settings.authorizer = options_.broker.authorizer;
+  settings.secure = options_.secure;
+  if (!options_.secure) settings.broker_defaults = options_.broker_defaults;
+  settings.authorizer = options_.secure ? secure_authorizer() : options_.broker.authorizer;
   settings.snapshot_after_bytes = options_.snapshot_after_bytes;
   machine.store->settle();
   auto process = ControllerProcess::start(std::move(settings), network_, loop, *machine.disk,
@@ -232,6 +240,7 @@ std::string Cluster::copy_machine(const std::string& name) {
   machine.disk = new_disk();
   machine.disk->restore(disk(name).image());
   network_.assign(endpoint(copy), copy);
+  network_.assign(broker_endpoint(endpoint(copy)), copy);
   return copy;
 }
 

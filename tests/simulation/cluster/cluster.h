@@ -41,7 +41,8 @@ struct ClusterOptions {
   // How wrong the machines' clocks may be (F20, F21); each start draws anew.
   int32_t clock_drift_ppm = 0;
   Duration clock_offset{0};
-  int32_t level = 0;  // metadata.version; 0: the newest
+  bool secure = false;  // security.h
+  int32_t level = 0;    // metadata.version; 0: the newest
 };
 
 class Cluster {

@@ -2,11 +2,23 @@
 
 #include <utility>
 
+#include "common/sasl/node_login.h"
 #include "common/status.h"
 #include "controller/server/hand_over.h"
 #include "metadata/feature_levels.h"
+#include "tests/simulation/cluster/security.h"
 
 namespace barnabas::simulation {
+namespace {
+
+std::unique_ptr<sasl::Authenticator> make_authenticator(sasl::ServerSettings settings,
+                                                        Executor& loop) {
+  if (settings.listeners.empty()) return nullptr;
+  return std::make_unique<sasl::Authenticator>(
+      std::move(settings), sasl::Authenticator::Seams{loop, loop, nullptr, no_audit_log()});
+}
+
+}  // namespace
 
 ControllerProcess::ControllerProcess(SimNetwork& network, SimExecutor& loop,
                                      std::unique_ptr<Random> random, Exited exited)
@@ -44,6 +56,15 @@ absl::StatusOr<std::unique_ptr<ControllerProcess>> ControllerProcess::start(
   options.broker_defaults = settings.broker_defaults;
   process->authorizer_ = acl::Authorizer::make(settings.authorizer, no_audit_log());
   options.authorizer = process->authorizer_.get();
+  Transport* transport = &process->transport_;
+  if (settings.secure) {
+    process->authenticator_ = make_authenticator(login_settings("CONTROLLER"), loop);
+    options.authenticator = process->authenticator_.get();
+    process->login_transport_ = std::make_unique<sasl::NodeLoginTransport>(
+        *transport, sasl::NodeLoginOptions{node_login(), options.conditions, [] { return true; },
+                                           options.authenticator});
+    transport = process->login_transport_.get();
+  }
   process->controller_ = std::make_unique<controller::Controller>(
       std::move(options), loop, process->transport_, *process->random_, store);
   process->controller_->on_fatal(
@@ -58,23 +79,23 @@ absl::StatusOr<std::unique_ptr<ControllerProcess>> ControllerProcess::start(
   quorum.directory_id = process->directory_->identity().directory_id;
   quorum.snapshot_after_bytes = settings.snapshot_after_bytes;
   ASSIGN_OR_RETURN(process->node_,
-                   raft::Node::start(std::move(quorum), disk, process->transport_, loop,
-                                     *process->random_, process->controller_->machine()));
+                   raft::Node::start(std::move(quorum), disk, *transport, loop, *process->random_,
+                                     process->controller_->machine()));
   process->node_->on_fatal([p = process.get()](absl::Status why) { p->exited_(std::move(why)); });
   process->controller_->attach(*process->node_);
 
-  ASSIGN_OR_RETURN(
-      process->listening_,
-      process->transport_.listen(settings.quorum.at(settings.id),
-                                 {Channel::kRaft, Channel::kRaftBulk, Channel::kController},
-                                 {&loop}, [p = process.get()](Channel channel, LinkPtr link) {
-                                   if (channel == Channel::kController) {
-                                     p->controller_->accept(std::move(link));
-                                   } else {
-                                     p->node_->accept(channel, std::move(link));
-                                   }
-                                 }));
-  process->admin_ = std::make_unique<AdminService>(*process->controller_);
+  ASSIGN_OR_RETURN(process->listening_,
+                   transport->listen(settings.quorum.at(settings.id),
+                                     {Channel::kRaft, Channel::kRaftBulk, Channel::kController},
+                                     {&loop}, [p = process.get()](Channel channel, LinkPtr link) {
+                                       if (channel == Channel::kController) {
+                                         p->controller_->accept(std::move(link));
+                                       } else {
+                                         p->node_->accept(channel, std::move(link));
+                                       }
+                                     }));
+  process->admin_ = std::make_unique<AdminService>(
+      *process->controller_, settings.secure ? kOperator : kAnonymousPrincipal);
   ASSIGN_OR_RETURN(
       process->listening_for_operators_,
       process->transport_.listen(
@@ -114,6 +135,8 @@ absl::StatusOr<std::unique_ptr<BrokerProcess>> BrokerProcess::start(
                             {&process->reader_}};
   process->authorizer_ = acl::Authorizer::make(config.authorizer, no_audit_log());
   seams.authorizer = process->authorizer_.get();
+  process->authenticator_ = make_authenticator(config.sasl, loop);
+  seams.authenticator = process->authenticator_.get();
   ASSIGN_OR_RETURN(process->broker_,
                    broker::Broker::start(std::move(config), std::move(seams), std::move(events),
                                          /*reachable_host=*/"localhost"));

@@ -14,6 +14,7 @@
 
 #include "broker/server/broker.h"
 #include "common/acl/authorizer.h"
+#include "common/sasl/authenticator.h"
 #include "common/sim/sim_transport.h"
 #include "controller/server/controller.h"
 #include "raft/node/node.h"
@@ -37,6 +38,7 @@ class ControllerProcess {
     std::map<std::string, std::string> broker_defaults;
     uint64_t snapshot_after_bytes = uint64_t{20} << 20;
     AuthorizerConfig authorizer;
+    bool secure = false;
     int32_t max_level = 0;  // 0: the newest
   };
   static absl::StatusOr<std::unique_ptr<ControllerProcess>> start(
@@ -63,6 +65,8 @@ class ControllerProcess {
   Exited exited_;
   std::unique_ptr<storage::DataDirectory> directory_;
   std::unique_ptr<acl::Authorizer> authorizer_;
+  std::unique_ptr<sasl::Authenticator> authenticator_;
+  std::unique_ptr<Transport> login_transport_;
   std::unique_ptr<controller::Controller> controller_;
   std::unique_ptr<raft::Node> node_;
   std::unique_ptr<AdminService> admin_;
@@ -91,6 +95,7 @@ class BrokerProcess {
   storage::DiskThread upkeep_;
   storage::DiskThread reader_;
   std::unique_ptr<acl::Authorizer> authorizer_;
+  std::unique_ptr<sasl::Authenticator> authenticator_;
   std::unique_ptr<broker::Broker> broker_;
 };
 

@@ -8,9 +8,11 @@
 #include <set>
 #include <utility>
 
+#include "common/acl/acl_set.h"
 #include "tests/simulation/checks/log/replica_contents.h"
 #include "tests/simulation/checks/log/sound_batches.h"
 #include "tests/simulation/checks/working_cluster.h"
+#include "tests/simulation/cluster/security.h"
 
 namespace barnabas::simulation {
 namespace {
@@ -112,7 +114,7 @@ bool Run::form() {
         return true;
       },
       kFormingLimit, "all brokers serve");
-  if (!serving) return false;
+  if (!serving || (options_.cluster.secure && !admit_clients())) return false;
   cluster_.note("all brokers serve");
   workload_.start();
   transactions_.start();
@@ -120,6 +122,21 @@ bool Run::form() {
   shares_.start();
   return until([this] { return workload_.topics_ready(); }, kFormingLimit,
                "the first topics are created");
+}
+
+bool Run::admit_clients() {
+  grants_ = std::make_unique<AdminCalls>(cluster_, cluster_.fork("grants"), findings_);
+  for (proto::AdminRequest& request : client_grants()) {
+    grants_->call(std::move(request), [](const proto::AdminAnswer&, bool) {});
+    if (!until([this] { return !grants_->busy(); }, kFormingLimit, "the clients are admitted"))
+      return false;
+  }
+  const auto has_acls = [this](const std::string& name) {
+    const acl::Authorizer* const authorizer = cluster_.authorizer(name);
+    return authorizer != nullptr && authorizer->loaded() && authorizer->acls()->size() > 0;
+  };
+  return until([&] { return std::ranges::all_of(cluster_.broker_names(), has_acls); },
+               kFormingLimit, "all brokers have the ACLs");
 }
 
 // An empty `what` is no demand: the time just passes.

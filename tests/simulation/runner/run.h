@@ -21,6 +21,7 @@
 #include "tests/simulation/checks/metadata/equal_images.h"
 #include "tests/simulation/checks/metadata/leaderships.h"
 #include "tests/simulation/checks/metadata/metadata_history.h"
+#include "tests/simulation/cluster/admin_calls.h"
 #include "tests/simulation/faults/fault_driver.h"
 #include "tests/simulation/faults/swarm.h"
 #include "tests/simulation/transactions/risky_writer.h"
@@ -79,6 +80,7 @@ class Run {
   std::string report() const;
 
  private:
+  bool admit_clients();
   void look();
   void look_at(const std::string& name);
   void look_at_links();
@@ -102,6 +104,7 @@ class Run {
   const SwarmOptions options_;
   Findings findings_;
   Cluster cluster_;
+  std::unique_ptr<AdminCalls> grants_;
   Workload workload_;
   Transactions transactions_;
   RiskyWriter risky_writer_;

@@ -78,6 +78,8 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) { o.cluster.brokers = static_cast<int>(v); }, 1)},
       {"level", "metadata.version; 0: the newest",
        number([](int64_t v, SwarmOptions& o) { o.cluster.level = static_cast<int32_t>(v); })},
+      {"secure", "1: logins between nodes, ACLs and quotas",
+       number([](int64_t v, SwarmOptions& o) { o.cluster.secure = v != 0; })},
       {"topics", "how many stay",
        number([](int64_t v, SwarmOptions& o) { o.workload.topics = static_cast<int>(v); })},
       {"partitions", "of each topic",
