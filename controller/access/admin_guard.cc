@@ -142,8 +142,10 @@ Failure EntryGuard::check_deletion(const metadata::Image& image,
   }
   if (topic.id().empty()) return {};
   const metadata::TopicImage* known = image.topic(Uuid::from_bytes(topic.id()).value_or(Uuid()));
-  if (known == nullptr) return {ErrorCode::kUnknownTopicId, "No topic has this id."};
-  return check_topic(known->name);
+  if (known != nullptr) return check_topic(known->name);
+  // An earlier copy of this request may have deleted the topic. Its execution knows that.
+  if (caller_->access.allows_any(operation_, Resource::kTopic)) return {};
+  return {ErrorCode::kUnknownTopicId, "No topic has this id."};
 }
 
 // Brokers write dead letters on behalf of the caller that names their topic.

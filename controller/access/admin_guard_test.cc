@@ -233,6 +233,19 @@ TEST_F(GuardedController, AListingAndItsPageTokenShowOnlyDescribableTopics) {
   EXPECT_EQ(refused.name(), "");
 }
 
+TEST_F(GuardedController, ARepeatedDeletionByIdGetsItsFirstResponse) {
+  ask_as("root", create("board"));
+  add({alice(Op::kDelete, Resource::kTopic)});
+  ASSERT_NE(image().topic_by_name("board"), nullptr);
+  AdminRequest request = parsed("client: 'sixteen bytes...' sequence: 1");
+  request.mutable_delete_topics()->add_topics()->set_id(image().topic_by_name("board")->id.bytes());
+  for (int copy = 0; copy < 2; ++copy) {
+    EXPECT_EQ(ask_as("alice", request).delete_topics().topics(0).error().code(), 0);
+  }
+  request.set_sequence(2);
+  EXPECT_EQ(ask_as("alice", request).delete_topics().topics(0).error().code(), 100);
+}
+
 TEST_F(GuardedController, AclsSurviveRestartsAndCountOnlyOnceItHasCaughtUp) {
   const acl::Acl describe = alice(Op::kDescribe, Resource::kCluster);
   const acl::Acl read = alice(Op::kRead, Resource::kTopic);

@@ -114,8 +114,9 @@ AdminAnswer Admin::without(Fate fate) const {
 
 void Admin::call(const AdminRequest& request, Answered answered) {
   if (!guard_.can_decide(request, ledger_.is_active())) return answered(without(Fate::kNotActive));
+  // The image that a change will see: the guard lets an id pass that it does not know.
   guard_.call(
-      request, ledger_.committed(), std::move(answered),
+      request, ledger_.is_active() ? ledger_.working() : ledger_.committed(), std::move(answered),
       [this](const AdminRequest& allowed, Answered done) { execute(allowed, std::move(done)); });
 }
 
