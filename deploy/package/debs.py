@@ -53,7 +53,9 @@ def build(contents: Contents, work: Path, fast: bool) -> Path:
     # Confluent's packages own the names without .sh in /usr/bin.
     link(tree / "usr/lib/barnabas/bin", contents.tools, "../../../bin/barnabas")
     install_matches(ROOT / "deploy/systemd", ["*.service"], tree / "lib/systemd/system")
-    install_matches(ROOT / "deploy/systemd", ["*.properties", "*.env"], tree / "etc/barnabas")
+    install_matches(ROOT / "deploy/systemd", ["*.env"], tree / "etc/barnabas")
+    # Not conffiles: postinst adds a line that an upgrade must not add.
+    install_matches(ROOT / "deploy/systemd", ["*.properties"], tree / "usr/share/barnabas/defaults")
     install_matches(SCRIPTS, ["postinst", "prerm", "postrm"], tree / "DEBIAN")
     install(SCRIPTS / "copyright", tree / "usr/share/doc/barnabas/copyright")
     # Not in /usr/share/doc, which container images leave out.

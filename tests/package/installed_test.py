@@ -97,6 +97,7 @@ class Installed:
         self.assert_runtime_libraries_load(root, user="barnabas")
 
         settings = root.path / "etc/barnabas/broker.properties"
+        self.assertIn("\nsecurity.strict=true\n", settings.read_text())
         edited = settings.read_text() + "broker.rack=attic\n"
         settings.write_text(edited)
         checksums = "find /var/lib/barnabas -type f -user barnabas -exec cksum {} + | sort"
@@ -108,6 +109,7 @@ class Installed:
         self.assertEqual((settings.parent.exists(), root.run(checksums)), (False, before))
 
         root.run(f"dpkg -i {deb}")
+        self.assertNotIn("security.strict", settings.read_text())
         self.assertIn("kept\n", root.run(f"{SERVICES} barnabas consume notes -o start -e", user="barnabas"))
         self.assertIn("read back 20000", root.run("kill_leader.sh /var/lib/barnabas/six again", user="barnabas"))
 
