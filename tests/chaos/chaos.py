@@ -55,7 +55,7 @@ def parse_options() -> argparse.Namespace:
     add("--report", type=Path, metavar="FILE.html", help="default: report.html in the run's directory")
     add("--rate", type=int, default=200, metavar="N", help="records per second of each producer (default: 200)")
     add("--topic-config", action="append", default=[], metavar="KEY=VALUE", help="for every workload's topic")
-    add("--secure", action="store_true", help="use TLS, SASL and ACLs on every port")
+    add("--secure", action="store_true", help="use TLS, SASL and ACLs on every port; with an odd seed nodes log in too")
     add("--keep", action="store_true", help="keep the history, logs and data of a clean run too")
     add("--check", type=Path, metavar="DIR", help="only check the history of a kept run")
     options = parser.parse_args()

@@ -112,12 +112,15 @@ class Runner:
         bed.topics = {workload.name: workload.guarantee for workload in self.workloads if workload.guarantee}
         history.write_run(bed.history, bed.topics, command=self.plan.command)
         if self.plan.secure:
-            bed.make_secure()
+            bed.make_secure(nodes_log_in=self.plan.seed % 2 == 1)
+            self.say("the nodes " + ("log in with SCRAM" if bed.logins else "have node certificates"))
         try:
             bed.wait_healthy()
         except Stuck as stuck:
             raise CannotRun(": ".join(stuck.args)) from None
-        for workload in self.workloads:
+        self.say("starting the workloads: " + ", ".join(workload.name for workload in self.workloads))
+        # A JVM needs ten seconds of CPU to start, which it does not get beside the other clients on two cores.
+        for workload in sorted(self.workloads, key=lambda one: one.program is None):
             if workload.guarantee:
                 configs = TOPIC_CONFIGS | workload.topic_configs | self.plan.topic_configs
                 if configs.get("acks.durability") == "replicated":
@@ -132,11 +135,15 @@ class Runner:
                 if (ran := bed.barnabas(*words, check=False)).returncode != 0:
                     raise CannotRun(ran.stderr.strip())
             self.clients.start(workload, self.plan.rate)
-        self.say("starting the workloads: " + ", ".join(workload.name for workload in self.workloads))
-        if not bed.poll_until(lambda: self.clients.progressed(0), RECOVERY_SECONDS, every=0.2):
-            raise CannotRun("the workloads made no progress before the first fault")
+            if workload.program:
+                self.wait_for_first_progress()
+        self.wait_for_first_progress()
         for topic in final_state.INTERNAL_TOPICS:  # so that they are compacted; some workloads create none
             bed.barnabas("config", "set", "--topic", topic, "segment.ms=10000", check=False)
+
+    def wait_for_first_progress(self) -> None:
+        if not self.bed.poll_until(lambda: self.clients.progressed(0), RECOVERY_SECONDS, every=0.2):
+            raise CannotRun("the workloads made no progress before the first fault")
 
     def run_round(self, injections: list[schedule.Injection]) -> None:
         bed = self.bed

@@ -22,6 +22,8 @@ from cluster import DAEMONS, Cluster, Node
 from disk import Disk
 from host import DIES_WITH_SUITE, CannotRun, Namespaces, run
 from network import CLIENTS, Network
+from secured import NodeLogins, admit_clients
+from security import ADMIN, read_settings
 
 NODES_PER_ROLE = 3
 RECOVERY_SECONDS = 90
@@ -84,6 +86,7 @@ class Testbed(harness.Barnabas):
         self.controller_settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,
                                     "metadata.log.max.record.bytes.between.snapshots": 65536}
         self.network: Network | None = None
+        self.logins: NodeLogins | None = None
         self.unavailable: dict[str, str] = {}  # why "network", "disk" or "clock" faults cannot be injected
         self.topics: dict[str, history.Guarantee] = {}
         self.leaders: dict[tuple[str, int], int] = {}
@@ -134,16 +137,27 @@ class Testbed(harness.Barnabas):
             clock.write_bytes(bytes(16))
             node.environment = {"LD_PRELOAD": str(library), "CHAOS_CLOCK": str(clock)}
 
-    def make_secure(self) -> None:
-        """Creates the certificates, starts the controllers and stores the clients' user."""
-        self.secure = True
+    def make_secure(self, nodes_log_in: bool) -> None:
+        """Creates the certificates, starts the controllers and stores the users."""
+        self.secure, self.strict = True, self.security.knows_strict()
+        self.logins = NodeLogins(self.security) if nodes_log_in and self.strict else None
         controllers = self.of("controller")
         with self.securing() as security:
             for node in self.machines:
                 security.certify(node.role, node.number, node.address)
+                if self.logins:
+                    self.logins.certify(node.name, node.address)
             self.start_nodes(controllers)
             self.poll_until(lambda: all(map(self.serves, controllers)), RECOVERY_SECONDS)
-            security.admit_admin(controllers[0].name, self.bootstrap, self.controllers, RECOVERY_SECONDS)
+            if self.logins:
+                self.logins.admit_admin(self.bootstrap, self.controllers, RECOVERY_SECONDS)
+            else:
+                security.admit_admin(controllers[0].name, self.bootstrap, self.controllers, RECOVERY_SECONDS)
+            admit_clients(security, self.password)
+
+    @property
+    def password(self) -> str:
+        return str(read_settings(self.security.client_files()["BARNABAS_CONFIG"])["sasl.password"])
 
     def record(self, kind: str, **fields: Any) -> None:
         history.add_event(self.history, "suite", kind, **fields)
@@ -170,7 +184,7 @@ class Testbed(harness.Barnabas):
         lines["metrics.address"] = f"{node.address}:0"
         if node.role == "broker":
             lines["listeners"] = lines["advertised.listeners"] = f"{self.protocol}://{node.address}:{node.port}"
-        return lines
+        return lines | (self.logins.settings(node.role) if self.logins else {})
 
     # ---- processes
 
@@ -333,8 +347,9 @@ class Testbed(harness.Barnabas):
         broker = self.of("broker")[0]
         with contextlib.suppress(OSError), wire.Connection(broker.port, broker.address) as connection:
             if self.secure:
-                connection.socket = self.security.context(broker.name).wrap_socket(
-                    connection.socket, server_hostname=broker.address)
+                connection.socket = self.security.context().wrap_socket(connection.socket,
+                                                                        server_hostname=broker.address)
+                connection.log_in("PLAIN", f"\0{ADMIN}\0{self.password}")
             if response := connection.ask(wire.header(FIND_COORDINATOR, 0) + wire.string(group)):
                 return int(struct.unpack_from(">ihi", response)[2])
         return -1
