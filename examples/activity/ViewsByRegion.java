@@ -1,11 +1,13 @@
 // Counts page views by the user's region, in windows of one minute.
 //
-//   java ViewsByRegion.java BOOTSTRAP STATE_DIRECTORY INSTANCE_NAME
+//   java ViewsByRegion.java BOOTSTRAP STATE_DIRECTORY INSTANCE_NAME [CLIENT_PROPERTIES]
 //
 //   page-views       key: user           value: page
 //   users            key: user           value: region (compacted)
 //   views-by-region  key: REGION@MINUTE  value: the count so far (compacted)
 
+import java.io.FileReader;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Properties;
@@ -39,8 +41,11 @@ public final class ViewsByRegion {
     return builder.build();
   }
 
-  public static void main(String[] arguments) throws InterruptedException {
+  public static void main(String[] arguments) throws InterruptedException, IOException {
     Properties config = new Properties();
+    if (arguments.length > 3) {
+      config.load(new FileReader(arguments[3])); // TLS and SASL settings
+    }
     config.put(StreamsConfig.APPLICATION_ID_CONFIG, "activity");
     config.put(StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, arguments[0]);
     config.put(StreamsConfig.STATE_DIR_CONFIG, arguments[1]);

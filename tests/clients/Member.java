@@ -5,6 +5,8 @@
 //
 // `record PARTITION OFFSET` is printed before the record is committed. SIGTERM makes it leave.
 
+import java.io.FileReader;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -29,9 +31,12 @@ public final class Member {
         + partitions.stream().map(p -> " " + p.partition()).sorted().collect(Collectors.joining()));
   }
 
-  public static void main(String[] words) {
+  public static void main(String[] words) throws IOException {
     int session = Integer.parseInt(words[3]);
     Properties config = new Properties();
+    String login = System.getenv("BARNABAS_JAVA_CONFIG"); // in secure mode
+    if (login != null)
+      config.load(new FileReader(login));
     config.put("bootstrap.servers", words[0]);
     config.put("group.id", words[1]);
     config.put("client.id", "java");

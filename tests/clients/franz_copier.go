@@ -14,13 +14,13 @@ import (
 func franzCopy(brokers []string, input, output, transactionalID string) {
 	const partitions, recordsPerTransaction, abortEvery = 3, 20, 5
 	ctx := context.Background()
-	session := must(kgo.NewGroupTransactSession(
+	session := must(kgo.NewGroupTransactSession(secureFranz(
 		kgo.SeedBrokers(brokers...), kgo.ConsumeTopics(input), kgo.ConsumerGroup(output),
 		kgo.TransactionalID(transactionalID), kgo.TransactionTimeout(time.Minute),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(100*time.Millisecond),
 		kgo.SessionTimeout(4*time.Second), kgo.HeartbeatInterval(300*time.Millisecond),
 		kgo.MetadataMinAge(200*time.Millisecond), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelWarn, nil))))
+		kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelWarn, nil)))...))
 	// Fences the previous instance now: its pending offsets would block this one's OffsetFetch.
 	_, _, err := session.Client().ProducerID(ctx)
 	check(err)

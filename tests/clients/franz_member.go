@@ -21,12 +21,12 @@ func franzMember(brokers []string, topic, group string) {
 			fmt.Println(line)
 		}
 	}
-	client := must(kgo.NewClient(
+	client := must(kgo.NewClient(secureFranz(
 		kgo.SeedBrokers(brokers...), kgo.ConsumeTopics(topic), kgo.ConsumerGroup(group), kgo.ClientID("franz-go"),
 		kgo.ServerSideBalancer(),
 		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(), kgo.FetchMaxWait(100*time.Millisecond),
 		kgo.MetadataMinAge(200*time.Millisecond), kgo.OnPartitionsAssigned(say("assigned")),
-		kgo.OnPartitionsRevoked(say("revoked")), kgo.OnPartitionsLost(say("lost"))))
+		kgo.OnPartitionsRevoked(say("revoked")), kgo.OnPartitionsLost(say("lost")))...))
 	stopping, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	for stopping.Err() == nil {

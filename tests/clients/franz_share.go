@@ -20,7 +20,7 @@ func franzShare(brokers []string, topic, group string) {
 func franzWorker(brokers []string, topic, group string, options ...kgo.Opt) {
 	var failed atomic.Bool
 	ctx := context.Background()
-	client := must(kgo.NewClient(append(options,
+	client := must(kgo.NewClient(append(secureFranz(options...),
 		kgo.SeedBrokers(brokers...), kgo.ConsumeTopics(topic), kgo.ShareGroup(group),
 		kgo.FetchMaxWait(200*time.Millisecond), kgo.MetadataMinAge(200*time.Millisecond),
 		kgo.ShareAckCallback(func(_ *kgo.Client, results kgo.ShareAckResults) {

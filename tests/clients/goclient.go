@@ -86,6 +86,7 @@ func saramaConfig() *sarama.Config {
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
 	config.Consumer.MaxWaitTime = 100 * time.Millisecond
 	config.Metadata.Retry.Max = 20
+	secureSarama(config)
 	return config
 }
 

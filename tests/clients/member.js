@@ -11,7 +11,15 @@ const [bootstrap, groupId, topic, session] = process.argv.slice(2);
 const sessionTimeout = Number(session);
 const say = (...words) => process.stdout.write(words.join(' ') + '\n');
 
+// The login of tests/harness/secure_clients.py.
+const directory = process.env.BARNABAS_SECURE_DIRECTORY;
+const login = directory && {
+  ssl: {ca: [require('fs').readFileSync(`${directory}/tls/ca.pem`)]},
+  sasl: {mechanism: 'scram-sha-512', username: 'app', password: 'not-a-secret'},
+};
+
 const kafka = new Kafka({
+  ...login,
   brokers: bootstrap.split(','),
   clientId: 'kafkajs',
   logLevel: logLevel.WARN,

@@ -15,6 +15,7 @@ SECURED_IN_CI = [
 # Paths under tests/, by their beginning.
 NOT_SECURED = [
     # They set up their own security.
+    "e2e/console/console_pages_test.py",
     "e2e/security/",
     # They start no cluster, or start it as a user does and not through the harness.
     "e2e/cli/dev_test.py",
@@ -39,14 +40,7 @@ NOT_SECURED = [
     # They type the guide's commands as written.
     "e2e/cli/typed_pages_test.py",
     "e2e/operations/operations_test.py",
+    "e2e/operations/tools_test.py",
     # Ten thousand logins take too long.
     "e2e/clients/large_group_test.py",
-    # Their clients do not log in.
-    "e2e/console/",
-    "e2e/clients/go_clients_test.py",
-    "e2e/clients/other_clients_test.py",
-    "e2e/clients/streams_test.py",
-    "e2e/operations/grpc_api_test.py",
-    "e2e/operations/tools_test.py",
-    "e2e/shares/delivery_test.py",
 ]

@@ -3,6 +3,7 @@
 import base64
 import functools
 import http.client
+import importlib.util
 import os
 import ssl
 
@@ -23,13 +24,39 @@ def librdkafka(user="app"):
             "sasl.password": PASSWORD, "ssl.ca.location": ca_file()}
 
 
+def java(user):
+    return {"security.protocol": "SASL_SSL", "sasl.mechanism": MECHANISM, "ssl.truststore.type": "PEM",
+            "ssl.truststore.location": ca_file(),
+            "sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required "
+                                f'username="{user}" password="{PASSWORD}";'}
+
+
+def java_file(user):
+    return os.path.join(os.environ[DIRECTORY], f"{user}-java.properties")
+
+
+def basic_header():
+    return "Basic " + base64.b64encode(f"operator:{PASSWORD}".encode()).decode()
+
+
 def configure(directory):
     """For this process and those that it starts."""
     os.environ[DIRECTORY] = directory
     for variable, user in (("KCAT_CONFIG", "app"), ("BARNABAS_CONFIG", "operator")):
         os.environ[variable] = os.path.join(directory, user + ".properties")
-        with open(os.open(os.environ[variable], os.O_WRONLY | os.O_CREAT, 0o600), "w", encoding="utf-8") as file:
-            file.writelines(f"{key}={value}\n" for key, value in librdkafka(user).items())
+        for path, settings in ((os.environ[variable], librdkafka(user)), (java_file(user), java(user))):
+            with open(os.open(path, os.O_WRONLY | os.O_CREAT, 0o600), "w", encoding="utf-8") as file:
+                file.writelines(f"{key}={value}\n" for key, value in settings.items())
+    os.environ["BARNABAS_JAVA_CONFIG"] = java_file("app")
+
+
+def grpc_channel(target, options):
+    import grpc
+
+    with open(ca_file(), "rb") as file:
+        tls = grpc.ssl_channel_credentials(file.read())
+    login = grpc.metadata_call_credentials(lambda _, done: done([("authorization", basic_header())], None))
+    return grpc.secure_channel(target, grpc.composite_channel_credentials(tls, login), options)
 
 
 def patch_confluent_kafka():
@@ -92,14 +119,16 @@ def patch_metrics():
         if type(self) is http.client.HTTPConnection and url.startswith(("/metrics", "/healthz")):
             self.connect()
             self.sock = tls_context().wrap_socket(self.sock, server_hostname=self.host)
-            headers["Authorization"] = "Basic " + base64.b64encode(f"operator:{PASSWORD}".encode()).decode()
+            headers["Authorization"] = basic_header()
         plain(self, method, url, body, headers, **options)
 
     http.client.HTTPConnection.request = logging_in
 
 
 def patch():
-    patch_confluent_kafka()
-    patch_pure_python_clients()
-    patch_wire()
-    patch_metrics()
+    if importlib.util.find_spec("confluent_kafka"):
+        patch_confluent_kafka()
+    if importlib.util.find_spec("aiokafka"):  # the examples and deploy/cluster.sh have neither these nor our helpers
+        patch_pure_python_clients()
+        patch_wire()
+        patch_metrics()

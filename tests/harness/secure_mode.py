@@ -32,6 +32,11 @@ def command_config():
     return ["--command-config", os.environ["BARNABAS_CONFIG"]] if ON else []
 
 
+def java_command_config():
+    """The same for Apache Kafka's own tools."""
+    return ["--command-config", secure_clients.java_file("operator")] if ON else []
+
+
 @functools.cache
 def shared_directory():
     """All clusters of a test have one CA, so that a client needs only one configuration."""
@@ -51,10 +56,11 @@ def secured(plain):
             os.symlink(os.path.join(shared_directory(), "tls"), os.path.join(self.directory, "tls"))
             secure_clients.configure(shared_directory())
 
+        def file_defaults(self):
+            return {"default.replication.factor": 3, "min.insync.replicas": 2} if len(self.of("broker")) >= 3 else {}
+
         def properties_of(self, node):
-            brokers = len(self.of("broker"))
-            defaults = {"default.replication.factor": 3, "min.insync.replicas": 2}
-            return {**(defaults if node.role == "broker" and brokers >= 3 else {}), **super().properties_of(node)}
+            return {**(self.file_defaults() if node.role == "broker" else {}), **super().properties_of(node)}
 
         def start_secured_quorum(self, stopped):
             if self.has_users:

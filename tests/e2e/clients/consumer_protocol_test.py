@@ -72,7 +72,6 @@ class Clients(ConsumerProtocolTest):
         self.ups_and_downs("confluent", *NEW)
 
     @needs("goclient")
-    @harness.plaintext_only("the Go client does not log in")
     def test_franz_go_and_librdkafka_share_a_group(self):
         members = [self.join("franz-go")]
         self.send(300)

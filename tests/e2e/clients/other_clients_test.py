@@ -10,6 +10,7 @@ import unittest
 
 import harness
 import logfiles
+import secure_mode
 from fetched import HOME, needs
 from groupcase import GroupTest
 from harness import wait_until
@@ -59,7 +60,8 @@ class ConsoleTools(harness.ClusterTest):
         return ran
 
     def tool(self, name, *words, stdin=None):
-        return self.ran(name, "--bootstrap-server", self.cluster.bootstrap, *words, stdin=stdin).stdout
+        return self.ran(name, "--bootstrap-server", self.cluster.bootstrap, *secure_mode.java_command_config(),
+                        *words, stdin=stdin).stdout
 
     def consumer(self):
         """A console consumer of the group; the file into which it prints."""
@@ -67,7 +69,7 @@ class ConsoleTools(harness.ClusterTest):
         self.addCleanup(printed.close)
         process = subprocess.Popen(java(
             TOOLS + "consumer.ConsoleConsumer", "--bootstrap-server", self.cluster.bootstrap,
-            "--topic", "typed", "--group", "typists", "--from-beginning",
+            "--topic", "typed", "--group", "typists", "--from-beginning", *secure_mode.java_command_config(),
             "--command-property", "session.timeout.ms=3000",
             "--command-property", "heartbeat.interval.ms=300",
             "--command-property", "auto.commit.interval.ms=200"),

@@ -125,7 +125,7 @@ class Views(ConsoleTest):
     def test_a_read_only_console_changes_nothing(self):
         self.create("kept")
         self.commit("kept", "kept", [0])
-        api = Api(start_console(self.addCleanup, self.cluster.controllers, "--read-only").url)
+        _, api = self.open_console(self.addCleanup, "--read-only")
         acl = {"principal": "a", "--op": "read", "--topic": "kept"}
         reset = {"group": "kept", "--to": "end"}
         for command, options in {
@@ -160,6 +160,7 @@ class Views(ConsoleTest):
         self.assertEqual(status({"If-None-Match": page.headers["ETag"]}, "GET", "/vendor/chart.min.js"), 304)
 
 
+@harness.plaintext_only("it sets up its own security")
 class Secured(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -203,6 +204,7 @@ class Secured(unittest.TestCase):
             api.call("login", expected, user="mallory", password="guess")
 
 
+@harness.plaintext_only("it sets up its own security")
 class Starting(unittest.TestCase):
     def setUp(self):
         self.directory = tempfile.mkdtemp(dir=harness.temporary())
@@ -229,6 +231,7 @@ class Starting(unittest.TestCase):
         self.assertEqual(console.stop(), 0)
 
 
+@harness.plaintext_only("it sets up its own security")
 class ControllersWithoutAuthorizer(harness.ClusterTest):
     @classmethod
     def setUpClass(cls):

@@ -11,6 +11,8 @@ import urllib.parse
 
 import confluent_kafka
 import harness
+import secure_clients
+import secure_mode
 from harness import wait_until
 
 SETTINGS = {"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "2",
@@ -105,8 +107,16 @@ class ConsoleTest(harness.ClusterTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.console = start_console(cls.addClassCleanup, cls.cluster.controllers)
-        cls.api = Api(cls.console.url)
+        cls.console, cls.api = cls.open_console(cls.addClassCleanup)
+
+    @classmethod
+    def open_console(cls, cleanup, *words):
+        settings = {"BARNABAS_CONFIG": os.environ["BARNABAS_CONFIG"]} if secure_mode.ON else {}
+        console = start_console(cleanup, cls.cluster.controllers, *words, **settings)
+        api = Api(console.url)
+        if secure_mode.ON:
+            api.call("login", user="operator", password=secure_clients.PASSWORD)
+        return console, api
 
     def client_config(self, **more):
         return {"bootstrap.servers": self.cluster.bootstrap, "log_level": 0, "retry.backoff.ms": 20,

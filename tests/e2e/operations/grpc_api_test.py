@@ -10,6 +10,8 @@ import tempfile
 
 import grpc
 import harness
+import secure_clients
+import secure_mode
 from fetched import HOME, needs
 from grpc_tools import protoc
 from harness import wait_until
@@ -40,8 +42,8 @@ class GrpcApi(harness.ClusterTest):
         wait_until("it is active", lambda: self.stub.DescribeCluster(admin.DescribeClusterRequest(), timeout=5))
 
     def connect(self, node):
-        channel = grpc.insecure_channel(f"127.0.0.1:{node.port}", [("grpc.enable_http_proxy", 0),
-                                                                   ("grpc.use_local_subchannel_pool", 1)])
+        dial = secure_clients.grpc_channel if secure_mode.ON else grpc.insecure_channel
+        channel = dial(f"127.0.0.1:{node.port}", [("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1)])
         self.addCleanup(channel.close)
         return stubs.AdminServiceStub(channel)
 
@@ -117,6 +119,7 @@ class GrpcApi(harness.ClusterTest):
         # An open stream does not hold up a shutdown.
         self.assertEqual(self.cluster.stop([self.cluster.active_controller()]), [])
 
+    @harness.plaintext_only("it types the page as written")
     def test_the_python_example_finds_the_active_controller(self):
         example = next(text for info, text in blocks(PAGE) if info == "python")
         example = re.sub(r"ipv4:[\d.:,]+", "ipv4:" + self.cluster.controllers, example)
@@ -125,6 +128,7 @@ class GrpcApi(harness.ClusterTest):
                              timeout=60, check=False, env={**os.environ, "no_proxy": "*", "no_grpc_proxy": "127.0.0.1"})
         self.assertIn("example", ran.stdout.split(), ran.stderr)
 
+    @harness.plaintext_only("it types the page as written")
     @needs("grpcurl")
     def test_the_grpcurl_examples(self):
         printed = []

@@ -1,11 +1,14 @@
 // Runs two share consumers, as delivery_test.py describes: Worker BOOTSTRAP TOPIC GROUP. A third
 // one, in the group GROUP-implicit, acknowledges implicitly and prints "implicit VALUE".
 
+import java.io.FileReader;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -15,8 +18,11 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 public class Worker {
   private static final Duration POLL = Duration.ofMillis(200);
   private static final long SLOW_MS = 4000;
+  private static final Properties login = new Properties(); // of secure mode
 
-  public static void main(String[] args) {
+  public static void main(String[] args) throws IOException {
+    if (System.getenv("BARNABAS_JAVA_CONFIG") != null)
+      login.load(new FileReader(System.getenv("BARNABAS_JAVA_CONFIG")));
     Thread.setDefaultUncaughtExceptionHandler((thread, error) -> {
       error.printStackTrace();
       Runtime.getRuntime().halt(1);
@@ -31,9 +37,11 @@ public class Worker {
 
   private static KafkaShareConsumer<String, String> consumer(
       String[] args, String group, String acknowledgement, String acquisition) {
-    Map<String, Object> settings = Map.of("bootstrap.servers", args[0], "group.id", group,
+    Properties settings = new Properties();
+    settings.putAll(login);
+    settings.putAll(Map.of("bootstrap.servers", args[0], "group.id", group,
         "share.acknowledgement.mode", acknowledgement, "share.acquire.mode", acquisition,
-        "max.poll.records", 7, "fetch.max.wait.ms", 200, "reconnect.backoff.max.ms", 300);
+        "max.poll.records", 7, "fetch.max.wait.ms", 200, "reconnect.backoff.max.ms", 300));
     var consumer =
         new KafkaShareConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
     consumer.subscribe(List.of(args[1]));
