@@ -24,7 +24,7 @@ BrokerConfig parse_with_login(const std::string& lines) {
 TEST(BrokerLogin, ComesFromTheJaasLineOfTheInterBrokerListener) {
   const BrokerConfig config =
       parse_with_login(std::string(kScramListener) + kScramMechanism + kScramJaas);
-  EXPECT_EQ(config.broker_login, (BrokerLogin{sasl::Mechanism::kScramSha512, "b", "hunter2"}));
+  EXPECT_EQ(config.broker_login, (sasl::Login{sasl::Mechanism::kScramSha512, "b", "hunter2"}));
   EXPECT_TRUE(config.logins_may_be_brokers);
   EXPECT_THAT(config.warnings, testing::IsEmpty());
 }
