@@ -50,7 +50,8 @@ def admit_clients(security: Security, password: str) -> None:
     security.barnabas("user", "add", CLIENT_USER, *as_admin, stdin=password)
     for right in secure_mode.RIGHTS[CLIENT_USER]:
         security.barnabas("acl", "add", CLIENT_USER, *right.split(), *as_admin)
-    security.barnabas("quota", "set", "--user", CLIENT_USER, *secure_mode.QUOTAS, *as_admin)
+    # A byte rate for the user would take precedence over that of the throttle fault.
+    security.barnabas("quota", "set", "--user", CLIENT_USER, "request_percentage=10000", *as_admin)
     for path in (Path(files["KCAT_CONFIG"]), Path(files["COMMAND_CONFIG"])):
         text = path.read_text(encoding="utf-8")
         for quote in ("", '"'):
