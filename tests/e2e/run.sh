@@ -12,7 +12,8 @@ if [[ $1 == --secure ]]; then # tests/harness/secure_mode.py
   shift
 fi
 if unshare --net --mount true 2>/dev/null; then
-  export BARNABAS_OWN_NETWORK=1
-  exec unshare --net --mount sh -c 'ip link set lo up; exec "$@"' sh "$python" -B "$@"
+  # shellcheck disable=SC2016 # the inner shell reads its own namespace
+  exec unshare --net --mount sh -c \
+    'ip link set lo up; export BARNABAS_OWN_NETWORK="$(readlink /proc/self/ns/mnt)"; exec "$@"' sh "$python" -B "$@"
 fi
 exec "$python" -B "$@"

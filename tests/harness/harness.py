@@ -338,6 +338,9 @@ def _write_xml(result, path):
 
 def main():
     """Runs all cases of the calling file, or those that the command line names."""
+    # With this variable, tests mount over /etc/hosts and add network devices.
+    if os.environ.get("BARNABAS_OWN_NETWORK", "") not in ("", os.readlink("/proc/self/ns/mnt")):
+        sys.exit("Only tests/e2e/run.sh may set BARNABAS_OWN_NETWORK. Start the test with that script.")
     names = sys.argv[1:]
     loader = unittest.TestLoader()
     module = sys.modules["__main__"]
