@@ -48,6 +48,14 @@ constexpr ConfigKey kStaticKeys[] = {
     key("broker.id", KeyType::kInt, "-1", "An older name of node.id.", -1, kStaticIntMax),
     key("broker.rack", KeyType::kString, kNone,
         "Rack of this broker; a partition's replicas are spread over racks."),
+    key("client.memory.max.bytes", KeyType::kLong, "-1",
+        "Memory that clients may make this node hold; -1: half of its cgroup's limit or of the "
+        "machine. Controllers read it too.",
+        -1),
+    key("client.memory.per.user.max.bytes", KeyType::kLong, "-1",
+        "One user's share of each part of client.memory.max.bytes; -1: 256 MiB. Controllers read "
+        "it too, and default to 64 MiB.",
+        -1),
     key("connection.failed.authentication.delay.ms", KeyType::kInt, "100",
         "Delay before a failed login gets its response.", 0, 60'000),
     key("connections.max.idle.ms", KeyType::kLong, "600000",
@@ -165,7 +173,7 @@ constexpr ConfigKey kStaticKeys[] = {
         "Idle time after which a producer's state expires.", 1000, kStaticIntMax),
     key("queued.max.request.bytes", KeyType::kLong, "1073741824",
         "Memory for partly received large requests, over all connections; further requests wait. "
-        "-1: no limit.",
+        "-1: no limit. If unset, it is at most an eighth of client.memory.max.bytes.",
         -1),
     key("queued.max.request.bytes.per.ip", KeyType::kLong, "-1",
         "The share of queued.max.request.bytes that one address may hold; -1: half.", -1),

@@ -44,6 +44,8 @@ enum class Condition : uint8_t {
   kInternalTopicMissing,
   kUpkeepFailing,
   kCredentialsReadable,
+  kClientMemoryHigh,
+  kClientsRefused,
 };
 
 enum class Severity : uint8_t {
@@ -122,6 +124,13 @@ inline constexpr ConditionType kConditionTypes[] = {
     {"credentials_readable", Severity::kWarning,
      "other local users may read the SCRAM keys in the controller's directory",
      "chmod o= on that path, and restart the controller"},
+    {"client_memory_high", Severity::kNotice,
+     "clients hold over half of what they may, and the heaviest are slowed or will be refused",
+     "look at that user's clients: see \"Memory\" in docs/guide/quotas.md"},
+    {"clients_refused", Severity::kWarning,
+     "the node closes that user's connections, or refuses its new groups and offsets",
+     "look at that user's clients, or raise client.memory.per.user.max.bytes and "
+     "client.memory.max.bytes"},
 };
 
 inline const ConditionType& type_of(Condition condition) {

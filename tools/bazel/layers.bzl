@@ -8,7 +8,7 @@
 # Each component's folders from the bottom up. A folder is visible to the ones after it. A new
 # folder gets a place here; `testing` folders need none.
 _FOLDERS = {
-    "common": ["", "config", "metrics", "acl", "tls", "net", "audit", "process", "sasl", "http", "grpc"],
+    "common": ["", "config", "metrics", "limits", "acl", "tls", "net", "audit", "process", "sasl", "http", "grpc"],
     "proto": [""],
     "kafka": ["", "wire", "messages", "records", "extensions", "vectors"],
     "storage": ["disk", "directory", "kv", "journal", "log", "format"],

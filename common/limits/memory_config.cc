@@ -1,0 +1,73 @@
+#include "common/limits/memory_config.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+#include <vector>
+
+#include "common/config/config_reader.h"
+#include "common/limits/memory_budget.h"
+
+namespace barnabas {
+namespace {
+
+// A smaller budget or share would refuse ordinary clients.
+constexpr int64_t kLeastNodeBytes = int64_t{32} << 20;
+constexpr int64_t kLeastUserBytes = int64_t{8} << 20;
+
+int64_t read_memory_bytes(ConfigReader& reader, const char* key, int64_t least) {
+  const int64_t bytes = reader.number(key, -1, -1, int64_t{1} << 60);
+  if (bytes >= 0 && bytes < least) {
+    reader.fail(key, absl::StrCat(bytes, " bytes are too few; use -1, or ", least, " or more"));
+  }
+  return bytes;
+}
+
+// In a container, the mount may begin anywhere on the way from `group` to the root.
+size_t cgroup_limit(const std::string& mount, std::string group, const char* file) {
+  size_t least = SIZE_MAX;
+  for (;;) {
+    size_t bytes = 0;
+    if (std::ifstream(absl::StrCat(mount, group, "/", file)) >> bytes)
+      least = std::min(least, bytes);
+    const size_t slash = group.rfind('/');
+    if (slash == std::string::npos) return least;
+    group.resize(slash);
+  }
+}
+
+}  // namespace
+
+MemoryConfig read_memory_config(ConfigReader& reader) {
+  return {read_memory_bytes(reader, kClientMemoryKey, kLeastNodeBytes),
+          read_memory_bytes(reader, kUserMemoryKey, kLeastUserBytes)};
+}
+
+std::shared_ptr<MemoryBudget> make_memory_budget(const MemoryConfig& config,
+                                                 size_t default_user_bytes) {
+  return std::make_shared<MemoryBudget>(
+      config.node_bytes < 0 ? std::max<size_t>(process_memory_limit() / 2, kLeastNodeBytes)
+                            : static_cast<size_t>(config.node_bytes),
+      config.user_bytes < 0 ? default_user_bytes : static_cast<size_t>(config.user_bytes));
+}
+
+size_t process_memory_limit(const std::string& root) {
+  auto least = static_cast<size_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
+  std::ifstream groups(root + "/proc/self/cgroup");
+  for (std::string line; std::getline(groups, line);) {  // ID:CONTROLLERS:PATH
+    const std::vector<std::string> fields = absl::StrSplit(line, absl::MaxSplits(':', 2));
+    if (fields.size() != 3) continue;
+    if (fields[1].empty()) {
+      least = std::min(least, cgroup_limit(root + "/sys/fs/cgroup", fields[2], "memory.max"));
+    } else if (fields[1].find("memory") != std::string::npos) {
+      least = std::min(
+          least, cgroup_limit(root + "/sys/fs/cgroup/memory", fields[2], "memory.limit_in_bytes"));
+    }
+  }
+  return least;
+}
+
+}  // namespace barnabas
