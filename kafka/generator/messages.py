@@ -115,11 +115,24 @@ def emit_header(messages, source_name):
     out("class FieldVisitor;")
     out("class MessageWriter;")
     for message in messages:
+        out(f"struct {message.name};")
+    for message in messages:
         out()
         emit_struct(out, message)
     out()
     out("}  // namespace barnabas::kafka")
     return out.text()
+
+
+def emit_refusal_facts(out, message):
+    """What it takes to refuse a request as a whole without knowing its API."""
+    if message.name.endswith("Request"):
+        out(f"using ResponseType = {message.name.removesuffix('Request')}Response;")
+        return
+    versions = [v for field in message.section.fields if field.name == "errorCode" for v in field.versions]
+    if versions:
+        out(f"static constexpr int16_t kFirstWithErrorCode = {min(versions)};")
+        out(f"static constexpr int16_t kLastWithErrorCode = {max(versions)};")
 
 
 def emit_struct(out, message):
@@ -129,6 +142,7 @@ def emit_struct(out, message):
     out.depth += 1
     if entry.kind == "api":
         out(f"static constexpr int16_t kApiKey = {entry.number};")
+        emit_refusal_facts(out, message)
     elif entry.kind == "record":
         out(f"static constexpr int16_t kRecordId = {entry.number};")
     out(f"static constexpr int16_t kMinVersion = {section.first};")

@@ -54,6 +54,7 @@ class Validator {
   int64_t now_ms_;
   AppendVerdict verdict_;
   int64_t largest_timestamp_ = kNoTimestamp;
+  size_t read_bytes_ = 0;
   bool walked_ = false;
   ErrorCode record_error_ = ErrorCode::kInvalidRecord;
 };
@@ -62,6 +63,7 @@ AppendVerdict Validator::run(std::string_view records) {
   if (take_batch(records) && check_header() && check_producer() && check_records()) {
     decide_timestamps();
   }
+  verdict_.read_bytes = std::max(read_bytes_, records.size());
   return std::move(verdict_);
 }
 
@@ -143,10 +145,15 @@ bool Validator::check_records() {
       dated) {
     return check_header_timestamps();
   }
+  const size_t bound = std::min(rules_.decompression.max_output, rules_.inflate_at_most);
   absl::StatusOr<std::string> records =
-      decompress(batch().codec(), batch().payload(), rules_.decompression, &verdict_.recompress);
+      decompress(batch().codec(), batch().payload(), {bound}, &verdict_.recompress);
+  read_bytes_ = records.ok() ? records->size() : bound;
   if (!records.ok()) {
-    return stop(ErrorCode::kInvalidRecord, std::string(records.status().message()));
+    stop(ErrorCode::kInvalidRecord, std::string(records.status().message()));
+    verdict_.inflates_further =
+        bound < rules_.decompression.max_output && absl::IsResourceExhausted(records.status());
+    return false;
   }
   if (!walk(*records)) return false;
   if (verdict_.recompress) verdict_.opened = *std::move(records);

@@ -39,6 +39,8 @@ struct AppendRules {
   int64_t timestamp_before_max_ms = INT64_MAX;
   int64_t timestamp_after_max_ms = INT64_MAX;
   DecompressionLimits decompression;
+  // Below decompression.max_output, a batch that inflates to more gets no verdict.
+  size_t inflate_at_most = SIZE_MAX;
 };
 
 struct RecordError {
@@ -61,6 +63,9 @@ struct AppendVerdict {
   // or some clients cannot decompress it. `opened` holds the records then, if it was compressed.
   bool recompress = false;
   std::string opened;
+
+  size_t read_bytes = 0;          // of records, uncompressed; at most that if they are damaged
+  bool inflates_further = false;  // than inflate_at_most: the error is no verdict
 
   bool ok() const { return error == ErrorCode::kNone; }
 };

@@ -22,6 +22,9 @@ std::optional<std::string_view> read_run(ByteReader& in, bool flexible, bool sho
   if (short_form && length > std::numeric_limits<int16_t>::max()) {
     in.fail("a string is longer than 32767 bytes");
   }
+  if (short_form && in.entries() != nullptr) {
+    in.entries()->enclosing_text += static_cast<size_t>(length);
+  }
   return in.read_bytes(static_cast<size_t>(length));
 }
 
@@ -40,13 +43,24 @@ size_t minimum_size(bool flexible) {
 template <class T>
 void read_elements(ByteReader& in, bool flexible, size_t count, std::vector<T>& out) {
   out.clear();
+  // An array of single bytes costs no more than its size.
+  const size_t enclosing_text = take_entries(in, sizeof(T) == 1 ? 0 : count);
   in.take_memory(count * sizeof(T));
   if (!in.ok()) return;
   out.reserve(count);
   for (size_t i = 0; i < count && in.ok(); ++i) read_element(in, flexible, out.emplace_back());
+  end_element(in, enclosing_text);
 }
 
 }  // namespace
+
+size_t take_entries(ByteReader& in, size_t count) {
+  EntryCount* const entries = in.entries();
+  if (entries == nullptr) return 0;
+  entries->taken += count * (1 + entries->enclosing_text / kTextBytesPerEntry);
+  if (entries->is_exceeded()) in.fail("the request has too many entries");
+  return entries->enclosing_text;
+}
 
 Uuid read_uuid(ByteReader& in) {
   std::array<uint8_t, 16> bytes{};
@@ -142,11 +156,12 @@ bool TaggedFields::next() {
   tag_ = in_.read_uvarint();
   const uint32_t size = in_.read_uvarint();
   if (size > in_.remaining()) in_.fail("a tagged field reaches beyond the end");
-  body_ = ByteReader(in_.read_bytes(size));
+  body_ = ByteReader(in_.read_bytes(size), in_.entries());
   return in_.ok();
 }
 
 void TaggedFields::keep(UnknownTags& unknown) {
+  take_entries(in_, 1);
   in_.take_memory(2 * sizeof(UnknownTag));  // a vector that grows has room for as many again
   unknown.add({tag_, body_.read_bytes(body_.remaining())});
 }

@@ -7,7 +7,8 @@
 //
 // Bounds: a count is accepted only if that many elements, each at its smallest, fit into what
 // remains, and if the memory that they take stays in proportion to the bytes that really arrived
-// (ByteReader::take_memory).
+// (ByteReader::take_memory). A reader with an EntryCount also fails at its limit, before it
+// allocates.
 
 #pragma once
 
@@ -81,14 +82,28 @@ class TaggedFields {
 // A section without fields known to us.
 void read_unknown_tags(ByteReader& in, UnknownTags& unknown);
 
+// Handlers copy, hash or quote a name for each entry under it. So an entry counts once more for
+// each so many bytes of the strings that enclose it.
+inline constexpr size_t kTextBytesPerEntry = 512;
+
+// Counts the elements of an array. Returns what end_element() needs.
+size_t take_entries(ByteReader& in, size_t count);
+inline void end_element(const ByteReader& in, size_t enclosing_text) {
+  if (in.entries() != nullptr) in.entries()->enclosing_text = enclosing_text;
+}
+
 // Arrays of structs.
 template <class T>
 void read_struct_elements(ByteReader& in, size_t count, int16_t version, std::vector<T>& out) {
   out.clear();  // a tagged field may come twice; the last one counts
+  const size_t enclosing_text = take_entries(in, count);
   in.take_memory(count * sizeof(T));
   if (!in.ok()) return;
   out.reserve(count);
-  for (size_t i = 0; i < count && in.ok(); ++i) out.emplace_back().read_fields(in, version);
+  for (size_t i = 0; i < count && in.ok(); ++i) {
+    out.emplace_back().read_fields(in, version);
+    end_element(in, enclosing_text);
+  }
 }
 
 template <class T>
