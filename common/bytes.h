@@ -54,10 +54,25 @@ void store_big_endian(char* at, T number) {
   std::memcpy(at, &value, sizeof value);
 }
 
+// The array elements that a decoder has met in one message, and how many it may meet.
+struct EntryCount {
+  size_t limit = SIZE_MAX;
+  size_t taken = 0;
+  size_t enclosing_text = 0;  // bytes of the strings in the structs that are being read
+
+  bool is_exceeded() const { return taken > limit; }
+};
+
 class ByteReader {
  public:
-  explicit ByteReader(std::string_view bytes)
-      : begin_(bytes.data()), at_(bytes.data()), end_(bytes.data() + bytes.size()) {}
+  explicit ByteReader(std::string_view bytes, EntryCount* entries = nullptr)
+      : begin_(bytes.data()),
+        at_(bytes.data()),
+        end_(bytes.data() + bytes.size()),
+        entries_(entries) {}
+
+  // Null: entries are not counted.
+  EntryCount* entries() const { return entries_; }
 
   size_t remaining() const { return static_cast<size_t>(end_ - at_); }
   bool at_end() const { return at_ == end_; }
@@ -120,6 +135,7 @@ class ByteReader {
   const char* begin_;
   const char* at_;
   const char* end_;
+  EntryCount* entries_;
   const char* reason_ = nullptr;
   size_t failed_at_ = 0;
   size_t memory_ = 0;

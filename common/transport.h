@@ -85,7 +85,10 @@ class Link {
   virtual bool send(BufferChain frame) = 0;
   // While muted no frame() is delivered and the kernel's buffers push back on the peer.
   virtual void mute(bool muted) = 0;
-  // For accepted Kafka links: lowers the limit on later frames. SIZE_MAX restores the transport's.
+  // The memory of the frames that send() has queued and the kernel has not taken.
+  virtual size_t queued_bytes() const { return 0; }
+  // For an accepted link that has yet to log in: lowers the limit on later frames. SIZE_MAX
+  // restores the transport's. A gRPC link applies a limit of its own.
   virtual void limit_frames(size_t /*bytes*/) {}
   // Sends what is queued, then closes; closed(kLocal) follows.
   virtual void close() = 0;

@@ -11,8 +11,11 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 
+#include "common/grpc/grpc_inflate.h"
+#include "common/grpc/grpc_peers.h"
 #include "common/grpc/grpc_queue.h"
 #include "common/mutex.h"
 
@@ -31,6 +34,10 @@ class GrpcCallEnd {
       }
     }
     then();
+  }
+  bool has_ended() {
+    const MutexLock lock(mutex_);
+    return over_;
   }
   void is_over() {
     std::function<void()> then;
@@ -67,6 +74,16 @@ struct GrpcCall {
     return {static_cast<grpc::StatusCode>(status.code()), std::string(status.message())};
   }
 
+  // The request that Read() has filled in, inflated. A stranger's may be only as large as it could
+  // have been sent.
+  absl::StatusOr<Buffer> open(grpc::ByteBuffer request) {
+    return inflate_message(std::move(request),
+                           usage->is_stranger() ? GrpcPeers::kMaxStrangerBytes : max_message_bytes);
+  }
+
+  // Both are set when the call has come in.
+  std::optional<GrpcUsage> usage;
+  size_t max_message_bytes = 0;
   const std::shared_ptr<GrpcCallEnd> end = std::make_shared<GrpcCallEnd>();
   grpc::GenericServerContext context;
   grpc::GenericServerAsyncReaderWriter stream{&context};

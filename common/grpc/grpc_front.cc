@@ -43,8 +43,11 @@ struct GrpcFront::Undecided final : EventLoop::Watcher {
 GrpcFront::GrpcFront(Fd socket, const GrpcOptions& options, grpc::ServerBuilder& builder)
     : socket_(std::move(socket)), context_(options.accept_tls) {
   constexpr auto kFromFd = grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD;
-  tls_ = builder.experimental().AddExternalConnectionAcceptor(kFromFd, grpc_server_tls(context_));
-  if (options.also_accept_plaintext) {
+  if (options.memory != nullptr) peers_.emplace(thread_.loop(), options.memory);
+  if (context_ != nullptr) {
+    tls_ = builder.experimental().AddExternalConnectionAcceptor(kFromFd, grpc_server_tls(context_));
+  }
+  if (context_ == nullptr || options.also_accept_plaintext) {
     plaintext_ = builder.experimental().AddExternalConnectionAcceptor(
         kFromFd, grpc::InsecureServerCredentials());
   }
@@ -88,10 +91,12 @@ void GrpcFront::decide(Undecided& connection) {
   const uint64_t id = connection.id;
   undecided_.erase(id);
   if (got <= 0) return;
-  const Acceptor& acceptor = first == 0x16 ? tls_ : plaintext_;  // 0x16: a TLS handshake record
+  constexpr char kTlsHandshakeRecord = 0x16;
+  const Acceptor& acceptor = first == kTlsHandshakeRecord && tls_ != nullptr ? tls_ : plaintext_;
   if (acceptor == nullptr) return refuse_plaintext(socket.get(), *context_);
   const int on = 1;
   ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  if (peers_.has_value()) peers_->add(socket.get());
   grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters parameters;
   parameters.listener_fd = socket_.get();
   parameters.fd = socket.release();

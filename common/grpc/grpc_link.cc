@@ -35,7 +35,15 @@ struct GrpcTransport::Shared {
           return tcp;
         }()) {}
 
+  std::shared_ptr<FairRunner> runner_of(Executor& loop) {
+    std::shared_ptr<FairRunner>& runner = runners[&loop];
+    if (runner == nullptr)
+      runner = std::make_shared<FairRunner>(loop, FairRunner::Pace::kHalfOfTheLoop);
+    return runner;
+  }
+
   const GrpcOptions options;
+  std::map<Executor*, std::shared_ptr<FairRunner>> runners;
   UnaryServices unary;
   WatchedMethods watched;
   std::vector<grpc::Service*> services;
@@ -106,16 +114,19 @@ void GrpcTransport::probe(const Endpoint& to, Executor& loop, ProbeDone done) {
   shared_->prober.probe(to, loop, std::move(done));
 }
 
-void GrpcTransport::serve(const std::string& service, Executor& loop, Unary handler) {
-  shared_->unary[service] = {&loop, std::make_shared<Unary>(std::move(handler)), false};
+void GrpcTransport::serve(const std::string& service, Executor& loop, Unary handler, Admit admit) {
+  shared_->unary[service] = {shared_->runner_of(loop), std::make_shared<Unary>(std::move(handler)),
+                             false, std::move(admit)};
 }
 
 void GrpcTransport::converse(const std::string& service, Executor& loop, Unary handler) {
-  shared_->unary[service] = {&loop, std::make_shared<Unary>(std::move(handler)), true};
+  shared_->unary[service] = {shared_->runner_of(loop), std::make_shared<Unary>(std::move(handler)),
+                             true};
 }
 
 void GrpcTransport::watch(const std::string& method, Executor& loop, Watch handler) {
-  shared_->watched[method] = {&loop, std::make_shared<Watch>(std::move(handler))};
+  shared_->watched[method] = {shared_->runner_of(loop),
+                              std::make_shared<Watch>(std::move(handler))};
 }
 
 void GrpcTransport::add_service(grpc::Service& service) { shared_->services.push_back(&service); }

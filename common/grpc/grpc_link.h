@@ -31,6 +31,8 @@ class Service;
 
 namespace barnabas {
 
+class MemoryBudget;
+
 namespace tls {
 class Context;
 }
@@ -57,6 +59,8 @@ struct GrpcOptions {
   bool nodes_log_in = false;
   // True for a caller that has a node's certificate and no longer counts as a node. Any thread.
   std::function<bool(const Principal&, const std::string& host)> is_revoked_node = {};
+  // What clients' connections are charged to (grpc_peers.h). nullptr: they are not accounted for.
+  std::shared_ptr<const MemoryBudget> memory = nullptr;
 };
 
 class GrpcTransport final : public Transport {
@@ -80,9 +84,17 @@ class GrpcTransport final : public Transport {
   // `method` is the name behind the service, as in "CreateTopic".
   using Unary = absl::AnyInvocable<void(const Caller& caller, const std::string& method,
                                         Buffer request, Respond)>;
+  // Checks a caller before its request is read.
+  struct Admission {
+    Caller caller;              // for the handler
+    bool is_known = true;       // false: it has only a stranger's limits
+    bool reads_request = true;  // false: the handler gets an empty one
+  };
+  using Admit = std::function<void(const Caller&, absl::AnyInvocable<void(Admission)>)>;
   // From the next listen() on: calls of "/<service>/<method>" reach `handler` on `loop`. Clients
-  // may use the stub that is generated for the service.
-  void serve(const std::string& service, Executor& loop, Unary handler);
+  // may use the stub that is generated for the service. `admit` runs on `loop` too; without it,
+  // every caller is a stranger.
+  void serve(const std::string& service, Executor& loop, Unary handler, Admit admit = nullptr);
   // The same for bidirectional streams in which every request gets one answer, in order, before the
   // next one is read. An error ends the stream; so does the client, when it has asked all.
   void converse(const std::string& service, Executor& loop, Unary handler);

@@ -13,6 +13,7 @@
 #include "common/grpc/grpc_front.h"
 #include "common/grpc/grpc_stream.h"
 #include "common/grpc/grpc_tls.h"
+#include "common/grpc/grpc_unary.h"
 #include "common/grpc/grpc_watch.h"
 #include "common/net/listening_socket.h"
 #include "common/net/port_holder.h"
@@ -80,6 +81,9 @@ class GrpcServerStream final : public GrpcStream {
           });
   }
   void cancel() override { call_->context.TryCancel(); }
+  void await_login(bool awaits) override {
+    awaits ? call_->usage->begin(GrpcUsage::Stage::kReading) : call_->usage->is_node();
+  }
 
  private:
   bool accepted() const override { return true; }
@@ -97,91 +101,6 @@ class GrpcServerStream final : public GrpcStream {
 
   const std::unique_ptr<GrpcCall> call_;
   bool finished_ = false;
-};
-
-// One unary call: read the request, let the handler answer, write. Or a stream of such.
-class UnaryCall final : public std::enable_shared_from_this<UnaryCall> {
- public:
-  UnaryCall(std::shared_ptr<GrpcQueue> queue, std::unique_ptr<GrpcCall> call, UnaryService service,
-            std::string method, Caller caller)
-      : queue_(std::move(queue)),
-        call_(std::move(call)),
-        service_(std::move(service)),
-        method_(std::move(method)),
-        caller_(std::move(caller)) {}
-  ~UnaryCall() {
-    if (!answered_) call_->context.TryCancel();
-  }
-
-  void read() {
-    queue_->start(
-        [self = shared_from_this()](bool ok) {
-          if (!ok) return self->no_more();
-          self->service_.loop->post([self] {
-            (*self->service_.handler)(self->caller_, self->method_,
-                                      to_buffer(std::exchange(self->request_, {})), Answer(self));
-          });
-        },
-        [this](void* tag) { call_->stream.Read(&request_, tag); });
-  }
-
- private:
-  // Answers once; "aborted" if it is dropped.
-  class Answer {
-   public:
-    explicit Answer(std::shared_ptr<UnaryCall> call) : call_(std::move(call)) {}
-    Answer(Answer&&) = default;
-    Answer& operator=(Answer&&) = delete;
-    ~Answer() {
-      if (call_ != nullptr) call_->answer(absl::AbortedError("the server gave no answer"));
-    }
-    void operator()(absl::StatusOr<std::string> response) {
-      if (call_ != nullptr) std::exchange(call_, nullptr)->answer(std::move(response));
-    }
-
-   private:
-    std::shared_ptr<UnaryCall> call_;
-  };
-
-  // The caller is gone; or, of a stream, has asked all that it wanted to.
-  void no_more() {
-    if (!service_.goes_on) return;
-    answered_ = true;
-    queue_->start([self = shared_from_this()](bool) {},
-                  [this](void* tag) { call_->stream.Finish(grpc::Status::OK, tag); });
-  }
-
-  void answer(absl::StatusOr<std::string> response) {
-    if (response.ok() && service_.goes_on) {
-      queue_->start(
-          [self = shared_from_this()](bool ok) {
-            if (ok) self->read();
-          },
-          [&](void* tag) {
-            call_->stream.Write(to_byte_buffer({Buffer::own(*std::move(response))}), tag);
-          });
-      return;
-    }
-    answered_ = true;
-    queue_->start([self = shared_from_this()](bool) {},
-                  [&](void* tag) {
-                    if (response.ok()) {
-                      call_->stream.WriteAndFinish(
-                          to_byte_buffer({Buffer::own(*std::move(response))}), {}, grpc::Status::OK,
-                          tag);
-                    } else {
-                      call_->stream.Finish(call_->finish_status(response.status()), tag);
-                    }
-                  });
-  }
-
-  const std::shared_ptr<GrpcQueue> queue_;
-  const std::unique_ptr<GrpcCall> call_;
-  const UnaryService service_;
-  const std::string method_;
-  const Caller caller_;
-  grpc::ByteBuffer request_;
-  bool answered_ = false;
 };
 
 class GrpcListening final : public Listening {
@@ -208,11 +127,14 @@ class GrpcListening final : public Listening {
     builder.AddChannelArgument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, 1024 * 1024);
     // Those who keep their links alive ask more often than gRPC would put up with.
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
+    builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);  // grpc_inflate.h
     int port = 0;
     Endpoint bind = at;
     if (bind.host.empty()) bind.host = "::";
-    if (const auto numeric = numeric_address(bind)) bind = numeric->endpoint();
-    if (options_.accept_tls == nullptr) {
+    const auto numeric = numeric_address(bind);
+    if (numeric.has_value()) bind = numeric->endpoint();
+    // gRPC's own listener binds all addresses of a name.
+    if (options_.accept_tls == nullptr && (options_.memory == nullptr || !numeric.has_value())) {
       builder.AddListeningPort(to_string(bind), grpc::InsecureServerCredentials(), &port);
     } else {
       // Like gRPC, take 0.0.0.0 to include IPv6.
@@ -233,7 +155,7 @@ class GrpcListening final : public Listening {
   }
 
   ~GrpcListening() override {
-    front_.reset();
+    if (front_ != nullptr) front_->stop();
     {
       const std::lock_guard lock(state_->mutex);
       state_->ended = true;
@@ -284,6 +206,8 @@ class GrpcListening final : public Listening {
   void dispatch(std::unique_ptr<GrpcCall> call) {
     const std::string& method = call->context.method();
     Caller caller = caller_of(*call);
+    call->usage.emplace(front_ == nullptr ? nullptr : front_->find_peer(caller.peer));
+    call->max_message_bytes = options_.max_message_bytes;
     absl::StatusOr<std::optional<tls::Role>> role = std::optional<tls::Role>();
     if (options_.accept_tls != nullptr) {
       const auto peer = call->context.auth_context();
@@ -311,7 +235,7 @@ class GrpcListening final : public Listening {
       return accept(channel, std::move(call), std::move(caller));
     }
     if (const auto found = watched_.find(method); found != watched_.end()) {
-      return GrpcWatch::begin(queue_, std::move(call), std::move(caller), *found->second.loop,
+      return GrpcWatch::begin(queue_, std::move(call), std::move(caller), *found->second.runner,
                               found->second.handler);
     }
     const size_t slash = method.rfind('/');
@@ -319,10 +243,8 @@ class GrpcListening final : public Listening {
       const auto found = unary_.find(method.substr(1, slash - 1));
       if (found != unary_.end()) {
         std::string name = method.substr(slash + 1);
-        std::make_shared<UnaryCall>(queue_, std::move(call), found->second, std::move(name),
-                                    std::move(caller))
-            ->read();
-        return;
+        return begin_unary_call(queue_, std::move(call), found->second, std::move(name),
+                                std::move(caller));
       }
     }
     const grpc::Status unknown(grpc::StatusCode::UNIMPLEMENTED,
@@ -346,6 +268,7 @@ class GrpcListening final : public Listening {
   }
 
   void accept(Channel channel, std::unique_ptr<GrpcCall> call, Caller caller) {
+    if (!options_.nodes_log_in) call->usage->is_node();
     Executor& loop = *loops_[next_loop_++ % loops_.size()];
     auto stream =
         std::make_shared<GrpcServerStream>(queue_, options_, loop, std::move(call), caller);
@@ -368,7 +291,7 @@ class GrpcListening final : public Listening {
   grpc::AsyncGenericService generic_;
   std::shared_ptr<GrpcQueue> queue_;
   std::unique_ptr<grpc::Server> server_;
-  std::unique_ptr<GrpcFront> front_;  // with TLS
+  std::unique_ptr<GrpcFront> front_;  // null: gRPC itself listens
 };
 
 }  // namespace

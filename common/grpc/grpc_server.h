@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/grpc/grpc_link.h"
+#include "common/limits/fair_runner.h"
 
 namespace barnabas {
 
@@ -17,15 +18,16 @@ const char* method_of(Channel channel);
 
 // Who answers calls, by service.
 struct UnaryService {
-  Executor* loop;
+  std::shared_ptr<FairRunner> runner;
   std::shared_ptr<GrpcTransport::Unary> handler;
   bool goes_on;  // a stream: after the answer comes the next request
+  GrpcTransport::Admit admit = nullptr;
 };
 using UnaryServices = std::map<std::string, UnaryService>;
 
 // Who tells watchers, by method.
 struct WatchedMethod {
-  Executor* loop;
+  std::shared_ptr<FairRunner> runner;
   std::shared_ptr<GrpcTransport::Watch> handler;
 };
 using WatchedMethods = std::map<std::string, WatchedMethod>;

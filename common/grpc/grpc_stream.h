@@ -49,6 +49,8 @@ class GrpcStream : public std::enable_shared_from_this<GrpcStream> {
   void abandon();
   // Thread-safe: ends all operations that are under way.
   virtual void cancel() = 0;
+  // Of an accepted stream: whether its peer has only a stranger's limits.
+  virtual void await_login(bool /*awaits*/) {}
   const Principal& principal() const { return principal_; }
   bool peer_uses_logins() const { return peer_uses_logins_; }
 
@@ -144,6 +146,7 @@ class GrpcLink final : public Link {
   void start(LinkSink& sink) override { stream_->listen_to(sink); }
   bool send(BufferChain frame) override { return stream_->send(std::move(frame)); }
   void mute(bool muted) override { stream_->mute(muted); }
+  void limit_frames(size_t bytes) override { stream_->await_login(bytes != SIZE_MAX); }
   void close() override { stream_->close(); }
   Endpoint local() const override { return local_; }
   Endpoint peer() const override { return peer_; }

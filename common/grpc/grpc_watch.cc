@@ -7,12 +7,12 @@
 namespace barnabas {
 
 void GrpcWatch::begin(std::shared_ptr<GrpcQueue> queue, std::unique_ptr<GrpcCall> call,
-                      Caller caller, Executor& loop,
+                      Caller caller, FairRunner& runner,
                       std::shared_ptr<GrpcTransport::Watch> handler) {
   const std::shared_ptr<GrpcCallEnd> end = call->end;
   const std::shared_ptr<GrpcWatch> watch(
       new GrpcWatch(std::move(queue), std::move(call), std::move(caller)));
-  watch->read(loop, std::move(handler));
+  watch->read(runner, std::move(handler));
   end->when_over([weak = std::weak_ptr(watch)] {
     if (const auto watch = weak.lock()) watch->client_left();
   });
@@ -23,13 +23,24 @@ GrpcWatch::~GrpcWatch() {
   if (call_ != nullptr && !finished_) call_->context.TryCancel();
 }
 
-void GrpcWatch::read(Executor& loop, std::shared_ptr<GrpcTransport::Watch> handler) {
+void GrpcWatch::read(FairRunner& runner, std::shared_ptr<GrpcTransport::Watch> handler) {
   const MutexLock lock(mutex_);
+  call_->usage->begin(GrpcUsage::Stage::kReading);
   busy_ = queue_->start(
-      [self = shared_from_this(), &loop, handler = std::move(handler)](bool ok) {
-        const Buffer request = ok ? to_buffer(std::exchange(self->request_, {})) : Buffer();
+      [self = shared_from_this(), runner = runner.shared_from_this(), call = call_.get(),
+       handler = std::move(handler)](bool ok) {
+        grpc::ByteBuffer bytes = std::exchange(self->request_, {});
+        call->usage->received(bytes.Length());
         self->done(ok);
-        if (ok) loop.post([self, handler, request] { (*handler)(request, self); });
+        if (!ok) return;
+        runner->run(self->caller().peer.host, [self, handler, bytes] {
+          // What to watch takes few bytes to say, and nobody has checked this caller yet.
+          absl::StatusOr<Buffer> request = inflate_message(bytes, GrpcPeers::kMaxStrangerBytes);
+          if (request.ok() && request->size() > GrpcPeers::kMaxStrangerBytes) {
+            request = absl::ResourceExhaustedError("the request is too large");
+          }
+          request.ok() ? (*handler)(*std::move(request), self) : self->end(request.status());
+        });
       },
       [this](void* tag) NO_THREAD_SAFETY_ANALYSIS { call_->stream.Read(&request_, tag); });
 }
@@ -64,6 +75,7 @@ void GrpcWatch::go_on() {
   if (news_.has_value()) {
     const grpc::ByteBuffer bytes =
         to_byte_buffer({Buffer::own(*std::exchange(news_, std::nullopt))});
+    call_->usage->hold(bytes.Length());
     busy_ = queue_->start(
         completion, [&](void* tag) NO_THREAD_SAFETY_ANALYSIS { call_->stream.Write(bytes, tag); });
   } else if (end_.has_value() && !finished_) {
@@ -80,6 +92,7 @@ void GrpcWatch::done(bool ok) {
   busy_ = false;
   gone_ = gone_ || !ok || finished_;
   if (gone_) return release();
+  call_->usage->hold(0);
   go_on();
 }
 

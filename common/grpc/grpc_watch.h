@@ -15,6 +15,7 @@
 #include "common/grpc/grpc_call.h"
 #include "common/grpc/grpc_link.h"
 #include "common/grpc/grpc_queue.h"
+#include "common/limits/fair_runner.h"
 #include "common/mutex.h"
 
 namespace barnabas {
@@ -23,7 +24,7 @@ class GrpcWatch final : public GrpcTransport::Watcher,
                         public std::enable_shared_from_this<GrpcWatch> {
  public:
   static void begin(std::shared_ptr<GrpcQueue> queue, std::unique_ptr<GrpcCall> call, Caller caller,
-                    Executor& loop, std::shared_ptr<GrpcTransport::Watch> handler);
+                    FairRunner& runner, std::shared_ptr<GrpcTransport::Watch> handler);
   ~GrpcWatch() override;
 
   void tell(std::string state) override;
@@ -36,7 +37,7 @@ class GrpcWatch final : public GrpcTransport::Watcher,
   GrpcWatch(std::shared_ptr<GrpcQueue> queue, std::unique_ptr<GrpcCall> call, Caller caller)
       : queue_(std::move(queue)), caller_(std::move(caller)), call_(std::move(call)) {}
 
-  void read(Executor& loop, std::shared_ptr<GrpcTransport::Watch> handler);
+  void read(FairRunner& runner, std::shared_ptr<GrpcTransport::Watch> handler);
   // Starts what is to be done next, if nothing is under way.
   void go_on() REQUIRES(mutex_);
   void done(bool ok);

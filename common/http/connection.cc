@@ -21,6 +21,7 @@ absl::string_view text(std::string_view view) { return {view.data(), view.size()
 Connection::Connection(Fd socket, std::shared_ptr<EventLoop> loop, const Options& options,
                        Server::Handler& handler, Gone gone)
     : socket_(std::move(socket)),
+      host_(peer_address(socket_.get()).endpoint().host),
       shared_loop_(std::move(loop)),
       loop_(*shared_loop_),
       options_(options),
@@ -49,6 +50,7 @@ void Connection::ready(uint32_t) {
 
 void Connection::next() {
   state_ = State::kReading;
+  active_at_ = loop_.now();
   begun_ = false;
   parser_.emplace();
   parser_->header_limit(static_cast<uint32_t>(options_.max_header_bytes));

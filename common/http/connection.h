@@ -25,6 +25,12 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
 
   void start();
   void answer(uint64_t serial, Response response);
+  void close();
+
+  const std::string& host() const { return host_; }
+  bool is_closed() const { return state_ == State::kClosed; }
+  // When it began to wait for its present request.
+  Instant active_at() const { return active_at_; }
 
  private:
   enum class State { kReading, kAnswering, kWriting, kClosed };
@@ -41,9 +47,10 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
   void write();
   void next();
   void limit(Duration time, absl::AnyInvocable<void()> then);
-  void close();
 
   Fd socket_;
+  const std::string host_;
+  Instant active_at_;
   const std::shared_ptr<EventLoop> shared_loop_;
   EventLoop& loop_;
   const Options& options_;

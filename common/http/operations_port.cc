@@ -10,6 +10,7 @@
 
 #include "common/acl/authorizer.h"
 #include "common/http/server.h"
+#include "common/limits/memory_report.h"
 #include "common/process/process_metrics.h"
 #include "common/sasl/authenticator.h"
 #include "common/status.h"
@@ -171,6 +172,7 @@ class ServedPort final : public OperationsPort {
           options_.audit->collect(out);
           if (options_.certificates != nullptr) options_.certificates->collect(out);
           if (options_.conditions != nullptr) options_.conditions->collect(out);
+          if (options_.memory != nullptr) collect_memory(*options_.memory, out);
           collect_process(out);
           respond({200, "text/plain; version=0.0.4; charset=utf-8", out.text()});
         });

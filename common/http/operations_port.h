@@ -23,6 +23,7 @@
 #include "common/audit_log.h"
 #include "common/executor.h"
 #include "common/http/health.h"
+#include "common/limits/memory_budget.h"
 #include "common/metrics/conditions.h"
 #include "common/metrics/metrics.h"
 #include "common/transport.h"
@@ -80,6 +81,7 @@ struct OperationsOptions {
   std::shared_ptr<tls::Context> tls = nullptr;
   const tls::ContextSet* certificates = nullptr;  // for their metrics
   const Conditions* conditions = nullptr;
+  const MemoryBudget* memory = nullptr;
 };
 
 // Raises the conditions of the audit log, the logins and the certificates, with or without a port.

@@ -15,9 +15,6 @@
 namespace barnabas::http {
 namespace {
 
-constexpr char kTooMany[] =
-    "HTTP/1.1 503 Service Unavailable\r\nContent-Type: text/plain\r\nContent-Length: 21\r\n"
-    "Connection: close\r\n\r\ntoo many connections\n";
 constexpr Duration kPauseWithoutDescriptors = std::chrono::milliseconds(100);
 
 class ThreadServer final : public Server, EventLoop::Watcher {
@@ -63,17 +60,34 @@ class ThreadServer final : public Server, EventLoop::Watcher {
     }
   }
 
-  void admit(Fd socket) {
-    if (connections_.size() >= options_.max_connections) {
-      if (const auto held_back = complaints_.admit(thread_->loop().woke_at())) {
-        LOG(WARNING) << options_.name << " at " << endpoint_ << " has " << options_.max_connections
-                     << " connections, more are refused (" << *held_back << " more not shown)";
-      }
-      if (options_.tls != nullptr) return;
-      [[maybe_unused]] const ssize_t sent =
-          ::send(socket.get(), kTooMany, sizeof kTooMany - 1, MSG_NOSIGNAL);
-      return;
+  // A new connection is never refused, so a health probe gets through whatever others do.
+  void make_room() {
+    std::map<std::string_view, size_t> by_host;
+    Connection* victim = nullptr;
+    size_t open = 0;
+    for (const auto& [connection, owner] : connections_) {
+      if (connection->is_closed()) continue;
+      ++by_host[connection->host()];
+      ++open;
     }
+    if (open < options_.max_connections) return;
+    const auto rank = [&](const Connection& one) {
+      return std::pair(by_host[one.host()], -one.active_at().time_since_epoch());
+    };
+    for (const auto& [connection, owner] : connections_) {
+      if (!connection->is_closed() && (victim == nullptr || rank(*connection) > rank(*victim)))
+        victim = connection;
+    }
+    if (const auto held_back = complaints_.admit(thread_->loop().woke_at())) {
+      LOG(WARNING) << options_.name << " at " << endpoint_ << " has " << options_.max_connections
+                   << " connections: closing the longest idle one from " << victim->host() << " ("
+                   << *held_back << " more not shown)";
+    }
+    victim->close();
+  }
+
+  void admit(Fd socket) {
+    make_room();
     auto connection = std::make_shared<Connection>(
         std::move(socket), std::shared_ptr<EventLoop>(thread_, &thread_->loop()), options_,
         handler_, [this](Connection* gone) { connections_.erase(gone); });

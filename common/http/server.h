@@ -26,7 +26,7 @@ class Context;
 namespace barnabas::http {
 
 struct Options {
-  size_t max_connections = 64;
+  size_t max_connections = 64;  // then the address with the most loses its longest idle one
   size_t max_header_bytes = 8 * 1024;
   Duration read_limit = std::chrono::seconds(5);   // from a request's first byte to its last
   Duration idle_limit = std::chrono::seconds(75);  // between requests; before the first: read_limit

@@ -162,17 +162,20 @@ TEST_F(HttpServer, AnAnswerThatIsDroppedIsAnError) {
   EXPECT_THAT(client().ask("GET /dropped HTTP/1.0\r\n\r\n"), StartsWith("HTTP/1.1 500 "));
 }
 
-TEST_F(HttpServer, ManyConnectionsAreServedAndThoseBeyondTheLimitAreToldSo) {
+TEST_F(HttpServer, AtTheLimitTheLongestIdleConnectionGivesWay) {
   Options options;
   options.max_connections = 2;
   start(options);
-  Client first = client(), second = client();
+  Client first = client();
   first.send("GET /late HTTP/1.1\r\n\r\n");
+  while (late() < 1) std::this_thread::yield();
+  Client second = client();
   second.send("GET /late HTTP/1.1\r\n\r\n");
   while (late() < 2) std::this_thread::yield();
-  EXPECT_THAT(client().receive(), StartsWith("HTTP/1.1 503 "));
-  late_[0]({200, "text/plain", "at last"});
-  EXPECT_THAT(first.receive("at last"), HasSubstr("200 OK"));
+  EXPECT_THAT(client().ask("GET / HTTP/1.0\r\n\r\n"), StartsWith("HTTP/1.1 200 "));
+  EXPECT_EQ(first.receive(), "");
+  late_[1]({200, "text/plain", "at last"});
+  EXPECT_THAT(second.receive("at last"), HasSubstr("200 OK"));
 }
 
 TEST_F(HttpServer, AReaderThatIsSlowGetsItAll) {
@@ -193,11 +196,7 @@ TEST_F(HttpServer, AClientThatLeavesIsForgottenAndAnAnswerToNobodyIsDropped) {
     while (late() < 1) std::this_thread::yield();
   }
   late_[0]({200, "text/plain", std::string(1 << 20, 'x')});
-  std::string answer;
-  for (int i = 0; i < 2'000 && !absl::StartsWith(answer, "HTTP/1.1 200"); ++i) {
-    answer = client().ask("GET / HTTP/1.0\r\n\r\n");  // 503 while the other is still counted
-  }
-  EXPECT_THAT(answer, StartsWith("HTTP/1.1 200 "));
+  EXPECT_THAT(client().ask("GET / HTTP/1.0\r\n\r\n"), StartsWith("HTTP/1.1 200 "));
 }
 
 TEST_F(HttpServer, AnAnswerAfterTheServerHasGoneDoesNoHarm) {

@@ -29,9 +29,13 @@ class SendQueue {
   bool empty() const { return frames_.empty(); }
   // Bytes not yet taken by the kernel, length prefixes included.
   size_t bytes() const { return bytes_; }
+  // With the sent part of the first frame, and the bookkeeping of each.
+  size_t memory() const { return bytes_ + front_sent_ + frames_.size() * kFrameOverhead; }
   void clear();
 
  private:
+  static constexpr size_t kFrameOverhead = 512;
+
   struct Frame {
     char header[4];
     BufferChain chain;

@@ -39,6 +39,7 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   void start(LinkSink& sink) override;
   bool send(BufferChain frame) override;
   void mute(bool muted) override;
+  size_t queued_bytes() const override { return queue_.memory(); }
   void limit_frames(size_t bytes) override;
   void close() override;
   Endpoint local() const override { return local_; }

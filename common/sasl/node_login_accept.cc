@@ -75,6 +75,7 @@ class NodeGate::Accepted final : public NodeLink {
           "sasl.mechanism.controller.protocol",
           std::nullopt);
     }
+    inner_->limit_frames(authenticator_.settings().max_request_bytes);
     timer_ = loop_.after(authenticator_.settings().login_timeout, [this] {
       authenticator_.metrics().count_drop(Drop::kLoginTimeout);
       closed(Close::kTimeout);
@@ -191,7 +192,10 @@ class NodeGate::Accepted final : public NodeLink {
   }
 
   // The new owner starts this link or destroys it.
-  void hand_over() { gate_.accept_(channel_, std::move(gate_.pending_.extract(id_).mapped())); }
+  void hand_over() {
+    inner_->limit_frames(SIZE_MAX);
+    gate_.accept_(channel_, std::move(gate_.pending_.extract(id_).mapped()));
+  }
 
   NodeGate& gate_;  // until hand_over()
   const uint64_t id_;

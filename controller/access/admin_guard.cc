@@ -280,15 +280,19 @@ void AdminGuard::call(const AdminRequest& request, const metadata::Image& image,
 }
 
 AdminGuard::Answered AdminGuard::audited(const AdminRequest& request, Answered answered) const {
-  return [&audit = audit_, request, answered = std::move(answered)](AdminAnswer answer) mutable {
+  const bool is_privileged =
+      AdminCaller(authorizer_, request).access.allows(Operation::kAlter, Resource::kCluster);
+  return [&audit = audit_, request, is_privileged,
+          answered = std::move(answered)](AdminAnswer answer) mutable {
     const int32_t error = answer.error().code();
     // The client repeats such a request at the active controller, which records it.
     if (error != static_cast<int32_t>(ErrorCode::kNotController)) {
-      audit.record(AuditKind::kChange,
-                   {request.principal(), request.client_host(), "", operation_name(request)},
-                   {{"error_code", std::to_string(error), true},
-                    {"request", kind_json(request), true},
-                    {"response", kind_json(answer), true}});
+      audit.record(
+          AuditKind::kChange,
+          {request.principal(), request.client_host(), "", operation_name(request), is_privileged},
+          {{"error_code", std::to_string(error), true},
+           {"request", kind_json(request), true},
+           {"response", kind_json(answer), true}});
     }
     answered(std::move(answer));
   };

@@ -3,9 +3,11 @@
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <set>
 #include <string>
 
+#include "common/limits/memory_budget.h"
 #include "common/probe.h"
 #include "controller/admin/describe.h"
 #include "controller/admin/operations.h"
@@ -52,6 +54,15 @@ void remember(const AdminRequest& request, const AdminAnswer& answer, proto::Dec
 bool is_change(const AdminRequest& request) {
   const Operation* operation = find_operation(request);
   return operation != nullptr && operation->change != nullptr;
+}
+
+// As in Kafka. A change is decided in one step, on the loop that also runs Raft.
+constexpr int kMaxChangedResources = 10'000;
+
+bool changes_too_much(const AdminRequest& request) {
+  return std::max({request.create_topics().topics_size(), request.delete_topics().topics_size(),
+                   request.create_partitions().topics_size(),
+                   request.alter_configs().resources_size()}) > kMaxChangedResources;
 }
 
 bool is_quorum_change(const AdminRequest& request) {
@@ -112,7 +123,20 @@ AdminAnswer Admin::without(Fate fate) const {
   return answer;
 }
 
-void Admin::call(const AdminRequest& request, Answered answered) {
+void Admin::call(AdminRequest request, Answered answered) {
+  if (changes_too_much(request)) {
+    return answered(failed(
+        {ErrorCode::kPolicyViolation, absl::StrCat("One request changes at most ",
+                                                   kMaxChangedResources, " topics or groups.")}));
+  }
+  std::string user = user_of(request.principal(), request.client_host());
+  runner_->run(std::move(user),
+               [this, request = std::move(request), answered = std::move(answered)]() mutable {
+                 authorize(request, std::move(answered));
+               });
+}
+
+void Admin::authorize(const AdminRequest& request, Answered answered) {
   if (!guard_.can_decide(request, ledger_.is_active())) return answered(without(Fate::kNotActive));
   // The image that a change will see: the guard lets an id pass that it does not know.
   guard_.call(
@@ -173,17 +197,24 @@ void Admin::change_quorum(const AdminRequest& request, Answered answered) {
 void Admin::question(const AdminRequest& request, Answered answered) {
   ledger_.read([this, request, answered = std::move(answered)](Fate fate) mutable {
     if (fate != Fate::kCommitted) return answered(without(fate));
-    const Operation* operation = find_operation(request);
-    if (operation == nullptr) {
-      return answered(
-          failed({ErrorCode::kInvalidRequest, "This controller does not know such a request."}));
-    }
-    AdminAnswer answer;
-    operation->query(
-        {ledger_.committed(), brokers_, self_, *node_, state_, guard_.visible_topics(request)},
-        request, answer);
-    answered(std::move(answer));
+    std::string user = user_of(request.principal(), request.client_host());
+    runner_->run(std::move(user),
+                 [this, request = std::move(request), answered = std::move(answered)]() mutable {
+                   answered(ledger_.is_active() ? look_up(request) : without(Fate::kNotActive));
+                 });
   });
+}
+
+AdminAnswer Admin::look_up(const AdminRequest& request) {
+  const Operation* operation = find_operation(request);
+  if (operation == nullptr) {
+    return failed({ErrorCode::kInvalidRequest, "This controller does not know such a request."});
+  }
+  AdminAnswer answer;
+  operation->query(
+      {ledger_.committed(), brokers_, self_, *node_, state_, guard_.visible_topics(request)},
+      request, answer);
+  return answer;
 }
 
 Failure Admin::repeated(const AdminRequest& request, const std::string** outcome) const {

@@ -13,10 +13,12 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "common/executor.h"
+#include "common/limits/fair_runner.h"
 #include "common/random.h"
 #include "controller/access/admin_guard.h"
 #include "controller/admin/admin_state.h"
@@ -43,7 +45,8 @@ class Admin {
         endpoint_of_(std::move(endpoint_of)),
         guard_(guard),
         quorum_(self, loop),
-        state_(loop) {}
+        state_(loop),
+        runner_(std::make_shared<FairRunner>(loop, FairRunner::Pace::kHalfOfTheLoop)) {}
   void attach(raft::Node& node) {
     node_ = &node;
     quorum_.attach(node);
@@ -51,7 +54,7 @@ class Admin {
 
   using Answered = absl::AnyInvocable<void(proto::AdminAnswer)>;
   // The request's `principal` must be authenticated.
-  void call(const proto::AdminRequest& request, Answered answered);
+  void call(proto::AdminRequest request, Answered answered);
 
   AdminState& state() { return state_; }
   const AdminState& state() const { return state_; }
@@ -61,10 +64,12 @@ class Admin {
 
  private:
   std::string endpoint_of(ControllerId id) const;
+  void authorize(const proto::AdminRequest& request, Answered answered);
   void execute(const proto::AdminRequest& request, Answered answered);
   void change_quorum(const proto::AdminRequest& request, Answered answered);
   void wait_for_events(const proto::AdminRequest& request, Answered answered);
   void question(const proto::AdminRequest& request, Answered answered);
+  proto::AdminAnswer look_up(const proto::AdminRequest& request);
   void change(const proto::AdminRequest& request, Answered answered);
   // `answer`: what has been done of it so far, in earlier decisions.
   void create_topics(proto::AdminRequest request, proto::AdminAnswer answer, Answered answered);
@@ -82,6 +87,7 @@ class Admin {
   raft::Node* node_ = nullptr;
   QuorumChanges quorum_;
   AdminState state_;
+  const std::shared_ptr<FairRunner> runner_;  // Raft shares the loop
 };
 
 }  // namespace barnabas::controller

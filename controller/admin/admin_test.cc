@@ -14,18 +14,20 @@ TEST_F(AdminTest, TheClusterIsDescribedFromCommittedState) {
   run(seconds(1));
   kill_broker(3);
   run(milliseconds(100));
-  proto::AdminRequest request;
-  request.mutable_describe_cluster();
-  call(request);
-  request.mutable_describe_topics()->add_names("foo");
-  request.mutable_describe_topics()->add_names("bar");
-  request.mutable_describe_topics()->set_partitions(true);
-  call(request);
-  request.mutable_describe_configs()->add_resources()->set_type(2);
-  request.mutable_describe_configs()->mutable_resources(0)->set_name("bar");
-  call(request);
-  request.mutable_describe_quorum();
-  call(request);
+  on_loop([&] {
+    proto::AdminRequest request;
+    request.mutable_describe_cluster();
+    call(request);
+    request.mutable_describe_topics()->add_names("foo");
+    request.mutable_describe_topics()->add_names("bar");
+    request.mutable_describe_topics()->set_partitions(true);
+    call(request);
+    request.mutable_describe_configs()->add_resources()->set_type(2);
+    request.mutable_describe_configs()->mutable_resources(0)->set_name("bar");
+    call(request);
+    request.mutable_describe_quorum();
+    call(request);
+  });
   run(milliseconds(10));
   ASSERT_EQ(answers_.size(), 5u);
   // The quorum is described at once, the rest after a read-index round.

@@ -107,6 +107,24 @@ Failure check_configs(const Image& image, const proto::NewTopic& asked, ConfigMa
   return {};
 }
 
+// As in Kafka, the whole request is refused. Topics that are refused anyway do not count.
+Failure check_total(const Image& image, const proto::CreateTopicsRequest& command,
+                    const Limits& limits) {
+  const int32_t by_default = metadata::default_partitions(image);
+  size_t total = 0;
+  for (const proto::NewTopic& topic : command.topics()) {
+    const auto partitions =
+        static_cast<size_t>(topic.assignments().empty() && topic.partitions() == -1
+                                ? by_default
+                                : std::max(topic.partitions(), topic.assignments_size()));
+    if (partitions <= limits.max_changes && image.topic_by_name(topic.name()) == nullptr)
+      total += partitions;
+  }
+  if (total <= limits.max_request_partitions) return {};
+  return {ErrorCode::kPolicyViolation, absl::StrCat("One request creates at most ",
+                                                    limits.max_request_partitions, " partitions.")};
+}
+
 // Names that exist, and those that would be confused with them.
 class Names {
  public:
@@ -180,6 +198,7 @@ Decided<proto::CreateTopicsAnswer> decide_create_topics(const Image& image,
                                                         Random& random, const Limits& limits) {
   Decided<proto::CreateTopicsAnswer> out;
   Names names(image, command);
+  const Failure excess = check_total(image, command, limits);
   size_t room = limits.max_changes;
   size_t bytes = 0;
   std::set<std::string> answered;
@@ -189,7 +208,7 @@ Decided<proto::CreateTopicsAnswer> decide_create_topics(const Image& image,
     if (bytes >= limits.max_bytes) break;
     Assignment assignment;
     ConfigMap configs;
-    Failure failure = names.check(asked.name());
+    Failure failure = excess.failed() ? excess : names.check(asked.name());
     if (!failure.failed()) {
       failure = asked.assignments().empty()
                     ? check_automatic(image, asked, limits, random, assignment)

@@ -27,7 +27,8 @@ struct Limits {
   // Of one decision: a Raft entry stays far below its byte limit. What does not fit is left for
   // repair(), safe part first (S1).
   size_t max_changes = 10'000;
-  size_t max_bytes = size_t{2} << 20;  // of new topics; their answer is remembered beside them
+  size_t max_bytes = size_t{2} << 20;       // of new topics; their answer is remembered beside them
+  size_t max_request_partitions = 100'000;  // of all new topics of one request
   size_t max_preferred_elections = 1'000;
   int64_t producer_id_block = 1'000;
 };

@@ -78,19 +78,23 @@ GrpcTransport::Watch event_streams(Executor& loop, AdminCall call) {
   };
 }
 
-void serve_admin_service(GrpcTransport& transport, Executor& loop, const AdminCall& call) {
+void serve_admin_service(GrpcTransport& transport, Executor& loop, const AdminCall& call,
+                         GrpcTransport::Admit admit, std::function<size_t()> count_partitions) {
   const std::string& service = admin_service().full_name();
   transport.serve(
       service, loop,
-      [call](const Caller& caller, const std::string& method, const Buffer& bytes,
-             GrpcTransport::Respond respond) {
-        absl::StatusOr<proto::AdminRequest> request = request_of_rpc(method, bytes.view());
+      [call, count_partitions = std::move(count_partitions)](
+          const Caller& caller, const std::string& method, const Buffer& bytes,
+          GrpcTransport::Respond respond) {
+        absl::StatusOr<proto::AdminRequest> request = request_of_rpc(
+            method, bytes.view(), kMaxRequestEntries + kEntriesPerPartition * count_partitions());
         if (!request.ok()) return respond(request.status());
         call(caller, *std::move(request),
              [method, respond = std::move(respond)](const proto::AdminAnswer& answer) mutable {
                respond(response_of_rpc(method, answer));
              });
-      });
+      },
+      std::move(admit));
   transport.watch(absl::StrCat("/", service, "/WatchEvents"), loop, event_streams(loop, call));
 }
 

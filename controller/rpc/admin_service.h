@@ -22,8 +22,9 @@ using AdminCall = std::function<void(const Caller&, proto::AdminRequest,
 
 inline constexpr size_t kMaxEventStreams = 128;
 
-// Before the transport listens. `call` runs on `loop`.
-void serve_admin_service(GrpcTransport& transport, Executor& loop, const AdminCall& call);
+// Before the transport listens. All three functions run on `loop`.
+void serve_admin_service(GrpcTransport& transport, Executor& loop, const AdminCall& call,
+                         GrpcTransport::Admit admit, std::function<size_t()> count_partitions);
 
 // The handler of WatchEvents, which repeats ListEvents for as long as the client reads.
 GrpcTransport::Watch event_streams(Executor& loop, AdminCall call);

@@ -6,6 +6,7 @@
 #include <glog/logging.h>
 
 #include "common/utf8.h"
+#include "controller/rpc/entries.h"
 #include "kafka/errors.h"
 #include "proto/admin_service.pb.h"
 
@@ -83,13 +84,18 @@ const FieldDescriptor* operation_of(const std::string& method) {
 }
 
 absl::StatusOr<proto::AdminRequest> request_of_rpc(const std::string& method,
-                                                   std::string_view bytes) {
+                                                   std::string_view bytes, size_t max_entries) {
   proto::AdminRequest request;
   Message* target = &request;
   if (method != kCallMethod) {
     const FieldDescriptor* operation = operation_of(method);
     if (operation == nullptr) return absl::UnimplementedError("the admin service has no such RPC");
     target = proto::AdminRequest::GetReflection()->MutableMessage(&request, operation);
+  }
+  if (has_more_entries_than(max_entries, *target->GetDescriptor(), bytes)) {
+    return absl::InvalidArgumentError(absl::StrCat("the request has more than ", max_entries,
+                                                   " entries, or is no ",
+                                                   target->GetDescriptor()->name()));
   }
   if (!target->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return absl::InvalidArgumentError(

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/limits/request_entries.h"
 #include "proto/admin.pb.h"
 
 namespace barnabas::controller {
@@ -23,7 +24,8 @@ const google::protobuf::FieldDescriptor* operation_of(const std::string& method)
 
 // kUnimplemented: no such RPC. kInvalidArgument: `bytes` are not its request message.
 absl::StatusOr<proto::AdminRequest> request_of_rpc(const std::string& method,
-                                                   std::string_view bytes);
+                                                   std::string_view bytes,
+                                                   size_t max_entries = kMaxRequestEntries);
 // The RPC's response message. An error of the whole request, or of every item of a batch, becomes
 // a status with the trailers as its payloads. `Call` returns the AdminAnswer as it is.
 absl::StatusOr<std::string> response_of_rpc(const std::string& method,

@@ -1,97 +1,78 @@
 #include "controller/server/caller_login.h"
 
-#include <memory>
 #include <utility>
 
 #include "controller/decide/decided.h"
 
 namespace barnabas::controller {
-namespace {
 
-using LoginAnswered = absl::AnyInvocable<void(proto::AdminAnswer)>;
-
-proto::AdminAnswer refused_login(ErrorCode code, absl::string_view message) {
-  proto::AdminAnswer answer;
-  set_error(answer.mutable_error(), code, std::string(message));
-  if (code == ErrorCode::kNotController) answer.mutable_leader()->set_id(-1);
-  return answer;
-}
-
-struct CallerLogin : std::enable_shared_from_this<CallerLogin> {
-  CallerLogin(sasl::Authenticator& checker, Executor& on, std::function<bool()> active,
-              PlaintextLogins without_tls, AdminCall then)
-      : authenticator(checker),
-        loop(on),
-        is_active(std::move(active)),
-        plaintext(without_tls),
-        next(std::move(then)) {}
-
-  void call(Caller caller, proto::AdminRequest request, LoginAnswered answered) {
-    const bool is_encrypted = caller.tls;
-    caller.tls |= plaintext == PlaintextLogins::kRequired ||
-                  (plaintext == PlaintextLogins::kAccepted && !caller.authorization.empty());
-    if (!sasl::Authenticator::has_credentials(caller)) {
-      if (authenticator.settings().listeners.empty() || !caller.tls ||
-          caller.principal.name != kAnonymousPrincipal) {
-        return next(caller, std::move(request), std::move(answered));
-      }
-      authenticator.report_failure(sasl::LoginKind::kNone, "",
+void CallerLogin::admit(Caller caller, absl::AnyInvocable<void(GrpcTransport::Admission)> done) {
+  if (authenticator_ == nullptr || !caller.login.ok()) return done({std::move(caller)});
+  const bool is_encrypted = caller.tls;
+  caller.tls |= plaintext_ == PlaintextLogins::kRequired ||
+                (plaintext_ == PlaintextLogins::kAccepted && !caller.authorization.empty());
+  if (!sasl::Authenticator::has_credentials(caller)) {
+    if (authenticator_->settings().listeners.empty() || !caller.tls ||
+        caller.principal.name != kAnonymousPrincipal || caller.is_verified) {
+      return done({std::move(caller)});
+    }
+    authenticator_->report_failure(sasl::LoginKind::kNone, "",
                                    {.host = caller.peer.host, .api = "gRPC"},
                                    "no authorization header and no client certificate");
-      return answered(refused_login(
-          ErrorCode::kSaslAuthenticationFailed,
-          is_encrypted
-              ? "Authentication failed: this controller requires a password, a token or a "
-                "certificate"
-              : "Authentication failed: this controller requires a password. Without TLS, "
-                "barnabas sends one only with controller.security.protocol=SASL_PLAINTEXT and "
-                "sasl.mechanism=PLAIN"));
-    }
-    authenticator.identify(
-        caller, "gRPC",
-        [self = shared_from_this(), peer = caller.peer, request = std::move(request),
-         answered = std::move(answered)](absl::StatusOr<Principal> principal) mutable {
-          self->loop.post([self, peer, principal = std::move(principal),
-                           request = std::move(request), answered = std::move(answered)]() mutable {
-            self->identified(principal, peer, std::move(request), std::move(answered));
-          });
+    caller.login = absl::FailedPreconditionError(
+        is_encrypted
+            ? "Authentication failed: this controller requires a password, a token or a "
+              "certificate"
+            : "Authentication failed: this controller requires a password. Without TLS, "
+              "barnabas sends one only with controller.security.protocol=SASL_PLAINTEXT and "
+              "sasl.mechanism=PLAIN");
+    return done({std::move(caller), /*is_known=*/false, /*reads_request=*/false});
+  }
+  authenticator_->identify(
+      caller, "gRPC",
+      [self = shared_from_this(), peer = caller.peer,
+       done = std::move(done)](const absl::StatusOr<Principal>& principal) mutable {
+        Caller checked{.principal = principal.value_or(Principal()),
+                       .peer = peer,
+                       .tls = true,
+                       .login = principal.status(),
+                       .is_verified = principal.ok()};
+        self->loop_.post([self, checked = std::move(checked), done = std::move(done)]() mutable {
+          const bool is_known = checked.login.ok();
+          // A standby's refusal depends on the request.
+          done({std::move(checked), is_known, /*reads_request=*/is_known || !self->is_active_()});
         });
-  }
+      });
+}
 
-  void identified(const absl::StatusOr<Principal>& principal, const Endpoint& peer,
-                  proto::AdminRequest request, LoginAnswered answered) const {
-    if (principal.ok()) {
-      return next({.principal = *principal, .peer = peer, .tls = true}, std::move(request),
-                  std::move(answered));
-    }
-    const absl::string_view message = principal.status().message();
-    // A standby's credentials may be out of date, so the client should ask the active controller.
-    if (!is_active() && !request.has_describe_quorum()) {
-      return answered(refused_login(ErrorCode::kNotController, "This controller is not active."));
-    }
-    answered(refused_login(absl::IsUnavailable(principal.status())
-                               ? ErrorCode::kThrottlingQuotaExceeded
-                               : ErrorCode::kSaslAuthenticationFailed,
-                           message));
-  }
-
-  sasl::Authenticator& authenticator;
-  Executor& loop;
-  const std::function<bool()> is_active;
-  const PlaintextLogins plaintext;
-  const AdminCall next;
-};
-
-}  // namespace
-
-AdminCall with_caller_login(sasl::Authenticator& authenticator, Executor& loop,
-                            std::function<bool()> is_active, PlaintextLogins plaintext,
-                            AdminCall next) {
-  return [login = std::make_shared<CallerLogin>(authenticator, loop, std::move(is_active),
-                                                plaintext, std::move(next))](
-             const Caller& caller, proto::AdminRequest request, LoginAnswered answered) {
-    login->call(caller, std::move(request), std::move(answered));
+AdminCall CallerLogin::before(AdminCall next) {
+  return [self = shared_from_this(), next = std::make_shared<AdminCall>(std::move(next))](
+             const Caller& caller, proto::AdminRequest request,
+             absl::AnyInvocable<void(proto::AdminAnswer)> answered) {
+    self->admit(caller, [self, next, request = std::move(request), answered = std::move(answered)](
+                            const GrpcTransport::Admission& admission) mutable {
+      const absl::Status& login = admission.caller.login;
+      if (!login.ok()) return answered(self->refusal(login, request));
+      (*next)(admission.caller, std::move(request), std::move(answered));
+    });
   };
+}
+
+proto::AdminAnswer CallerLogin::refusal(const absl::Status& login,
+                                        const proto::AdminRequest& request) const {
+  proto::AdminAnswer answer;
+  const bool had_credentials = !absl::IsFailedPrecondition(login);
+  // A standby's credentials may be out of date, so the client should ask the active controller.
+  if (had_credentials && !is_active_() && !request.has_describe_quorum()) {
+    set_error(answer.mutable_error(), ErrorCode::kNotController, "This controller is not active.");
+    answer.mutable_leader()->set_id(-1);
+    return answer;
+  }
+  set_error(answer.mutable_error(),
+            absl::IsUnavailable(login) ? ErrorCode::kThrottlingQuotaExceeded
+                                       : ErrorCode::kSaslAuthenticationFailed,
+            std::string(login.message()));
+  return answer;
 }
 
 }  // namespace barnabas::controller

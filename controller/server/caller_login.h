@@ -1,8 +1,10 @@
-// Turns the `authorization` header of an admin call into its principal.
+// Turns the `authorization` header of an admin call into its principal. If the controller's
+// listener requires SASL, a caller needs the header or a certificate.
 
 #pragma once
 
 #include <functional>
+#include <memory>
 
 #include "common/executor.h"
 #include "common/sasl/authenticator.h"
@@ -13,10 +15,29 @@ namespace barnabas::controller {
 // Of a listener without TLS.
 enum class PlaintextLogins { kIgnored, kAccepted, kRequired };
 
-// Returns a call that authenticates the caller and then runs `next` on `loop`. If the controller's
-// listener requires SASL, a caller needs the header or a certificate.
-AdminCall with_caller_login(sasl::Authenticator& authenticator, Executor& loop,
-                            std::function<bool()> is_active, PlaintextLogins plaintext,
-                            AdminCall next);
+// A shared_ptr must own it. Everything runs on `loop`.
+class CallerLogin : public std::enable_shared_from_this<CallerLogin> {
+ public:
+  // Without an authenticator, every caller is who its connection says.
+  CallerLogin(sasl::Authenticator* authenticator, Executor& loop, std::function<bool()> is_active,
+              PlaintextLogins plaintext)
+      : authenticator_(authenticator),
+        loop_(loop),
+        is_active_(std::move(is_active)),
+        plaintext_(plaintext) {}
+
+  // For GrpcTransport::Admit.
+  void admit(Caller caller, absl::AnyInvocable<void(GrpcTransport::Admission)> done);
+  // Responds to a caller that admit() refuses, or has refused. Otherwise runs `next`.
+  AdminCall before(AdminCall next);
+
+ private:
+  proto::AdminAnswer refusal(const absl::Status& login, const proto::AdminRequest& request) const;
+
+  sasl::Authenticator* const authenticator_;
+  Executor& loop_;
+  const std::function<bool()> is_active_;
+  const PlaintextLogins plaintext_;
+};
 
 }  // namespace barnabas::controller

@@ -42,8 +42,8 @@ bool is_own(std::string_view key) {
   for (const OtherUnit& unit : kOtherUnits) {
     if (unit.key == key) return true;
   }
-  return is_access_key(key) || sasl::is_server_key(key) || tls::is_config_key(key) ||
-         metadata::find_controller_key(key) != nullptr ||
+  return is_access_key(key) || is_memory_key(key) || sasl::is_server_key(key) ||
+         tls::is_config_key(key) || metadata::find_controller_key(key) != nullptr ||
          std::find(std::begin(kSharedKeys), std::end(kSharedKeys), key) != std::end(kSharedKeys);
 }
 
@@ -289,6 +289,7 @@ ControllerConfig check_config(const Properties& properties, std::vector<ConfigFi
   read_timers(reader, config);
   read_sasl(reader, config);
   config.audit = read_audit_config(reader);
+  config.memory = read_memory_config(reader);
   config.broker_defaults = metadata::read_topic_defaults(reader, config.broker_default_lines);
   findings.insert(findings.end(), reader.findings().begin(), reader.findings().end());
   for (const std::string& remark : config.remarks) findings.push_back({0, "", remark, false});

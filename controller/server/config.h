@@ -15,6 +15,7 @@
 #include "common/config/access_config.h"
 #include "common/config/properties.h"
 #include "common/ids.h"
+#include "common/limits/memory_config.h"
 #include "common/sasl/settings.h"
 #include "common/tls_settings.h"
 #include "common/transport.h"
@@ -38,6 +39,7 @@ struct ControllerConfig {
   sasl::ServerSettings sasl;
   AuthorizerConfig authorizer;
   AuditConfig audit;
+  MemoryConfig memory;
   Duration session_timeout{std::chrono::seconds(2)};
   Duration quorum_heartbeat{std::chrono::milliseconds(200)};
   Duration election_timeout_min{std::chrono::milliseconds(800)};

@@ -50,7 +50,7 @@ void Controller::attach(raft::Node& node) {
 void Controller::call(proto::AdminRequest request, Admin::Answered answered, const Caller& caller) {
   request.set_principal(acl::forwarded_name(caller.principal));
   request.set_client_host(caller.peer.host);
-  admin_.call(request, std::move(answered));
+  admin_.call(std::move(request), std::move(answered));
 }
 
 // The store may be older than the latest ACLs, so they count only once this controller has caught

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/audit/audit_file.h"
+#include "common/limits/memory_report.h"
 #include "common/process/process.h"
 #include "common/sasl/login_config.h"
 #include "common/sasl/node_login.h"
@@ -73,6 +74,11 @@ absl::Status refuse_newer_files(storage::Disk& disk, const std::string& director
   });
 }
 
+GrpcOptions with_memory(GrpcOptions options, std::shared_ptr<const MemoryBudget> memory) {
+  options.memory = std::move(memory);
+  return options;
+}
+
 // Releases before level 8 ran SASL_PLAINTEXT as plaintext. A controller without metadata cannot
 // know that its cluster is that old.
 bool requires_logins(const metadata::Image& image) {
@@ -105,13 +111,14 @@ void close_to_others(const std::string& directory, Conditions& conditions) {
 ControllerProcess::ControllerProcess(ControllerConfig config, Events events)
     : config_(std::move(config)),
       events_(std::move(events)),
+      memory_(make_memory_budget(config_.memory, kControllerUserBytes)),
       audit_(open_audit_log(config_.audit, config_.directory,
                             "controller-" + std::to_string(config_.node.value()))),
       authorizer_(acl::Authorizer::make(config_.authorizer, *audit_)),
       tls_(config_, *audit_, authorizer_.get()),
       thread_("controller"),
       random_(system_random()),
-      transport_({}, tls_.grpc_options()) {
+      transport_({}, with_memory(tls_.grpc_options(), memory_)) {
   raise_file_limit();
   absl::Status port = tls_.status();
   if (port.ok()) port = refuse_newer_files(disk_, config_.directory);
@@ -170,8 +177,10 @@ absl::Status ControllerProcess::open_port() {
                                       .authenticator = logins_.authenticator(),
                                       .tls = tls_.metrics(),
                                       .certificates = &tls_.contexts(),
-                                      .conditions = conditions_.get()};
+                                      .conditions = conditions_.get(),
+                                      .memory = memory_.get()};
   http::watch_security(parts, *conditions_);
+  watch_memory(memory_, system_clock(), *conditions_);
   conditions_->set_setting_warnings(config_.warnings);
   conditions_->set_open_listeners(config_.remarks);
   if (config_.tls.has_value() && config_.accepts_plaintext) {
@@ -268,15 +277,15 @@ void ControllerProcess::serve_admin() {
                           Admin::Answered answered) {
     controller_->call(request, std::move(answered), caller);
   };
-  if (sasl::Authenticator* authenticator = logins_.authenticator()) {
-    const PlaintextLogins plaintext = !nodes_log_in()             ? PlaintextLogins::kIgnored
-                                      : config_.authorizer.strict ? PlaintextLogins::kRequired
-                                                                  : PlaintextLogins::kAccepted;
-    call = with_caller_login(
-        *authenticator, thread_.loop(), [this] { return controller_->is_active(); }, plaintext,
-        std::move(call));
-  }
-  serve_admin_service(transport_.grpc(), thread_.loop(), call);
+  const PlaintextLogins plaintext = !nodes_log_in()             ? PlaintextLogins::kIgnored
+                                    : config_.authorizer.strict ? PlaintextLogins::kRequired
+                                                                : PlaintextLogins::kAccepted;
+  const auto login = std::make_shared<CallerLogin>(
+      logins_.authenticator(), thread_.loop(), [this] { return controller_->is_active(); },
+      plaintext);
+  serve_admin_service(transport_.grpc(), thread_.loop(), login->before(std::move(call)),
+                      std::bind_front(&CallerLogin::admit, login),
+                      [this] { return controller_->committed_image().partition_count(); });
 }
 
 void ControllerProcess::stop() {

@@ -73,6 +73,7 @@ class ControllerProcess {
   const ControllerConfig config_;
   Events events_;
   const std::shared_ptr<Conditions> conditions_ = std::make_shared<Conditions>();
+  const std::shared_ptr<const MemoryBudget> memory_;
   const std::unique_ptr<AuditLog> audit_;
   const std::unique_ptr<acl::Authorizer> authorizer_;  // null without authorizer.class.name
   sasl::AuthenticatorThreads logins_;

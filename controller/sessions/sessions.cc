@@ -9,6 +9,7 @@
 #include "common/log_limit.h"
 #include "controller/decide/alter_partition.h"
 #include "controller/decide/producer_ids.h"
+#include "controller/sessions/large_answers.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
 
@@ -369,8 +370,9 @@ void Sessions::forward_admin(Session& session, const proto::ForwardedAdmin& comm
     request.set_principal(
         acl::forwarded_name({.node = session.who ? session.who->broker.value() : -1}));
   }
-  admin_.call(request, [this, id = session.id, adds_voter = command.request().has_add_voter(),
-                        correlation = command.correlation()](proto::AdminAnswer answer) {
+  admin_.call(std::move(request), [this, id = session.id,
+                                   adds_voter = command.request().has_add_voter(),
+                                   correlation = command.correlation()](proto::AdminAnswer answer) {
     Session* found = find(id);
     if (found == nullptr) return;
     // An unknown outcome is no answer (P32): the broker asks the next active controller, under the
@@ -379,6 +381,7 @@ void Sessions::forward_admin(Session& session, const proto::ForwardedAdmin& comm
     if ((code == ErrorCode::kRequestTimedOut && !adds_voter) || code == ErrorCode::kNotController) {
       return turn_away(*found);
     }
+    fit_answer(answer);
     ControllerMessage message;
     message.mutable_admin()->set_correlation(correlation);
     *message.mutable_admin()->mutable_answer() = std::move(answer);

@@ -118,8 +118,20 @@ class ControllerTest : public ::testing::Test {
   }
   // The answers in the order in which they came.
   void call(const proto::AdminRequest& request) {
-    controller_->call(request,
-                      [this](proto::AdminAnswer answer) { answers_.push_back(std::move(answer)); });
+    on_loop([&] {
+      controller_->call(
+          request, [this](proto::AdminAnswer answer) { answers_.push_back(std::move(answer)); });
+    });
+  }
+  // Runs `task` as one step of the controller's loop.
+  void on_loop(Task task) {
+    if (loop_.here()) return task();
+    bool has_run = false;
+    loop_.post([&] {
+      task();
+      has_run = true;
+    });
+    EXPECT_TRUE(run_until([&] { return has_run; }));
   }
   int32_t code(size_t answer) const {
     return answers_[answer].error().code() != 0

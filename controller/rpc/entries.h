@@ -1,0 +1,17 @@
+// Counts what a serialized message would allocate, before it is parsed.
+
+#pragma once
+
+#include <google/protobuf/descriptor.h>
+
+#include <cstddef>
+#include <string_view>
+
+namespace barnabas::controller {
+
+// Entries are nested messages, unknown fields and the elements of repeated fields. A malformed
+// message counts one for each byte behind its first fault.
+bool has_more_entries_than(size_t limit, const google::protobuf::Descriptor& type,
+                           std::string_view bytes);
+
+}  // namespace barnabas::controller
