@@ -19,6 +19,8 @@ struct AuditSource {
   std::string_view host = {};
   std::string_view listener = {};
   std::string_view api = {};  // "Produce", "SaslAuthenticate", "/metrics"
+  // An administrator's change. No other user's lines can displace it.
+  bool is_privileged = false;
 };
 
 struct AuditField {

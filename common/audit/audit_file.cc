@@ -14,6 +14,8 @@
 #include <utility>
 
 #include "common/audit/audit_line.h"
+#include "common/audit/audit_shares.h"
+#include "common/limits/memory_budget.h"
 #include "common/log_limit.h"
 #include "common/metrics/metrics.h"
 #include "common/mutex.h"
@@ -62,19 +64,24 @@ class AuditFile final : public AuditLog {
   // These run on the log's thread.
   void flush();
   void report_dropped();
-  bool append(std::string_view lines);
-  void rotate() const;
+  bool append(std::string_view lines, bool is_excess = false);
+  void rotate(const std::string& path, int old_files) const;
 
   const std::string path_;
   const std::string node_;
   const Clock& clock_;
   const AuditLimits limits_;
   LogLimit complaints_{std::chrono::minutes(1)};
-  bool ends_mid_line_ = false;  // after a failed write
+  std::array<bool, 2> ends_mid_line_{};  // after a failed write; by is_excess
 
   Mutex mutex_;
   std::array<Budget, std::size(kAuditKinds)> budgets_ GUARDED_BY(mutex_);
   std::string queue_ GUARDED_BY(mutex_);
+  std::string excess_queue_ GUARDED_BY(mutex_);
+  size_t privileged_bytes_ GUARDED_BY(mutex_) = 0;  // of queue_
+  AuditShares shares_ GUARDED_BY(mutex_){limits_.file_bytes *
+                                         static_cast<size_t>(limits_.old_files + 1)};
+  uint64_t excess_events_ GUARDED_BY(mutex_) = 0;
   bool report_due_ GUARDED_BY(mutex_) = false;
   uint64_t write_errors_ GUARDED_BY(mutex_) = 0;
   std::string trouble_ GUARDED_BY(mutex_);
@@ -103,7 +110,8 @@ void AuditFile::record(AuditKind kind, const AuditSource& source,
   {
     const MutexLock lock(mutex_);
     ++budget(kind).events;
-    if (!admit(kind, source.host)) {
+    if (source.is_privileged ? privileged_bytes_ >= limits_.queued_bytes
+                             : !admit(kind, source.host)) {
       ++budget(kind).dropped;
       ++budget(kind).unreported;
       if (std::exchange(report_due_, true)) return;
@@ -113,24 +121,33 @@ void AuditFile::record(AuditKind kind, const AuditSource& source,
   }
   const std::string line = audit_line(clock_.wall(), node_, name_of(kind), source, fields);
   const MutexLock lock(mutex_);
-  if (queue_.empty()) thread_.loop().post([this] { flush(); });
-  queue_ += line;
-  budget(kind).queued_bytes += line.size();
+  if (queue_.empty() && excess_queue_.empty()) thread_.loop().post([this] { flush(); });
+  // Anybody can claim any name in a failed login.
+  const std::string user =
+      user_of(kind == AuditKind::kLoginFailed ? "" : source.principal, source.host);
+  const bool is_excess = !source.is_privileged && !shares_.take(user, line.size(), clock_.now());
+  (is_excess ? excess_queue_ : queue_) += line;
+  excess_events_ += is_excess ? 1 : 0;
+  (source.is_privileged ? privileged_bytes_ : budget(kind).queued_bytes) += line.size();
   ++budget(kind).queued;
 }
 
 void AuditFile::flush() {
   std::string lines;
+  std::string excess;
   std::array<size_t, std::size(kAuditKinds)> counts{};
   {
     const MutexLock lock(mutex_);
     lines.swap(queue_);
+    excess.swap(excess_queue_);
+    privileged_bytes_ = 0;
     for (size_t i = 0; i < counts.size(); ++i) {
       counts[i] = std::exchange(budgets_[i].queued, 0);
       budgets_[i].queued_bytes = 0;
     }
   }
-  if (lines.empty() || append(lines)) return;
+  const bool has_excess_written = excess.empty() || append(excess, /*is_excess=*/true);
+  if ((lines.empty() || append(lines)) && has_excess_written) return;
   const MutexLock lock(mutex_);
   for (size_t i = 0; i < counts.size(); ++i) budgets_[i].dropped += counts[i];
 }
@@ -150,23 +167,25 @@ void AuditFile::report_dropped() {
 }
 
 // Opens the file each time, so an operator may move or delete it at any moment.
-bool AuditFile::append(std::string_view lines) {
+bool AuditFile::append(std::string_view lines, bool is_excess) {
+  const std::string path = is_excess ? path_ + ".excess" : path_;
+  bool& ends_mid_line = ends_mid_line_[is_excess ? 1 : 0];
   std::error_code ignored;  // open() reports the cause
-  std::filesystem::create_directories(std::filesystem::path(path_).parent_path(), ignored);
+  std::filesystem::create_directories(std::filesystem::path(path).parent_path(), ignored);
   struct stat file{};
-  if (::lstat(path_.c_str(), &file) == 0 && S_ISREG(file.st_mode) && file.st_size > 0 &&
+  if (::lstat(path.c_str(), &file) == 0 && S_ISREG(file.st_mode) && file.st_size > 0 &&
       static_cast<uint64_t>(file.st_size) + lines.size() > limits_.file_bytes) {
-    rotate();
+    rotate(path, is_excess ? limits_.old_excess_files : limits_.old_files);
   }
-  const Fd fd(::open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
-  bool ok = fd.ok() && (!ends_mid_line_ || ::write(fd.get(), "\n", 1) == 1);
-  if (ok) ends_mid_line_ = false;
+  const Fd fd(::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
+  bool ok = fd.ok() && (!ends_mid_line || ::write(fd.get(), "\n", 1) == 1);
+  if (ok) ends_mid_line = false;
   while (ok && !lines.empty()) {
     const ssize_t written = ::write(fd.get(), lines.data(), lines.size());
     if (written < 0 && errno == EINTR) continue;
     ok = written > 0;
     if (!ok) break;
-    ends_mid_line_ = lines[static_cast<size_t>(written) - 1] != '\n';
+    ends_mid_line = lines[static_cast<size_t>(written) - 1] != '\n';
     lines.remove_prefix(static_cast<size_t>(written));
   }
   if (ok) {
@@ -176,19 +195,19 @@ bool AuditFile::append(std::string_view lines) {
   }
   const std::string cause = std::generic_category().message(errno);
   LOG_IF(ERROR, complaints_.admit(clock_.now()).has_value())
-      << "cannot write the audit log " << path_ << ": " << cause
+      << "cannot write the audit log " << path << ": " << cause
       << ". Audit events are lost until this is fixed";
   const MutexLock lock(mutex_);
   ++write_errors_;
-  trouble_ = path_ + ": " + cause;
+  trouble_ = path + ": " + cause;
   return false;
 }
 
-void AuditFile::rotate() const {
-  for (int age = limits_.old_files; age > 0; --age) {
-    const std::string from = age == 1 ? path_ : path_ + "." + std::to_string(age - 1);
+void AuditFile::rotate(const std::string& path, int old_files) const {
+  for (int age = old_files; age > 0; --age) {
+    const std::string from = age == 1 ? path : path + "." + std::to_string(age - 1);
     std::error_code ignored;  // most of these files do not exist yet
-    std::filesystem::rename(from, path_ + "." + std::to_string(age), ignored);
+    std::filesystem::rename(from, path + "." + std::to_string(age), ignored);
   }
 }
 
@@ -202,6 +221,10 @@ void AuditFile::collect(Exposition& into) {
                  "Audit events that a rate limit or a write error kept out of the audit log",
                  static_cast<double>(budget(kind).dropped), labels);
   }
+  into.counter(
+      "barnabas_audit_excess_events_total",
+      "Audit events beyond their user's share of the audit log, written to the file .excess",
+      static_cast<double>(excess_events_));
   into.counter("barnabas_audit_write_errors_total", "Failed writes to the audit log",
                static_cast<double>(write_errors_));
 }

@@ -57,6 +57,23 @@ TEST_F(AuditFileTest, CreatesNoFileWithoutEventsOrWhenDisabled) {
   EXPECT_FALSE(std::filesystem::exists(directory + "/logs"));
 }
 
+TEST_F(AuditFileTest, LinesBeyondAUsersShareGoToASecondFileUntilItRefills) {
+  {
+    const auto log = open({.file_bytes = 4000});  // a share of 1,000 bytes
+    const std::string text(300, 'x');
+    const auto change = [&](const AuditSource& source) {
+      log->record(AuditKind::kChange, source, {{"text", text}});
+    };
+    for (int i = 0; i < 5; ++i) change({"User:app"});
+    change({"User:other"});
+    for (int i = 0; i < 3; ++i) change({.principal = "User:admin", .is_privileged = true});
+    second = 86'400;
+    change({"User:app"});
+  }
+  EXPECT_EQ(lines().size(), 7U);
+  EXPECT_EQ(lines(".excess").size(), 3U);
+}
+
 TEST_F(AuditFileTest, AFloodHidesNeitherOtherHostsNorChanges) {
   auto log = open();
   for (int i = 0; i < 1000; ++i) log->record(AuditKind::kDenied, {.host = "flood"}, {});
@@ -84,7 +101,7 @@ TEST_F(AuditFileTest, AFloodHidesNeitherOtherHostsNorChanges) {
 TEST_F(AuditFileTest, RotatesAndKeepsTheNewestFiles) {
   for (int i = 0; i < 5; ++i) {
     open({.file_bytes = 10, .old_files = 2})
-        ->record(AuditKind::kChange, {}, {{"n", std::to_string(i), true}});
+        ->record(AuditKind::kChange, {.is_privileged = true}, {{"n", std::to_string(i), true}});
   }
   EXPECT_EQ(lines().at(0)["n"], 4);
   EXPECT_EQ(lines(".1").at(0)["n"], 3);
