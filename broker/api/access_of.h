@@ -27,9 +27,12 @@ inline int32_t cluster_operations(const acl::Access& access) {
 // For changes that a broker makes itself. The active controller records the forwarded ones.
 inline void audit_change(const Services& services, const ConnectionFacts& connection,
                          std::string_view api, std::initializer_list<AuditField> fields) {
+  const bool is_privileged =
+      access_of(services, connection, "").allows(acl::Operation::kAlter, acl::Resource::kCluster);
   services.audit->record(
       AuditKind::kChange,
-      {connection.principal.name, connection.peer.host, connection.listener, api}, fields);
+      {connection.principal.name, connection.peer.host, connection.listener, api, is_privileged},
+      fields);
 }
 
 }  // namespace barnabas::api

@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <string>
 
+#include "broker/api/access_of.h"
 #include "common/acl/acl_set.h"
 #include "common/acl/authorizer.h"
 #include "common/escape.h"
 #include "common/log_limit.h"
 #include "kafka/errors.h"
 #include "kafka/messages/add_partitions_to_txn.h"
+#include "kafka/messages/durable_report.h"
 #include "kafka/messages/write_txn_markers.h"
 
 namespace barnabas::api {
@@ -131,6 +133,18 @@ bool refuse_coordinator_request(const Services& services, const Request& request
   response.error_code = kNotABroker;
   responder.send(response, kNotABroker);
   return true;
+}
+
+bool is_from_broker(const Services& services, const Request& request) {
+  const ConnectionFacts& from = *request.connection;
+  if (from.principal.node.has_value()) return true;
+  if (request.client_id != kPeerClientId &&
+      request.api_key != kafka::DurableReportRequest::kApiKey) {
+    return false;
+  }
+  return trusts_any_broker(services, from) &&
+         access_of(services, from, "")
+             .allows(acl::Operation::kClusterAction, acl::Resource::kCluster);
 }
 
 }  // namespace barnabas::api

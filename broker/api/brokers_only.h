@@ -40,6 +40,10 @@ inline bool trusts_any_broker(const Services& services, const ConnectionFacts& c
   return services.options.brokers_use_plaintext || !services.options.access.strict;
 }
 
+// Whether the request shows that another broker uses its connection. A follower's fetch shows that
+// in its handler.
+bool is_from_broker(const Services& services, const Request& request);
+
 // Whether the requests of this connection must pass refuse_coordinator_request().
 inline bool is_secured_client(const Services& services, const ConnectionFacts& connection) {
   return !connection.principal.node.has_value() && !trusts_any_broker(services, connection);

@@ -1,6 +1,7 @@
 #include "broker/api/fetch_session.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace barnabas::api {
@@ -112,25 +113,51 @@ std::vector<size_t> FetchSession::awake(Instant now) {
   return {awake_.begin(), awake_.end()};
 }
 
-std::shared_ptr<FetchSession> FetchSessions::open(std::optional<BrokerId> replica, Instant now) {
+bool FetchSessions::make_slot(bool for_replica, const std::string& user, Instant now) {
+  absl::flat_hash_map<std::string_view, size_t> counts;
+  for (const auto& [id, session] : sessions_)
+    counts[session->user_] += session->is_replica_ ? 0 : 1;
+  const size_t own = counts[user];
+  // Idle ones first, then the heaviest user's, then the longest unused.
+  const auto rank = [&](const FetchSession& session) {
+    return std::tuple(now - session.used_ >= idle_, counts.at(session.user_), now - session.used_,
+                      session.id_);
+  };
+  const FetchSession* victim = nullptr;
+  for (const auto& [id, session] : sessions_) {
+    // A parked fetch of a consumer ends as usual, and the next one opens a session anew.
+    const bool is_heavier = !session->is_replica_ && counts.at(session->user_) > own + 1;
+    const bool is_spare = now - session->used_ >= idle_ || (for_replica && !session->is_replica_);
+    if (!is_heavier && (!is_spare || session->busy_)) continue;
+    if (victim == nullptr || rank(*session) > rank(*victim)) victim = session.get();
+  }
+  if (victim != nullptr) sessions_.erase(victim->id());
+  return victim != nullptr;
+}
+
+bool FetchSessions::reserve(FetchSession& session, size_t partitions, Instant now) {
+  const size_t bytes = partitions * kPartitionBytes;
+  // Containers keep their room when partitions are forgotten.
+  if (bytes <= session.charge_.bytes() || session.charge_.try_set(bytes)) return true;
+  {
+    MutexLock lock(mutex_);
+    absl::erase_if(sessions_, [&](const auto& known) {
+      return !known.second->busy_ && now - known.second->used_ >= idle_;
+    });
+  }
+  if (session.charge_.try_set(bytes)) return true;
+  session.charge_.count_refusal();
+  return false;
+}
+
+std::shared_ptr<FetchSession> FetchSessions::open(std::optional<BrokerId> replica, Instant now,
+                                                  const std::string& user) {
   MutexLock lock(mutex_);
   // A replica has one connection to fetch by. What it opens anew, it has lost.
   if (replica.has_value()) {
     absl::erase_if(sessions_, [&](const auto& known) { return known.second->owner_ == *replica; });
   }
-  if (sessions_.size() >= slots_) {
-    auto victim = sessions_.end();
-    for (auto it = sessions_.begin(); it != sessions_.end(); ++it) {
-      const FetchSession& session = *it->second;
-      if (session.busy_) continue;
-      const bool gives_way =
-          now - session.used_ >= idle_ || (replica.has_value() && !session.is_replica_);
-      if (!gives_way) continue;
-      if (victim == sessions_.end() || session.used_ < victim->second->used_) victim = it;
-    }
-    if (victim == sessions_.end()) return nullptr;
-    sessions_.erase(victim);
-  }
+  if (sessions_.size() >= slots_ && !make_slot(replica.has_value(), user, now)) return nullptr;
   int32_t id = 0;
   while (id == 0 || sessions_.contains(id)) {
     id = static_cast<int32_t>(random_->below(INT32_MAX));
@@ -139,6 +166,8 @@ std::shared_ptr<FetchSession> FetchSessions::open(std::optional<BrokerId> replic
   session->is_replica_ = replica.has_value();
   session->owner_ = replica.value_or(kNoBroker);
   session->used_ = now;
+  session->user_ = user;
+  if (!replica.has_value()) session->charge_ = {memory_.get(), MemoryUse::kSessions, user};
   sessions_.emplace(id, session);
   return session;
 }

@@ -11,9 +11,10 @@
 // second the session rechecks a few of those, and all whose fetching replica is outside the ISR.
 //
 // A replica has one session, the one that it opened last. Slots are limited. When all are taken,
-// one that was idle for a while gives way, and to a replica also any consumer's. A session is used
-// by one request at a time, which holds it from begin() to finish(); a second request meanwhile is
-// out of order by definition and refused.
+// one that was idle for a while gives way, or one of the user who has the most, and to a replica
+// any consumer's. A consumer's session also counts toward its user's memory. A session is used by
+// one request at a time, which holds it from begin() to finish(); a second request meanwhile is out
+// of order by definition and refused.
 
 #pragma once
 
@@ -23,10 +24,12 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "broker/partition/partition.h"
 #include "common/clock.h"
+#include "common/limits/memory_budget.h"
 #include "common/mutex.h"
 #include "common/random.h"
 #include "kafka/errors.h"
@@ -80,6 +83,7 @@ class FetchSession {
 
   // Only for the request that holds the session.
   std::vector<SessionPartition>& partitions() { return partitions_; }
+  bool has(const metadata::TopicPartition& id) const { return places_.contains(id); }
   void set(const SessionPartition& asked);  // adds, or changes what is asked
   void forget(const metadata::TopicPartition& id);
   // Where among the partitions an answer begins, one further each time, so that none starves behind
@@ -108,6 +112,8 @@ class FetchSession {
   std::set<metadata::TopicPartition> to_recheck_;
   const std::shared_ptr<SessionNews> news_ = std::make_shared<SessionNews>();
   size_t start_ = 0;
+  MemoryCharge charge_;
+  std::string user_;  // never changes
 
   // Under FetchSessions' mutex.
   int32_t next_epoch_ = 1;
@@ -119,14 +125,22 @@ class FetchSession {
 
 class FetchSessions {
  public:
-  FetchSessions(size_t slots, Duration idle, size_t quiet_rechecks, Random& random)
-      : slots_(slots),
+  // What a session holds for each partition: an estimate.
+  static constexpr size_t kPartitionBytes = 384;
+
+  FetchSessions(size_t slots, Duration idle, size_t quiet_rechecks, Random& random,
+                std::shared_ptr<const MemoryBudget> memory = nullptr)
+      : memory_(std::move(memory)),
+        slots_(slots),
         idle_(idle),
         quiet_rechecks_(quiet_rechecks),
         random_(random.fork("fetch sessions")) {}
 
   // A new session, held by the caller, or nullptr: no slot.
-  std::shared_ptr<FetchSession> open(std::optional<BrokerId> replica, Instant now);
+  std::shared_ptr<FetchSession> open(std::optional<BrokerId> replica, Instant now,
+                                     const std::string& user = "");
+  // For the caller that holds `session`. False: there is no memory for so many partitions.
+  bool reserve(FetchSession& session, size_t partitions, Instant now);
   struct Held {
     kafka::ErrorCode error = kafka::ErrorCode::kNone;
     std::shared_ptr<FetchSession> session;
@@ -139,6 +153,9 @@ class FetchSessions {
   size_t size();
 
  private:
+  bool make_slot(bool for_replica, const std::string& user, Instant now) REQUIRES(mutex_);
+
+  const std::shared_ptr<const MemoryBudget> memory_;
   const size_t slots_;
   const Duration idle_;
   const size_t quiet_rechecks_;

@@ -62,8 +62,8 @@ void forward(Services& services, const Request& request, proto::AdminRequest mes
   message.set_client_host(request.connection->peer.host);
   const Duration time = std::clamp<Duration>(std::chrono::milliseconds(timeout_ms), kLeastTime,
                                              services.options.request_timeout_max);
-  services.session.admin(
-      std::move(message), time,
+  services.session.forward(
+      std::move(message), time, request.connection->while_open,
       [&services, connection = request.connection, knows_quotas,
        done = std::move(done)](absl::StatusOr<proto::AdminAnswer> answer) mutable {
         Forwarded out;

@@ -4,6 +4,7 @@
 
 #include "broker/quota/client_throttle.h"
 #include "common/uuid.h"
+#include "metadata/config_keys.h"
 #include "metadata/records.h"
 
 namespace barnabas::api {
@@ -13,7 +14,6 @@ int64_t partitions_in(const metadata::TopicImage* topic) {
   return topic == nullptr ? 0 : static_cast<int64_t>(topic->partitions.size());
 }
 
-// A topic with the default number of partitions counts as one.
 int64_t count_mutations(const metadata::Image& image, const proto::AdminRequest& message) {
   if (message.create_topics().validate_only() || message.create_partitions().validate_only()) {
     return 0;
@@ -21,7 +21,9 @@ int64_t count_mutations(const metadata::Image& image, const proto::AdminRequest&
   int64_t count = 0;
   for (const proto::NewTopic& topic : message.create_topics().topics()) {
     if (image.topic_by_name(topic.name()) != nullptr) continue;
-    count += std::max({topic.partitions(), topic.assignments_size(), 1});
+    const bool has_default = topic.partitions() < 1 && topic.assignments().empty();
+    count += has_default ? metadata::default_partitions(image)
+                         : std::max(topic.partitions(), topic.assignments_size());
   }
   for (const proto::MorePartitions& topic : message.create_partitions().topics()) {
     const int64_t present = partitions_in(image.topic_by_name(topic.name()));
@@ -50,6 +52,15 @@ bool admit_mutations(Services& services, const Request& request, const proto::Ad
   if (may_refuse) return throttle->charge_unless_exceeded(metadata::kMutationQuota, count, now);
   throttle->charge(metadata::kMutationQuota, count, now);
   return true;
+}
+
+bool admit_auto_creation(Services& services, const ConnectionFacts& connection, size_t topics) {
+  if (connection.throttle == nullptr) return true;
+  double partitions = 0;
+  services.session.with_image(
+      [&](const metadata::Image& image) { partitions = metadata::default_partitions(image); });
+  return connection.throttle->charge_unless_exceeded(
+      metadata::kMutationQuota, partitions * static_cast<double>(topics), services.clock.now());
 }
 
 }  // namespace barnabas::api

@@ -12,5 +12,7 @@ namespace barnabas::api {
 // `may_refuse`. An older client's request is carried out, and its connection is muted afterwards.
 bool admit_mutations(Services& services, const Request& request, const proto::AdminRequest& message,
                      bool may_refuse);
+// The same for topics that a Metadata request would create. False: create none.
+bool admit_auto_creation(Services& services, const ConnectionFacts& connection, size_t topics);
 
 }  // namespace barnabas::api

@@ -19,10 +19,12 @@
 #include "common/bytes.h"
 #include "common/clock.h"
 #include "common/executor.h"
+#include "common/limits/memory_budget.h"
 #include "common/principal.h"
 #include "common/security_protocol.h"
 #include "common/transport.h"
 #include "kafka/api_table.h"
+#include "kafka/errors.h"
 #include "kafka/messages/headers.h"
 #include "kafka/wire/message_writer.h"
 
@@ -49,6 +51,12 @@ struct ConnectionFacts {
   mutable std::shared_ptr<quota::ClientThrottle> throttle;
   // Closes the share sessions that the connection has opened. Runs on `loop`, when it closes.
   mutable std::function<void()> on_close;
+  // Set once it has shown that another broker uses it. No quota and no memory share applies then.
+  mutable bool is_broker = false;
+  // Expires when the connection closes. Any thread.
+  std::weak_ptr<const void> while_open;
+
+  std::string user() const { return user_of(principal.name, peer.host); }
 };
 
 struct Request {
@@ -60,6 +68,13 @@ struct Request {
   std::string_view body;
   std::shared_ptr<const ConnectionFacts> connection;
   Instant received{};
+  size_t max_entries = SIZE_MAX;  // for decode()
+};
+
+// How many bytes of records a response may hold now.
+struct RecordsRoom {
+  size_t bytes = SIZE_MAX;    // if 0, the request should wait
+  bool has_one_batch = true;  // then, for a request that cannot wait
 };
 
 // What a connection does for those who answer. On its loop only. Slots that are answered already,
@@ -75,6 +90,10 @@ class ResponseSink {
   virtual void close_because(std::string_view reason) = 0;
   // Charges a response to the client's quotas, and returns its throttle time in milliseconds.
   virtual int32_t charge_response(int16_t /*api_key*/, size_t /*bytes*/) { return 0; }
+  // For the memory budget: what an unanswered request holds, and what it may hold.
+  virtual void decoded(uint64_t /*slot*/, size_t /*entries*/) {}
+  virtual void hold_records(uint64_t /*slot*/, size_t /*bytes*/) {}
+  virtual RecordsRoom records_room(uint64_t /*slot*/) { return {}; }
 };
 
 class Responder {
@@ -140,6 +159,17 @@ class Responder {
   void close(std::string_view reason) {
     if (const auto sink = sink_.lock()) sink->close_because(reason);
   }
+  void decoded(size_t entries) {
+    if (const auto sink = sink_.lock()) sink->decoded(slot_, entries);
+  }
+  // `bytes`: all records that this request has read or is reading.
+  void hold_records(size_t bytes) {
+    if (const auto sink = sink_.lock()) sink->hold_records(slot_, bytes);
+  }
+  RecordsRoom records_room() const {
+    const auto sink = sink_.lock();
+    return sink == nullptr ? RecordsRoom{0, false} : sink->records_room(slot_);
+  }
   bool abandoned() const { return sink_.expired(); }
 
  private:
@@ -166,13 +196,36 @@ class Responder {
   std::shared_ptr<const Amend> amend_;
 };
 
-// Decodes the body; a message that does not decode closes the connection, as there is nothing
-// sensible to answer, and gives false.
+// As in Kafka, an API without an error for the whole request has its connection closed.
+template <class Response>
+void refuse_too_many_entries(const Request& request, Responder& responder) {
+  if constexpr (requires { Response::kFirstWithErrorCode; }) {
+    if (request.version >= Response::kFirstWithErrorCode &&
+        request.version <= Response::kLastWithErrorCode) {
+      Response response;
+      response.error_code = static_cast<int16_t>(kafka::ErrorCode::kInvalidRequest);
+      return responder.send(response, response.error_code);
+    }
+  }
+  responder.close("a request has more than " + std::to_string(request.max_entries) +
+                  " entries. Name fewer topics, partitions or groups at a time");
+}
+
+// Decodes the body, or ends the request and gives false. A message that does not decode closes the
+// connection, as there is nothing sensible to answer.
 template <class Message>
 bool decode(const Request& request, Message& into, Responder& responder) {
-  ByteReader in(request.body);
+  EntryCount entries{.limit = request.max_entries};
+  ByteReader in(request.body, &entries);
   const absl::Status status = into.read(in, request.version);
-  if (status.ok()) return true;
+  if (status.ok()) {
+    responder.decoded(entries.taken);
+    return true;
+  }
+  if (entries.is_exceeded()) {
+    refuse_too_many_entries<typename Message::ResponseType>(request, responder);
+    return false;
+  }
   responder.close(status.message().data() == nullptr
                       ? std::string_view("malformed request")
                       : std::string_view(status.message().data(), status.message().size()));

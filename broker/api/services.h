@@ -23,6 +23,11 @@
 #include "common/ids.h"
 #include "metadata/image.h"
 
+namespace barnabas {
+class FairRunner;
+class MemoryBudget;
+}  // namespace barnabas
+
 namespace barnabas::acl {
 class Authorizer;
 }
@@ -121,6 +126,12 @@ struct Services {
   quota::Quotas* quotas = nullptr;               // nullptr: no client is throttled
   share::Service* shares = nullptr;              // nullptr: this broker serves no share groups
   share::StateAdmin* share_states = nullptr;     // set together with `shares`
+  std::shared_ptr<const MemoryBudget> memory = nullptr;  // nullptr: nothing is charged
+  FairRunner* worker = nullptr;  // for long work; nullptr: network threads do it themselves
 };
+
+// The loops on which handlers run: `network_loops`, and the worker's.
+std::vector<Executor*> handler_loops(const Services& services,
+                                     std::vector<Executor*> network_loops);
 
 }  // namespace barnabas::api

@@ -313,6 +313,7 @@ BrokerConfig check_config(const Properties& properties, int cores,
   read_broker_login(reader, out);
   out.authorizer = read_authorizer_config(reader);
   out.audit = read_audit_config(reader);
+  out.memory = read_memory_config(reader);
   warn_if_replication_is_denied(reader, out);
   out.transactions = read_transaction_settings(reader);
   out.shares = read_share_settings(reader);

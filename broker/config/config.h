@@ -24,6 +24,7 @@
 #include "common/config/access_config.h"
 #include "common/config/properties.h"
 #include "common/ids.h"
+#include "common/limits/memory_config.h"
 #include "common/sasl/settings.h"
 #include "common/security_protocol.h"
 #include "common/tls_settings.h"
@@ -53,6 +54,7 @@ struct BrokerConfig {
   sasl::ServerSettings sasl;
   AuthorizerConfig authorizer;
   AuditConfig audit;
+  MemoryConfig memory;
   // Of advertised.listeners; empty: auto. Same names as `listeners`.
   std::vector<metadata::ListenerAddress> advertised;
   std::vector<AdvertisedRule> advertised_map;
@@ -84,7 +86,8 @@ struct BrokerConfig {
   Duration flush_lag_max{std::chrono::seconds(10)};
   size_t unflushed_bytes_max = size_t{256} << 20;
   size_t journal_bytes = size_t{16} << 20;  // of each of two files; 0: there is none
-  // No settings change these two. The simulator lowers them, to reach what only large brokers do.
+  // No settings change these. The simulator lowers them, to reach what only large brokers do.
+  std::optional<size_t> inline_request_bytes;
   std::optional<size_t> quiet_rechecks;
   std::optional<uint64_t> rescan_bytes;
   Duration producer_expiry{std::chrono::hours(24)};

@@ -21,6 +21,8 @@ constexpr std::string_view kEffective[] = {
     "auto.create.topics.enable",
     "broker.id",
     "broker.rack",
+    "client.memory.max.bytes",
+    "client.memory.per.user.max.bytes",
     "connections.max.idle.ms",
     "controlled.shutdown.enable",
     "controller.listener.names",

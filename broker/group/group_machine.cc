@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "common/escape.h"
@@ -41,7 +42,26 @@ void CoordinatorFacts::add(const CoordinatorFacts& other) {
 }
 
 void GroupMachine::handle(Token token, Command command, Now now, Effects& effects) {
+  if (const auto error = memory_.admit(shard_, command, now.steady);
+      error != kafka::ErrorCode::kNone) {
+    effects.answers.push_back({token, refused(command, error)});
+    return;
+  }
   hand_over(shard_, token, std::move(command), now, effects);
+}
+
+std::optional<Instant> GroupMachine::next_deadline() const {
+  const std::optional<Instant> own = shard_.next_deadline();
+  const std::optional<Instant> measurement = memory_.next_measurement();
+  if (!own.has_value() || !measurement.has_value()) return own;  // an active shard has one
+  return std::min(own, measurement);
+}
+
+void GroupMachine::tick(Now now, Effects& effects) {
+  shard_.tick(now, effects);
+  if (memory_.next_measurement().value_or(Instant::max()) <= now.steady) {
+    memory_.measure(shard_, now.steady);
+  }
 }
 
 void GroupMachine::topic_deleted(const std::string& topic, Now now, Effects& effects) {

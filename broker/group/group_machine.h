@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/coordinator/state_machine.h"
+#include "broker/group/group_memory.h"
 #include "broker/group/offsets_topic.h"
 #include "broker/group/routing.h"
 #include "broker/group/shard.h"
@@ -42,7 +43,8 @@ class GroupMachine final : public coordinator::StateMachine<Command, Effects, Co
   static constexpr coordinator::Names kNames{kOffsetsTopic, "groups",
                                              "offsets.topic.replication.factor"};
 
-  GroupMachine(const Options& options, Random& random) : shard_(options, random) {}
+  GroupMachine(const Options& options, Random& random)
+      : shard_(options, random), memory_(options.memory) {}
 
   // Send DeleteGroups for one group at a time: only its first group selects the partition.
   static std::string_view key_of(const Command& command) { return group_of(command); }
@@ -61,7 +63,10 @@ class GroupMachine final : public coordinator::StateMachine<Command, Effects, Co
   void replay_marker(ProducerId producer, bool commit) override {
     shard_.replay_marker(producer, commit);
   }
-  void loaded(Now now, Effects& effects) override { shard_.loaded(now, effects); }
+  void loaded(Now now, Effects& effects) override {
+    shard_.loaded(now, effects);
+    memory_.measure(shard_, now.steady);
+  }
   void handle(Token token, Command command, Now now, Effects& effects) override;
   void committed(AppendId id, Now now, Effects& effects) override {
     shard_.committed(id, now, effects);
@@ -72,14 +77,17 @@ class GroupMachine final : public coordinator::StateMachine<Command, Effects, Co
   void append_refused(AppendId id, kafka::ErrorCode error, Effects& effects) override {
     shard_.append_refused(id, error, effects);
   }
-  void resign(Effects& effects) override { shard_.resign(effects); }
+  void resign(Effects& effects) override {
+    shard_.resign(effects);
+    memory_.clear();
+  }
 
   // OffsetFetch sees every commit that arrived before it, pending ones included (KIP-447).
   bool waits_for_appends(const Command& command) const override {
     return std::holds_alternative<FetchOffsetsCommand>(command);
   }
-  std::optional<Instant> next_deadline() const override { return shard_.next_deadline(); }
-  void tick(Now now, Effects& effects) override { shard_.tick(now, effects); }
+  std::optional<Instant> next_deadline() const override;
+  void tick(Now now, Effects& effects) override;
   void limit_appends(size_t bytes) override { shard_.limit_appends(bytes); }
   void topic_deleted(const std::string& topic, Now now, Effects& effects) override;
   void reconcile_topics(Now now, Effects& effects) override;
@@ -89,6 +97,7 @@ class GroupMachine final : public coordinator::StateMachine<Command, Effects, Co
 
  private:
   Shard shard_;
+  GroupMemory memory_;
 };
 
 }  // namespace barnabas::group

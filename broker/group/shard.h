@@ -122,6 +122,10 @@ class Shard {
   void each_offset(absl::FunctionRef<void(std::string_view group, std::string_view topic,
                                           int32_t partition, int64_t offset)>
                        visit) const;
+  // Estimates of memory (group_sizes.cc). A group may be visited several times.
+  bool has_group(std::string_view group) const;
+  size_t growth_by(const CommitOffsetsCommand& command) const;
+  void each_size(absl::FunctionRef<void(std::string_view group, size_t bytes)> visit) const;
   // All that a later replay must give again, as text: one line per offset and group, in order. Of
   // a group whose rebalance is under way only its offsets: its members are not stored yet.
   std::string stored_state() const;

@@ -30,6 +30,8 @@ void collect_transactions(const transaction::Facts& facts, WallTime now, Exposit
                static_cast<double>(facts.marker_retries));
   into.counter("barnabas_txn_ids_expired_total", "Transactional ids expired",
                static_cast<double>(facts.expired_ids));
+  into.counter("barnabas_txn_ids_evicted_total", "Idle transactional ids that gave way to new ones",
+               static_cast<double>(facts.evicted_ids));
   into.counter("barnabas_txn_over_limit_total",
                "Requests refused because of the limit on transactional ids or on partitions",
                static_cast<double>(facts.over_limit));

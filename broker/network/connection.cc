@@ -5,7 +5,6 @@
 
 #include <utility>
 
-#include "broker/api/access/permissions.h"
 #include "broker/api/addresses.h"
 #include "broker/api/brokers_only.h"
 #include "broker/api/table.h"
@@ -48,13 +47,24 @@ Connection::Connection(LinkPtr link, Executor& loop, std::string listener, api::
   facts->opened = loop.now();
   sasl_ = SaslGate::make(services_.authenticator, *facts, *link_, *this, [this] { set_mute(); });
   quotas_ = std::make_unique<QuotaGate>(services_.quotas, *facts, [this] { set_mute(); });
+  facts->while_open = while_open_;
   facts_ = std::move(facts);
   services_.metrics.connections.add(1);
 }
 
-Connection::~Connection() { services_.metrics.connections.add(-1); }
+Connection::~Connection() {
+  if (delayed_.has_value()) loop_.cancel(delayed_->timer);
+  services_.metrics.connections.add(-1);
+}
 
 void Connection::start() {
+  memory_ = std::make_unique<MemoryGate>(
+      services_.memory.get(), *facts_, [this] { set_mute(); },
+      [weak = weak_from_this(), &loop = loop_] {
+        loop.post([weak] {
+          if (const auto self = weak.lock()) self->evict();
+        });
+      });
   const bool admitted = quotas_->admit();
   link_->start(*this);
   if (!admitted) return close_because("its address exceeds the quota connection_creation_rate");
@@ -136,17 +146,19 @@ void Connection::frame(Buffer bytes) {
     return set_mute();
   }
   if (!has_worked_) notice(request);
-  const Instant received = request.received;
-  quotas_->before_request(request);
-  if (served && services_.authorizer != nullptr) {
-    api::authorize_and_handle(*api, services_, std::move(request), std::move(responder));
-  } else if (served) {
-    api->handle(services_, std::move(request), std::move(responder));
-  } else {
-    api::answer_unknown_api_versions(std::move(responder));
+  if (!facts_->is_broker) facts_->is_broker = api::is_from_broker(services_, request);
+  if (!memory_->admits(request)) {
+    return close_because(absl::StrCat("a request of ", request.frame.size(),
+                                      " bytes does not fit into client.memory.max.bytes, or into "
+                                      "its user's client.memory.per.user.max.bytes"));
   }
-  quotas_->after_request(received);
-  if (Slot* waiting = find(slot)) waiting->handled = loop_.now();
+  request.max_entries = max_entries(request);
+  const Instant now = request.received;
+  if (const Duration wait = quotas_->before_request(request); wait > Duration::zero()) {
+    delay(std::move(request), slot, wait);
+  } else {
+    dispatch(std::move(request), slot, now);
+  }
   set_mute();
 }
 
@@ -166,7 +178,7 @@ void Connection::respond(uint64_t slot, BufferChain response, int16_t error) {
   Slot* entry = find(slot);
   if (entry == nullptr) return;
   count_answer(*entry, total_size(response) + 4, error);
-  entry->answered = true;
+  mark_answered(*entry);
   entry->response = std::move(response);
   held_back_bytes_ += total_size(entry->response);
   send_what_is_ready();
@@ -176,7 +188,7 @@ void Connection::respond_nothing(uint64_t slot) {
   Slot* entry = find(slot);
   if (entry == nullptr) return;
   count_answer(*entry, 0, 0);
-  entry->answered = true;
+  mark_answered(*entry);
   send_what_is_ready();
 }
 
@@ -208,7 +220,9 @@ void Connection::drained() {
 void Connection::set_mute() {
   if (closing_) return;
   const size_t share = muted_ ? 2 : 1;
-  const bool mute = quotas_->is_throttled() || output_full_ ||
+  const bool lacks_memory = memory_->update(decoded_bytes_ + records_bytes_ + held_back_bytes_,
+                                            link_->queued_bytes(), !slots_.empty());
+  const bool mute = quotas_->is_throttled() || output_full_ || paused_ || lacks_memory ||
                     (sasl_ != nullptr && sasl_->is_waiting()) ||
                     slots_.size() >= limits_.in_flight_requests / share ||
                     held_back_bytes_ >= limits_.held_back_bytes / share ||
@@ -242,7 +256,13 @@ void Connection::closed(Close why) {
     }
   }
   closing_ = true;
+  if (std::exchange(while_open_, nullptr) == nullptr) return;
+  if (delayed_.has_value()) {
+    loop_.cancel(delayed_->timer);
+    quotas_->refund(std::exchange(delayed_, std::nullopt)->request);
+  }
   quotas_->stop();
+  memory_->stop();
   slots_.clear();
   if (facts_->on_close != nullptr) facts_->on_close();
   if (gone_) gone_(this);

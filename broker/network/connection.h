@@ -5,7 +5,8 @@
 // Every request takes a slot when it arrives. An answer that is not ready holds back the answers
 // behind it, but not the handling of the requests behind it; so side effects have the order of the
 // requests, and a pipelining producer is never slowed by its own earlier batches. What is in
-// flight is bounded: at a limit the connection is muted, and TCP pushes back on the client.
+// flight is bounded: at a limit the connection is muted, and TCP pushes back on the client. It is
+// also muted while a request waits for its quota, or is handled on the worker (worker_call.h).
 //
 // An unknown API or version closes the connection (old clients probe for that), except that
 // ApiVersions is answered in version 0 with error 35. A request that does not decode closes it
@@ -18,11 +19,13 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "broker/api/request.h"
 #include "broker/api/services.h"
+#include "broker/network/memory_gate.h"
 #include "broker/network/quota_gate.h"
 #include "common/transport.h"
 
@@ -39,6 +42,14 @@ struct ConnectionLimits {
   // ahead of the followers: more would only wait, in front of everybody else's records, and fall
   // out of the tail cache.
   size_t request_bytes = size_t{16} << 20;
+  // Records that its fetches hold or that it has not read, but for one batch of each fetch.
+  size_t records_bytes = size_t{64} << 20;
+  // A larger request is handled on the worker.
+  size_t inline_request_bytes = size_t{16} << 10;
+  // Produce and Fetch stay on the network thread, so they may have fewer entries than others.
+  size_t data_request_entries = 30'000;
+  // After handlers have taken so long, the other connections of the loop get a turn.
+  Duration turn = std::chrono::milliseconds(1);
 };
 
 class Connection final : public LinkSink,
@@ -67,19 +78,37 @@ class Connection final : public LinkSink,
   int32_t charge_response(int16_t api_key, size_t bytes) override {
     return quotas_->charge_response(api_key, bytes);
   }
+  void decoded(uint64_t slot, size_t entries) override;
+  void hold_records(uint64_t slot, size_t bytes) override;
+  api::RecordsRoom records_room(uint64_t slot) override;
 
  private:
   struct Slot {
     bool answered = false;
     BufferChain response;  // empty: there is none to send
     size_t request_bytes = 0;
+    size_t decoded_bytes = 0;  // estimated
+    size_t records_bytes = 0;
     int16_t api_key = 0;
     Instant received{};
     Instant handled{};  // its handler has returned, and the answer waits for something
     std::shared_ptr<void> parked;
   };
 
+  struct Delayed {
+    api::Request request;
+    uint64_t slot;
+    TimerId timer;
+  };
+
   Slot* find(uint64_t slot);
+  size_t max_entries(const api::Request& request) const;
+  void delay(api::Request request, uint64_t slot, Duration wait);
+  void dispatch(api::Request request, uint64_t slot, Instant now);
+  // Mutes the connection until the returned task runs.
+  Task pause();
+  void mark_answered(Slot& slot);
+  void evict();
   // What tells a client that cannot use the addresses that it was told.
   void notice(const api::Request& request);
   void send_what_is_ready();
@@ -97,10 +126,17 @@ class Connection final : public LinkSink,
   bool was_revoked_ = false;
   std::shared_ptr<SaslGate> sasl_;  // nullptr: the listener does not use SASL
   std::unique_ptr<QuotaGate> quotas_;
+  std::unique_ptr<MemoryGate> memory_;
+  std::shared_ptr<const void> while_open_ = std::make_shared<char>();
+  std::optional<Delayed> delayed_;
   std::deque<Slot> slots_;
   uint64_t first_slot_ = 0;  // number of slots_.front()
   size_t held_back_bytes_ = 0;
   size_t request_bytes_ = 0;
+  size_t decoded_bytes_ = 0;
+  size_t records_bytes_ = 0;
+  Duration turn_used_{0};
+  bool paused_ = false;
   bool output_full_ = false;
   bool muted_ = false;
   bool closing_ = false;

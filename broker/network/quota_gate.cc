@@ -1,28 +1,13 @@
 #include "broker/network/quota_gate.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "kafka/messages/add_partitions_to_txn.h"
-#include "kafka/messages/durable_report.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/produce.h"
 #include "kafka/messages/share_fetch.h"
-#include "kafka/messages/write_txn_markers.h"
 
 namespace barnabas::network {
-namespace {
-
-// The Fetch handler exempts a follower's connection, once it has identified the follower.
-bool is_between_brokers(const api::Request& request) {
-  const auto key = static_cast<kafka::ApiKey>(request.api_key);
-  return (key >= kafka::ApiKey::kInitializeShareGroupState &&
-          key <= kafka::ApiKey::kReadShareGroupStateSummary) ||
-         request.api_key == kafka::DurableReportRequest::kApiKey ||
-         request.api_key == kafka::WriteTxnMarkersRequest::kApiKey ||
-         (request.api_key == kafka::AddPartitionsToTxnRequest::kApiKey && request.version >= 4);
-}
-
-}  // namespace
 
 quota::ClientThrottle* QuotaGate::throttle() {
   if (facts_.throttle == nullptr && quotas_ != nullptr && quotas_->version() != 0 &&
@@ -37,22 +22,26 @@ bool QuotaGate::admit() {
   return client == nullptr || client->admit(facts_.peer.host, facts_.opened);
 }
 
-void QuotaGate::before_request(const api::Request& request) {
-  quota::ClientThrottle* client = throttle();
-  charging_ = client != nullptr && !is_between_brokers(request);
-  if (!charging_) return;
-  client->identify(facts_.principal.name, request.client_id, request.received);
+Duration QuotaGate::before_request(const api::Request& request) {
+  using quota::ClientThrottle;
+  ClientThrottle* client = throttle();
+  if (client == nullptr) return Duration::zero();
+  if (facts_.is_broker) client->exempt();
+  const Instant now = request.received;
+  client->identify(facts_.principal.name, request.client_id, now);
+  Duration wait = std::clamp(client->debt(metadata::kRequestQuota, now) - ClientThrottle::kMaxLead,
+                             Duration::zero(), ClientThrottle::kMaxShortThrottle);
   if (request.api_key == kafka::ProduceRequest::kApiKey) {
-    client->charge(metadata::kProduceQuota, static_cast<double>(request.frame.size()),
-                   request.received);
+    wait = std::max(wait, client->debt(metadata::kProduceQuota, now) - ClientThrottle::kMaxLead);
+    client->charge(metadata::kProduceQuota, static_cast<double>(request.frame.size()), now);
   }
+  return wait;
 }
 
-void QuotaGate::after_request(Instant received) {
-  if (!std::exchange(charging_, false)) return;
-  const Instant now = facts_.loop->now();
-  facts_.throttle->charge(metadata::kRequestQuota,
-                          std::chrono::duration<double>(now - received).count(), now);
+void QuotaGate::refund(const api::Request& request) {
+  if (facts_.throttle == nullptr || request.api_key != kafka::ProduceRequest::kApiKey) return;
+  facts_.throttle->charge(metadata::kProduceQuota, -static_cast<double>(request.frame.size()),
+                          facts_.loop->now());
 }
 
 int32_t QuotaGate::charge_response(int16_t api_key, size_t bytes) {

@@ -19,9 +19,10 @@ class QuotaGate {
 
   // False: the new connection exceeds connection_creation_rate.
   bool admit();
-  // Around a handler's call.
-  void before_request(const api::Request& request);
-  void after_request(Instant received);
+  // Charges the request's bytes. Returns how long it must wait before it is handled.
+  Duration before_request(const api::Request& request);
+  // For a request that has waited and will not be handled.
+  void refund(const api::Request& request);
   int32_t charge_response(int16_t api_key, size_t bytes);
 
   // Whether the connection must not be read now.
@@ -35,7 +36,6 @@ class QuotaGate {
   const api::ConnectionFacts& facts_;
   Task unthrottled_;
   TimerId timer_ = 0;
-  bool charging_ = false;  // for the request that is being handled
 };
 
 }  // namespace barnabas::network

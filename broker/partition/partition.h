@@ -66,6 +66,15 @@ struct ProduceAnswer {
   std::vector<RecordError> record_errors;
   LeaderHint leader;  // with NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH
 };
+// How much work batches may cause: the bytes of their records, uncompressed, and several times that
+// if they must be compressed anew.
+struct WorkAllowance {
+  size_t limit = SIZE_MAX;
+  size_t used = 0;
+  bool is_exceeded = false;  // by the last batch
+
+  size_t left() const { return used < limit ? limit - used : 0; }
+};
 using ProduceDone = absl::AnyInvocable<void(ProduceAnswer)>;
 
 struct FetchArgs {
@@ -308,6 +317,16 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
                                                              int16_t acks, Instant deadline,
                                                              Executor& loop, ProduceDone done) {
     return produce(records, acks, deadline, loop, std::move(done));
+  }
+  // As produce(), or produce_transactional() with a guard. If the batch exceeds the allowance,
+  // nothing has happened, and nullopt is returned without a call of `done`.
+  virtual std::optional<ProduceAnswer> produce_within(WorkAllowance& /*allowance*/,
+                                                      const Buffer& records,
+                                                      const TransactionGuard* guard, int16_t acks,
+                                                      Instant deadline, Executor& loop,
+                                                      ProduceDone done) {
+    if (guard == nullptr) return produce(records, acks, deadline, loop, std::move(done));
+    return produce_transactional(records, *guard, acks, deadline, loop, std::move(done));
   }
   // Appends a marker and waits for it like produce() with acks=-1. A stale marker gets
   // INVALID_PRODUCER_EPOCH or TRANSACTION_COORDINATOR_FENCED, and is not appended.

@@ -138,9 +138,19 @@ void PartitionShell::proposal_answered(const InSyncProposal& proposal,
 std::optional<ProduceAnswer> PartitionShell::produce(const Buffer& records, int16_t acks,
                                                      Instant deadline, Executor& loop,
                                                      ProduceDone done) {
-  traffic_.produce_requests.add(1);
+  WorkAllowance unlimited;
+  return produce_within(unlimited, records, nullptr, acks, deadline, loop, std::move(done));
+}
+
+std::optional<ProduceAnswer> PartitionShell::produce_within(WorkAllowance& allowance,
+                                                            const Buffer& records,
+                                                            const TransactionGuard* guard,
+                                                            int16_t acks, Instant deadline,
+                                                            Executor& loop, ProduceDone done) {
+  allowance.is_exceeded = false;
   std::optional<ProduceAnswer> answer =
-      take(records, nullptr, acks, deadline, loop, std::move(done));
+      take(allowance, records, guard, acks, deadline, loop, std::move(done));
+  if (!allowance.is_exceeded) traffic_.produce_requests.add(1);
   if (answer.has_value()) count_failure(*answer);
   return answer;
 }
@@ -149,7 +159,7 @@ void PartitionShell::count_failure(const ProduceAnswer& answer) {
   if (answer.error != ErrorCode::kNone) traffic_.failed_produce_requests.add(1);
 }
 
-std::optional<ProduceAnswer> PartitionShell::take(const Buffer& records,
+std::optional<ProduceAnswer> PartitionShell::take(WorkAllowance& allowance, const Buffer& records,
                                                   const TransactionGuard* guard, int16_t acks,
                                                   Instant deadline, Executor& loop,
                                                   ProduceDone done) {
@@ -163,7 +173,8 @@ std::optional<ProduceAnswer> PartitionShell::take(const Buffer& records,
 
   CheckedBatch checked;
   const WallTime now = context_.surroundings.clock.wall();
-  if (auto error = validate_produce(records.view(), *settings, now, checked)) {
+  if (auto error = validate_produce(records.view(), *settings, now, checked, &allowance)) {
+    if (allowance.is_exceeded) return std::nullopt;
     const auto batch = kafka::BatchView::parse(records.view());
     MutexLock lock(mutex_);
     appender_.remember_invalid_batch(

@@ -67,6 +67,10 @@ class PartitionShell final : public Partition, public Follower {
                          std::optional<kafka::ErrorCode> error) override;
   std::optional<ProduceAnswer> produce(const Buffer& records, int16_t acks, Instant deadline,
                                        Executor& loop, ProduceDone done) override;
+  std::optional<ProduceAnswer> produce_within(WorkAllowance& allowance, const Buffer& records,
+                                              const TransactionGuard* guard, int16_t acks,
+                                              Instant deadline, Executor& loop,
+                                              ProduceDone done) override;
   void was_refused(const Buffer& records, kafka::ErrorCode error) override;
   void note_refused(const RefusedBatch& batch) override;
   TransactionGuard guard_transaction(ProducerId producer, ProducerEpoch epoch) override;
@@ -163,9 +167,9 @@ class PartitionShell final : public Partition, public Follower {
   Offset all_compacted_to() const REQUIRES(mutex_);
 
   // produce(), not counted.
-  std::optional<ProduceAnswer> take(const Buffer& records, const TransactionGuard* guard,
-                                    int16_t acks, Instant deadline, Executor& loop,
-                                    ProduceDone done) EXCLUDES(mutex_);
+  std::optional<ProduceAnswer> take(WorkAllowance& allowance, const Buffer& records,
+                                    const TransactionGuard* guard, int16_t acks, Instant deadline,
+                                    Executor& loop, ProduceDone done) EXCLUDES(mutex_);
   void count_failure(const ProduceAnswer& answer);
   // fetch(), not counted. `cold`, here and below: as in Log::read.
   FetchAnswer look_up(const FetchArgs& args, storage::ColdBytes* cold) EXCLUDES(mutex_);

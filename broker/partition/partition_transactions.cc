@@ -18,11 +18,8 @@ std::optional<ProduceAnswer> PartitionShell::produce_transactional(const Buffer&
                                                                    int16_t acks, Instant deadline,
                                                                    Executor& loop,
                                                                    ProduceDone done) {
-  traffic_.produce_requests.add(1);
-  std::optional<ProduceAnswer> answer =
-      take(records, &guard, acks, deadline, loop, std::move(done));
-  if (answer.has_value()) count_failure(*answer);
-  return answer;
+  WorkAllowance unlimited;
+  return produce_within(unlimited, records, &guard, acks, deadline, loop, std::move(done));
 }
 
 std::optional<ProduceAnswer> PartitionShell::append_marker(const MarkerArgs& args, Instant deadline,

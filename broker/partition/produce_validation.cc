@@ -57,10 +57,20 @@ ProduceAnswer check_size(size_t bytes, const metadata::TopicSettings& settings) 
 
 std::optional<ProduceAnswer> validate_produce(std::string_view records,
                                               const metadata::TopicSettings& settings, WallTime now,
-                                              CheckedBatch& checked) {
-  const kafka::AppendRules rules = rules_of(settings);
+                                              CheckedBatch& checked, WorkAllowance* allowance) {
+  kafka::AppendRules rules = rules_of(settings);
+  if (allowance != nullptr) rules.inflate_at_most = allowance->left();
   kafka::AppendVerdict verdict =
       kafka::validate_append(records, rules, now.time_since_epoch().count());
+  if (allowance != nullptr) {
+    // An allowance without a limit only counts the bytes.
+    constexpr size_t kCompressionCost = 8;
+    const bool is_weighted = verdict.recompress && allowance->limit != SIZE_MAX;
+    const size_t work = verdict.read_bytes * (is_weighted ? kCompressionCost : 1);
+    allowance->is_exceeded = verdict.inflates_further || (verdict.ok() && work > allowance->left());
+    allowance->used += work;
+    if (allowance->is_exceeded) return ProduceAnswer();
+  }
   if (!verdict.ok()) return refused(std::move(verdict));
   if (verdict.recompress) {
     checked.rewritten = recompress(verdict, rules.codec.value_or(verdict.batch->codec()),

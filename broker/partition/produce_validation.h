@@ -26,9 +26,11 @@ struct CheckedBatch {
   bool log_append_time = false;
 };
 
-// Returns an error response, or fills `checked`, which may then point into `records`.
+// Returns an error response, or fills `checked`, which may then point into `records`. If
+// `allowance` is exceeded, the response is none.
 std::optional<ProduceAnswer> validate_produce(std::string_view records,
                                               const metadata::TopicSettings& settings, WallTime now,
-                                              CheckedBatch& checked);
+                                              CheckedBatch& checked,
+                                              WorkAllowance* allowance = nullptr);
 
 }  // namespace barnabas::partition

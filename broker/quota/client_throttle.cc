@@ -52,6 +52,11 @@ bool ClientThrottle::charge_unless_exceeded(QuotaKind kind, double amount, Insta
   return debt == Duration::zero();
 }
 
+Duration ClientThrottle::debt(QuotaKind kind, Instant now) const {
+  Meter* meter = meters_[kind].get();
+  return meter == nullptr ? Duration::zero() : meter->charge(0, now);
+}
+
 size_t ClientThrottle::max_fetch_bytes() const {
   const Meter* meter = meters_[metadata::kFetchQuota].get();
   if (meter == nullptr) return SIZE_MAX;

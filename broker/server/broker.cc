@@ -368,9 +368,9 @@ absl::Status Broker::disk_trouble() const {
 }
 
 void Broker::watch_disk(Instant now) {
-  if (now - std::exchange(ticked_, now) > kTick + config_.flush_lag_max / 2) {
-    disk_watch_.excuse_pause();
-  }
+  const bool has_stood_still =
+      now - std::exchange(ticked_, now) > kTick + config_.flush_lag_max / 2;
+  if (seams_.was_busy() || has_stood_still) disk_watch_.excuse_pause();
   disk_watch_.step(now, {.syncs = seams_.disk.take_sync_activity(),
                          .flush_wait = flusher_->oldest_wait(now),
                          .file_wait = partitions_->file_wait()});

@@ -18,6 +18,7 @@
 #include <absl/status/statusor.h>
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -41,6 +42,8 @@
 #include "broker/session/session.h"
 #include "broker/transaction/service/service.h"
 #include "common/executor.h"
+#include "common/limits/fair_runner.h"
+#include "common/limits/memory_budget.h"
 #include "common/metrics/conditions.h"
 #include "common/random.h"
 #include "common/transport.h"
@@ -72,6 +75,10 @@ struct BrokerSeams {
   acl::Authorizer* authorizer = nullptr;         // needed if the config has one
   AuditLog* audit = &no_audit_log();
   std::shared_ptr<Conditions> conditions = std::make_shared<Conditions>();
+  Executor* worker_loop = nullptr;  // for long requests; nullptr: the network threads
+  std::shared_ptr<const MemoryBudget> memory = nullptr;  // nullptr: nothing is charged
+  // Called once a second: whether work, and not the disk, has held up a loop since the last call.
+  std::function<bool()> was_busy = [] { return false; };
 };
 
 struct BrokerEvents {
@@ -193,6 +200,7 @@ class Broker final : public SessionEvents {
   std::unique_ptr<group::Coordinator> groups_;
   std::shared_ptr<RemoteOffsets> remote_offsets_;
   std::unique_ptr<api::ReaderPool> readers_;
+  std::shared_ptr<FairRunner> worker_;
   std::shared_ptr<quota::Quotas> quotas_;
   std::unique_ptr<api::Services> services_;
   std::unique_ptr<transaction::Service> transactions_;

@@ -154,11 +154,13 @@ void Broker::make_parts() {
       partition::Partitions::make(std::move(partitions), seams_.disk, *directory_, dialer_,
                                   seams_.metadata_loop, seams_.io_loops, *random_);
   fetch_sessions_ = std::make_unique<api::FetchSessions>(config_.fetch_session_slots, kSessionIdle,
-                                                         quiet_rechecks, *random_);
+                                                         quiet_rechecks, *random_, seams_.memory);
   producer_ids_ = std::make_unique<api::ProducerIds>(*session_);
   auto_creation_ = std::make_unique<api::AutoCreation>(*session_);
-  groups_ = std::make_unique<group::Coordinator>(group_options(config_), *session_, *partitions_,
-                                                 seams_.io_loops, *random_, config_.topic_defaults);
+  group::CoordinatorOptions groups = group_options(config_);
+  groups.runner.shard.memory = seams_.memory;
+  groups_ = std::make_unique<group::Coordinator>(groups, *session_, *partitions_, seams_.io_loops,
+                                                 *random_, config_.topic_defaults);
   remote_offsets_ = std::make_shared<RemoteOffsets>(config_.node, dialer_, seams_.metadata_loop,
                                                     config_.inter_broker_listener);
   if (!seams_.read_loops.empty()) readers_ = std::make_unique<api::ReaderPool>(seams_.read_loops);
@@ -169,6 +171,11 @@ void Broker::make_parts() {
   services_->authorizer = seams_.authorizer;
   services_->authenticator = seams_.authenticator;
   services_->audit = seams_.audit;
+  services_->memory = seams_.memory;
+  if (seams_.worker_loop != nullptr) {
+    worker_ = std::make_shared<FairRunner>(*seams_.worker_loop, FairRunner::Pace::kAllOfTheLoop);
+    services_->worker = worker_.get();
+  }
   quotas_ = std::make_shared<quota::Quotas>(config_.quota_burst);
   services_->quotas = quotas_.get();
   transactions_ = std::make_unique<transaction::Service>(config_.transactions, *services_, dialer_,
@@ -177,8 +184,10 @@ void Broker::make_parts() {
   shares_ =
       std::make_unique<share::Service>(config_.shares, *services_, dialer_,
                                        config_.inter_broker_listener, seams_.io_loops, *random_);
-  server_ = std::make_unique<network::Server>(seams_.transport, seams_.io_loops, *services_,
-                                              network::ConnectionLimits{});
+  network::ConnectionLimits limits;
+  limits.inline_request_bytes = config_.inline_request_bytes.value_or(limits.inline_request_bytes);
+  server_ =
+      std::make_unique<network::Server>(seams_.transport, seams_.io_loops, *services_, limits);
 }
 
 }  // namespace barnabas::broker

@@ -32,8 +32,8 @@ class DiskWatch {
   };
 
   void step(Instant now, const Observation& seen);
-  // The process has stood still (SIGSTOP, a paused virtual machine), so the next step's waits say
-  // nothing about the disk.
+  // The process has stood still (SIGSTOP, a paused virtual machine) or a loop was busy, so the next
+  // step's waits say nothing about the disk.
   void excuse_pause() { excused_ = true; }
 
   // How long work has waited without progress, as of the last step.

@@ -8,6 +8,8 @@
 
 #include "broker/server/tcp_limits.h"
 #include "common/audit/audit_file.h"
+#include "common/limits/memory_report.h"
+#include "common/net/busy_loops.h"
 #include "common/process/process.h"
 #include "common/status.h"
 #include "metadata/feature_levels.h"
@@ -24,11 +26,16 @@ constexpr size_t kAdvisedFiles = 2 * kOtherFiles;
 // Named limit: uncached reads that wait for the disk at the same time.
 constexpr int kReadThreads = 8;
 
-TcpOptions tcp_options(const BrokerConfig& config, Conditions& conditions) {
+TcpOptions tcp_options(const BrokerConfig& config, const MemoryBudget& memory,
+                       Conditions& conditions) {
   TcpOptions tcp;
   tcp.max_frame_bytes = config.request_max_bytes;
   tcp.max_unfinished_bytes =
       config.queued_request_bytes > 0 ? static_cast<size_t>(config.queued_request_bytes) : SIZE_MAX;
+  if (!config.file.contains("queued.max.request.bytes")) {
+    tcp.max_unfinished_bytes =
+        std::min(tcp.max_unfinished_bytes, memory.unfinished_request_bytes());
+  }
   // The others are for what lies on the disk.
   const size_t files = raise_file_limit();
   const size_t others = std::min(files / 2, kOtherFiles);
@@ -47,12 +54,13 @@ TcpOptions tcp_options(const BrokerConfig& config, Conditions& conditions) {
 
 BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
     : events_(std::move(events)),
+      memory_(make_memory_budget(config.memory, kBrokerUserBytes)),
       audit_(open_audit_log(config.audit, config.directory,
                             "broker-" + std::to_string(config.node.value()))),
       authorizer_(acl::Authorizer::make(config.authorizer, *audit_)),
       tls_(config, *audit_),
       random_(system_random()),
-      transport_(tls_.add_to(tcp_options(config, *conditions_)), tls_.grpc_options()),
+      transport_(tls_.add_to(tcp_options(config, *memory_, *conditions_)), tls_.grpc_options()),
       disk_loop_("disk"),
       disk_(&disk_loop_.loop()),
       background_("background"),
@@ -100,6 +108,7 @@ BrokerProcess::~BrokerProcess() {
   logins_.stop();
   port_.reset();
   for (auto& thread : io_) thread->stop();
+  worker_.stop();
   for (auto& thread : readers_) thread->stop();
   metadata_.stop();
   files_.stop();
@@ -129,8 +138,10 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
                                       .authenticator = logins_.authenticator(),
                                       .tls = tls_.metrics(),
                                       .certificates = &tls_.contexts(),
-                                      .conditions = conditions_.get()};
+                                      .conditions = conditions_.get(),
+                                      .memory = memory_.get()};
   http::watch_security(parts, *conditions_);
+  watch_memory(memory_, system_clock(), *conditions_);
   conditions_->set_setting_warnings(config.warnings);
   conditions_->set_open_listeners(config.remarks);
   conditions_->watch([this](Conditions::Raise raise) { tls_.raise_conditions(raise); });
@@ -171,6 +182,10 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   seams.authenticator = logins_.authenticator();
   seams.audit = audit_.get();
   seams.conditions = conditions_;
+  seams.worker_loop = &worker_.loop();
+  seams.memory = memory_;
+  // Flush rounds begin and end on the network threads.
+  seams.was_busy = [loops = std::make_shared<BusyLoops>(io_loops)] { return loops->check(); };
   auto started = Broker::start(std::move(config), std::move(seams), std::move(events), host);
   if (!started.ok()) return events_.ended(started.status());
   broker_ = *std::move(started);

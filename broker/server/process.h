@@ -70,6 +70,7 @@ class BrokerProcess {
 
   Events events_;
   const std::shared_ptr<Conditions> conditions_ = std::make_shared<Conditions>();
+  const std::shared_ptr<const MemoryBudget> memory_;
   const std::unique_ptr<AuditLog> audit_;
   const std::unique_ptr<acl::Authorizer> authorizer_;  // null without authorizer.class.name
   sasl::AuthenticatorThreads logins_;
@@ -84,6 +85,7 @@ class BrokerProcess {
   LoopThread background_;
   LoopThread files_{"files"};
   LoopThread upkeep_{"upkeep"};
+  LoopThread worker_{"worker"};
   std::vector<std::unique_ptr<LoopThread>> readers_;
   LoopThread metadata_;
   std::shared_ptr<BrokerObservation> observation_;

@@ -2,7 +2,9 @@
 
 #include <functional>
 #include <utility>
+#include <vector>
 
+#include "common/limits/memory_budget.h"
 #include "kafka/errors.h"
 
 namespace barnabas::broker {
@@ -17,10 +19,7 @@ AdminQueue::~AdminQueue() {
 }
 
 void AdminQueue::add(proto::AdminRequest request, Instant deadline,
-                     ControllerSession::AdminDone done) {
-  if (entries_.size() >= kMaxWaiting) {
-    return done(absl::ResourceExhaustedError("too many requests wait for the active controller"));
-  }
+                     ControllerSession::AdminDone done, Client client) {
   // What the controller could not read would end the session, and be sent again with the next one.
   const std::string bytes = request.SerializeAsString();
   if (bytes.size() > kMostBytes || !proto::AdminRequest().ParseFromString(bytes)) {
@@ -29,12 +28,22 @@ void AdminQueue::add(proto::AdminRequest request, Instant deadline,
             ? "the request is larger than controllers take: ask for less at a time"
             : "the request has a text that is not UTF-8"));
   }
+  const std::string user = user_of(request.principal(), request.client_host());
+  if (!has_room(user, bytes.size())) drop_abandoned(/*sent=*/false);
+  if (!has_room(user, bytes.size())) {
+    return done(absl::ResourceExhaustedError("too many requests wait for the active controller"));
+  }
+  ++shares_[user].requests;
+  shares_[user].bytes += bytes.size();
   const uint64_t correlation = ++last_correlation_;
-  const size_t place = std::hash<std::string>{}(request.client_host()) % kLanes;
+  const size_t place =
+      std::hash<std::string>{}(request.client_host() + request.principal()) % kLanes;
   Entry& entry = entries_[correlation];
   entry.lane = place;
   entry.request = std::move(request);
   entry.done = std::move(done);
+  entry.client = std::move(client);
+  entry.bytes = bytes.size();
   entry.timer = loop_.at(deadline, [this, correlation] {
     finish(correlation,
            absl::DeadlineExceededError(attached_ ? "the active controller has not answered"
@@ -43,6 +52,25 @@ void AdminQueue::add(proto::AdminRequest request, Instant deadline,
   Lane& lane = lanes_[place];
   lane.queue.push_back(correlation);
   if (lane.queue.size() == 1) start_first(lane);
+}
+
+bool AdminQueue::has_room(const std::string& user, size_t bytes) const {
+  const auto share = shares_.find(user);
+  if (entries_.size() >= kMaxWaiting) return false;
+  if (share == shares_.end() || user.empty()) return true;
+  return share->second.requests < kMaxUserWaiting && share->second.bytes + bytes <= kMaxUserBytes;
+}
+
+void AdminQueue::drop_abandoned(bool sent) {
+  std::vector<uint64_t> abandoned;
+  for (const auto& [correlation, entry] : entries_) {
+    if (entry.is_abandoned() && (entry.request.sequence() != 0) == sent) {
+      abandoned.push_back(correlation);
+    }
+  }
+  for (const uint64_t correlation : abandoned) {
+    finish(correlation, absl::CancelledError("the client has gone"));
+  }
 }
 
 void AdminQueue::start_first(Lane& lane) {
@@ -57,6 +85,8 @@ void AdminQueue::start_first(Lane& lane) {
 }
 
 void AdminQueue::attached() {
+  attached_ = false;  // nothing is sent twice
+  drop_abandoned(/*sent=*/true);
   attached_ = true;
   for (Lane& lane : lanes_) start_first(lane);
 }
@@ -74,6 +104,9 @@ void AdminQueue::finish(uint64_t correlation, absl::StatusOr<proto::AdminAnswer>
   Entry entry = std::move(found->second);
   entries_.erase(found);
   loop_.cancel(entry.timer);
+  const auto share = shares_.find(user_of(entry.request.principal(), entry.request.client_host()));
+  share->second.bytes -= entry.bytes;
+  if (--share->second.requests == 0) shares_.erase(share);
   Lane& lane = lanes_[entry.lane];
   const bool was_first = lane.queue.front() == correlation;
   std::erase(lane.queue, correlation);

@@ -36,6 +36,9 @@ class ControllerSession : public partition::Proposer {
   // and are retried across controllers until the deadline (S3). All thread-safe.
   using AdminDone = absl::AnyInvocable<void(absl::StatusOr<proto::AdminAnswer>)>;
   virtual void admin(proto::AdminRequest request, Duration deadline, AdminDone done) = 0;
+  // The same for a client's request. Once `client` has expired, it is not sent a second time.
+  virtual void forward(proto::AdminRequest&& request, Duration deadline,
+                       std::weak_ptr<const void> client, AdminDone done);
   using BlockDone = absl::AnyInvocable<void(absl::StatusOr<ProducerIdBlock>)>;
   virtual void allocate_producer_ids(BlockDone done) = 0;
 

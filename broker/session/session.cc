@@ -497,6 +497,14 @@ void Session::admin(proto::AdminRequest request, Duration deadline, AdminDone do
   });
 }
 
+void Session::forward(proto::AdminRequest&& request, Duration deadline,
+                      std::weak_ptr<const void> client, AdminDone done) {
+  post([this, request = std::move(request), deadline, client = std::move(client),
+        done = std::move(done)]() mutable {
+    admin_.add(std::move(request), loop_.now() + deadline, std::move(done), std::move(client));
+  });
+}
+
 void Session::allocate_producer_ids(BlockDone done) {
   post([this, done = std::move(done)]() mutable {
     const uint64_t correlation = ++last_correlation_;

@@ -25,6 +25,7 @@ struct InitCommand {
   int32_t timeout_ms = 0;
   Producer expected;             // set by a running producer that wants a new epoch (KIP-360)
   int64_t new_producer_id = -1;  // see Result::needs_producer_id
+  std::string user{};            // whose id it counts as
 };
 
 // AddPartitionsToTxn and AddOffsetsToTxn. The caller has checked that the partitions exist.

@@ -20,6 +20,7 @@ void Facts::add(const Facts& other) {
   aborts += other.aborts;
   timeouts += other.timeouts;
   expired_ids += other.expired_ids;
+  evicted_ids += other.evicted_ids;
   marker_retries += other.marker_retries;
   over_limit += other.over_limit;
 }
@@ -43,24 +44,57 @@ Machine::Entry* Machine::find(std::string_view id) {
   return found == entries_.end() ? nullptr : &found->second;
 }
 
-Machine::Entry& Machine::create(std::string id) {
+Machine::Entry& Machine::create(std::string id, const std::string& user) {
   const auto [place, inserted] = entries_.try_emplace(std::move(id));
   CHECK(inserted);
   Entry& entry = place->second;
   entry.id = place->first;
   entry.timer = timers_.add(&entry);
+  idle_.add(entry.place, entry.id, user);
   return entry;
 }
 
 void Machine::erase(Entry& entry) {
   timers_.remove(entry.timer);
+  idle_.remove(entry.place, entry.id);
   entries_.erase(entries_.find(entry.id));
+}
+
+void Machine::note_idleness(Entry& entry) {
+  const Metadata& metadata = entry.metadata;
+  idle_.set_idle_since(entry.place, entry.id,
+                       metadata.open() ? std::nullopt : std::optional(metadata.updated_ms));
+}
+
+// One id gives way to a new one. A user who is short of memory gives up one of its own.
+bool Machine::make_room(const InitCommand& command, Now now, Effects& effects) {
+  constexpr size_t kIdLengthSlack = 64;  // an id with a counter in it grows
+  std::optional<std::string_view> victim;
+  if (!idle_.has_memory(command.user, command.id)) {
+    victim = idle_.longest_idle_of(command.user);
+    if (!victim.has_value() || victim->size() + kIdLengthSlack < command.id.size()) {
+      idle_.count_refusal(command.user);
+      return false;
+    }
+  } else if (entries_.size() >= options_.max_ids) {
+    victim = idle_.longest_idle_of_heaviest();
+    if (!victim.has_value()) return false;
+  } else {
+    return true;
+  }
+  Entry& entry = *find(*victim);
+  CHECK(!entry.metadata.open());
+  last_tombstone_ = append(encode_record(entry.id, nullptr), now, effects);
+  ++counted_.evicted_ids;
+  erase(entry);
+  return true;
 }
 
 // ---- Loading ----
 
 void Machine::loading(LeaderEpoch epoch) {
   leader_epoch_ = epoch;
+  idle_.clear();
   entries_.clear();
   timers_.clear();
 }
@@ -71,8 +105,9 @@ absl::Status Machine::replay(std::string_view key, std::optional<std::string_vie
   Record& record = **decoded;
   Entry* entry = find(record.id);
   if (record.metadata.has_value()) {
-    if (entry == nullptr) entry = &create(std::move(record.id));
+    if (entry == nullptr) entry = &create(std::move(record.id), /*user=*/"");
     entry->metadata = *std::move(record.metadata);
+    note_idleness(*entry);
   } else if (entry != nullptr) {
     erase(*entry);
   }
@@ -131,6 +166,7 @@ AppendId Machine::append(coordinator::LogRecord record, Now now, Effects& effect
 
 void Machine::store(Entry& entry, Now now, Effects& effects) {
   entry.metadata.updated_ms = now.wall.time_since_epoch().count();
+  note_idleness(entry);
   entry.last_append = append(encode_record(entry.id, &entry.metadata), now, effects);
 }
 
@@ -167,6 +203,7 @@ void Machine::drop(ErrorCode error, Effects& effects) {
     }
   }
   preparing_.clear();
+  idle_.clear();
   entries_.clear();
   timers_.clear();
 }

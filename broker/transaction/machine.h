@@ -13,6 +13,8 @@
 //   - No transaction starts before all markers of the previous one are written. Requests that
 //     arrive meanwhile are parked, and run in order when the Complete record is appended.
 //   - A refused request changes nothing.
+//   - At a limit, a new id takes the place of an idle one. An unfinished transaction is never
+//   evicted.
 //
 // machine.cc has loading, the log, markers and timers; machine_requests.cc has the requests.
 
@@ -36,6 +38,7 @@
 #include "broker/coordinator/state_machine.h"
 #include "broker/coordinator/uncommitted.h"
 #include "broker/transaction/commands.h"
+#include "broker/transaction/idle_ids.h"
 #include "common/random.h"
 
 namespace barnabas::transaction {
@@ -52,6 +55,7 @@ struct MachineOptions {
   std::chrono::milliseconds id_expiration_check = std::chrono::hours(1);
   size_t max_ids = 50'000;
   size_t max_partitions = 50'000;
+  std::shared_ptr<const MemoryBudget> memory;  // null: ids are not charged
   // Called by perform(), on the machine's loop. Must not call the machine from inside.
   std::function<void(const MarkerWrite&)> write_markers;
 };
@@ -65,6 +69,7 @@ struct Facts {
   uint64_t aborts = 0;
   uint64_t timeouts = 0;
   uint64_t expired_ids = 0;
+  uint64_t evicted_ids = 0;
   uint64_t marker_retries = 0;
   uint64_t over_limit = 0;
 
@@ -122,6 +127,7 @@ class Machine final : public coordinator::StateMachine<Command, Effects, Facts> 
     AppendId last_append = 0;
     uint32_t timer = 0;  // Ongoing: the timeout. Prepared: the next retry or parked request.
     std::unique_ptr<Completion> completion;
+    IdleIds::Place place;
   };
 
   // ---- machine_requests.cc ----
@@ -141,8 +147,11 @@ class Machine final : public coordinator::StateMachine<Command, Effects, Facts> 
 
   // ---- machine.cc ----
   Entry* find(std::string_view id);
-  Entry& create(std::string id);
+  Entry& create(std::string id, const std::string& user);
   void erase(Entry& entry);
+  void note_idleness(Entry& entry);
+  // Evicts idle ids until a new one fits. False: it does not.
+  bool make_room(const InitCommand& command, Now now, Effects& effects);
   AppendId append(coordinator::LogRecord record, Now now, Effects& effects);
   void store(Entry& entry, Now now, Effects& effects);
   void prepare(Entry& entry, bool commit, Now now, Effects& effects);
@@ -159,6 +168,7 @@ class Machine final : public coordinator::StateMachine<Command, Effects, Facts> 
   const Options options_;
   kafka::ErrorCode closed_ = kafka::ErrorCode::kCoordinatorLoadInProgress;  // kNone: active
   std::map<std::string, Entry, std::less<>> entries_;
+  IdleIds idle_{options_.memory};
   coordinator::Deadlines<Entry*> timers_;
   Instant next_expiry_{};
   coordinator::Uncommitted<Effects> uncommitted_;

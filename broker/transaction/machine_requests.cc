@@ -71,10 +71,6 @@ void Machine::run(Token token, InitCommand& command, Now now, Effects& effects) 
   if (command.timeout_ms <= 0 || command.timeout_ms > options_.max_timeout.count()) {
     return refuse(ErrorCode::kInvalidTransactionTimeout);
   }
-  if (entry == nullptr && entries_.size() >= options_.max_ids) {
-    ++counted_.over_limit;
-    return refuse(ErrorCode::kPolicyViolation);
-  }
   if (entry != nullptr) {
     const Metadata& metadata = entry->metadata;
     if (command.expected.exists() && command.expected != metadata.current()) {
@@ -94,7 +90,16 @@ void Machine::run(Token token, InitCommand& command, Now now, Effects& effects) 
     effects.answers.push_back({token, {.needs_producer_id = true}});
     return;
   }
-  if (entry == nullptr) entry = &create(std::move(command.id));
+  if (entry == nullptr && !make_room(command, now, effects)) {
+    ++counted_.over_limit;
+    return refuse(ErrorCode::kPolicyViolation);
+  }
+  if (entry == nullptr) {
+    entry = &create(std::move(command.id), command.user);
+  } else {
+    idle_.remove(entry->place, entry->id);
+    idle_.add(entry->place, entry->id, command.user);
+  }
   Metadata next;
   next.producer = new_id ? Producer{command.new_producer_id, 0} : entry->metadata.producer;
   if (!new_id) ++next.producer.epoch;
@@ -165,6 +170,7 @@ bool Machine::add_partitions(Entry& entry, const AddCommand& command, Now now, E
   coordinator::LogRecord record = encode_record(entry.id, &next);
   if (size_in_batch(record) + kPrepareReserve > max_append_bytes_) return false;
   entry.metadata = std::move(next);
+  note_idleness(entry);
   entry.last_append = append(std::move(record), now, effects);
   if (starts) {
     timers_.set(entry.timer, now.steady + std::chrono::milliseconds(entry.metadata.timeout_ms));

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -231,7 +232,7 @@ TEST_F(TxnMachine, AnExhaustedEpochGetsANewProducerId) {
   EXPECT_EQ(call(add({8, 0})).error, ErrorCode::kNone);
 }
 
-TEST_F(TxnMachine, LimitsRefuseMoreIdsAndPartitionsUntilIdsExpire) {
+TEST_F(TxnMachine, LimitsRefuseMorePartitionsAndOnlyIdleIdsExpire) {
   options.max_ids = 2;
   options.max_partitions = 1;
   options.id_expiration = options.id_expiration_check = milliseconds(5000);
@@ -239,12 +240,60 @@ TEST_F(TxnMachine, LimitsRefuseMoreIdsAndPartitionsUntilIdsExpire) {
   const Producer producer = begin();
   expect_refused(add(producer, 1), ErrorCode::kPolicyViolation);
   call(init({}, "idle"));
-  expect_refused(init({}, "third"), ErrorCode::kPolicyViolation);
   pass(milliseconds(5000));
   fail_over();
   expect_refused(DescribeCommand{"idle"}, ErrorCode::kTransactionalIdNotFound);
   EXPECT_EQ(state().state, State::kOngoing) << "an open transaction does not expire";
   EXPECT_EQ(call(init({}, "third")).error, ErrorCode::kNone);
+}
+
+TEST_F(TxnMachine, AtTheLimitTheHeaviestUsersLongestIdleIdGivesWay) {
+  options.max_ids = 4;
+  fail_over();
+  const auto take = [&](const std::string& id, const std::string& user) {
+    pass(milliseconds(1));
+    InitCommand command = init({}, id);
+    command.user = user;
+    return call(command).error;
+  };
+  take("old", "light");
+  take("t", "heavy");
+  EXPECT_EQ(call(add(state().producer)).error, ErrorCode::kNone);
+  for (const char* id : {"1", "2", "3"}) EXPECT_EQ(take(id, "heavy"), ErrorCode::kNone);
+  fail_over();
+  std::set<std::string> ids;
+  for (const auto& one : call(ListCommand{}).described) ids.insert(one.id);
+  EXPECT_EQ(ids, (std::set<std::string>{"old", "t", "2", "3"}));
+}
+
+TEST_F(TxnMachine, AnUnfinishedTransactionIsNeverEvicted) {
+  options.max_ids = 1;
+  fail_over();
+  const Producer producer = begin();
+  expect_refused(init({}, "other"), ErrorCode::kPolicyViolation);
+  call(end(producer, true));
+  expect_refused(init({}, "other"), ErrorCode::kPolicyViolation);
+  write_markers();
+  EXPECT_EQ(call(init({}, "other")).error, ErrorCode::kNone);
+}
+
+TEST_F(TxnMachine, AUserWithoutMemoryReplacesItsOwnIds) {
+  options.memory = std::make_shared<MemoryBudget>(1 << 20, 2000);
+  fail_over();
+  for (int i = 0; i < 20; ++i) {
+    InitCommand command = init({}, std::to_string(i));
+    command.user = i == 0 ? "light" : "heavy";
+    EXPECT_EQ(call(command).error, ErrorCode::kNone);
+  }
+  EXPECT_EQ(call(ListCommand{}).described.size(), 6U);
+  EXPECT_EQ(call(DescribeCommand{"0"}).error, ErrorCode::kNone);
+
+  fail_over();
+  MemoryCharge offsets(options.memory.get(), MemoryUse::kCoordinators, "heavy");
+  offsets.set(2000);
+  InitCommand command = init({}, "new");
+  command.user = "heavy";
+  expect_refused(command, ErrorCode::kPolicyViolation);  // the loaded ids may be anybody's
 }
 
 TEST_F(TxnMachine, AnIdleIdTakesUnderOneKiB) {

@@ -11,6 +11,7 @@
 #include "broker/config/config_keys.h"
 #include "cli/server/quorum.h"
 #include "common/config/listener_keys.h"
+#include "common/limits/memory_config.h"
 #include "common/process/cpu_limit.h"
 #include "common/sasl/login_config.h"
 #include "common/sasl/mechanism.h"
@@ -128,7 +129,9 @@ class ControllerKeys {
   }
 
   bool reads(const std::string& key) const {
-    if (metadata::find_controller_key(key) != nullptr || is_access_key(key)) return true;
+    if (metadata::find_controller_key(key) != nullptr || is_access_key(key) || is_memory_key(key)) {
+      return true;
+    }
     if (key == "metrics.security.protocol" || key.starts_with("listener.name.metrics.")) {
       return metrics_tls_;
     }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/mutex.h"
 #include "common/status.h"
 #include "kafka/records/compression.h"
 #include "kafka/records/record.h"
@@ -24,13 +25,26 @@ RecordAt by_header(const kafka::BatchView& batch, Offset from) {
   return {std::max(batch.base_offset(), from), batch.max_timestamp()};
 }
 
+// Many threads search by time, but only one at a time opens a batch that is larger than this.
+constexpr size_t kMaxSharedInflateBytes = size_t{8} << 20;
+
+Mutex& large_batch_mutex() {
+  static Mutex mutex;
+  return mutex;
+}
+
 // Calls `visit` for each record at or after `from`, until it returns false.
 template <class Visit>
 void visit_records(const kafka::BatchView& batch, Offset from, Visit visit) {
+  std::optional<MutexLock> alone;
   absl::StatusOr<std::string> opened;
   std::string_view records = batch.payload();
   if (batch.compressed()) {
-    opened = kafka::decompress(batch.codec(), records);
+    opened = kafka::decompress(batch.codec(), records, {kMaxSharedInflateBytes});
+    if (absl::IsResourceExhausted(opened.status())) {
+      alone.emplace(large_batch_mutex());
+      opened = kafka::decompress(batch.codec(), records);
+    }
     if (!opened.ok()) return void(visit(by_header(batch, from)));
     records = *opened;
   }

@@ -43,6 +43,12 @@ class Description {
     Result& out = response_.results.emplace_back();
     out.resource_type = asked.resource_type;
     out.resource_name = asked.resource_name;
+    if (is_full()) {
+      return refuse(ErrorCode::kInvalidRequest,
+                    "The response is too large for this broker's client.memory.max.bytes. Name "
+                    "fewer resources at a time.",
+                    out);
+    }
     switch (asked.resource_type) {
       case kTopicResource:
         return describe_topic(asked, out);
@@ -63,6 +69,13 @@ class Description {
   int16_t first_error() const { return first_error_; }
 
  private:
+  // A response may take a quarter of the connections' memory.
+  bool is_full() const {
+    constexpr size_t kBytesPerSetting = 700;
+    return services_.memory != nullptr &&
+           views_.size() * kBytesPerSetting > services_.memory->limit(MemoryUse::kConnections) / 4;
+  }
+
   void refuse(ErrorCode error, std::string text, Result& out) {
     out.error_code = code(error);
     out.error_message = texts_.emplace_back(std::move(text));

@@ -54,6 +54,8 @@ class FetchWaiter final : public partition::Waiter {
 
 namespace {
 
+constexpr Duration kAskForRoomAgain = std::chrono::milliseconds(10);
+
 // The offset behind the batches in `records`, to watch for what comes after them.
 Offset behind(const Buffer& records, Offset from) {
   kafka::BatchStream batches(records.view());
@@ -77,20 +79,22 @@ FetchCall::FetchCall(Services& services, const Request& request, Responder respo
 
 FetchCall::~FetchCall() {
   if (timer_ != 0) connection_->loop->cancel(timer_);
+  if (room_timer_ != 0) connection_->loop->cancel(room_timer_);
   if (session_ != nullptr) services_.fetch_sessions.finish(session_, connection_->loop->now());
 }
 
 void FetchCall::run(const FetchRequest& message) {
   ErrorCode error = identify(message);
+  if (replica_.has_value()) connection_->is_broker = true;
   if (error == ErrorCode::kNone) error = open_session(message);
   if (error == ErrorCode::kNone && names_too_many(message)) {
     error = ErrorCode::kInvalidRequest;
-    if (session_ != nullptr) {
-      const int32_t id = session_->id();
-      services_.fetch_sessions.finish(session_, connection_->loop->now());
-      session_.reset();
-      services_.fetch_sessions.close(id);
-    }
+    close_session();
+  }
+  // A full fetch goes on without a session. After an incremental one, the client sends a full one.
+  if (error == ErrorCode::kNone && !session_fits(message)) {
+    if (incremental_) error = ErrorCode::kFetchSessionIdNotFound;
+    close_session();
   }
   if (error != ErrorCode::kNone) return refuse(error, message);
 
@@ -140,7 +144,33 @@ void FetchCall::go_on() {
   if (!worth_reading()) return wait_for_records();
   total_bytes_ = 0;
   urgent_ = false;
-  read_from(0);
+  if (has_room_to_read()) read_from(0);
+}
+
+bool FetchCall::has_room_to_read() {
+  const Instant now = connection_->loop->now();
+  // As in Kafka, a client in debt gets no records, and its throttle time at once.
+  if (const quota::ClientThrottle* throttle = connection_->throttle.get();
+      throttle != nullptr && throttle->debt(metadata::kFetchQuota, now) > Duration::zero()) {
+    room_ = {0, false};
+    deadline_ = now;
+    return true;
+  }
+  room_ = responder_.records_room();
+  if (room_.bytes > 0 || now >= deadline_) return true;
+  park();
+  if (room_timer_ != 0) return false;
+  room_timer_ = connection_->loop->after(kAskForRoomAgain, [weak = weak_from_this()] {
+    const std::shared_ptr<FetchCall> self = weak.lock();
+    if (self == nullptr) return;
+    self->room_timer_ = 0;
+    self->go_on();
+  });
+  return false;
+}
+
+void FetchCall::hold_records(size_t bytes) {
+  if (std::exchange(held_bytes_, bytes) != bytes) responder_.hold_records(bytes);
 }
 
 void FetchCall::wait_for_records() {
@@ -192,9 +222,11 @@ void FetchCall::read_from(size_t first) {
       urgent_ = true;
       continue;
     }
-    const size_t left = max_bytes_ > total_bytes_ ? max_bytes_ - total_bytes_ : 0;
+    const size_t most = std::min(max_bytes_, room_.bytes);
+    const size_t left = most - std::min(most, total_bytes_);
     item.args.max_bytes = std::min(item.max_bytes, left);
-    item.args.at_least_one = total_bytes_ == 0 && !exhausted_;
+    item.args.at_least_one =
+        total_bytes_ == 0 && !exhausted_ && (room_.bytes > 0 || room_.has_one_batch);
     storage::ColdBytes cold;
     if (services_.readers != nullptr) item.args.cold = &cold;
     item.answer = item.at.replica->fetch(item.args);
@@ -228,6 +260,7 @@ void FetchCall::read_uncached(size_t turn, storage::ColdBytes cold) {
   on_reader_ = true;
   responder_.keep(shared_from_this());
   const size_t place = (start_ + turn) % items_.size();
+  hold_records(total_bytes_ + items_[place].args.max_bytes);
   const std::weak_ptr<FetchCall> call = weak_from_this();
   const auto answer = std::make_shared<partition::FetchAnswer>();
   services_.readers->run(
@@ -244,6 +277,7 @@ void FetchCall::read_uncached(size_t turn, storage::ColdBytes cold) {
         self->on_reader_ = false;
         self->items_[place].answer = std::move(*answer);
         self->count_read(self->items_[place]);
+        self->room_.bytes = std::min(self->room_.bytes, self->responder_.records_room().bytes);
         self->read_from(turn + 1);
       });
 }
@@ -262,6 +296,7 @@ void FetchCall::count_the_rest() {
 // thinks that it is free.
 void FetchCall::forget_records() {
   for (FetchItem& item : items_) item.answer.records = Buffer();
+  hold_records(0);
 }
 
 bool FetchCall::must_tell_now(const FetchItem& item) const {

@@ -38,7 +38,7 @@ class FetchWaiter;
 struct FetchItem {
   size_t place = 0;  // in the session
   Sought at;
-  std::string topic;  // up to version 12
+  std::string_view topic;  // up to version 12; it borrows from FetchCall::texts_
   Uuid topic_id;
   int32_t index = 0;
   size_t max_bytes = 0;
@@ -63,6 +63,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   // Who fetches: a consumer, or a replica whose identity is proved (CVE-2018-1288).
   kafka::ErrorCode identify(const kafka::FetchRequest& message);
   kafka::ErrorCode open_session(const kafka::FetchRequest& message);
+  bool session_fits(const kafka::FetchRequest& message);
+  void close_session();
   bool names_too_many(const kafka::FetchRequest& message) const;
   void take_from_message(const kafka::FetchRequest& message);
   void take_from_session();
@@ -75,11 +77,14 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   bool worth_reading();
   // Adds what lies behind `counted`, without reading it.
   partition::FetchAnswer count_on(FetchItem& item);
+  // False: the user holds too much memory, and the fetch looks again in a moment.
+  bool has_room_to_read();
   // Reads the items from the `first` in turn on, and then responds or waits for more.
   void read_from(size_t first);
   void read_uncached(size_t turn, storage::ColdBytes cold);
   bool is_still_empty(size_t place) const;
   void count_read(const FetchItem& item);
+  void hold_records(size_t bytes);
   void wait_for_records();
   void count_the_rest();
   void forget_records();
@@ -123,6 +128,9 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   bool urgent_ = false;  // an error or a divergence is to be told at once
   std::shared_ptr<FetchWaiter> waiter_;
   TimerId timer_ = 0;
+  TimerId room_timer_ = 0;
+  RecordsRoom room_;        // in this pass over the items
+  size_t held_bytes_ = 0;   // as the connection was told
   Instant parked_{};        // since then it waits
   bool goes_on_ = false;    // soon, by itself
   bool on_reader_ = false;  // an item is being read from the disk, on another thread

@@ -68,7 +68,7 @@ ErrorCode FetchCall::open_session(const FetchRequest& message) {
     if (message.session_id != 0) services_.fetch_sessions.close(message.session_id);
     // By name there would be two kinds of sessions; a client of an older version loses only
     // speed by going without.
-    if (version_ >= 13) session_ = services_.fetch_sessions.open(owner, now);
+    if (version_ >= 13) session_ = services_.fetch_sessions.open(owner, now, connection_->user());
     return ErrorCode::kNone;
   }
   if (version_ < 13) return ErrorCode::kFetchSessionIdNotFound;
@@ -77,6 +77,24 @@ ErrorCode FetchCall::open_session(const FetchRequest& message) {
   session_ = std::move(held.session);
   incremental_ = session_ != nullptr;
   return held.error;
+}
+
+void FetchCall::close_session() {
+  if (session_ == nullptr) return;
+  const std::shared_ptr<FetchSession> session = std::exchange(session_, nullptr);
+  services_.fetch_sessions.finish(session, connection_->loop->now());
+  services_.fetch_sessions.close(session->id());
+}
+
+bool FetchCall::session_fits(const FetchRequest& message) {
+  if (session_ == nullptr) return true;
+  size_t partitions = session_->partitions().size();
+  for (const FetchRequest::FetchTopic& topic : message.topics) {
+    for (const FetchRequest::FetchPartition& asked : topic.partitions) {
+      if (!session_->has({topic.topic_id, PartitionIndex{asked.partition}})) ++partitions;
+    }
+  }
+  return services_.fetch_sessions.reserve(*session_, partitions, connection_->loop->now());
 }
 
 // A name is short, and what is kept for it is long, and stays for as long as the fetch or its
@@ -99,6 +117,8 @@ void FetchCall::take_from_message(const FetchRequest& message) {
     items_.reserve(named);
   }
   for (const FetchRequest::FetchTopic& topic : message.topics) {
+    const std::string_view name =
+        topic.topic.empty() ? std::string_view() : texts_.emplace_back(topic.topic);
     for (const FetchRequest::FetchPartition& asked : topic.partitions) {
       if (session_ != nullptr) {
         SessionPartition entry;
@@ -114,7 +134,7 @@ void FetchCall::take_from_message(const FetchRequest& message) {
         continue;
       }
       FetchItem& item = items_.emplace_back();
-      item.topic = std::string(topic.topic);
+      item.topic = name;
       item.topic_id = topic.topic_id;
       item.index = asked.partition;
       item.max_bytes = static_cast<size_t>(std::max(asked.partition_max_bytes, 0));
@@ -174,7 +194,7 @@ void FetchCall::find_replicas(size_t first) {
       const metadata::TopicImage* topic =
           version_ >= 13 ? image.topic(item.topic_id) : image.topic_by_name(item.topic);
       if ((topic != nullptr || version_ < 13) &&
-          !may_read(topic != nullptr ? topic->name : item.topic)) {
+          !may_read(topic != nullptr ? std::string_view(topic->name) : item.topic)) {
         item.at.error = ErrorCode::kTopicAuthorizationFailed;
         continue;
       }

@@ -3,9 +3,12 @@
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
+#include "broker/api/request_time.h"
+#include "common/limits/fair_runner.h"
 #include "common/probe.h"
 #include "kafka/records/batch.h"
 
@@ -47,8 +50,16 @@ ProduceAnswer failed_verification(ErrorCode error, int16_t version) {
 
 }  // namespace
 
+partition::WorkAllowance HeldBatches::inline_allowance(const Services& services,
+                                                       const Request& request) {
+  if (services.worker == nullptr) return {};
+  return {
+      std::min(kInlineWorkBytes + kInlineWorkPerByte * request.frame.size(), kMaxInlineWorkBytes)};
+}
+
 HeldBatches::HeldBatches(Services& services, const Request& request,
-                         const kafka::ProduceRequest& message, Instant deadline)
+                         const kafka::ProduceRequest& message, Instant deadline,
+                         partition::WorkAllowance allowance)
     : services_(services),
       connection_(request.connection),
       version_(request.version),
@@ -58,7 +69,22 @@ HeldBatches::HeldBatches(Services& services, const Request& request,
              .producer = kNoProducerId,
              .epoch = ProducerEpoch{-1},
              .add = version_ >= kFirstAddingVersion,
-             .deadline = deadline} {}
+             .deadline = deadline},
+      allowance_(allowance),
+      worker_allowance_{kMaxRequestWorkBytes + kRequestWorkPerByte * request.frame.size()} {
+  // Estimates, with the response that is being built. A larger frame carries its own charge.
+  constexpr size_t kEntryBytes = 640;
+  constexpr size_t kUnchargedFrameBytes = size_t{16} << 10;
+  size_t entries = 2;
+  for (const auto& topic : message.topic_data) entries += 1 + topic.partition_data.size();
+  waiting_bytes_ = entries * kEntryBytes + std::min(request.frame.size(), kUnchargedFrameBytes);
+}
+
+void HeldBatches::charge_memory() {
+  if (charge_.bytes() > 0 || connection_->is_broker) return;
+  charge_ = MemoryCharge(services_.memory.get(), MemoryUse::kConnections, connection_->user());
+  charge_.set(waiting_bytes_);
+}
 
 void HeldBatches::add(std::string_view topic, std::shared_ptr<partition::Partition> replica,
                       Buffer records, Done done) {
@@ -93,6 +119,7 @@ void HeldBatches::start() {
     reached("transactions: a produce waited behind a verification");
     before->next_ = shared_from_this();
     behind_another_ = true;
+    charge_memory();
   }
   connection_->waiting_produce = weak_from_this();
   if (query_.partitions.empty()) return advance();
@@ -141,26 +168,78 @@ void HeldBatches::verified(const TransactionVerifier::Result& result) {
 
 void HeldBatches::advance() {
   std::shared_ptr<HeldBatches> request = shared_from_this();
-  while (!request->verifying_ && !request->behind_another_) {
-    for (Batch& batch : std::exchange(request->batches_, {})) request->append(batch);
+  size_t work = 0;
+  while (!request->verifying_ && !request->behind_another_ && request->append_all()) {
     if (request->next_ == nullptr) return connection_->waiting_produce.reset();
+    work += request->allowance_.used;
     request = std::exchange(request->next_, nullptr);
     request->behind_another_ = false;
+    if (work > kInlineWorkBytes && !request->verifying_) {  // the loop gets a turn
+      connection_->loop->after(Duration::zero(), [request] { request->advance(); });
+      return;
+    }
   }
 }
 
-void HeldBatches::append(Batch& batch) {
-  if (batch.verification != ErrorCode::kNone) {
-    ProduceAnswer answer = failed_verification(batch.verification, version_);
-    if (kafka::is_retriable(answer.error)) batch.replica->was_refused(batch.records, answer.error);
-    return batch.done(std::move(answer));
+bool HeldBatches::append_all() {
+  for (; next_batch_ < batches_.size(); ++next_batch_) {
+    Batch& batch = batches_[next_batch_];
+    if (batch.verification != ErrorCode::kNone) {
+      refuse(batch, failed_verification(batch.verification, version_));
+    } else if (worker_allowance_.left() == 0) {
+      ProduceAnswer answer;
+      answer.error = ErrorCode::kRequestTimedOut;
+      answer.message =
+          absl::StrCat("this batch was not appended: the ones before it decompress to ",
+                       worker_allowance_.limit, " bytes, the limit for this request");
+      refuse(batch, std::move(answer));
+    } else if (!append_here(batch)) {
+      append_on_worker();
+      return false;
+    }
   }
-  Executor& loop = *connection_->loop;
-  std::optional<ProduceAnswer> answer =
-      batch.guard.has_value()
-          ? batch.replica->produce_transactional(batch.records, *batch.guard, acks_, deadline_,
-                                                 loop, batch.done)
-          : batch.replica->produce(batch.records, acks_, deadline_, loop, batch.done);
+  batches_.clear();
+  next_batch_ = 0;
+  return true;
+}
+
+bool HeldBatches::append_here(Batch& batch) {
+  if (allowance_.left() == 0) return false;
+  std::optional<ProduceAnswer> answer = batch.replica->produce_within(
+      allowance_, batch.records, batch.guard ? &*batch.guard : nullptr, acks_, deadline_,
+      *connection_->loop, batch.done);
+  if (allowance_.is_exceeded) return false;
+  appended(batch, std::move(answer));
+  return true;
+}
+
+// Nothing else touches the batch meanwhile.
+void HeldBatches::append_on_worker() {
+  charge_memory();
+  services_.worker->run(connection_->user(), [self = shared_from_this()]() mutable {
+    const Batch& batch = self->batches_[self->next_batch_];
+    Executor& loop = *self->connection_->loop;
+    const Instant begun = loop.now();
+    partition::WorkAllowance work;
+    std::optional<ProduceAnswer> answer =
+        batch.replica->produce_within(work, batch.records, batch.guard ? &*batch.guard : nullptr,
+                                      self->acks_, self->deadline_, loop, batch.done);
+    loop.post([self = std::move(self), answer = std::move(answer), used = work.used,
+               took = loop.now() - begun]() mutable {
+      self->worker_allowance_.used += used;
+      charge_request_time(*self->connection_, took);
+      self->appended(self->batches_[self->next_batch_++], std::move(answer));
+      self->advance();
+    });
+  });
+}
+
+void HeldBatches::refuse(Batch& batch, ProduceAnswer answer) {
+  if (kafka::is_retriable(answer.error)) batch.replica->was_refused(batch.records, answer.error);
+  batch.done(std::move(answer));
+}
+
+void HeldBatches::appended(Batch& batch, std::optional<ProduceAnswer> answer) const {
   if (!answer.has_value()) return;
   if (answer->error == ErrorCode::kConcurrentTransactions) {
     answer->error = retriable_code(answer->error, version_);

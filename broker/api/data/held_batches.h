@@ -1,9 +1,10 @@
-// The batches of one Produce request that may have to wait for a transaction coordinator.
+// The batches of one Produce request that may have to wait: for a transaction coordinator, or for
+// the worker, which appends those that would take a network thread too long.
 //
 //   add() each: take a guard --> start(): verify those that need it --> append, in request order
 //
 // The requests of a connection are verified at the same time, but appended in the order of their
-// arrival: each waits for the one before it. Everything happens on the connection's loop.
+// arrival: each waits for the one before it. Everything else happens on the connection's loop.
 
 #pragma once
 
@@ -29,8 +30,22 @@ class HeldBatches : public std::enable_shared_from_this<HeldBatches> {
     return message.transactional_id.has_value() || !request.connection->waiting_produce.expired();
   }
 
+  // The work that a request may cause on its network thread: so much, and so much more for each of
+  // its bytes, up to a limit.
+  static constexpr size_t kInlineWorkBytes = size_t{2} << 20;
+  static constexpr size_t kInlineWorkPerByte = 16;
+  static constexpr size_t kMaxInlineWorkBytes = size_t{32} << 20;
+  // The records that it may decompress on the worker, far more than a producer buffers. Its other
+  // batches then get a retriable error.
+  static constexpr size_t kMaxRequestWorkBytes = size_t{1} << 30;
+  static constexpr size_t kRequestWorkPerByte = 64;
+
+  static partition::WorkAllowance inline_allowance(const Services& services,
+                                                   const Request& request);
+
+  // `allowance`: what is left of inline_allowance().
   HeldBatches(Services& services, const Request& request, const kafka::ProduceRequest& message,
-              Instant deadline);
+              Instant deadline, partition::WorkAllowance allowance);
 
   // `done` is called once, possibly from inside.
   void add(std::string_view topic, std::shared_ptr<partition::Partition> replica, Buffer records,
@@ -53,7 +68,15 @@ class HeldBatches : public std::enable_shared_from_this<HeldBatches> {
   void verified(const TransactionVerifier::Result& result);
   // Appends this request if it is ready, and then those behind it that are.
   void advance();
-  void append(Batch& batch);
+  // False: a batch is on the worker, and advance() follows.
+  bool append_all();
+  // False: it exceeds the allowance, and nothing has happened.
+  bool append_here(Batch& batch);
+  void append_on_worker();
+  // For a request that has to wait for others, perhaps beyond the end of its connection.
+  void charge_memory();
+  void refuse(Batch& batch, partition::ProduceAnswer answer);
+  void appended(Batch& batch, std::optional<partition::ProduceAnswer> answer) const;
 
   Services& services_;
   const std::shared_ptr<const ConnectionFacts> connection_;
@@ -62,6 +85,11 @@ class HeldBatches : public std::enable_shared_from_this<HeldBatches> {
   const Instant deadline_;
   TransactionVerifier::Query query_;
   std::vector<Batch> batches_;
+  size_t next_batch_ = 0;
+  partition::WorkAllowance allowance_;
+  partition::WorkAllowance worker_allowance_;
+  size_t waiting_bytes_ = 0;
+  MemoryCharge charge_;
   bool verifying_ = false;
   bool renewed_ = false;
   bool behind_another_ = false;

@@ -41,7 +41,8 @@ void init_transactional(Services& services, const Request& request,
       services,
       transaction::InitCommand{.id = std::string(*message.transactional_id),
                                .timeout_ms = message.transaction_timeout_ms,
-                               .expected = expected},
+                               .expected = expected,
+                               .user = request.connection->user()},
       *request.connection->loop,
       [responder = std::move(responder), knows_fenced = request.version >= kProducerFencedVersion](
           const transaction::Result& result) mutable {

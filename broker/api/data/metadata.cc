@@ -13,6 +13,7 @@
 #include "broker/api/addresses.h"
 #include "broker/api/auto_creation.h"
 #include "broker/api/internal_topics.h"
+#include "broker/api/mutation_quota.h"
 #include "broker/api/partition_state.h"
 #include "broker/api/repeats.h"
 #include "broker/api/replicas.h"
@@ -255,9 +256,14 @@ void answer_after_news(Duration wait, Services& services, Request request, Metad
 }
 
 void answer(Services& services, Request request, MetadataRequest message, Responder responder) {
-  const std::vector<std::string> wished =
+  std::vector<std::string> wished =
       answer_or_wish(services, request, message, /*may_wish=*/true, responder);
   if (wished.empty()) return;
+  wished.resize(std::min(wished.size(), AutoCreation::kMaxUnderWay));
+  if (!admit_auto_creation(services, *request.connection, wished.size())) {
+    answer_or_wish(services, request, message, /*may_wish=*/false, responder);
+    return;
+  }
   // `message` borrows from the frame, which `request` holds.
   const ConnectionFacts& connection = *request.connection;
   services.auto_creation.create(wished, connection,

@@ -1,6 +1,7 @@
 // Produce (0): each partition's batch goes, as a view into the frame, to its replica; the answer
 // goes out when all partitions have answered. One thread does all of it up to parking. The batches
-// of a transaction may first wait for its coordinator (held_batches.h).
+// of a transaction may first wait for its coordinator, and costly ones for the worker
+// (held_batches.h).
 
 #include "kafka/messages/produce.h"
 
@@ -224,9 +225,11 @@ void ProduceCall::run(const Request& request, ProduceRequest& message) {
       std::clamp<Duration>(std::chrono::milliseconds(message.timeout_ms), Duration::zero(),
                            services_.options.request_timeout_max);
   const Instant deadline = request.received + timeout;
-  const auto held = HeldBatches::needed(request, message)
-                        ? std::make_shared<HeldBatches>(services_, request, message, deadline)
-                        : nullptr;
+  partition::WorkAllowance allowance = HeldBatches::inline_allowance(services_, request);
+  const auto hold = [&] {
+    return std::make_shared<HeldBatches>(services_, request, message, deadline, allowance);
+  };
+  std::shared_ptr<HeldBatches> held = HeldBatches::needed(request, message) ? hold() : nullptr;
   const acl::Access access = access_of(services_, *connection_, "Produce");
   for (size_t t = 0; t < message.topic_data.size(); ++t) {
     const std::string_view name = message.topic_data[t].name;
@@ -256,15 +259,16 @@ void ProduceCall::run(const Request& request, ProduceRequest& message) {
       auto done = [self = shared_from_this(), t, p](ProduceAnswer late) {
         self->answered(t, p, std::move(late));
       };
-      if (held != nullptr) {
-        // The decoded records only borrow from the frame, and these outlive the handler.
-        held->add(name, at.replica, Buffer(request.frame.owner(), data.records->view()),
-                  std::move(done));
-        continue;
+      if (held == nullptr) {
+        std::optional<ProduceAnswer> answer = at.replica->produce_within(
+            allowance, *data.records, nullptr, message.acks, deadline, *connection_->loop, done);
+        if (answer.has_value()) answered(t, p, *std::move(answer));
+        if (!allowance.is_exceeded) continue;
+        held = hold();
       }
-      std::optional<ProduceAnswer> answer = at.replica->produce(
-          *data.records, message.acks, deadline, *connection_->loop, std::move(done));
-      if (answer.has_value()) answered(t, p, *std::move(answer));
+      // The decoded records only borrow from the frame, and these outlive the handler.
+      held->add(name, at.replica, Buffer(request.frame.owner(), data.records->view()),
+                std::move(done));
     }
   }
   if (held != nullptr) held->start();

@@ -35,6 +35,7 @@ group::ConsumerHeartbeatCommand consumer_command_of(
     command.owned = group::partition_set_of(*message.topic_partitions);
   }
   command.client_id = request.client_id;
+  command.user = request.connection->user();
   command.client_host = "/" + request.connection->peer.host;  // as Java prints an address
   if (services.authorizer != nullptr) {
     // Reads the ACLs when it is called, so they are at least as new as the catalog's version.

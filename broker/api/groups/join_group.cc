@@ -22,6 +22,7 @@ group::JoinCommand command_of(const Request& request, const JoinGroupRequest& me
   out.member_id = message.member_id;
   if (message.group_instance_id.has_value()) out.instance_id = *message.group_instance_id;
   out.client_id = request.client_id;
+  out.user = request.connection->user();
   out.client_host = "/" + request.connection->peer.host;  // as Java prints an address
   out.session_timeout_ms = message.session_timeout_ms;
   out.rebalance_timeout_ms = message.rebalance_timeout_ms;

@@ -47,6 +47,7 @@ class CommitCall : public std::enable_shared_from_this<CommitCall> {
 group::CommitOffsetsCommand CommitCall::sort(const metadata::Image& image) {
   group::CommitOffsetsCommand out;
   out.group = message_.group_id;
+  out.user = request_.connection->user();
   out.generation = message_.generation_id_or_member_epoch;
   out.member_id = message_.member_id;
   if (message_.group_instance_id.has_value()) out.instance_id = *message_.group_instance_id;

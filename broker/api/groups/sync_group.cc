@@ -63,7 +63,9 @@ void handle_sync_group(Services& services, Request request, Responder responder)
   group::SyncAnswer refusal;
   refusal.error = check(request, message);
   if (refusal.error != ErrorCode::kNone) return send(responder, refusal);
-  services.groups.ask(command_of(message), *request.connection->loop,
+  group::SyncCommand command = command_of(message);
+  command.user = request.connection->user();
+  services.groups.ask(std::move(command), *request.connection->loop,
                       [responder = std::move(responder)](group::Result result) mutable {
                         send(responder, std::get<group::SyncAnswer>(result));
                       });

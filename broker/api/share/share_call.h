@@ -90,6 +90,7 @@ class ShareCall : public std::enable_shared_from_this<ShareCall> {
   // ---- share_call_records.cc ----
   void begin_fetch();
   void collect();
+  bool has_room_to_read();
   bool has_min_bytes();
   void continue_pass();
   std::optional<partition::FetchArgs> plan_read(ShareItem& item);
@@ -122,6 +123,7 @@ class ShareCall : public std::enable_shared_from_this<ShareCall> {
   Instant deadline_{};         // of the collection
   uint64_t fetch_number_ = 0;  // in the session
   size_t max_bytes_ = 0;
+  size_t room_bytes_ = 0;  // of max_bytes_, in this pass
   size_t bytes_ = 0;
   int64_t records_ = 0;
   size_t first_ = 0;  // rotates, so that no partition starves the others

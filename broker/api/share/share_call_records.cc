@@ -58,6 +58,7 @@ void ShareCall::collect() {
       item.log_end.reset();
     }
   };
+  if (!has_room_to_read()) return;
   begin_pass();
   if (message_.min_bytes > 1 && loop_.now() < deadline_) {
     if (!has_min_bytes()) return end_pass();
@@ -65,6 +66,19 @@ void ShareCall::collect() {
   }
   turn_ = 0;
   continue_pass();
+}
+
+// Without room the call waits for its deadline, where it may still get one batch.
+bool ShareCall::has_room_to_read() {
+  const Instant now = loop_.now();
+  const quota::ClientThrottle* throttle = connection_->throttle.get();
+  const bool is_in_debt =
+      throttle != nullptr && throttle->debt(metadata::kFetchQuota, now) > Duration::zero();
+  const RecordsRoom room = responder_.records_room();
+  room_bytes_ = std::min(std::max<size_t>(room.bytes, 1), max_bytes_);
+  if (!is_in_debt && (room.bytes > 0 || (now >= deadline_ && room.has_one_batch))) return true;
+  if (is_in_debt || now >= deadline_) collecting_ = false;
+  return false;
 }
 
 std::optional<partition::FetchArgs> ShareCall::plan_read(ShareItem& item) {
@@ -106,13 +120,13 @@ void ShareCall::continue_pass() {
 }
 
 bool ShareCall::read(ShareItem& item) {
-  if (records_ >= message_.max_records || (bytes_ > 0 && bytes_ >= max_bytes_) ||
+  if (records_ >= message_.max_records || (bytes_ > 0 && bytes_ >= room_bytes_) ||
       item.reads >= kMaxReadsPerPass) {
     return false;
   }
   std::optional<partition::FetchArgs> args = plan_read(item);
   if (!args.has_value()) return false;
-  args->max_bytes = std::min(args->max_bytes, max_bytes_ - bytes_);
+  args->max_bytes = std::min(args->max_bytes, room_bytes_ - bytes_);
   // Otherwise a batch that is larger than the estimate would be left for a later fetch.
   args->at_least_one = true;
   storage::ColdBytes cold;
@@ -122,6 +136,7 @@ bool ShareCall::read(ShareItem& item) {
   if (cold.file == nullptr) return take(item, *args, answer);
 
   on_reader_ = true;
+  responder_.hold_records(bytes_ + args->max_bytes);
   const auto late = std::make_shared<partition::FetchAnswer>();
   services_.readers->run(
       [weak = weak_from_this(), late, cold = std::move(cold), args = *args,
@@ -161,7 +176,7 @@ bool ShareCall::take(ShareItem& item, const partition::FetchArgs& args,
     return false;
   }
   // Only the first batch of a response may exceed its limit.
-  if (bytes_ > 0 && answer.records.size() > max_bytes_ - bytes_) return false;
+  if (bytes_ > 0 && answer.records.size() > room_bytes_ - bytes_) return false;
   const int64_t records_before = item.acquisition.count;
   const size_t bytes_before = total_size(item.records);
   if (!item.runner->acquire(item.acquisition, received_, args.offset, answer, item.records)) {
@@ -179,6 +194,7 @@ Instant ShareCall::collection_deadline() const {
 }
 
 void ShareCall::end_pass() {
+  responder_.hold_records(bytes_);
   const Instant now = loop_.now();
   if (std::ranges::any_of(items_, [](const ShareItem& item) {
         return item.fetched && item.error != ErrorCode::kNone;

@@ -24,7 +24,8 @@ void handle_share_group_heartbeat(Services& services, Request request, Responder
                                        .member_id = std::string(message.member_id),
                                        .member_epoch = message.member_epoch,
                                        .client_id = std::string(request.client_id),
-                                       .client_host = "/" + request.connection->peer.host};
+                                       .client_host = "/" + request.connection->peer.host,
+                                       .user = request.connection->user()};
   if (message.rack_id.has_value()) command.rack = std::string(*message.rack_id);
   if (const auto& names = message.subscribed_topic_names; names.has_value()) {
     command.topics.emplace(names->begin(), names->end());

@@ -79,6 +79,7 @@ void TxnCommitCall::run() {
 
 void TxnCommitCall::build_command(const metadata::Image& image) {
   command_.group = message_.group_id;
+  command_.user = request_.connection->user();
   command_.generation = message_.generation_id_or_member_epoch;
   command_.member_id = message_.member_id;
   if (message_.group_instance_id.has_value()) command_.instance_id = *message_.group_instance_id;

@@ -139,6 +139,7 @@ class ConsumerGroup final : public ConsumerMembers {
   // True if it differs from the member's previous one. Its regex must be in `regexes`.
   bool subscribe(Consumer& member, Subscription subscription);
   bool subscribes(const Consumer& member, const std::string& topic) const;
+  const Subscriptions& subscriptions() const { return subscriptions_; }
   // The names and the regex's matches, sorted.
   std::vector<std::string> topics_of(const Subscription& subscription) const;
   Topics topics() const override;

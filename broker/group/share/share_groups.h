@@ -41,6 +41,7 @@ class ShareGroups final : public GroupKind {
   void handle(Token token, const BeginShareOperationCommand& command, Now now, Effects& effects);
   void handle(Token token, const EndShareOperationCommand& command, Now now, Effects& effects);
 
+  const ShareGroupMap& groups() const { return groups_; }
   bool has(std::string_view group) const override { return groups_.contains(group); }
   absl::Status replay(std::string_view key, std::optional<std::string_view> value) override {
     return replay_share_record(key, value, groups_);

@@ -51,6 +51,7 @@ struct JoinCommand {
   bool require_member_id = false;
   // v9+: a static leader that comes back is told that there is nothing to assign.
   bool can_skip_assignment = false;
+  std::string user{};  // whose memory it takes
 };
 
 struct JoinedMember {
@@ -83,6 +84,7 @@ struct SyncCommand {
   std::optional<std::string> protocol_type;  // v5+
   std::optional<std::string> protocol;       // v5+
   std::vector<MemberAssignment> assignments;
+  std::string user{};  // whose memory it takes
 };
 
 struct SyncAnswer {
@@ -154,6 +156,7 @@ struct CommitOffsetsCommand {
   std::vector<TopicOffsetsToCommit> topics;
   // TxnOffsetCommit: the offsets are pending until the producer's marker arrives.
   std::optional<partition::TransactionGuard> transaction{};
+  std::string user{};  // whose memory it takes
 };
 
 // A transaction marker for the shard's partition of __consumer_offsets.

@@ -49,6 +49,7 @@ struct ConsumerHeartbeatCommand {
   std::string client_id;
   std::string client_host;
   TopicFilter may_describe;
+  std::string user{};  // whose memory it takes
 };
 
 struct DescribedConsumer {

@@ -10,6 +10,7 @@
 
 #include "broker/group/assignment/catalog.h"
 #include "common/clock.h"
+#include "common/limits/memory_budget.h"
 
 namespace barnabas::group {
 
@@ -31,6 +32,7 @@ struct Options {
   Duration new_member_join_timeout{std::chrono::minutes(5)};
   // Set by the Coordinator. A shard that serves only classic groups needs none.
   std::shared_ptr<const Catalog> catalog{};
+  std::shared_ptr<const MemoryBudget> memory{};  // null: groups are not charged
 };
 
 }  // namespace barnabas::group

@@ -47,6 +47,7 @@ struct ShareHeartbeatCommand {
   std::optional<std::vector<std::string>> topics = {};  // nullopt: unchanged
   std::string client_id = {};
   std::string client_host = {};
+  std::string user{};  // whose memory it takes
 };
 
 struct DescribedShareMember {

@@ -56,7 +56,7 @@ Service::Service(const broker::ShareSettings& settings, api::Services& services,
       admin_([this](const Executor& loop) { return links_of(loop); }),
       random_(random.fork("share partitions in use")) {
   const transaction::PeerContext peers{services.session, dialer, listener};
-  for (Executor* loop : loops) {
+  for (Executor* loop : api::handler_loops(services, loops)) {
     const auto stream = random.fork(absl::StrCat("share links ", links_.size()));
     links_.push_back(std::make_shared<Links>(services, coordinator_, peers, *loop, *stream));
   }

@@ -80,13 +80,14 @@ Service::Service(const broker::TransactionSettings& settings, api::Services& ser
                  const std::vector<Executor*>& loops, Random& random)
     : services_(services), max_partitions_(static_cast<size_t>(settings.max_partitions)) {
   const PeerContext peers{services.session, dialer, listener};
-  for (Executor* loop : loops) {
+  for (Executor* loop : api::handler_loops(services, loops)) {
     const auto stream = random.fork(absl::StrCat("transaction links ", loops_.size()));
     loops_.push_back(std::make_shared<LoopParts>(services, peers, *loop, *stream));
   }
   // Shards and appends may outlive this object where the loops keep running, as in a simulation.
   const auto weak = std::make_shared<std::weak_ptr<Coordinator>>();
   CoordinatorOptions options = coordinator_options(settings, services.options.self);
+  options.runner.shard.memory = services.memory;
   options.runner.shard.write_markers = [this, weak](const MarkerWrite& write) {
     if (weak->expired()) return;
     LoopParts& parts = parts_here(loops_);

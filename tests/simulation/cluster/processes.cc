@@ -133,6 +133,8 @@ absl::StatusOr<std::unique_ptr<BrokerProcess>> BrokerProcess::start(
                             &process->files_,
                             &process->upkeep_,
                             {&process->reader_}};
+  seams.worker_loop = &loop;
+  seams.memory = std::make_shared<MemoryBudget>(size_t{1} << 30, kBrokerUserBytes);
   process->authorizer_ = acl::Authorizer::make(config.authorizer, no_audit_log());
   seams.authorizer = process->authorizer_.get();
   process->authenticator_ = make_authenticator(config.sasl, loop);

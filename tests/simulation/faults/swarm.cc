@@ -60,6 +60,10 @@ void draw_storage(Random& random, SwarmOptions& out) {
   // As on a broker with so many replicas that a quiet one is hardly ever rechecked.
   if (random.chance(50)) out.cluster.broker.quiet_rechecks = 0;
   if (random.chance(60)) out.cluster.broker.rescan_bytes = 1 + random.below(4096);
+  // Drawn from the same number, so that a seed keeps its other choices.
+  if (const auto bytes = out.cluster.broker.rescan_bytes; bytes.has_value() && *bytes % 2 == 0) {
+    out.cluster.broker.inline_request_bytes = *bytes % 128;
+  }
 }
 
 bool has(const SwarmOptions& options, Operation operation) {

@@ -1,0 +1,18 @@
+#include "broker/api/services.h"
+
+#include <algorithm>
+
+#include "common/limits/fair_runner.h"
+
+namespace barnabas::api {
+
+std::vector<Executor*> handler_loops(const Services& services,
+                                     std::vector<Executor*> network_loops) {
+  if (services.worker != nullptr &&
+      std::ranges::count(network_loops, &services.worker->loop()) == 0) {
+    network_loops.push_back(&services.worker->loop());
+  }
+  return network_loops;
+}
+
+}  // namespace barnabas::api

@@ -1,0 +1,44 @@
+// Charges the groups of one shard to the memory budget. A group counts for the user who last made
+// it larger, and for nobody in particular after a load.
+//
+// A command is charged the most that it can add. From time to time all groups are measured, which
+// replaces those estimates.
+
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "broker/group/routing.h"
+#include "broker/group/shard.h"
+#include "common/limits/memory_budget.h"
+
+namespace barnabas::group {
+
+class GroupMemory {
+ public:
+  static constexpr Duration kMeasureEvery = std::chrono::seconds(30);
+  static constexpr Duration kMeasureAtMostEvery = std::chrono::seconds(1);
+
+  // `budget` may be null.
+  explicit GroupMemory(std::shared_ptr<const MemoryBudget> budget) : budget_(std::move(budget)) {}
+
+  // The error of a command that there is no memory for.
+  kafka::ErrorCode admit(const Shard& shard, const Command& command, Instant now);
+  void measure(const Shard& shard, Instant now);
+  std::optional<Instant> next_measurement() const;
+  void clear();
+
+ private:
+  MemoryCharge& charge_of(const std::string& user);
+
+  const std::shared_ptr<const MemoryBudget> budget_;
+  std::map<std::string, std::string, std::less<>> owners_;  // by group
+  std::map<std::string, MemoryCharge> charges_;             // by user
+  Instant measured_at_{};
+  bool has_estimates_ = false;
+};
+
+}  // namespace barnabas::group

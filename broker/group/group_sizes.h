@@ -1,0 +1,45 @@
+// Estimates of the memory that groups take, with the allocator's and the containers' overhead.
+
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/group/state/commands.h"
+
+namespace barnabas::group {
+
+inline constexpr size_t kMemberBytes = 768;
+inline constexpr size_t kOffsetBytes = 160;
+inline constexpr size_t kAssignedPartitionBytes = 100;
+inline constexpr size_t kNameBytes = 64;
+
+// The name is also a key of the table and of the owners.
+inline size_t group_bytes(std::string_view group) { return 1024 + 3 * group.size(); }
+// Each pending offset has the names of its group and topic, in two indexes.
+inline size_t pending_offset_bytes(std::string_view group, std::string_view topic) {
+  return 3 * kOffsetBytes + 2 * (group.size() + topic.size());
+}
+
+inline size_t text_bytes(const std::optional<std::string>& text) {
+  return text.has_value() ? text->size() : 0;
+}
+
+inline size_t name_bytes(const std::vector<std::string>& names) {
+  size_t bytes = 0;
+  for (const std::string& name : names) bytes += kNameBytes + name.size();
+  return bytes;
+}
+
+inline size_t protocol_bytes(const std::vector<Protocol>& protocols) {
+  size_t bytes = 0;
+  for (const Protocol& one : protocols) {
+    bytes += 2 * (kNameBytes + one.name.size()) + one.metadata.size();
+  }
+  return bytes;
+}
+
+}  // namespace barnabas::group
