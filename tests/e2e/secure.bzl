@@ -16,6 +16,7 @@ SECURED_IN_CI = [
 NOT_SECURED = [
     # They set up their own security.
     "e2e/console/console_pages_test.py",
+    "e2e/limits/",
     "e2e/security/",
     # They start no cluster, or start it as a user does and not through the harness.
     "e2e/cli/dev_test.py",

@@ -18,12 +18,12 @@ struct Fuzzer {
   bool (*run)(std::string_view input);
 };
 
-extern const Fuzzer kRequests, kBatches, kDecompression, kJournal, kSegments, kIndexes,
+extern const Fuzzer kRequests, kHandlers, kBatches, kDecompression, kJournal, kSegments, kIndexes,
     kProducerSnapshots, kRaftFiles, kProperties, kLogins, kCertificates;
 
 inline constexpr const Fuzzer* kFuzzers[] = {
-    &kRequests,          &kBatches,   &kDecompression, &kJournal, &kSegments,     &kIndexes,
-    &kProducerSnapshots, &kRaftFiles, &kProperties,    &kLogins,  &kCertificates,
+    &kRequests, &kHandlers,          &kBatches,   &kDecompression, &kJournal, &kSegments,
+    &kIndexes,  &kProducerSnapshots, &kRaftFiles, &kProperties,    &kLogins,  &kCertificates,
 };
 
 }  // namespace barnabas::fuzz

@@ -9,11 +9,14 @@ import unittest
 
 import harness
 
+SOURCES = os.path.realpath(__file__).removesuffix("/tests/e2e/cli/reference_test.py")
+
 
 def check(root, binaries):
     generator = os.path.join(root, "tools", "docs", "generate.py")
     return subprocess.run([sys.executable, generator, "--check", "--bin", binaries], capture_output=True,
-                          text=True, timeout=200, env={**os.environ, "TMPDIR": harness.temporary()})
+                          text=True, timeout=200, env={**os.environ, "TMPDIR": harness.temporary(),
+                                                       "BARNABAS_SOURCES": SOURCES})
 
 
 class Reference(unittest.TestCase):
