@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Generates the command, settings and metrics pages of docs/reference/ from the binaries."""
+"""Generates the command, settings, metrics and limits pages of docs/reference/ from the binaries and sources."""
 
 import argparse
 import difflib
@@ -16,6 +16,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(ROOT / "deploy" / "cluster"))
 
 import commands_page  # noqa: E402
+import limits_page  # noqa: E402
 import metrics_page  # noqa: E402
 import settings_page  # noqa: E402
 
@@ -26,6 +27,7 @@ PAGES: dict[str, Callable[[Path], str]] = {
     "docs/reference/commands.md": commands_page.render,
     "docs/reference/settings.md": settings_page.render,
     "docs/reference/metrics.md": metrics_page.render,
+    "docs/reference/limits.md": limits_page.render,
 }
 
 
