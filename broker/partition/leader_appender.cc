@@ -127,6 +127,12 @@ std::optional<ProduceAnswer> LeaderAppender::reject_batch(const kafka::BatchView
     return failed_produce(ErrorCode::kKafkaStorageError,
                           "damaged batches are being repaired, and may be this producer's");
   }
+  if (!producers_.has_room_for(batch)) {
+    remember_refused(batch, ErrorCode::kRequestTimedOut);
+    return failed_produce(ErrorCode::kRequestTimedOut,
+                          absl::StrCat("the partition has ", producers.size(),
+                                       " producers that may still retry, which is the limit"));
+  }
   const std::optional<int32_t> next = producers.next_sequence(batch);
   if (guard != nullptr) {
     if (auto error = reject(*guard)) {

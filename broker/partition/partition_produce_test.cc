@@ -283,6 +283,43 @@ TEST_F(PartitionProduce, ABatchBehindOneThatWasRefusedComesAfterItAlsoWithANewLe
   EXPECT_EQ(a.partition->view().log_end, Offset{2});
 }
 
+class ProducerLimit : public TwoNodes {
+ protected:
+  ProducerLimit() {
+    a.producers_max = 10;
+    restart();
+    for (int id = 0; id < 10; ++id) EXPECT_EQ(error_of({id, 0}), ErrorCode::kNone);
+  }
+  void restart() {
+    a.close_objects();
+    a.reopen();
+    lead_alone();
+  }
+  ErrorCode error_of(const Batch& batch) { return a.produce(batch, 1).value().error; }
+};
+
+TEST_F(ProducerLimit, ANewProducerWaitsUntilAnotherCanNoLongerRetry) {
+  EXPECT_EQ(error_of({10, 0}), ErrorCode::kRequestTimedOut);
+  EXPECT_EQ(a.produce({0, 0}, 1)->base_offset, Offset{0});
+  EXPECT_EQ(error_of({9, 1}), ErrorCode::kNone);
+  EXPECT_EQ(error_of({}), ErrorCode::kNone);
+  run(ProducerTracker::kRetryWindow - seconds(2));
+  EXPECT_EQ(error_of({10, 0}), ErrorCode::kRequestTimedOut);
+  run(seconds(2));
+  EXPECT_EQ(error_of({10, 1}), ErrorCode::kRequestTimedOut);
+  EXPECT_EQ(error_of({10, 0}), ErrorCode::kNone);
+  EXPECT_EQ(error_of({10, 1}), ErrorCode::kNone);
+  EXPECT_EQ(a.partition->describe_producers().producers.size(), 9u);
+}
+
+TEST_F(ProducerLimit, ARestartDoesNotRestartTheWait) {
+  run(ProducerTracker::kRetryWindow - seconds(10));
+  restart();
+  EXPECT_EQ(error_of({10, 0}), ErrorCode::kRequestTimedOut);
+  run(seconds(10));
+  EXPECT_EQ(error_of({10, 0}), ErrorCode::kNone);
+}
+
 // The batch before it was lost with the previous leader.
 TEST_F(PartitionProduce, AGapIsRetriableUntilTheProducerHasWrittenToANewLeaderOrTheLeaderIsOld) {
   lead_alone();

@@ -17,10 +17,21 @@ ProducerTracker::ProducerTracker(const Replica& replica)
       snapshot_base_(log().active_segment_base()),
       snapshot_at_(log().end()) {}
 
+bool ProducerTracker::has_room_for(const kafka::BatchView& batch) {
+  constexpr Duration kSearchEvery = std::chrono::seconds(1);
+  if (!state().evicts(batch)) return true;
+  const Instant now = replica_.clock().now();
+  if (now < full_until_) return false;
+  if (state().evicts_only_idle(replica_.clock().wall() - kRetryWindow, rebuilt_at_)) return true;
+  full_until_ = now + kSearchEvery;
+  return false;
+}
+
 absl::Status ProducerTracker::rebuild() {
   snapshot_base_ = log().active_segment_base();
   const auto recover = [this] {
-    return derived_.recover(log(), replica_.clock().wall(), replica_.transactions_enabled());
+    rebuilt_at_ = replica_.clock().wall();
+    return derived_.recover(log(), rebuilt_at_, replica_.transactions_enabled());
   };
   absl::Status rebuilt = recover();
   // The log's own recovery reads only its end. Once damage is a gap, the replay goes around it.

@@ -16,10 +16,17 @@ namespace barnabas::partition {
 
 class ProducerTracker {
  public:
+  // How long a producer may retry a batch: librdkafka's default, which is above the Java client's.
+  static constexpr std::chrono::milliseconds kRetryWindow = std::chrono::minutes(5);
+
   // The state is empty until rebuild().
   explicit ProducerTracker(const Replica& replica);
 
   const ProducerState& state() const { return derived_.producers(); }
+
+  // False if a producer that may still retry would have to be forgotten for this batch. Its retry
+  // would then be appended twice.
+  bool has_room_for(const kafka::BatchView& batch);
 
   // Reads the state from the newest snapshot and the log behind it.
   absl::Status rebuild();
@@ -75,6 +82,8 @@ class ProducerTracker {
 
   const Replica& replica_;
   DerivedState derived_;
+  WallTime rebuilt_at_{};
+  Instant full_until_{};  // has_room_for() does not search again before
   Offset snapshot_base_;  // of the segment that was active then
   Offset snapshot_at_;
   Offset newest_snapshot_{0};  // of those that this process wrote

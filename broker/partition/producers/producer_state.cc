@@ -211,21 +211,39 @@ void ProducerState::before_forgetting(const Producer& producer) {
   guards_from_ = std::max(guards_from_, producer.newest.next());
 }
 
-// A tenth at a time, so that the search for them is paid seldom.
-void ProducerState::forget_silent_ones() {
+std::vector<int64_t> ProducerState::longest_idle(size_t count) const {
   std::vector<std::pair<Offset, int64_t>> by_age;
   by_age.reserve(producers_.size());
   for (const auto& [id, producer] : producers_) {
     if (!producer.in_transaction()) by_age.emplace_back(producer.newest, id);
   }
   const size_t keep = max_producers_ - max_producers_ / 10;
-  const size_t excess = std::min(producers_.size() - keep, by_age.size());
-  const auto end = by_age.begin() + static_cast<ptrdiff_t>(excess);
-  std::nth_element(by_age.begin(), end, by_age.end());
-  for (auto silent = by_age.begin(); silent != end; ++silent) {
-    before_forgetting(producers_.at(silent->second));
-    producers_.erase(silent->second);
+  const size_t excess = std::min(count - keep, by_age.size());
+  std::nth_element(by_age.begin(), by_age.begin() + static_cast<ptrdiff_t>(excess), by_age.end());
+  std::vector<int64_t> ids(excess);
+  for (size_t i = 0; i < excess; ++i) ids[i] = by_age[i].second;
+  return ids;
+}
+
+void ProducerState::forget_silent_ones() {
+  for (const int64_t id : longest_idle(producers_.size())) {
+    before_forgetting(producers_.at(id));
+    producers_.erase(id);
   }
+}
+
+bool ProducerState::evicts(const kafka::BatchView& batch) const {
+  return producers_.size() >= max_producers_ && batch.has_producer() &&
+         find(batch.producer_id()) == nullptr;
+}
+
+bool ProducerState::evicts_only_idle(WallTime since, WallTime loaded) const {
+  if (producers_.size() < max_producers_) return true;
+  return std::ranges::all_of(longest_idle(producers_.size() + 1), [&](int64_t id) {
+    const Producer& producer = producers_.at(id);
+    return producer.seen <= since ||
+           (producer.seen == loaded && producer.timestamp_ms <= since.time_since_epoch().count());
+  });
 }
 
 void ProducerState::expire(WallTime now, std::chrono::milliseconds expiry) {

@@ -73,6 +73,11 @@ class ProducerState {
   // The sequence that the next batch of this one's producer and epoch should begin with; nothing if
   // any may.
   std::optional<int32_t> next_sequence(const kafka::BatchView& batch) const;
+  // Whether appending this batch makes the state forget some producers.
+  bool evicts(const kafka::BatchView& batch) const;
+  // Whether all of those have been idle since `since`. A producer that was read from the log at
+  // `loaded` is judged by the timestamp of its last batch.
+  bool evicts_only_idle(WallTime since, WallTime loaded) const;
   // A batch is in the log, its first record at `base`. `now` is for expiry and ages only. Returns
   // the transaction that the batch aborts.
   // `stamped` is its leader epoch in the log, if that is not the one in `batch`.
@@ -143,6 +148,8 @@ class ProducerState {
                                                              const kafka::TransactionMarker& marker,
                                                              Offset at);
   static void leader_changed(Producer& producer, LeaderEpoch epoch);
+  // The producers to forget when there are `count`: a tenth at a time, so that the search is rare.
+  std::vector<int64_t> longest_idle(size_t count) const;
   void forget_silent_ones();
   void before_forgetting(const Producer& producer);
 

@@ -73,6 +73,7 @@ class Node {
     ASSERT_TRUE(log.ok()) << log.status();
     Surroundings around{id_, loop.clock(), *scheduler, proposer};
     around.unflushed_bytes_max = unflushed_max;
+    around.producers_max = producers_max;
     around.log_starts = log_starts;
     around.damage = damage;
     around.recovery_points = recovery_points;
@@ -118,6 +119,7 @@ class Node {
   storage::LogOptions options;
   storage::RecoveryHints hints;
   size_t unflushed_max = size_t{256} << 20;
+  int32_t producers_max = 100'000;
   metadata::TopicSettings settings;
   std::optional<Lineage> lineage;  // of the high watermark that reopen() is given
   std::atomic<bool> verified_data{true};
