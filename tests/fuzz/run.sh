@@ -23,8 +23,9 @@ cp -f bazel-bin/tests/fuzz/fuzz "$work"
 status=0
 for name in "${names[@]}"; do
   mkdir -p "$work/$name"
+  # Printing the name of each function reached would take most of the handlers fuzzer's time.
   if "$work/fuzz" "$name" "$work/$name" -max_total_time="$seconds" -max_len=16384 -timeout=10 \
-    -malloc_limit_mb=256 -artifact_prefix="$work/$name-" >"$work/$name.log" 2>&1; then
+    -malloc_limit_mb=256 -print_funcs=0 -artifact_prefix="$work/$name-" >"$work/$name.log" 2>&1; then
     echo "$name: $(tail -n 1 "$work/$name.log")"
   else
     tail -n 60 "$work/$name.log"
