@@ -1,4 +1,4 @@
-// What a follower's broker tells a leader's of one replica (S16), and what it hears.
+// A follower's report of one replica's durable end to the leader (S16), and the leader's response.
 
 #pragma once
 
@@ -7,12 +7,12 @@
 
 namespace barnabas::replication {
 
-// One line of a DurableReport.
+// One partition of a DurableReport request.
 struct DurableReport {
   LeaderEpoch leader_epoch;
   Offset durable_end;
   LeaderEpoch epoch_before_end;
-  Offset log_start = kNoOffset;     // -1: not said
+  Offset log_start = kNoOffset;     // -1: not reported
   Offset compacted_to = kNoOffset;  // -1: unchanged since the last report
   friend bool operator==(const DurableReport&, const DurableReport&) = default;
 };
@@ -20,7 +20,7 @@ struct DurableReportAnswer {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   Offset high_watermark = kNoOffset;
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
-  Offset all_compacted_to = kNoOffset;  // by every replica; -1: not known
+  Offset all_compacted_to = kNoOffset;  // every replica has compacted up to here; -1: unknown
 };
 
 }  // namespace barnabas::replication

@@ -16,7 +16,7 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr int16_t kVersion = 17;  // the first with the replica's directory id
-// When a partition that has too much unflushed is looked at again, if no flush says so before.
+// The recheck delay for a partition with too much unflushed data, unless a flush comes first.
 constexpr Duration kPausedLook = Fetcher::kLastBackoff / 50;
 
 bool same_place(const FetchPosition& a, const FetchPosition& b) {
@@ -72,14 +72,14 @@ void Fetcher::set_sent(Entry& entry, std::optional<FetchPosition> position) {
   asked_ += entry.sent.has_value() ? 1 : 0;
 }
 
-// The outstanding request knows nothing of what was just assigned. If it was sent this moment, its
-// answer may be on the way; a parked one is given up with its connection.
+// The outstanding request lacks the newly assigned partitions. Its response may still arrive within
+// kGrace. After that the request counts as parked, and is abandoned by reconnecting.
 void Fetcher::hurry() {
   if (hurry_timer_ != 0) return;
   hurry_timer_ = loop_.at(std::max(loop_.now(), sent_at_ + kGrace), [this] {
     hurry_timer_ = 0;
     if (!unasked_ || !link_.waiting()) return;
-    if (loop_.now() < sent_at_ + kGrace) return hurry();  // another one since
+    if (loop_.now() < sent_at_ + kGrace) return hurry();  // a newer request is outstanding
     link_.reconnect();
   });
 }
@@ -139,7 +139,7 @@ void Fetcher::look_at(const metadata::TopicPartition& id, Entry& entry, Look& lo
   std::optional<FetchPosition> position;
   if (entry.not_before <= look.now) position = entry.follower->fetch_position(leader_);
   if (!position.has_value()) {
-    // Refused for now, paused, or led by somebody else by now.
+    // The partition is backing off, is paused, or has another leader now.
     const Instant due = entry.not_before > look.now ? entry.not_before : look.now + kPausedLook;
     if (!look.next.has_value() || due < *look.next) look.next = due;
     if (entry.sent.has_value() && session_id_ != 0) forgotten_.push_back(id);
@@ -153,7 +153,7 @@ void Fetcher::look_at(const metadata::TopicPartition& id, Entry& entry, Look& lo
   const bool behind = position->high_watermark < position->offset;
   if (behind) look.wait = std::min(look.wait, news_wait_);
   if (behind || !position->agreed) unsettled_.insert(id);
-  // A log that starts again at the same offset needs another response before it agrees.
+  // A log that restarts at the same offset needs another response to become `agreed`.
   if (session_id_ != 0 && position->agreed && entry.sent.has_value() &&
       same_place(*entry.sent, *position)) {
     entry.sent->durable = position->durable;
@@ -219,7 +219,7 @@ void Fetcher::poll() {
     std::map<Uuid, std::vector<int32_t>> forgotten;
     for (const metadata::TopicPartition& id : forgotten_) {
       auto entry = entries_.find(id);
-      if (entry != entries_.end() && entry->second.sent.has_value()) continue;  // asked for again
+      if (entry != entries_.end() && entry->second.sent.has_value()) continue;  // added again
       forgotten[id.topic].push_back(id.index.value());
     }
     for (auto& [topic, indexes] : forgotten) {
@@ -272,7 +272,7 @@ void Fetcher::answered(absl::Status status, const kafka::FetchResponse& response
   if (alone && leader_listens_ && loop_.now() >= may_hold_from_) {
     return poll_at(loop_.now() + kFlushPatience);
   }
-  // A leader that answers at once without news would otherwise be asked without end.
+  // Avoid a busy loop if the leader returns empty responses early.
   if (quiet_ && loop_.now() - sent_at_ < asked_wait_ / 2) {
     poll_at(loop_.now() + kFirstBackoff);
     return;
@@ -316,7 +316,7 @@ absl::Status Fetcher::read_answer(const kafka::FetchResponse& response) {
     refused_until_ =
         now + std::max(std::min(of_leader, RateLimit::kLongestPause), options_.limit->pause(now));
   }
-  // In a session, what was asked and is not answered has nothing new: its place was accepted.
+  // In a session, the leader omits a partition if it accepts the position and has nothing new.
   for (const metadata::TopicPartition& id : std::exchange(in_request_, {})) {
     if (!answered.contains(id)) bring(id, FetchedData{});
   }

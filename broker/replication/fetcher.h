@@ -1,21 +1,21 @@
-// Copies from one leader broker everything that this broker follows there.
+// Fetches the partitions that this broker follows on one leader broker.
 //
-// One connection, one incremental fetch session (KIP-227), exactly one fetch outstanding (S16),
-// parked by the leader until there is something new. What the request does not repeat has not
-// changed; where the leader keeps no session (id 0) each request repeats everything.
+// It uses one connection and one incremental fetch session (KIP-227), with exactly one fetch
+// outstanding (S16). The leader parks that fetch until there is new data. A request lists only the
+// changed partitions, unless the leader keeps no session (id 0).
 //
-//   answer -> each partition appends or truncates -> the next request at once
+//   response -> each partition appends or truncates -> the next request at once
 //
-// But where a record came alone, the next request waits for it to be on disk, and says so: whoever
-// wrote it waits for just that, and the reporter (reporter.h) need not speak.
+// If a response holds just one small batch, its producer is probably waiting. The next request is
+// then held until the batch is on disk and reports that, which saves a durable report (reporter.h).
 //
-// A partition that the leader cannot serve now leaves the session for a while; the request that is
-// parked meanwhile waits no longer than that. A partition that is newly assigned must not wait for
-// a parked request: the connection is replaced.
+// A partition that the leader cannot serve leaves the session for a backoff, and requests are not
+// parked past the end of that backoff. A newly assigned partition must not wait for a parked
+// request, so the fetcher replaces the connection.
 //
-// What it costs follows the partitions in which something happens, not those that there are: only
-// what came with an answer, was flushed, or is not settled is looked at for the next request, and
-// a few of the others now and then.
+// The cost grows with the active partitions, not with all partitions. Each request examines only
+// those that were in the last response, were flushed or are unsettled (see unsettled_), and
+// periodically a few others.
 //
 // Lives on one loop.
 
@@ -48,7 +48,7 @@ struct FetcherOptions {
   Duration wait{std::chrono::milliseconds(500)};  // replica.fetch.wait.max.ms
   size_t partition_bytes = size_t{1} << 20;       // replica.fetch.max.bytes
   size_t response_bytes = size_t{10} << 20;       // replica.fetch.response.max.bytes
-  LostLeaders* lost_leaders = nullptr;            // told when a leader is lost; none: nobody asks
+  LostLeaders* lost_leaders = nullptr;            // notified when a leader is lost; may be null
   size_t quiet_rechecks = kQuietRechecks;
   Lane lane = Lane::kLive;
   std::shared_ptr<RateLimit> limit = nullptr;  // set for Lane::kThrottled only
@@ -56,19 +56,19 @@ struct FetcherOptions {
 
 class Fetcher final : private peer::RequestLinkEvents {
  public:
-  // After a refusal; doubles up to the last one.
+  // The backoff after an error doubles from the first value to the last.
   static constexpr Duration kFirstBackoff = std::chrono::milliseconds(5);
   static constexpr Duration kLastBackoff = std::chrono::seconds(1);
-  // How long a request is held for a flush that it is to report. What the leader gets
-  // meanwhile would wait for that flush in any case: a disk has one round at a time.
+  // The longest that a request is held for the flush that it will report. Records that reach the
+  // leader meanwhile would wait for that flush anyway: a disk runs one flush round at a time.
   static constexpr Duration kFlushPatience = std::chrono::milliseconds(10);
-  // None is held for so long after a record where memory is enough: who writes there waits for the
-  // next request, and for no disk.
+  // No request is held for this long after records arrive for a partition in `replicated` mode. Its
+  // producers wait for the next fetch, not for the disk.
   static constexpr Duration kMemoryPause = std::chrono::milliseconds(100);
-  // How long a request is parked at first while the high watermark is below the log's end: it is
-  // told when something else is, and consumers may be reading here (KIP-392).
+  // The initial max wait while the high watermark is below the log end. A new high watermark alone
+  // does not wake a parked fetch, and consumers may be reading from this follower (KIP-392).
   static constexpr Duration kFirstNewsWait = std::chrono::milliseconds(10);
-  // Between two looks at some of the settled partitions.
+  // The interval between two rechecks of a few settled partitions.
   static constexpr Duration kRecheckEvery = std::chrono::milliseconds(500);
   // How long an outstanding request may still bring data before an assignment cuts it short.
   static constexpr Duration kGrace = std::chrono::milliseconds(10);
@@ -77,7 +77,7 @@ class Fetcher final : private peer::RequestLinkEvents {
   static constexpr size_t kLargeSession = 1000;
   static constexpr Duration kAssignmentBurst = std::chrono::seconds(2);
 
-  // What a request said of this disk, and was not answered: somebody else has to.
+  // Receives the partitions whose on-disk report was in an unanswered fetch, to report them again.
   using Untold = absl::AnyInvocable<void(const std::vector<metadata::TopicPartition>&)>;
 
   Fetcher(FetcherOptions options, BrokerId leader, const peer::Dialer& dialer, Executor& loop,
@@ -88,9 +88,9 @@ class Fetcher final : private peer::RequestLinkEvents {
   void connect(const Endpoint& leader) { link_.connect(leader); }
   void assign(const std::vector<std::shared_ptr<Follower>>& followers);
   void unassign(const std::vector<metadata::TopicPartition>& ids);
-  // More has become durable: a paused partition may be able to go on, and a held request goes out.
+  // These partitions were flushed: a paused one may resume, and a held request is sent.
   void flushed(const std::vector<metadata::TopicPartition>& ids);
-  // Does the outstanding request say this already?
+  // Whether the outstanding fetch already carries this report.
   bool tells(const metadata::TopicPartition& id, const DurableReport& report) const;
 
  private:
@@ -98,15 +98,15 @@ class Fetcher final : private peer::RequestLinkEvents {
     std::shared_ptr<Follower> follower;
     Instant not_before;
     Duration backoff = kFirstBackoff;
-    // As it stands in the leader's session, or as sent in the outstanding full request.
+    // The position in the leader's fetch session, or in the outstanding full request.
     std::optional<FetchPosition> sent;
   };
   using Entries = std::map<metadata::TopicPartition, Entry>;
-  // What a look at the partitions has found for the next request.
+  // The input for the next request, which look_at() collects from the partitions.
   struct Look {
     Instant now;
     Duration wait{};
-    std::optional<Instant> next;  // when one that cannot be asked for now may be
+    std::optional<Instant> next;  // the earliest retry of a partition that is left out
     std::map<Uuid, std::vector<kafka::FetchRequest::FetchPartition>> changed;
   };
 
@@ -135,30 +135,30 @@ class Fetcher final : private peer::RequestLinkEvents {
   peer::RequestLink link_;
   BrokerEpoch own_epoch_ = kNoBrokerEpoch;
   Entries entries_;
-  size_t asked_ = 0;  // of them have `sent`
-  // To be looked at for the next request.
+  size_t asked_ = 0;  // the number of entries with `sent`
+  // Partitions to examine for the next request: changed, paused, or behind in the high watermark.
   std::set<metadata::TopicPartition> unsettled_;
   Instant recheck_at_;
-  metadata::TopicPartition rechecked_;                // the last one
-  std::vector<metadata::TopicPartition> in_request_;  // named in the outstanding one
-  std::vector<metadata::TopicPartition> forgotten_;   // in the session, to be named in the next one
+  metadata::TopicPartition rechecked_;                // the last partition that was rechecked
+  std::vector<metadata::TopicPartition> in_request_;  // listed in the outstanding request
+  std::vector<metadata::TopicPartition> forgotten_;   // to remove from the fetch session
   int32_t session_id_ = 0;
   int32_t session_epoch_ = 0;
   Instant sent_at_;
   Duration asked_wait_{};
-  // The whole request was refused or throttled: not before this moment again.
+  // The whole request failed or was throttled: no request is sent before this time.
   Instant refused_until_;
   Duration refused_backoff_ = kFirstBackoff;
-  bool quiet_ = false;  // the last answer had nothing in it
-  // What the last answer brought: of so many partitions, and of so many a record that came alone.
+  bool quiet_ = false;  // the last response was empty
+  // The partitions in the last response that had records, and that had just one small batch.
   int brought_ = 0;
   int alone_ = 0;
-  bool leader_listens_ = false;          // to what the request says of this disk
-  Instant may_hold_from_;                // a request, for a flush
-  Duration news_wait_ = kFirstNewsWait;  // doubles while nothing comes
+  bool leader_listens_ = false;          // the leader accepts on-disk reports in a fetch
+  Instant may_hold_from_;                // no request is held for a flush before this time
+  Duration news_wait_ = kFirstNewsWait;  // doubles with each empty response
   TimerId timer_ = 0;
   Instant timer_at_;
-  bool unasked_ = false;  // something was assigned since the outstanding request went out
+  bool unasked_ = false;  // a partition was assigned after the outstanding request was sent
   Instant burst_until_;
   TimerId hurry_timer_ = 0;
 };

@@ -1,8 +1,8 @@
-// A replica as the fetcher and the reporter of its leader's broker see it.
+// The interface of a follower replica to the Fetcher and the Reporter.
 //
-// The fetcher asks for a position, sends it to the leader, and brings back what came; the reporter
-// asks for the durable end that the leader does not know yet. Both may be late: every call names
-// the leader or the position it is about, and what no longer fits is dropped.
+// The fetcher gets a position, sends it to the leader and passes the response back. The reporter
+// gets the durable end that the leader does not know yet. Either may be out of date, so every call
+// names its leader or position, and the replica ignores a call that no longer matches its state.
 //
 // All functions are thread-safe.
 
@@ -24,23 +24,23 @@ namespace barnabas::replication {
 // looks at this many quiet replicas, in turn.
 inline constexpr size_t kQuietRechecks = 64;
 
-// Where this replica stands, and what it knows: one line of a fetch request.
+// The replica's state as one partition of a fetch request.
 struct FetchPosition {
   LeaderEpoch leader_epoch;
   Offset offset;
   LeaderEpoch last_epoch;  // of the record before `offset`; -1: there is none
   Offset log_start;
   Offset high_watermark;
-  // The log is known to equal the leader's. Until then the leader should answer at once, because
-  // nothing can be reported or learned before.
+  // The log is known to match the leader's. Until then the leader should respond at once, because
+  // the follower can neither report a durable end nor adopt a high watermark.
   bool agreed = false;
-  // Does it count here what is on disk, and is that everything below `offset`? Then the fetch says
-  // so, and is a report as well (S16).
+  // `durable`: the partition commits only records that are on disk. `on_disk`: in addition, all
+  // records below `offset` are on disk, so the fetch also serves as a durable report (S16).
   bool durable = false;
   bool on_disk = false;
 };
 
-// One line of a fetch answer.
+// One partition of a fetch response.
 struct FetchedData {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   Offset high_watermark = kNoOffset;
@@ -50,21 +50,21 @@ struct FetchedData {
 };
 
 enum class AfterFetch {
-  kGoOn,  // ask again with the present position
-  // The same, but best when what came is on disk, which takes a moment and is what the leader waits
-  // for: a record that came alone.
+  kGoOn,  // fetch again from the current position
+  // Like kGoOn, but preferably after the flush: the response held one small batch, and the leader
+  // is waiting for that batch to be on disk.
   kGoOnWhenFlushed,
-  kWait,  // the leader cannot serve it now, or the disk is full: not before a little while
+  kWait,  // back off: the leader cannot serve the partition now, or the disk is full
 };
 
 class Follower;
 
-// Hears when a follower has something to do again. Called from any thread, under no lock; must
-// only post.
+// Notified when a follower has new work. Called from any thread with no lock held. An
+// implementation must only post a task.
 class FollowerNews {
  public:
   virtual ~FollowerNews() = default;
-  // More has become durable: a report is due, and a paused fetch may go on.
+  // The durable end has advanced: a report is due, and a paused fetch may resume.
   virtual void flushed(const std::shared_ptr<Follower>& follower) = 0;
 };
 
@@ -73,17 +73,17 @@ class Follower {
   virtual ~Follower() = default;
   virtual const metadata::TopicPartition& id() const = 0;
 
-  // Whom to tell; nothing is told before the first call.
+  // Sets the listener. Events before the first call are not delivered.
   virtual void set_news(std::weak_ptr<FollowerNews> news) = 0;
 
-  // nullopt: does not follow `leader` now, or has too much unflushed to take more (S20).
+  // nullopt: the replica does not follow `leader` now, or has too much unflushed data (S20).
   virtual std::optional<FetchPosition> fetch_position(BrokerId leader) = 0;
-  // What the leader answered to `asked`. Truncates where the logs diverge, by epoch and end offset
-  // only.
+  // Applies the leader's response to `asked`. Truncates a diverging log, by leader epoch and end
+  // offset only.
   virtual AfterFetch fetched(BrokerId leader, const FetchPosition& asked,
                              const FetchedData& data) = 0;
 
-  // What `leader` should know and has not acknowledged; nullopt: nothing.
+  // The report that `leader` has not acknowledged yet; nullopt: none is due.
   virtual std::optional<DurableReport> report_due(BrokerId leader) = 0;
   virtual void report_answered(BrokerId leader, const DurableReport& sent,
                                const DurableReportAnswer& answer) = 0;

@@ -37,7 +37,7 @@ void LeaderReplication::connect(const Endpoint& leader) {
 }
 
 void LeaderReplication::assign(std::vector<std::shared_ptr<Follower>> followers) {
-  // Now, in the order of the calls: the loops of two leaders have none between them.
+  // Not posted, to keep the order of the calls: tasks on the loops of two leaders are unordered.
   for (const std::shared_ptr<Follower>& follower : followers) follower->set_news(weak_from_this());
   post([followers = std::move(followers)](Fetcher& fetcher, Reporter& reporter) {
     fetcher.assign(followers);
@@ -59,7 +59,7 @@ void LeaderReplication::stop() {
   });
 }
 
-// Flushes of many partitions end together: one task takes the news of all.
+// One flush round completes many partitions, so a single task handles them all.
 void LeaderReplication::flushed(const std::shared_ptr<Follower>& follower) {
   {
     MutexLock lock(mutex_);

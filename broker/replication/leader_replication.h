@@ -1,5 +1,5 @@
-// Everything that this broker copies from one other broker: a fetcher and a reporter on one loop,
-// and the door to them from other threads.
+// Replication from one leader broker: a fetcher and a reporter on one loop, with a thread-safe
+// interface to both.
 
 #pragma once
 
@@ -28,7 +28,7 @@ class LeaderReplication final : public FollowerNews,
   void connect(const Endpoint& leader);
   void assign(std::vector<std::shared_ptr<Follower>> followers);
   void unassign(std::vector<metadata::TopicPartition> ids);
-  // Closes the connections and lets every follower go.
+  // Closes the connections and releases all followers.
   void stop();
 
   void flushed(const std::shared_ptr<Follower>& follower) override;

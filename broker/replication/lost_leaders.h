@@ -1,13 +1,12 @@
-// Brokers that this one copies from and whose connection broke a moment ago.
+// Leader brokers that have just closed their replication connection to this broker.
 //
-// A closed connection is news within a millisecond; that its partitions have other leaders is news
-// only when the controller has looked, decided and committed. A client that asks for metadata in
-// between would be sent back to the dead leader, and many look again only after half a second or
-// more. So whoever answers metadata may wait for that moment to pass, and names who was lost among
-// the living until then (api/metadata.cc). It is a hint and no more: nothing is decided on it, and
-// it expires by itself.
+// A follower sees a closed connection within a millisecond, but learns the new leaders only after
+// the controller has probed the broker and committed an election. A Metadata response in between
+// would name the dead leader, and many clients refresh only after half a second or more. So the
+// Metadata handler may delay its response, and keeps listing the lost broker for kMoment
+// (api/metadata.cc). This is only a hint: no decision depends on it, and it expires by itself.
 //
-// Thread-safe: fetchers tell it on their loops, connections ask on theirs.
+// Thread-safe: fetchers write from their loops, and connections read from theirs.
 
 #pragma once
 
@@ -38,7 +37,7 @@ class LostLeaders {
     lost_at_.erase(leader);
     count_ = lost_at_.size();
   }
-  // Those that were lost less than kMoment before `now`. Costs nothing while there are none.
+  // The leaders lost less than kMoment before `now`. Takes no lock while there are none.
   std::vector<BrokerId> recent(Instant now) {
     std::vector<BrokerId> out;
     if (count_ == 0) return out;

@@ -25,7 +25,7 @@ void RateLimit::set_rate(const metadata::TopicPartition& id, int64_t rate) {
   }
   if (std::exchange(rates_[id], rate) == rate || rate <= charged_rate_ || charged_rate_ == 0)
     return;
-  // The debt of a very low rate must not outlast it.
+  // Rescale the debt, so that a very low rate has no effect after it is raised.
   owed_ = scaled(owed_, static_cast<double>(charged_rate_) / static_cast<double>(rate));
   charged_rate_ = rate;
 }

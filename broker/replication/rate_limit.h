@@ -41,7 +41,7 @@ class RateLimit {
   mutable Mutex mutex_;
   absl::flat_hash_map<metadata::TopicPartition, int64_t> rates_ GUARDED_BY(mutex_);
   Instant charged_at_ GUARDED_BY(mutex_);
-  Duration owed_ GUARDED_BY(mutex_){};           // at that time
+  Duration owed_ GUARDED_BY(mutex_){};           // the debt at charged_at_
   int64_t charged_rate_ GUARDED_BY(mutex_) = 0;  // of the last charge
 };
 

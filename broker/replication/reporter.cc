@@ -117,7 +117,7 @@ void Reporter::answered(absl::Status status, const kafka::DurableReportResponse&
   if (!status.ok()) {
     LOG(WARNING) << "answer of broker " << leader_ << " to a durable report: " << status.message();
   }
-  // Whatever was not acknowledged is asked for again, a little later.
+  // Retry the unacknowledged partitions after a backoff.
   for (const metadata::TopicPartition& id : std::exchange(outstanding_, {})) {
     auto found = entries_.find(id);
     if (found == entries_.end()) continue;

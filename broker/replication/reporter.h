@@ -1,8 +1,8 @@
-// Tells one leader broker how far this broker's disk has come with what it copies from there (S16).
+// Reports to one leader broker the durable ends of the replicas that follow it (S16).
 //
-// A connection of its own, so that a report never waits behind a parked fetch; at most one report
-// outstanding, so that under load each one carries more partitions instead of queueing. Sent as
-// soon as a flush completes. The answer brings the high watermark.
+// The reporter has its own connection, so a report never waits behind a parked fetch. At most one
+// report is outstanding, so under load reports carry more partitions instead of queueing. A report
+// is sent as soon as a flush completes. The response carries the high watermark.
 //
 // Lives on one loop.
 
@@ -22,11 +22,11 @@ namespace barnabas::replication {
 
 class Reporter final : private peer::RequestLinkEvents {
  public:
-  static constexpr size_t kMaxLines = 10'000;  // of one report; the rest goes with the next
+  static constexpr size_t kMaxLines = 10'000;  // partitions per report; the rest go in the next
   static constexpr Duration kFirstBackoff = std::chrono::milliseconds(5);
   static constexpr Duration kLastBackoff = std::chrono::seconds(1);
 
-  // `fetcher`: what its outstanding request says is not said twice.
+  // A report that the outstanding request of `fetcher` already carries is not sent again.
   Reporter(BrokerId self, BrokerId leader, const Fetcher& fetcher, const peer::Dialer& dialer,
            Executor& loop, Random& random);
   ~Reporter();
@@ -35,7 +35,7 @@ class Reporter final : private peer::RequestLinkEvents {
   void connect(const Endpoint& leader) { link_.connect(leader); }
   void assign(const std::vector<std::shared_ptr<Follower>>& followers);
   void unassign(const std::vector<metadata::TopicPartition>& ids);
-  // Something of it may have become durable.
+  // The durable ends of these partitions may have advanced.
   void due(const std::vector<metadata::TopicPartition>& ids);
 
  private:
