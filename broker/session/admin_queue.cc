@@ -20,7 +20,7 @@ AdminQueue::~AdminQueue() {
 
 void AdminQueue::add(proto::AdminRequest request, Instant deadline,
                      ControllerSession::AdminDone done, Client client) {
-  // What the controller could not read would end the session, and be sent again with the next one.
+  // A request that the controller cannot parse would break the stream, and again after each resend.
   const std::string bytes = request.SerializeAsString();
   if (bytes.size() > kMostBytes || !proto::AdminRequest().ParseFromString(bytes)) {
     return done(absl::InvalidArgumentError(
@@ -85,7 +85,7 @@ void AdminQueue::start_first(Lane& lane) {
 }
 
 void AdminQueue::attached() {
-  attached_ = false;  // nothing is sent twice
+  attached_ = false;  // keeps drop_abandoned() from sending a request that is sent again below
   drop_abandoned(/*sent=*/true);
   attached_ = true;
   for (Lane& lane : lanes_) start_first(lane);

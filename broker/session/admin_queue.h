@@ -1,11 +1,11 @@
-// Admin requests on their way to the controller, until answered or overdue.
+// Queues admin requests for the controller until they get a response or time out.
 //
-// The controller remembers the newest outcome of each client id (S3), so at most one request of an
-// id may be under way: there are a few lanes, each an id with a counter of its own and a queue. The
-// requests of one user and host share a lane, and therefore keep their order. When the stream
-// breaks, what was under way is sent again under the same number, to whoever is active then, and
-// gets the first answer, unless its client has gone: it may be what broke the stream. On the
-// session's loop only.
+// The controller remembers only the latest outcome per client id (S3), so each id may have one
+// request in flight. The queue has a few lanes, each with its own id, sequence counter and FIFO.
+// The requests of one user and host share a lane, and so keep their order. When the stream breaks,
+// a request in flight is resent with the same sequence number to the next active controller, and
+// gets its original outcome. It is not resent if its client has disconnected, because the request
+// may have broken the stream. On the session's loop only.
 
 #pragma once
 
@@ -30,11 +30,11 @@ namespace barnabas::broker {
 class AdminQueue {
  public:
   static constexpr size_t kLanes = 16;
-  // Beyond this many, a request is refused at once: the controllers are away and clients insist.
+  // Further requests are rejected at once, as when clients keep retrying without a controller.
   static constexpr size_t kMaxWaiting = 10'000;
-  // Of one request: what a link to a controller carries, with room for what is around it.
+  // Per request: the message limit of a controller link, minus room for the envelope.
   static constexpr size_t kMostBytes = size_t{15} << 20;
-  // Of one user's requests together. Those of clients that have gone give way first.
+  // Totals per user. At a limit, the requests of disconnected clients are dropped first.
   static constexpr size_t kMaxUserBytes = size_t{32} << 20;
   static constexpr size_t kMaxUserWaiting = kMaxWaiting / 2;
 
@@ -48,7 +48,7 @@ class AdminQueue {
            Client client = std::nullopt);
   void attached();
   void detached() { attached_ = false; }
-  // NOT_CONTROLLER is no answer: the request stays, for whom we attach to next.
+  // After NOT_CONTROLLER the request stays queued for the next controller.
   void answered(uint64_t correlation, proto::AdminAnswer answer);
   size_t size() const { return entries_.size(); }
 
@@ -56,7 +56,7 @@ class AdminQueue {
   struct Lane {
     Uuid client;
     uint64_t sequence = 0;
-    std::deque<uint64_t> queue;  // the first is under way
+    std::deque<uint64_t> queue;  // the first is in flight
   };
   struct Entry {
     size_t lane = 0;

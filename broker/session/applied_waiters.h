@@ -1,4 +1,4 @@
-// Those who wait until the image has reached an index. On the session's loop only.
+// Tasks that wait until the image reaches an index. On the session's loop only.
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// One link to one controller: bytes to messages and back. What does not decode closes it.
+// A link to one controller that encodes and decodes messages. An undecodable frame closes it.
 
 #pragma once
 
@@ -32,7 +32,7 @@ class ControllerLink final : public LinkSink {
     link_->send({Buffer::own(message.SerializeAsString())});
   }
   void close() { link_->close(); }
-  // No event reaches the owner any more.
+  // Stops all further events to the owner.
   void silence() { silent_ = true; }
 
   void opened() override {

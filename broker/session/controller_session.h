@@ -31,12 +31,12 @@ struct ProducerIdBlock {
 
 class ControllerSession : public partition::Proposer {
  public:
-  // Answers arrive on the session's loop, always: kUnavailable with an unknown outcome when the
-  // deadline passes or the stream breaks and a retry is not safe. Admin requests carry a request id
-  // and are retried across controllers until the deadline (S3). All thread-safe.
+  // Callbacks always run, on the session's loop: kDeadlineExceeded means that the outcome is
+  // unknown. Admin requests carry a request id and are retried across controllers until the
+  // deadline (S3). All thread-safe.
   using AdminDone = absl::AnyInvocable<void(absl::StatusOr<proto::AdminAnswer>)>;
   virtual void admin(proto::AdminRequest request, Duration deadline, AdminDone done) = 0;
-  // The same for a client's request. Once `client` has expired, it is not sent a second time.
+  // admin() for a client's request. The request is not resent once `client` has expired.
   virtual void forward(proto::AdminRequest&& request, Duration deadline,
                        std::weak_ptr<const void> client, AdminDone done);
   using BlockDone = absl::AnyInvocable<void(absl::StatusOr<ProducerIdBlock>)>;
@@ -47,7 +47,7 @@ class ControllerSession : public partition::Proposer {
   // Runs `then` on the session's loop once the image has reached `index`, or after `deadline`.
   virtual void when_applied(LogIndex index, Duration deadline, Task then) = 0;
 
-  // What this broker reports to the controller. May be null.
+  // The conditions that this broker reports to the controller. May be null.
   virtual std::shared_ptr<Conditions> conditions() const { return nullptr; }
 };
 

@@ -25,7 +25,7 @@ void MetadataFollower::begin_stream() {
 absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::take(
     const proto::ImageChunk& chunk) {
   const LogIndex index{chunk.index()};
-  // The feed of a controller that is behind waits (S8); this would be one that does not.
+  // A lagging controller must hold its feed until it catches up (S8). This guards against a bug.
   if (index < applied() && !planted("broker: applies an older image")) {
     reached("broker: an older image was refused");
     return absl::FailedPreconditionError(
@@ -70,7 +70,7 @@ absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::take(
   if (!snapshot_.empty()) {
     return absl::InvalidArgumentError("a decision came before its snapshot was whole");
   }
-  // Sent twice around a change of streams: known already.
+  // A decision may arrive twice when the stream changes.
   if (index <= applied()) return std::optional<metadata::Delta>();
   RETURN_IF_ERROR(metadata::check_supported(committed.decision().records()));
   metadata::Delta delta;

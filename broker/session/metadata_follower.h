@@ -1,11 +1,11 @@
-// The broker's copy of the image: built from a snapshot and the decisions behind it, in their
-// order, and never going back (S8).
+// The broker's copy of the image, built from a snapshot and the later decisions in order. Its index
+// never decreases (S8).
 //
 //   ImageChunk* (last) -> the image is replaced as a whole     Committed -> one decision is applied
 //
-// A stream that would take it back, or makes no sense, gives an error: the caller drops the stream
-// and attaches again. Written on one loop; read from any thread under a reader lock that is held
-// for one lookup at a time. On the loop itself image() needs no lock, as nobody else writes.
+// An older snapshot or a malformed stream returns an error, and the caller drops the stream and
+// attaches again. Written on one loop; read from any thread under a reader lock that is held for
+// one lookup at a time. On the loop, image() needs no lock, because only that loop writes.
 
 #pragma once
 
@@ -28,7 +28,7 @@ namespace barnabas::broker {
 
 class MetadataFollower {
  public:
-  // A snapshot larger than this is refused: something else is wrong.
+  // A sanity limit: larger snapshots are rejected.
   static constexpr size_t kMaxSnapshotBytes = size_t{2} << 30;
 
   void with_image(absl::FunctionRef<void(const metadata::Image&)> read) const;
@@ -36,9 +36,9 @@ class MetadataFollower {
   // ---- On the loop ----
   const metadata::Image& image() const NO_THREAD_SAFETY_ANALYSIS { return image_; }
   LogIndex applied() const { return image().index(); }
-  // A new stream: half a snapshot of the one before is worth nothing.
+  // Discards any partial snapshot from the previous stream.
   void begin_stream();
-  // What changed; nullopt: nothing did (more chunks are to come, or it was known already).
+  // Returns the change; nullopt: more chunks will follow, or the decision was already applied.
   absl::StatusOr<std::optional<metadata::Delta>> take(const proto::ImageChunk& chunk);
   absl::StatusOr<std::optional<metadata::Delta>> take(const proto::Committed& committed);
 

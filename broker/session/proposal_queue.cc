@@ -7,7 +7,7 @@
 namespace barnabas::broker {
 
 void ProposalQueue::add(partition::InSyncProposal proposal) {
-  // A refusal proves that nothing is committed only if no second copy can be granted behind it.
+  // Never send a duplicate: a rejection must prove that no copy of the proposal can commit later.
   const metadata::TopicPartition id = proposal.partition;
   if (const auto sent = sent_.find(id); sent != sent_.end() && sent->second == proposal) return;
   waiting_.insert_or_assign(id, std::move(proposal));
@@ -34,7 +34,7 @@ void ProposalQueue::attached() {
 
 void ProposalQueue::detached() {
   attached_ = false;
-  // Of two for one partition the newer: nobody waits for the other one's answer any more.
+  // Keep the newest proposal of each partition, which no longer waits for the older ones.
   for (auto sent = under_way_.rbegin(); sent != under_way_.rend(); ++sent) {
     for (partition::InSyncProposal& proposal : sent->second) {
       const metadata::TopicPartition id = proposal.partition;
@@ -66,7 +66,7 @@ bool ProposalQueue::answered(const proto::AlterPartitionsAnswer& answer) {
     kafka::ErrorCode error = whole;
     if (whole == kafka::ErrorCode::kNone) {
       const auto line = errors.find(proposal.partition);
-      // Not mentioned: not known. Asked again.
+      // The response omits the partition, so the outcome is unknown. Retry.
       if (line == errors.end()) {
         waiting_.try_emplace(proposal.partition, proposal);
         continue;

@@ -1,7 +1,7 @@
-// ISR proposals on their way to the controller. Those that come together travel together. What was
-// under way when a stream broke has an unknown outcome, so it is sent again to whoever is active
-// then, until there is an answer (the controller answers a repeated one by what is committed): a
-// proposal is never given up, because its partition counts both in-sync sets until it knows (S14).
+// Batches ISR proposals for the controller. A proposal that was in flight when the stream broke has
+// an unknown outcome, so it is resent to the next active controller until it gets a response. The
+// controller answers a duplicate from its committed state. A proposal is never abandoned, because
+// its partition counts both the old and the proposed ISR until it knows the outcome (S14).
 // On the session's loop only.
 
 #pragma once
@@ -31,12 +31,12 @@ class ProposalQueue {
   ProposalQueue(Send send, Answered answered)
       : send_(std::move(send)), answered_(std::move(answered)) {}
 
-  // A newer proposal for the same partition takes the place of one that still waits.
+  // Replaces any unsent proposal for the same partition.
   void add(partition::InSyncProposal proposal);
-  void flush();  // sends what waits, if attached
+  void flush();  // sends the waiting proposals, if attached
   void attached();
   void detached();
-  // False: the answer is that this controller is not the active one.
+  // False: the response is NOT_CONTROLLER.
   bool answered(const proto::AlterPartitionsAnswer& answer);
 
   size_t waiting() const { return waiting_.size(); }
@@ -48,7 +48,7 @@ class ProposalQueue {
   bool attached_ = false;
   std::map<metadata::TopicPartition, partition::InSyncProposal> waiting_;
   std::map<uint64_t, Batch> under_way_;
-  std::map<metadata::TopicPartition, partition::InSyncProposal> sent_;  // the newest of each
+  std::map<metadata::TopicPartition, partition::InSyncProposal> sent_;  // the newest in flight
   uint64_t last_correlation_ = 0;
 };
 

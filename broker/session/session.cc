@@ -17,7 +17,7 @@
 namespace barnabas::broker {
 namespace {
 
-// Of why a replica is out of service: it is repeated in every heartbeat.
+// Limits the reason why a replica is offline, because every heartbeat repeats it.
 constexpr size_t kMaxReason = 300;
 
 using kafka::ErrorCode;
@@ -149,7 +149,7 @@ void Session::retry_later(const Endpoint& to) {
   candidate.timer = loop_.after(wait, [this, to] { dial(to); });
 }
 
-// A broker that starts stands still until it has found one.
+// A starting broker blocks until it finds the active controller, so tell the operator why.
 void Session::say_if_it_takes_long() {
   if (said_that_it_searches_ || loop_.now() - searching_since_ < options_.search_limit) return;
   said_that_it_searches_ = true;
@@ -324,9 +324,9 @@ void Session::stop() {
   admin_.detached();
 }
 
-// While attached, when no candidate has a link or a timer.
+// Call only while attached, when no candidate has a link or a timer.
 void Session::controllers_are(const google::protobuf::RepeatedPtrField<std::string>& endpoints) {
-  if (endpoints.empty()) return;  // a controller that does not tell
+  if (endpoints.empty()) return;  // this controller does not report the voters
   std::vector<Endpoint> told;
   for (const std::string& text : endpoints) {
     if (const auto endpoint = parse_endpoint(text); endpoint.ok()) told.push_back(*endpoint);
@@ -369,12 +369,11 @@ void Session::link_message(ControllerLink& link, const proto::ControllerMessage&
     default:
       break;
   }
-  // Everything below answers or streams to an attached broker; what an older link still delivers is
-  // not of this session.
+  // The remaining messages are only for an attached broker. Ignore them on any other link.
   if (!active) return;
   switch (message.kind_case()) {
     case Message::kImageChunk:
-      // What answers a heartbeat stands behind the whole image.
+      // Heartbeat responses queue behind the whole snapshot, so a chunk counts as one.
       lag_since_ = answered_at_ = loop_.now();
       return take(follower_.take(message.image_chunk()));
     case Message::kCommitted:
@@ -453,7 +452,7 @@ void Session::finish_producer_ids(uint64_t correlation, absl::StatusOr<ProducerI
   asked.done(std::move(block));
 }
 
-// ---- For everybody ----
+// ---- Thread-safe interface ----
 
 void Session::with_image(absl::FunctionRef<void(const metadata::Image&)> read) const {
   follower_.with_image(read);
@@ -480,7 +479,7 @@ void Session::propose(partition::InSyncProposal proposal) {
 
 void Session::out_of_service(const metadata::TopicPartition& id, const std::string& why) {
   post([this, id, why = readable_utf8(cut_utf8(why, kMaxReason))] {
-    // What serves no more must not lead until the next beat.
+    // Report at once: an offline replica must not stay leader until the next regular heartbeat.
     if (offline_replicas_.emplace(id, why).second) heartbeat();
   });
 }

@@ -4,16 +4,16 @@
 //       |                         |
 //       +--- Refused (final) -----+--> refused: the broker must exit (S12)
 //
-// While searching it has a link to every known controller at once and asks each: those that are not
-// active say so (and name the active one, which is tried too), the first Registered wins. So a
-// fail-over costs one round trip and not a sequence of timeouts. Asking several is safe: only the
-// active controller can commit a registration, and the same incarnation gets the same epoch. Known
-// are those of the configuration file and those that the active controller says vote now.
+// While searching, the session contacts all known controllers at once. A standby replies NotActive
+// and names the active one, which is tried too. The first Registered wins. So a failover costs one
+// round trip, not a sequence of timeouts. Asking several is safe: only the active controller can
+// commit a registration, and the same incarnation gets the same epoch. The known controllers are
+// the configured ones plus the voters that the active controller last reported.
 //
-// Once attached: the metadata stream is resumed where the image is (S8), heartbeats go out every
-// 400 ms, and everything that is owed an answer is sent again: proposals, admin requests under
-// their old numbers, requests for producer ids. Nothing here touches the data path: a broker
-// without a controller goes on serving what it leads.
+// Once attached, the session resumes the metadata stream at the image's index (S8), heartbeats
+// every 400 ms, and resends all unanswered requests: ISR proposals, admin requests with their old
+// sequence numbers, and producer id requests. The session is not on the data path: a broker without
+// a controller keeps serving the partitions that it leads.
 //
 // Public functions of ControllerSession are thread-safe; everything else happens on one loop.
 
@@ -38,39 +38,39 @@
 namespace barnabas::broker {
 
 struct SessionOptions {
-  std::vector<Endpoint> controllers;          // that the configuration names
-  std::vector<Endpoint> learned_controllers;  // what the controllers said of themselves last
+  std::vector<Endpoint> controllers;          // from the configuration
+  std::vector<Endpoint> learned_controllers;  // the voters that a controller last reported
   BrokerId self;
-  Uuid incarnation;        // drawn at this start
-  std::string cluster_id;  // empty: has not joined one yet
+  Uuid incarnation;        // random, new at each start
+  std::string cluster_id;  // empty: the broker has not joined a cluster yet
   std::string rack;
-  std::string host_name;  // what the machine calls itself
+  std::string host_name;  // the machine's own host name
   std::vector<Uuid> directories;
-  BrokerEpoch last_epoch = kNoBrokerEpoch;  // that this directory served (S10)
+  BrokerEpoch last_epoch = kNoBrokerEpoch;  // the last one that used this directory (S10)
   bool clean_stop = false;
   std::string software;
 
   Duration heartbeat{std::chrono::milliseconds(400)};
-  // While a state change is awaited (to be unfenced, to be let go).
+  // The interval while the broker waits for a state change, such as unfencing or shutdown.
   Duration heartbeat_eager{std::chrono::milliseconds(50)};
-  // No answer to a heartbeat for so long: the controller is gone or paused. By the time that the
-  // next heartbeat finds it so, the others have elected another one.
+  // After this long without a heartbeat response, the controller counts as dead or paused. By the
+  // time the next heartbeat detects that, the other controllers have elected a new one.
   Duration answer_limit{std::chrono::milliseconds(1000)};
-  // The stream has stood still for so long while the commit index was ahead (S8).
+  // Detach if the metadata stream lags behind the reported commit index for this long (S8).
   Duration stream_lag_limit{std::chrono::seconds(3)};
-  // An attempt without any answer is given up. Longer than a session timeout: a registration may
-  // wait for the end of the incarnation before.
+  // Timeout of one attempt. Longer than the session timeout, because a registration may have to
+  // wait for the previous incarnation to expire.
   Duration attempt_limit{std::chrono::seconds(5)};
   Duration backoff_min{std::chrono::milliseconds(20)};
   Duration backoff_max{std::chrono::milliseconds(100)};
-  // So long, unless all have failed before, only those are asked that the configuration names: they
-  // know whether the data is another cluster's, which remembers its own controllers.
+  // For this long, or until all of them have failed, only the configured controllers are tried.
+  // They can detect a directory from another cluster, which remembers that cluster's controllers.
   Duration learned_grace{std::chrono::seconds(1)};
-  // Whoever looks for an active controller for so long says so.
+  // A search for the active controller logs a warning after this long.
   Duration search_limit{std::chrono::seconds(3)};
   Duration producer_ids_limit{std::chrono::seconds(10)};
 
-  // Adds what this broker knows of itself and its clients, for those who look at the cluster.
+  // Adds the status of this broker and its clients to each heartbeat.
   std::function<void(proto::Heartbeat&)> describe;
   std::shared_ptr<Conditions> conditions;
   // True while `describe` has something to add that an election waits for.
@@ -81,25 +81,25 @@ struct SessionOptions {
   std::function<void(proto::Inventory&)> inventory;
 };
 
-// What the session tells its broker; on the session's loop.
+// The session's callbacks to its broker; on the session's loop.
 class SessionEvents {
  public:
-  // Committed. The epoch must be durable before a replica uses it (S10); an error ends the broker.
+  // Registration committed. Persist the epoch before any replica uses it (S10). Errors are fatal.
   virtual absl::Status registered(const std::string& cluster_id, BrokerEpoch epoch) = 0;
-  // The controllers said that these are all there are; whenever it is news.
+  // The active controller has reported a different set of voters.
   virtual void controllers_told(const std::vector<Endpoint>& controllers) = 0;
   // `own`: the image has reached this broker's own registration (S8).
   virtual void image_changed(const metadata::Image& image, const metadata::Delta& delta,
                              bool own) = 0;
   // Runs `then` once the replicas that the image names so far are open. Calls complete in order.
   virtual void when_replicas_open(Task then) { then(); }
-  // Once: the image has reached the registration.
+  // Called once, when the image has reached this broker's registration.
   virtual void caught_up() = 0;
-  virtual void fenced(bool fenced) = 0;  // by each heartbeat's answer that changes it
+  virtual void fenced(bool fenced) = 0;  // when a heartbeat response changes the state
   virtual void proposal_answered(const partition::InSyncProposal& proposal,
                                  kafka::ErrorCode error) = 0;
   virtual void may_shut_down() = 0;
-  // Final: this broker must not go on.
+  // A final refusal: the broker must exit.
   virtual void refused(absl::Status why) = 0;
 
  protected:
@@ -108,7 +108,7 @@ class SessionEvents {
 
 class Session final : public ControllerSession, public ControllerLink::Owner {
  public:
-  // On the loop, or before it runs; so is the destructor (or after it has stopped).
+  // Construct and destroy on the loop, or while the loop is not running.
   Session(SessionOptions options, Transport& transport, Executor& loop, Random& random,
           SessionEvents& events);
   ~Session() override;
@@ -119,14 +119,14 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   void start(std::vector<metadata::ListenerAddress> listeners);
   // Closes everything; no event follows.
   void stop();
-  // Recovered, caught up, listeners open: asks to be unfenced.
+  // Asks to be unfenced. Call after recovery and catch-up, once the listeners are open.
   void set_ready();
-  // Asks to be relieved of all leaderships; may_shut_down() follows.
+  // Asks the controller to move all leaderships away; may_shut_down() follows.
   void want_shutdown();
   const metadata::Image& image() const { return follower_.image(); }
   BrokerEpoch epoch() const { return epoch_; }
   bool attached() const { return active_ != nullptr; }
-  size_t admin_requests() const { return admin_.size(); }  // that are not answered yet
+  size_t admin_requests() const { return admin_.size(); }  // still unanswered
 
   // ---- ControllerSession ----
   void propose(partition::InSyncProposal proposal) override;
@@ -143,7 +143,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   struct Candidate {
     std::unique_ptr<ControllerLink> link;
     Duration backoff{};
-    TimerId timer = 0;    // the next try, or the end of this one
+    TimerId timer = 0;    // the next attempt, or the timeout of the current one
     bool failed = false;  // at least once
   };
 
@@ -191,8 +191,8 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   bool stopped_ = false;
   std::vector<metadata::ListenerAddress> listeners_;
   std::map<Endpoint, Candidate> candidates_;
-  std::vector<Endpoint> learned_;  // what the controllers said of themselves last
-  std::vector<Endpoint> unasked_;  // those of them that are not tried yet
+  std::vector<Endpoint> learned_;  // the voters that a controller last reported
+  std::vector<Endpoint> unasked_;  // learned controllers that have not been tried yet
   TimerId unasked_timer_ = 0;
   Instant searching_since_{};
   bool said_that_it_searches_ = false;
@@ -214,7 +214,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   ProposalQueue proposals_;
   Mutex proposed_mutex_;
   std::vector<partition::InSyncProposal> proposed_ GUARDED_BY(proposed_mutex_);
-  // Said in every heartbeat, so that a new active controller hears of them too.
+  // Repeated in every heartbeat, so that a new active controller learns of them too.
   std::map<metadata::TopicPartition, std::string> offline_replicas_;
 
   TimerId heartbeat_timer_ = 0;

@@ -1,4 +1,4 @@
-// What the controller's refusals mean to a session.
+// Classifies the controller's errors for the session.
 
 #pragma once
 
@@ -11,12 +11,12 @@ inline kafka::ErrorCode error_of(const proto::Error& error) {
   return static_cast<kafka::ErrorCode>(error.code());
 }
 
-// Refusals after which trying again cannot help, whatever the controller thinks of it.
+// Errors that no retry can fix, even if the controller does not mark them as final.
 inline bool is_final(kafka::ErrorCode error, bool was_registered) {
   switch (error) {
     case kafka::ErrorCode::kInconsistentClusterId:
       return true;
-    // For one who is registered these mean that another incarnation took its place.
+    // For a registered broker, these mean that another incarnation has replaced it.
     case kafka::ErrorCode::kStaleBrokerEpoch:
     case kafka::ErrorCode::kDuplicateBrokerRegistration:
     case kafka::ErrorCode::kBrokerIdNotRegistered:

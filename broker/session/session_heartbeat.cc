@@ -1,5 +1,5 @@
-// What a session says at regular times, and what the answers tell: that the controller is there,
-// that its metadata stream does not stand still (S8), and what it thinks of this broker.
+// The session's heartbeats. Their responses show that the controller is alive, whether the metadata
+// stream has stalled (S8), and whether this broker is fenced or may shut down.
 
 #include <absl/strings/str_cat.h>
 
