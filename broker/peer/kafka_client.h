@@ -35,7 +35,7 @@ struct CallOptions {
 
 class KafkaClient final : private LinkSink {
  public:
-  // Named limit: of version negotiation and login together.
+  // Named limit: the time for version negotiation and login together.
   static constexpr Duration kSetUpTimeout = std::chrono::seconds(10);
 
   // The client may be disconnected or destroyed from inside an event or a call's `done`.
@@ -67,7 +67,7 @@ class KafkaClient final : private LinkSink {
     submit(prepare<Response>(request, options, std::move(done)));
   }
 
-  // The broker does not treat this one as a broker. That is a condition for a while.
+  // Raises replication_impossible for a while: the peer does not accept this node as a broker.
   void report_refusal(const std::string& why);
   void clear_refusal();
 

@@ -28,7 +28,7 @@ void RequestLink::connect(const Endpoint& to) {
 }
 
 void RequestLink::dial_later() {
-  // Somewhere between half and all of the delay, so that followers do not come back in step.
+  // Jitter between half and all of the delay, so that followers do not all reconnect at once.
   const auto spread = static_cast<uint64_t>(delay_.count()) / 2 + 1;
   const Duration wait(delay_.count() / 2 + static_cast<int64_t>(random_.below(spread)));
   delay_ = std::min(delay_ * 2, kLastDelay);

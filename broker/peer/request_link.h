@@ -1,12 +1,12 @@
-// A connection to another broker on which requests are sent one at a time: dialled, dialled again
-// after a break, with a delay that grows while nobody answers.
+// A connection to another broker with one request in flight at a time. It reconnects after a
+// failure, with a backoff that grows until a response arrives.
 //
 //   [down] --delay--> [connecting] --> [open, idle] --call()--> [open, waiting]
-//     ^                    |               ^------ answer ---------/     |
-//     +-------- closed ----+------------- closed, no answer -------------+
+//     ^                    |               ^----- response --------/     |
+//     +-------- closed ----+------------ closed, no response ------------+
 //
-// An answer that does not come is a break as well: where packets were lost for long enough, the
-// other side has given its connection up, and nobody is left to say so.
+// A response timeout also counts as a failure: after long packet loss, the peer may have dropped
+// the connection without this side being notified.
 //
 // Lives on one loop; all calls and all events there.
 
@@ -26,7 +26,7 @@ class RequestLinkEvents {
  public:
   // A request may be sent now.
   virtual void link_ready() = 0;
-  // Whatever was outstanding will not be answered. It dials again by itself.
+  // The outstanding request, if any, will get no response. The link reconnects by itself.
   virtual void link_lost() = 0;
   // Before link_lost(): the other side has closed a connection that was open, as a dying process
   // does.
@@ -41,16 +41,16 @@ class RequestLink final : private KafkaClient::Events {
   // Delays before dialling again: short at first, because a leader that restarts is back soon.
   static constexpr Duration kFirstDelay = std::chrono::milliseconds(10);
   static constexpr Duration kLastDelay = std::chrono::milliseconds(500);
-  // For an answer, beyond the time for which the request lets itself be parked.
+  // The response timeout, on top of the time for which the peer may park the request.
   static constexpr Duration kPatience = std::chrono::seconds(30);
 
   RequestLink(const Dialer& dialer, Executor& loop, Channel channel, Random& random,
               RequestLinkEvents& events);
   ~RequestLink();
 
-  // Connects, or connects anew, to `to` at once; whatever was outstanding is lost.
+  // Connects or reconnects to `to` at once. An outstanding request is lost.
   void connect(const Endpoint& to);
-  // Gives the present connection up for a new one.
+  // Replaces the current connection with a new one.
   void reconnect() { connect(Endpoint(*to_)); }
   bool ready() const { return open_ && !outstanding_; }
   bool waiting() const { return outstanding_; }
@@ -62,7 +62,7 @@ class RequestLink final : private KafkaClient::Events {
                            [this, done = std::move(done)](const absl::Status& status,
                                                           const Response& response) mutable {
                              outstanding_ = false;
-                             // An open port alone does not prove that somebody serves there.
+                             // Only a response proves that the peer serves requests.
                              delay_ = kFirstDelay;
                              done(status, response);
                            });
@@ -87,7 +87,7 @@ class RequestLink final : private KafkaClient::Events {
   Duration delay_ = kFirstDelay;
   TimerId timer_ = 0;
   Instant answer_due_;
-  TimerId watch_ = 0;  // set later than due, if at all: an answer does not touch it
+  TimerId watch_ = 0;  // checks answer_due_; left running after a response
 };
 
 }  // namespace barnabas::peer
