@@ -15,7 +15,7 @@
 namespace barnabas::network {
 namespace {
 
-// API key, version and correlation id: what every version of the header begins with.
+// The API key, version and correlation id, with which every header version begins.
 constexpr size_t kFixedHeader = 8;
 
 LogLimit& complaints() {
@@ -84,7 +84,7 @@ void Connection::notice(const api::Request& request) {
   services_.session.with_image([&](const metadata::Image& image) {
     by_hand = api::told_by_hand(image, facts_->listener, services_.options);
   });
-  // With auto a client is told what it has reached already.
+  // An automatically advertised address is one that the client has already reached.
   if (!by_hand || !clients.asked(host, request.received)) return;
   services_.metrics.unreached_clients.add(1);
   LOG(WARNING) << "a client at " << host << " (" << request.client_id
@@ -198,7 +198,7 @@ void Connection::keep(uint64_t slot, std::shared_ptr<void> parked) {
 
 void Connection::send_what_is_ready() {
   while (!slots_.empty() && slots_.front().answered) {
-    // Out of the queue first: what was parked may hold the last reference to a call that ends here.
+    // Dequeue first: `parked` may hold the last reference to a call, which then ends here.
     Slot done = std::move(slots_.front());
     slots_.pop_front();
     ++first_slot_;
@@ -215,8 +215,8 @@ void Connection::drained() {
   set_mute();
 }
 
-// Half of each limit is left free before reading goes on, so that a connection at its limit does
-// not flap with every answer.
+// A muted connection resumes only below half of each limit, so that it does not flap with every
+// response.
 void Connection::set_mute() {
   if (closing_) return;
   const size_t share = muted_ ? 2 : 1;

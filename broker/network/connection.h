@@ -1,16 +1,16 @@
-// One client's connection: frames in, answers out in the order of the requests.
+// One client connection. Reads request frames and sends the responses in request order.
 //
 //   frame -> header -> handler (inline, on this loop) -> slot filled -> sent once all before it are
 //
-// Every request takes a slot when it arrives. An answer that is not ready holds back the answers
-// behind it, but not the handling of the requests behind it; so side effects have the order of the
-// requests, and a pipelining producer is never slowed by its own earlier batches. What is in
-// flight is bounded: at a limit the connection is muted, and TCP pushes back on the client. It is
-// also muted while a request waits for its quota, or is handled on the worker (worker_call.h).
+// Every request takes a slot when it arrives. A pending response holds back later responses, but
+// not the handling of later requests. So side effects happen in request order, and a pipelining
+// producer is never slowed by its own earlier batches. Requests and bytes in flight are bounded: at
+// a limit the connection is muted, and TCP pushes back on the client. It is also muted while a
+// request waits for its quota, or is handled on the worker (worker_call.h).
 //
 // An unknown API or version closes the connection (old clients probe for that), except that
 // ApiVersions is answered in version 0 with error 35. A request that does not decode closes it
-// too. Lives on one loop for ever.
+// too. A connection never moves to another loop.
 
 #pragma once
 
@@ -36,19 +36,19 @@ class SaslGate;
 struct ConnectionLimits {
   // Requests taken from one connection and not answered yet.
   size_t in_flight_requests = 64;
-  // Answers that are ready but wait for one before them.
+  // Bytes of finished responses that wait for an earlier one.
   size_t held_back_bytes = size_t{64} << 20;
-  // Bytes of those requests; one is taken whatever its size. So far a producer with acks=all gets
-  // ahead of the followers: more would only wait, in front of everybody else's records, and fall
-  // out of the tail cache.
+  // Bytes of in-flight requests; one request is accepted whatever its size. This bounds how far a
+  // producer with acks=all gets ahead of the followers. More would only delay other producers'
+  // records and fall out of the tail cache.
   size_t request_bytes = size_t{16} << 20;
-  // Records that its fetches hold or that it has not read, but for one batch of each fetch.
+  // Bytes of records in open fetches and unread responses. Each fetch may exceed it by one batch.
   size_t records_bytes = size_t{64} << 20;
   // A larger request is handled on the worker.
   size_t inline_request_bytes = size_t{16} << 10;
   // Produce and Fetch stay on the network thread, so they may have fewer entries than others.
   size_t data_request_entries = 30'000;
-  // After handlers have taken so long, the other connections of the loop get a turn.
+  // Once handlers have run for this long, the loop's other connections get a turn.
   Duration turn = std::chrono::milliseconds(1);
 };
 
@@ -57,7 +57,7 @@ class Connection final : public LinkSink,
                          public std::enable_shared_from_this<Connection> {
  public:
   using Gone = absl::AnyInvocable<void(Connection*)>;
-  // `gone` is called once, from the last event; the connection may be let go there.
+  // `gone` is called once, from the last event, and may release the connection.
   Connection(LinkPtr link, Executor& loop, std::string listener, api::Services& services,
              ConnectionLimits limits, Gone gone,
              SecurityProtocol protocol = SecurityProtocol::kPlaintext);
@@ -91,7 +91,7 @@ class Connection final : public LinkSink,
     size_t records_bytes = 0;
     int16_t api_key = 0;
     Instant received{};
-    Instant handled{};  // its handler has returned, and the answer waits for something
+    Instant handled{};  // when the handler returned, if the response was still pending
     std::shared_ptr<void> parked;
   };
 
@@ -109,7 +109,7 @@ class Connection final : public LinkSink,
   Task pause();
   void mark_answered(Slot& slot);
   void evict();
-  // What tells a client that cannot use the addresses that it was told.
+  // Detects a client that cannot reach the advertised addresses.
   void notice(const api::Request& request);
   void send_what_is_ready();
   void set_mute();
@@ -121,7 +121,7 @@ class Connection final : public LinkSink,
   const ConnectionLimits limits_;
   Gone gone_;
   std::shared_ptr<const api::ConnectionFacts> facts_;
-  // Set for a node under an authorizer. The connection ends when its revocation changes.
+  // Set for a peer node if there is an authorizer. A change in its revocation closes the link.
   std::optional<Principal> certified_;
   bool was_revoked_ = false;
   std::shared_ptr<SaslGate> sasl_;  // nullptr: the listener does not use SASL
@@ -140,7 +140,7 @@ class Connection final : public LinkSink,
   bool output_full_ = false;
   bool muted_ = false;
   bool closing_ = false;
-  bool has_worked_ = false;  // has asked for more than where the brokers are
+  bool has_worked_ = false;  // the client has sent more than ApiVersions and Metadata
 };
 
 }  // namespace barnabas::network

@@ -101,7 +101,7 @@ void Connection::decoded(uint64_t slot, size_t entries) {
   const bool is_copied = entry->api_key != kafka::ProduceRequest::kApiKey;
   const size_t bytes = entries * MemoryGate::kEntryBytes + (is_copied ? entry->request_bytes : 0);
   decoded_bytes_ += bytes - std::exchange(entry->decoded_bytes, bytes);
-  if (paused_) set_mute();  // on the loop itself, that follows the handler
+  if (paused_) set_mute();  // an inline handler is followed by set_mute() anyway
 }
 
 void Connection::hold_records(uint64_t slot, size_t bytes) {
@@ -111,7 +111,7 @@ void Connection::hold_records(uint64_t slot, size_t bytes) {
   set_mute();
 }
 
-// One request takes half of what is left, so that some is left for the user's other connections.
+// One request gets half of the free memory, which leaves some for the user's other connections.
 api::RecordsRoom Connection::records_room(uint64_t slot) {
   const Slot* entry = find(slot);
   if (entry == nullptr || closing_) return {0, false};
@@ -120,7 +120,7 @@ api::RecordsRoom Connection::records_room(uint64_t slot) {
   const size_t others = records_bytes_ - own + held_back_bytes_ + link_->queued_bytes();
   const size_t of_connection = limits_.records_bytes - std::min(limits_.records_bytes, others);
   const MemoryCharge& charge = memory_->charge();
-  // A consumer that has read all its responses is not stopped by what its user holds elsewhere.
+  // A consumer that has read all its responses is not blocked by its user's other connections.
   const bool is_nearly_full = charge.is_nearly_full();
   const size_t least = others > 0 || charge.is_full() ? 0
                        : is_nearly_full               ? kLeastRecordsBytes / 16

@@ -1,4 +1,4 @@
-// Charges what one connection holds to its user's share of the memory budget. Below
+// Charges one connection's memory to its user's share of the memory budget. Below
 // kUnchargedBytes, a connection touches nothing that other threads share.
 
 #pragma once
@@ -15,11 +15,11 @@ namespace barnabas::network {
 class MemoryGate {
  public:
   static constexpr size_t kUnchargedBytes = size_t{32} << 10;
-  // What a handler holds for each entry of a request: an estimate.
+  // The estimated memory that a handler uses for each entry of a request.
   static constexpr size_t kEntryBytes = 512;
 
-  // `budget` may be null. `recheck` runs on the connection's loop while something that no event
-  // reports may change. `evict` is called as MemoryCharge calls it.
+  // `budget` may be null. `recheck` runs on the connection's loop to poll unsent bytes and free
+  // memory, which change without an event. `evict` is passed on to MemoryCharge.
   MemoryGate(const MemoryBudget* budget, const api::ConnectionFacts& facts, Task recheck,
              std::function<void()> evict)
       : budget_(budget), facts_(facts), recheck_(std::move(recheck)), evict_(std::move(evict)) {}
@@ -27,13 +27,13 @@ class MemoryGate {
   MemoryGate& operator=(const MemoryGate&) = delete;
   ~MemoryGate() { stop(); }
 
-  // Returns whether the connection must not be read. One that holds nothing is always read, or a
-  // parked request could wait for one that is never taken.
+  // Returns whether to mute the connection. A connection that holds no memory is never muted, or a
+  // parked request could wait for a request that is never read.
   bool update(size_t held_bytes, size_t unsent_bytes, bool has_requests);
   // False: the node or the user has no memory for a request of this size.
   bool admits(const api::Request& request);
-  // Makes the frame carry a charge for as long as anybody holds it, also after the connection has
-  // closed. It is null for a small frame, and 0 until the caller sets it.
+  // Attaches a charge that lasts as long as the frame, even after the connection has closed.
+  // Returns null for a small frame. The charge is 0 until the caller sets it.
   MemoryCharge* attach_charge(Buffer& frame);
   const MemoryCharge& charge();
   void stop();
@@ -44,7 +44,7 @@ class MemoryGate {
   Task recheck_;
   const std::function<void()> evict_;
   MemoryCharge charge_;
-  std::optional<std::string> principal_;  // that charge_ is for
+  std::optional<std::string> principal_;  // the owner of charge_
   size_t last_unsent_ = 0;
   TimerId timer_ = 0;
 };

@@ -6,7 +6,7 @@
 namespace barnabas::network {
 namespace {
 
-// How long stop() waits for clients to take the answers that are on their way.
+// How long stop() waits for clients to read their queued responses.
 constexpr Duration kFarewell = std::chrono::milliseconds(200);
 
 }  // namespace
@@ -30,7 +30,7 @@ struct Server::Shard : std::enable_shared_from_this<Server::Shard> {
     started.start();
   }
 
-  // Called from the connection's last event: it outlives that by one turn of the loop.
+  // Called from the connection's last event, so the destruction is deferred by one loop turn.
   void remove(uint64_t number) {
     const auto found = connections.find(number);
     if (found == connections.end()) return;
@@ -58,7 +58,7 @@ struct Server::Shard : std::enable_shared_from_this<Server::Shard> {
   }
 
   Executor& loop;
-  // In the order in which they came, so that a stop is the same each time (simulation).
+  // In accept order, so that stop() is deterministic in a simulation.
   std::map<uint64_t, std::shared_ptr<Connection>> connections;
   uint64_t last_number = 0;
   bool stopping = false;
@@ -88,7 +88,7 @@ absl::StatusOr<Endpoint> Server::listen(const std::string& name, const Endpoint&
       return shard->add(std::move(link), name, services, limits, protocol);
     }
   };
-  // The first one says whom it is meant for.
+  // The first channel tells the transport whether the listener is for clients or for brokers.
   std::vector<Channel> channels = {Channel::kFetch, Channel::kReport};
   channels.insert(for_brokers ? channels.end() : channels.begin(), Channel::kKafka);
   auto listening = transport_.listen_as(name, at, std::move(channels), loops_, accept);

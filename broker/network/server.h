@@ -19,16 +19,16 @@ class Server {
          ConnectionLimits limits);
   ~Server();
 
-  // Listens at `at` for the listener `name`; gives the real endpoint. Connections are closed at
-  // once until open() is called. `for_brokers`: clients have another listener, and this one takes
-  // connections also when they have used up max.connections (KIP-402).
+  // Opens the listener `name` at `at` and returns the bound endpoint. Connections are closed at
+  // once until open() is called. `for_brokers`: clients have another listener, and this one still
+  // accepts connections when clients have used up max.connections (KIP-402).
   absl::StatusOr<Endpoint> listen(const std::string& name, const Endpoint& at,
                                   bool for_brokers = false,
                                   SecurityProtocol protocol = SecurityProtocol::kPlaintext);
   void open();
 
-  // Stops listening, lets connections send what they have queued for a moment, closes them. `done`
-  // runs on `loop` when none is left.
+  // Stops listening, gives connections a moment to send queued responses, and closes them. `done`
+  // runs on `loop` when all are closed.
   void stop(Executor& loop, Task done);
 
  private:

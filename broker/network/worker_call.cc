@@ -10,7 +10,7 @@
 namespace barnabas::network {
 namespace {
 
-// Stands for the connection on the worker's loop, and passes everything on to it.
+// A proxy for the connection on the worker's loop. Posts calls to the connection's loop.
 class WorkerCall final : public api::ResponseSink {
  public:
   WorkerCall(std::weak_ptr<api::ResponseSink> connection, const api::ConnectionFacts& original,
@@ -68,7 +68,7 @@ class WorkerCall final : public api::ResponseSink {
   std::shared_ptr<void> parked_;
 };
 
-// The connection's share in a call, which must end on the worker's loop.
+// The connection's reference to a call. Releases it on the worker's loop, where a call must end.
 class WorkerCallOwner {
  public:
   explicit WorkerCallOwner(std::shared_ptr<WorkerCall> call) : call_(std::move(call)) {}
