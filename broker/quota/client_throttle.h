@@ -16,7 +16,7 @@ class ClientThrottle {
   // The longest wait for request_percentage, and for a new connection.
   static constexpr Duration kMaxShortThrottle = std::chrono::seconds(1);
   // How far a client may get ahead of its quota through other connections, before its requests wait
-  // to be handled. A client that keeps to its throttle times on few connections never does.
+  // to be handled. A client with few connections that obeys its throttle times never gets so far.
   static constexpr Duration kMaxLead = std::chrono::seconds(10);
 
   explicit ClientThrottle(Quotas& quotas) : quotas_(quotas) {}
@@ -33,7 +33,7 @@ class ClientThrottle {
   void charge(QuotaKind kind, double amount, Instant now);
   // Like charge(), but charges nothing and returns false while this quota is in debt (KIP-599).
   bool charge_unless_exceeded(QuotaKind kind, double amount, Instant now);
-  // How long it takes until this quota is out of debt, by the requests of all connections.
+  // The time until this quota is out of debt, counting the requests of all connections.
   Duration debt(QuotaKind kind, Instant now) const;
   // The most that one fetch should return, so that its throttle time stays short.
   size_t max_fetch_bytes() const;

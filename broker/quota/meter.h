@@ -33,7 +33,7 @@ class Meter {
     return std::max(after - now, Duration::zero());
   }
 
-  // Whether it is as good as a new one.
+  // Whether the bucket has refilled completely, and so equals a new one.
   bool is_full(Instant now) const {
     return paid_at_.load(std::memory_order_relaxed) <= now - burst_;
   }
