@@ -31,7 +31,7 @@ class BrokerPeers final : public Peers, private peer::KafkaClient::Events {
  private:
   void connected() override;
   void ended(Close why) override;
-  // The first result of a fetch counts.
+  // Completes the fetch. Later calls for the same fetch are ignored.
   void finish(absl::StatusOr<std::string> result);
 
   const BrokerId self_;

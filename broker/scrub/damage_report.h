@@ -25,7 +25,7 @@ class DamageReport {
 
   // Replaces the ranges of one segment.
   void set(const SegmentKey& segment, std::vector<proto::DamagedRange> ranges);
-  // At most kMaxRanges. Those without a good copy come first.
+  // At most kMaxRanges. Ranges without a good copy come first.
   std::vector<proto::DamagedRange> ranges() const;
   uint64_t damaged_files() const { return directory_files + other_files; }
   void collect(Exposition& into) const;

@@ -60,8 +60,8 @@ class Repairer {
     storage::SegmentSnapshot segment;
     Peers::View peers;
     std::vector<Patch> patches;
-    size_t patch = 0;      // the one being fetched
-    size_t peer = 0;       // the one being asked
+    size_t patch = 0;      // index of the patch being fetched
+    size_t peer = 0;       // index of the peer being asked
     bool probing = false;  // before a discard: asking for the last offset of the gap
     size_t bytes = 0;
     std::map<BrokerId, absl::Status> errors;
@@ -76,7 +76,7 @@ class Repairer {
   void conclude();
   absl::Status rewrite();
   void mark_lost(const Job& job);
-  // Clears that mark from the gaps that a peer has supplied.
+  // Clears the lost mark from the gaps that a peer has supplied.
   void mark_supplied();
   // False: the segment or its gaps have changed since the attempt began.
   bool replace_gaps(const std::vector<storage::Gap>& gaps);

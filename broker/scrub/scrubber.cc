@@ -34,7 +34,7 @@ void Scrubber::start(partition::Partitions& partitions) {
   });
 }
 
-// Recovery has found these.
+// Passes the gaps that log recovery found to the repairer.
 void Scrubber::adopt_known_gaps() {
   for (const Replica& replica : partitions_->all()) {
     std::vector<storage::SegmentSnapshot> damaged;

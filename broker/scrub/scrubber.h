@@ -45,7 +45,7 @@ class Scrubber final : public partition::DamageListener {
   void start(partition::Partitions& partitions);
   void stop() { stopped_ = true; }
   void read_failed(const metadata::TopicPartition& id) override;
-  // For files that their owners verify.
+  // Counts damaged files that other components have found.
   void count_damaged_files(uint64_t count) { report_.other_files += count; }
   const DamageReport& report() const { return report_; }
 
@@ -55,7 +55,7 @@ class Scrubber final : public partition::DamageListener {
     Replica replica;
     std::unique_ptr<storage::SegmentWalk> walk;
     bool confirming = false;  // through the page cache, after the device returned damage
-    std::unique_ptr<SideFiles> side_files = nullptr;  // in a pass
+    std::unique_ptr<SideFiles> side_files = nullptr;  // set only during a pass
   };
 
   void after(Duration delay, void (Scrubber::*step)());
@@ -76,7 +76,7 @@ class Scrubber final : public partition::DamageListener {
   DamageReport report_;
   Repairer repairer_;
 
-  std::deque<metadata::TopicPartition> pass_;  // not finished yet
+  std::deque<metadata::TopicPartition> pass_;  // partitions left in this pass
   Offset pass_offset_{0};                      // in pass_.front()
   Check pass_check_;
   std::deque<SegmentKey> suspects_;

@@ -16,7 +16,7 @@
 namespace barnabas::scrub {
 namespace {
 
-// Named limit: the copy is synced in such pieces, so that a flush never waits for much of it.
+// Named limit: the copy is synced in pieces of this size, so that it never delays a flush for long.
 constexpr size_t kCopyPieceBytes = size_t{4} << 20;
 
 std::string copy_path(const storage::SegmentSnapshot& segment, std::string_view suffix) {
