@@ -25,7 +25,7 @@ struct InitCommand {
   int32_t timeout_ms = 0;
   Producer expected;             // set by a running producer that wants a new epoch (KIP-360)
   int64_t new_producer_id = -1;  // see Result::needs_producer_id
-  std::string user{};            // whose id it counts as
+  std::string user{};            // the user that the id is charged to
 };
 
 // AddPartitionsToTxn and AddOffsetsToTxn. The caller has checked that the partitions exist.
@@ -82,7 +82,7 @@ using Command =
 
 struct Description {
   std::string id;
-  Metadata metadata;  // without partitions in a list
+  Metadata metadata;  // List omits the partitions
 };
 
 struct Result {

@@ -1,5 +1,5 @@
-// The transactional ids of one machine by user: what they take of the memory budget, and which one
-// gives way first.
+// Tracks one machine's transactional ids by user: their charge to the memory budget, and the order
+// in which idle ids are evicted.
 
 #pragma once
 
@@ -25,7 +25,7 @@ class IdleIds {
     std::set<std::pair<int64_t, std::string_view>> idle = {};  // since when, and the id
   };
   using Owners = std::map<std::string, Owner, std::less<>>;  // "": loaded from the log
-  // Where an id stands. Only IdleIds changes it.
+  // An id's owner and idle time. Only IdleIds changes them.
   struct Place {
     Owners::value_type* owner = nullptr;
     std::optional<int64_t> idle_since;
@@ -37,7 +37,7 @@ class IdleIds {
   // `id` must stay valid until remove().
   void add(Place& place, std::string_view id, const std::string& user);
   void remove(Place& place, std::string_view id);
-  // nullopt: its transaction is unfinished.
+  // nullopt: the id has an unfinished transaction.
   void set_idle_since(Place& place, std::string_view id, std::optional<int64_t> wall_ms);
   void clear() { owners_.clear(); }
 

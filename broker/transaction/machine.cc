@@ -66,7 +66,7 @@ void Machine::note_idleness(Entry& entry) {
                        metadata.open() ? std::nullopt : std::optional(metadata.updated_ms));
 }
 
-// One id gives way to a new one. A user who is short of memory gives up one of its own.
+// Evicts at most one id. A user who is short of memory loses one of that user's own ids.
 bool Machine::make_room(const InitCommand& command, Now now, Effects& effects) {
   constexpr size_t kIdLengthSlack = 64;  // an id with a counter in it grows
   std::optional<std::string_view> victim;

@@ -13,8 +13,7 @@
 //   - No transaction starts before all markers of the previous one are written. Requests that
 //     arrive meanwhile are parked, and run in order when the Complete record is appended.
 //   - A refused request changes nothing.
-//   - At a limit, a new id takes the place of an idle one. An unfinished transaction is never
-//   evicted.
+//   - At a limit, a new id evicts an idle one. An unfinished transaction is never evicted.
 //
 // machine.cc has loading, the log, markers and timers; machine_requests.cc has the requests.
 
@@ -56,7 +55,7 @@ struct MachineOptions {
   size_t max_ids = 50'000;
   size_t max_partitions = 50'000;
   std::shared_ptr<const MemoryBudget> memory;  // null: ids are not charged
-  // Called by perform(), on the machine's loop. Must not call the machine from inside.
+  // Called by perform(), on the machine's loop. Must not call back into the machine.
   std::function<void(const MarkerWrite&)> write_markers;
 };
 
@@ -150,7 +149,7 @@ class Machine final : public coordinator::StateMachine<Command, Effects, Facts> 
   Entry& create(std::string id, const std::string& user);
   void erase(Entry& entry);
   void note_idleness(Entry& entry);
-  // Evicts idle ids until a new one fits. False: it does not.
+  // Evicts an idle id if the new one needs the room. False: the new id does not fit.
   bool make_room(const InitCommand& command, Now now, Effects& effects);
   AppendId append(coordinator::LogRecord record, Now now, Effects& effects);
   void store(Entry& entry, Now now, Effects& effects);

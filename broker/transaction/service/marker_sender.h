@@ -22,7 +22,7 @@ class MarkerSender {
   MarkerSender(api::Services& services, PeerContext peers, Executor& loop,
                std::unique_ptr<Random> random);
 
-  // `done` runs once, possibly from inside. After stop() it may never run.
+  // `done` runs once, possibly before this returns. After stop() it may never run.
   void send(const MarkerWrite& write, Done done);
   void stop();
 

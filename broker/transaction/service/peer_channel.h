@@ -38,15 +38,15 @@ class PeerChannel : public std::enable_shared_from_this<PeerChannel<Call>> {
  public:
   static constexpr size_t kMaxLinks = 4;  // to one broker
   static constexpr size_t kMaxQueuedCalls = 10'000;
-  static constexpr size_t kMaxPartitionsPerRequest = 10'000;  // a larger call goes alone
-  // In the queue, and again in flight.
+  static constexpr size_t kMaxPartitionsPerRequest = 10'000;  // a larger call is sent alone
+  // Applies to the wait in the queue, and again to the wait for the response.
   static constexpr Duration kTimeout = std::chrono::seconds(10);
   static constexpr Duration kCheckInterval = std::chrono::milliseconds(100);
 
   PeerChannel(PeerContext context, Executor& loop, std::unique_ptr<Random> random)
       : context_(std::move(context)), loop_(loop), random_(std::move(random)) {}
 
-  // The call may fail from inside.
+  // May call call.fail() before it returns.
   void send(BrokerId to, Call call) {
     if (stopped_) return call.fail();
     Peer& peer = peers_[to];

@@ -17,8 +17,8 @@ class RemoteVerifier {
  public:
   RemoteVerifier(PeerContext peers, Executor& loop, std::unique_ptr<Random> random);
 
-  // Ignores the query's deadline. `done` runs once, possibly from inside. After stop() it may never
-  // run.
+  // Ignores the query's deadline. `done` runs once, possibly before this returns. After stop() it
+  // may never run.
   void verify(BrokerId coordinator, api::TransactionVerifier::Query query,
               api::TransactionVerifier::Done done);
   void stop();

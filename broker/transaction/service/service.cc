@@ -48,7 +48,7 @@ api::TransactionVerifier::Done with_deadline(const api::TransactionVerifier::Que
   };
 }
 
-// Null for a command that never needs one.
+// Null for a command that never needs a new producer id.
 int64_t* new_producer_id_of(Command& command) {
   if (auto* init = std::get_if<InitCommand>(&command)) return &init->new_producer_id;
   if (auto* end = std::get_if<EndCommand>(&command)) return &end->new_producer_id;

@@ -44,7 +44,7 @@ class Service final : public api::TransactionVerifier {
   std::shared_ptr<Coordinator> coordinator_;
 };
 
-// ---- For handlers, on any I/O loop. `done` runs on `loop`, possibly from inside. ----
+// ---- For handlers, on any I/O loop. `done` runs on `loop`, possibly synchronously. ----
 
 // Sends the command to the id's shard, with a new producer id if it needs one.
 void ask(api::Services& services, Command command, Executor& loop,
