@@ -3,7 +3,7 @@
 // __share_group_state if necessary, and retries until kTimeout.
 //
 // Call on an I/O loop, and only once Level::kShareGroups is finalized. `done` runs on that loop,
-// once, never from inside, with one result per partition in the order of the arguments. It does not
+// once, never synchronously, with one result per partition in argument order. It does not
 // run if the broker stops first. Every call is safe to repeat. The errors are:
 //
 //   COORDINATOR_NOT_AVAILABLE    timed out; the change may still take effect

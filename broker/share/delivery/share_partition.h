@@ -65,7 +65,7 @@ struct AcquiredRange {
   friend bool operator==(const AcquiredRange&, const AcquiredRange&) = default;
 };
 
-// One response's share of one partition. It may take several reads of the log.
+// The records of one partition that one response acquires. May take several reads of the log.
 struct Acquisition {
   MemberId member = 0;
   int64_t wanted = 0;  // offsets
@@ -74,7 +74,7 @@ struct Acquisition {
   std::vector<AcquiredRange> ranges{};
   int64_t count = 0;
   int64_t next = 0;       // earlier reads have covered the offsets below
-  bool suspects = false;  // it has records that failed often, and takes no others
+  bool suspects = false;  // holds records that have failed often, and so takes no others
 };
 
 struct DeadLetters {
@@ -118,7 +118,7 @@ class SharePartition {
 
   struct Read {
     int64_t from = 0;
-    int64_t offsets = 0;  // about so many are useful
+    int64_t offsets = 0;  // about how many offsets to read
   };
   // The part of the log to read next; nullopt: the acquisition is full, or a limit is reached.
   std::optional<Read> next_read(const Acquisition& acquisition) const;
@@ -126,7 +126,7 @@ class SharePartition {
   void acquire(Acquisition& acquisition, int64_t from, std::span<const LogBatch> batches, Now now);
   // All or nothing. `acks` ascend and do not overlap. Offsets below the start offset are ignored.
   kafka::ErrorCode acknowledge(MemberId member, std::span<const Ack> acks, Now now);
-  // The member's session has ended. The attempts count; `back_off`: as failures that delay a retry.
+  // The member's session has ended. Its delivery attempts count; `back_off` delays the retries.
   void release(MemberId member, bool back_off, Now now);
   void log_start_moved(int64_t log_start);
 
@@ -137,11 +137,11 @@ class SharePartition {
 
   // The changes since the last call.
   std::vector<StateBatch> take_changes() { return std::exchange(changes_, {}); }
-  // These changes are durable.
+  // Reports that these changes are durable.
   void stored(std::span<const StateBatch> changes);
   // Up to `max` Archiving offsets from `from` on or, if there are none, from the start.
   std::vector<DeadLetters> dead_letters(int64_t from, int64_t max) const;
-  // These are durable in the dead letter topic, except for `gaps` offsets that hold no record.
+  // Completes offsets that are durable in the dead letter topic. `gaps` of them hold no record.
   void retire(std::span<const DeadLetters> letters, int64_t gaps = 0);
 
   // ---- Observation ----

@@ -89,7 +89,7 @@ void append_dead_letter(kafka::BatchBuilder& builder, const DeadLetterOrigin& or
     key = original->key;
     value = original->value;
   }
-  // A record that was redriven, or whose producer forged them, has such headers already.
+  // Drop existing dead letter headers, which come from a redrive or a forging producer.
   std::erase_if(headers,
                 [](const auto& header) { return header.key.starts_with(names::kHeaderPrefix); });
   const std::string partition = std::to_string(origin.partition);

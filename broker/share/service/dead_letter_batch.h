@@ -30,7 +30,7 @@ struct DeadLetterOrigin {
 
 struct DeadLetterBatch {
   Buffer bytes;                      // empty: the offsets hold no record
-  std::vector<DeadLetters> letters;  // a prefix of those that were asked for; never empty
+  std::vector<DeadLetters> letters;  // a prefix of the requested letters; never empty
   int64_t gaps = 0;                  // offsets among them that hold no record
 };
 

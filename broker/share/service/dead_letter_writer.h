@@ -22,12 +22,12 @@ struct DeadLetterJob {
 };
 
 struct DeadLetterOutcome {
-  std::vector<DeadLetters> letters;  // those that the attempt covered; never empty
-  std::string error;                 // for the operator; empty: they may be retired
+  std::vector<DeadLetters> letters;  // the letters that the attempt covered; never empty
+  std::string error;                 // for the operator; empty: the letters may be retired
   int64_t gaps = 0;  // offsets among them that hold no record, and so got no dead letter
 };
 
-// On the loop of `links`. `done` runs there, possibly from inside.
+// Call on the loop of `links`. `done` runs there, possibly before this returns.
 void write_dead_letters(const std::shared_ptr<Links>& links, DeadLetterJob job,
                         absl::AnyInvocable<void(DeadLetterOutcome)> done);
 

@@ -1,7 +1,7 @@
 // The requests that share groups make of the cluster from one I/O loop. Each goes to this broker
 // directly, or to another one over the inter-broker listener. Nothing is retried here.
 //
-// Call on loop(). `done` runs there, never from inside, and not at all after stop().
+// Call on loop(). `done` runs there, never synchronously, and not at all after stop().
 
 #pragma once
 
@@ -34,7 +34,7 @@ class Links : public std::enable_shared_from_this<Links> {
   api::Services& services() const { return services_; }
 
   void send(Command command, StateDone done);
-  // With acks=all, to partition `preferred` modulo their number, or the next one with a leader.
+  // With acks=all, to partition `preferred` modulo the partition count, or the next with a leader.
   void produce(const std::string& topic, int32_t preferred, Buffer batch, ProduceDone done);
   // High watermarks. Partitions whose leader does not respond are left out.
   void end_offsets(const std::vector<metadata::TopicPartition>& partitions,
@@ -48,7 +48,7 @@ class Links : public std::enable_shared_from_this<Links> {
  private:
   struct Channels;
 
-  // Makes `done` keep the promises at the top of this file.
+  // Wraps `done` so that it is posted to loop(), and dropped after stop().
   template <class Argument>
   absl::AnyInvocable<void(Argument)> posted(absl::AnyInvocable<void(Argument)> done);
 

@@ -28,7 +28,7 @@ PartitionRunner::PartitionRunner(Key key, LeaderEpoch epoch,
 
 Now PartitionRunner::now() const { return {loop_.now(), loop_.clock().wall()}; }
 
-// Only stop() drops the state from another thread, so the function must check for that itself.
+// stop() may drop the state from another thread after this check, so `function` must check again.
 template <class Function>
 auto PartitionRunner::while_current(Function function) {
   return [weak = weak_from_this(), generation = generation_,
@@ -174,7 +174,7 @@ void PartitionRunner::read_returned(Result result, Instant sent) {
                              sent](PartitionRunner& self) { self.activate(stored, epoch, sent); }));
 }
 
-// No leader has delivered anything yet, so there is none to wait for.
+// No leader has delivered anything yet, so the kTakeover wait is not needed.
 void PartitionRunner::find_start(int32_t state_epoch) {
   using Kind = metadata::ShareOffsetReset::Kind;
   const auto found = std::make_shared<partition::ListOffsetsAnswer>();
@@ -211,7 +211,7 @@ void PartitionRunner::find_start(int32_t state_epoch) {
 }
 
 void PartitionRunner::retry_load(ErrorCode error) {
-  // Clients only wait for an unavailable coordinator.
+  // Other errors, such as an unavailable coordinator, are not reported: fetches just wait.
   load_error_ = error == ErrorCode::kGroupIdNotFound     ? ErrorCode::kUnknownTopicOrPartition
                 : error == ErrorCode::kFencedLeaderEpoch ? ErrorCode::kNotLeaderOrFollower
                                                          : ErrorCode::kNone;

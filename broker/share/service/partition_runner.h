@@ -70,19 +70,19 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   // ---- Fetches ----
 
   struct Plan {
-    kafka::ErrorCode load_error = kafka::ErrorCode::kNone;  // may pass while the fetch waits
+    kafka::ErrorCode load_error = kafka::ErrorCode::kNone;  // may clear while the fetch waits
     std::optional<partition::FetchArgs> read{};             // nullopt: nothing to deliver now
     uint64_t version = 0;                                   // for watch()
   };
   // `attached`: when the member's session began to use this runner. A later write must have been
-  // confirmed, so that the member does not get records by a state that an operator has reset.
+  // confirmed, so that the member gets no records from a state that an operator has reset.
   Plan plan(const Acquisition& acquisition, Instant attached);
-  // Acquires from what a plan's read has returned, and adds the batches that have acquired records
-  // to `records`. False: not now. `received`: when the fetch arrived.
+  // Acquires records from the result of a plan's read, and adds their batches to `records`. False:
+  // the runner is not active, or must renew its lease first. `received`: when the fetch arrived.
   bool acquire(Acquisition& acquisition, Instant received, Offset from,
                const partition::FetchAnswer& read, BufferChain& records);
   void log_start_moved(Offset log_start);
-  // Wakes `waiter` once, when a plan may differ. True: it may already, and the waiter was not kept.
+  // Wakes `waiter` once, when plan() may change. True: it may have already; the waiter is not kept.
   bool watch(uint64_t version, const std::weak_ptr<partition::Waiter>& waiter);
 
   // ---- Acknowledgements ----
@@ -97,7 +97,7 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
  private:
   static constexpr Duration kFirstRetry = std::chrono::milliseconds(20);
   static constexpr Duration kMaxRetry = std::chrono::seconds(1);
-  // Clients that time out leave theirs behind while the coordinator is unavailable.
+  // While the coordinator is unavailable, clients that time out leave open acknowledgements behind.
   static constexpr size_t kMaxOpenAcks = 10'000;
 
   struct OpenAck {
@@ -137,7 +137,7 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   void drop_state() REQUIRES(mutex_);
   void step();
   Instant next_event() const REQUIRES(mutex_);
-  // Follows each change of the active state.
+  // Call after each change of the active state: queues writes, wakes waiters and schedules step().
   void settle() REQUIRES(mutex_);
   void wake_all() REQUIRES(mutex_);
   void write_returned(StateWriter::WriteId id, kafka::ErrorCode error);

@@ -89,7 +89,7 @@ struct EndOffsetsCall {
   static constexpr int32_t kConsumer = -1;
   using Named = std::map<std::pair<std::string, int32_t>, metadata::TopicPartition>;
 
-  // Makes the call go alone, because a request must not name a partition twice.
+  // Forces a request of its own, because a request must not name a partition twice.
   size_t partitions() const { return INT32_MAX; }
   void add_to(Request& request) const {
     request.replica_id = kConsumer;
@@ -126,7 +126,7 @@ struct LoadCall {
   using Response = kafka::ShareFetchResponse;
   static constexpr int16_t kVersion = 1;
 
-  size_t partitions() const { return INT32_MAX; }  // goes alone
+  size_t partitions() const { return INT32_MAX; }  // forces a request of its own
   void add_to(Request& request) const {
     request.group_id = key.group;
     request.member_id = "barnabas-share-coordinator";

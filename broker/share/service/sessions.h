@@ -26,10 +26,10 @@ inline constexpr size_t kMaxSessionPartitions = 10'000;
 
 struct Session {
   struct Partition {
-    // False: it stays only while the member holds locks there.
+    // False: the partition stays in the session only while the member holds locks in it.
     bool fetched = false;
     std::shared_ptr<PartitionRunner> runner;  // null while this broker is not the leader
-    Instant attached{};                       // to `runner`
+    Instant attached{};                       // when the session began to use `runner`
   };
 
   Session(std::string group_id, MemberId id) : group(std::move(group_id)), member(id) {}
@@ -41,7 +41,7 @@ struct Session {
 
   Mutex mutex;
   std::map<metadata::TopicPartition, Partition> partitions GUARDED_BY(mutex);
-  uint64_t settings_version GUARDED_BY(mutex) = 0;  // Service's, of `lock_duration`
+  uint64_t settings_version GUARDED_BY(mutex) = 0;  // at which `lock_duration` was read
   std::chrono::milliseconds lock_duration GUARDED_BY(mutex){0};
   Instant error_sent_at GUARDED_BY(mutex) = Instant::min();
 };
@@ -58,8 +58,8 @@ class Sessions {
   // For kOpenEpoch. A member that starts over on the same connection keeps its locks.
   Found open(std::string_view group, std::string_view member, ConnectionId connection,
              size_t max_sessions);
-  // For the other epochs. Checks and advances the session's. kCloseEpoch removes the session, and
-  // the caller calls end() after the last acknowledgements.
+  // For the other epochs. Checks and advances the session epoch. kCloseEpoch removes the session,
+  // and the caller calls end() after the last acknowledgements.
   Found resume(std::string_view group, std::string_view member, int32_t epoch);
   // `back_off`: the member has vanished, perhaps because of a record.
   static void end(Session& session, bool back_off);

@@ -72,7 +72,7 @@ struct Result {
   int32_t leader_epoch = -1;
   int64_t start = -1;
   std::vector<StateBatch> batches{};  // of kRead
-  int64_t complete = 0;               // of kSummarize: offsets above `start`
+  int64_t complete = 0;               // of kSummarize: completed offsets above `start`
   kafka::ShareStatus status{};        // of kSummarize
 };
 

@@ -40,7 +40,7 @@ void Machine::Entry::merge(int64_t start, const std::vector<StateBatch>& batches
 }
 
 // After clean elections this changes nothing: the state covers only committed records, and every
-// later epoch begins behind those.
+// later epoch begins after them.
 void Machine::Entry::truncate(const std::vector<EpochBoundary>& boundaries) {
   if (boundaries.empty() || !started || leader_epoch < 0) return;
   if (planted("share: the state outlives a truncation of the log")) return;

@@ -28,7 +28,7 @@ namespace barnabas::share {
 
 struct MachineOptions {
   size_t max_states = 100'000;
-  // By the broker's image. Called on the machine's loop.
+  // According to the broker's image. Called on the machine's loop.
   std::function<bool(const metadata::TopicPartition&)> partition_exists;
   // Likewise. The epoch of the log to which a reset's start offset refers; -1: not known.
   std::function<int32_t(const metadata::TopicPartition&)> leader_epoch = [](const auto&) {
@@ -41,7 +41,7 @@ struct StateFacts {
     Key key;
     int32_t leader_epoch = -1;  // at the last read or reset
     int64_t start = 0;
-    int64_t complete = 0;  // offsets above `start`
+    int64_t complete = 0;  // completed offsets above `start`
     int64_t pending_dead_letters = 0;
     bool blocked = false;
   };
