@@ -1,5 +1,5 @@
-// A Kafka port whose controller is the test: what is forwarded waits in a queue until the test
-// answers it.
+// A Kafka port whose controller is the test: forwarded requests wait in a queue until the test
+// answers them.
 
 #pragma once
 
@@ -44,7 +44,7 @@ class AdminPort : public testing::Test {
     auto [request, done] = std::move(port.session.admin_requests.front());
     port.session.admin_requests.pop_front();
     done(std::move(with));
-    // What is answered may be forwarded on.
+    // The response may cause another forwarded request.
     port.simulation.run_for(std::chrono::milliseconds(5));
     return request;
   }

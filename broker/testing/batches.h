@@ -1,4 +1,4 @@
-// Record batches for tests of the wire.
+// Record batches for protocol tests.
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// A Kafka port with a group coordinator behind it, and the words in which tests speak of groups.
+// A Kafka port with a group coordinator, and helpers for consumer group tests.
 
 #pragma once
 
@@ -55,7 +55,7 @@ class GroupPort : public testing::Test {
     settle();
   }
 
-  // ---- Sent and not waited for: the answer comes on that connection ----
+  // ---- Asynchronous calls: send(), then answer() on the same connection ----
 
   template <class Request>
   void send(RawClient& with, const Request& request, int16_t version) {
@@ -88,7 +88,7 @@ class GroupPort : public testing::Test {
     return out;
   }
 
-  // One member that is alone in its group, up to stable.
+  // The only member of a group. become_a_member() joins and syncs until the group is stable.
   struct Member {
     std::string id;
     int32_t generation = -1;

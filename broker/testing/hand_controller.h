@@ -1,5 +1,5 @@
-// Controllers as a broker's session sees them, driven by hand: what they get is kept, and beyond
-// the first steps of a session they say what the test says.
+// Fake controllers for a broker's session. They record every message and handle registration, the
+// metadata stream and heartbeats. The test sends all other responses.
 
 #pragma once
 
@@ -21,7 +21,7 @@
 
 namespace barnabas::testing_support {
 
-// What the controllers share: who is active, and the committed decisions.
+// The state that the controllers share: the active one's id, and the committed decisions.
 struct Quorum {
   std::vector<proto::Committed> log;  // index i + 1
   int active = -1;
@@ -86,10 +86,10 @@ class HandController {
   bool answers_registration = true;
   bool may_shut_down = false;
   bool refuse_finally = false;
-  std::optional<kafka::ErrorCode> refuse_with;  // who introduces itself
-  std::optional<Endpoint> hint;                 // where the active one is, if this one is not
-  bool keeps_fenced = false;                    // whoever says that it is ready
-  int64_t follow_from = -1;                     // what the last Follow said
+  std::optional<kafka::ErrorCode> refuse_with;  // the error for Register and Attach
+  std::optional<Endpoint> hint;                 // the active controller, named in NotActive
+  bool keeps_fenced = false;                    // even if the broker reports that it is ready
+  int64_t follow_from = -1;                     // the applied index in the last Follow
 
  private:
   struct Session final : LinkSink {

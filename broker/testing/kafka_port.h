@@ -1,5 +1,5 @@
-// A broker's Kafka port in a simulation, with real replicas on a disk in memory behind it, and a
-// client that speaks raw frames: for tests of what the wire sees. The controller is the test.
+// For protocol tests: a simulated broker's Kafka port with real replicas on an in-memory disk, and
+// a client that sends raw frames. The test acts as the controller.
 
 #pragma once
 
@@ -258,13 +258,13 @@ class KafkaPort {
     groups.image_changed(session.image, delta, /*registered=*/true);
   }
 
-  // The coordinator looks at the whole image.
+  // Passes the whole image to the group coordinator.
   void tell_groups() {
     metadata::Delta delta;
     delta.whole = true;
     groups.image_changed(session.image, delta, /*registered=*/true);
   }
-  // What one partition is from now on; the replica and the coordinator learn of it.
+  // Commits a partition change, and notifies the replica and the group coordinator.
   void change_partition(const metadata::TopicPartition& id, proto::PartitionChange change) {
     const metadata::PartitionImage& before = *session.image.partition(id);
     change.set_topic_id(id.topic.bytes());
@@ -294,7 +294,7 @@ class KafkaPort {
     return simulation.run_until(std::move(done), simulation.now() + limit);
   }
 
-  // Sends, and waits for the answer. Fails the test if there is none.
+  // Sends a request and waits for the response. Fails the test if there is none.
   template <class Response, class Request>
   Answer<Response> call(RawClient& with, const Request& request, int16_t version,
                         Duration limit = std::chrono::seconds(2)) {
@@ -327,7 +327,7 @@ class KafkaPort {
     partitions.replicas[id] = *std::move(replica);
   }
 
-  // Kafka's, but that nobody waits longer than a test may.
+  // Kafka's defaults, but with a short initial rebalance delay.
   static group::CoordinatorOptions group_options() {
     group::CoordinatorOptions out;
     out.self = BrokerId{1};

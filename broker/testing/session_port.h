@@ -1,4 +1,4 @@
-// A broker's session and three controllers that the test plays by hand, in virtual time.
+// A broker's session and three fake controllers that the test drives, in virtual time.
 
 #pragma once
 
@@ -82,7 +82,7 @@ class SessionPort : public testing::Test {
     options_.directories = {Uuid::make(*random_)};
   }
 
-  // With what the test has made of options_.
+  // Creates the session from the current options_.
   void make() {
     session_ = std::make_unique<broker::Session>(options_, transport_, broker_, *random_, events_);
   }
@@ -102,7 +102,7 @@ class SessionPort : public testing::Test {
     return simulation_.run_until([&] { return done(); }, simulation_.now() + limit);
   }
   void pass(Duration time) { simulation_.run_for(time); }
-  // Until the active controller has had so many messages of the kind.
+  // Runs until the active controller has received `count` messages of this kind.
   bool until_had(Kind kind, size_t count, Duration limit = std::chrono::seconds(2)) {
     return until([&] { return active().count(kind) >= count; }, limit);
   }
