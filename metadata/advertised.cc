@@ -32,7 +32,7 @@ absl::Status wrong(absl::string_view entry, const std::string& why) {
       absl::StrCat("Invalid value '", entry.substr(0, 200), "' for 'advertised.listeners': ", why));
 }
 
-// A broker that has an address in each of several networks registers each of them.
+// Removes duplicates: a broker registers a listener once for each of its network addresses.
 std::vector<std::string> listener_names(const BrokerImage& broker) {
   std::vector<std::string> out;
   for (const ListenerAddress& one : broker.listeners) {

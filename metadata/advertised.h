@@ -1,12 +1,12 @@
-// advertised.listeners as it is changed while a broker runs: what clients are told of that broker
-// in place of what its file says or auto would find. A setting of the broker's own resource, so it
-// is committed like any other, every broker knows it, and it outlives restarts.
+// The dynamic advertised.listeners setting. It overrides the address that clients get from the
+// broker's file or from `auto`. It is stored on the broker's config resource, so it is committed
+// like any other setting, is known to every broker and survives restarts.
 //
 //   PLAINTEXT://broker.lan:9093,OUTSIDE://kafka.example.com:19093
-//   broker.lan:9093                                  where the broker has one listener
+//   broker.lan:9093                                  if the broker has one listener
 //
-// Listeners that are not named stay as they were. Brokers find each other by what they registered,
-// which this does not touch: a wrong address costs clients only, and the same command mends it.
+// Listeners that it omits are unchanged. Brokers reach each other at their registered addresses, so
+// a wrong value affects only clients, and the same command can correct it.
 
 #pragma once
 
@@ -23,14 +23,14 @@ namespace barnabas::metadata {
 
 inline constexpr std::string_view kAdvertisedListeners = "advertised.listeners";
 
-// As it is stored, every entry with its listener's name; or a sentence that says what is wrong.
+// Validates `text` and returns its stored form, in which every entry names its listener.
 absl::StatusOr<std::string> checked_advertised(std::string_view text, const BrokerImage& broker);
 
-// What was set for the broker; nullptr: nothing.
+// The broker's dynamic setting; nullptr if it has none.
 const std::string* advertised_setting(const Image& image, BrokerId broker);
-// Of a setting that was checked; `protocol` is left empty.
+// Parses a setting that has passed checked_advertised(). `protocol` is left empty.
 std::vector<ListenerAddress> read_advertised(std::string_view text);
-// What clients of that listener are to be told of the broker; nullopt: nothing was set for it.
+// The address that the dynamic setting gives to clients of `listener`; nullopt if it has none.
 std::optional<ListenerAddress> advertised_address(const Image& image, BrokerId broker,
                                                   std::string_view listener);
 

@@ -1,6 +1,6 @@
-// The one apply code. Each record is checked against the image before it changes it: records were
-// decided on exactly this image, so a mismatch means that two nodes have diverged, and going on
-// would spread it.
+// Applies records to the image, on controllers and brokers alike. Each record is checked first: it
+// was decided on exactly this image, so a mismatch means that two nodes have diverged, and
+// continuing would spread the damage.
 
 #include <glog/logging.h>
 
@@ -61,7 +61,7 @@ class Applier {
                << "know: it was written by a newer one before the feature level allowed it";
   }
 
-  // A client's newer request replaces its older one; beyond the limit the least recent goes.
+  // A client's newer request replaces its older one. Over the limit, the oldest client is evicted.
   void remember(const proto::RequestId& id, const std::string& outcome, LogIndex index) {
     const Uuid client = uuid_of(id.client());
     auto [place, fresh] = image_.requests_.try_emplace(client);
@@ -262,7 +262,7 @@ class Applier {
         << "entry " << index_ << " does not change the ACL " << to_string(acl);
   }
 
-  // Records of one topic mostly follow each other.
+  // Caches the last lookup, because consecutive records mostly belong to one topic.
   TopicImage* topic_of(const Uuid& id) {
     if (topic_ != nullptr && topic_->id == id) return topic_;
     held_.clear();
@@ -306,8 +306,8 @@ class Applier {
   const LogIndex index_;
   const bool snapshot_;
   Delta delta_;
-  TopicImage* topic_ = nullptr;  // of the record before
-  // Its counts in by_broker_: good while that gets no other topic, and loses none.
+  TopicImage* topic_ = nullptr;  // the topic of the previous record
+  // Pointers to topic_'s counts in by_broker_. Valid until by_broker_ gains or loses a topic.
   absl::flat_hash_map<BrokerId, size_t*> held_;
 };
 

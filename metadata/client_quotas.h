@@ -27,13 +27,13 @@ inline constexpr char kQuotaIp[] = "ip";
 inline constexpr size_t kMaxQuotaEntities = 100'000;
 inline constexpr size_t kMaxQuotaNameBytes = 1024;
 
-// Names by entity type. No name stands for the type's default.
+// Maps entity types to names. A nullopt name means the type's default entity.
 using QuotaEntity = std::map<std::string, std::optional<std::string>, std::less<>>;
 using QuotaLimits = std::array<std::optional<double>, kQuotaKeys.size()>;  // by QuotaKind
 
 // The entity as it is stored, with an IP address in its standard form.
 absl::StatusOr<QuotaEntity> checked_quota_entity(QuotaEntity entity);
-// No value removes the quota.
+// A nullopt `value` removes the quota.
 absl::Status check_quota(const QuotaEntity& entity, std::string_view key,
                          std::optional<double> value);
 

@@ -26,7 +26,7 @@ constexpr int64_t kIntMax = INT32_MAX;
 
 absl::string_view absl_view(std::string_view text) { return {text.data(), text.size()}; }
 
-// What the controller decides by, or what a record's safety hangs on, is one for the cluster.
+// Controller decisions or the safety of records depend on these keys, so brokers must not differ.
 constexpr std::string_view kSameEverywhere[] = {"acks.durability", "log.cleanup.policy",
                                                 "min.insync.replicas",
                                                 "unclean.leader.election.enable"};
@@ -64,7 +64,7 @@ const ConfigKey* find(absl::Span<const ConfigKey> keys, std::string_view name) {
 
 absl::Status unknown_key(absl::Span<const ConfigKey> keys, std::string_view what,
                          std::string_view name) {
-  // A name beyond any key's length is not worth comparing, and would make the search long.
+  // No key is this long, and a longer name would make the edit distances expensive.
   const std::string shown(name.substr(0, 80));
   const ConfigKey* nearest = nullptr;
   size_t best = 5;
@@ -124,7 +124,7 @@ absl::Status check_value(const ConfigKey& key, std::string_view value) {
     case KeyType::kLong:
       return check_number(key, value);
     case KeyType::kBool: {
-      // In any case, as in Kafka.
+      // Case-insensitive, as in Kafka.
       const std::string lower = absl::AsciiStrToLower(absl_view(value));
       if (lower != "true" && lower != "false") {
         return bad_value(key, value, "true or false is expected");
@@ -160,8 +160,8 @@ absl::Status check_value(const ConfigKey& key, std::string_view value) {
   return absl::OkStatus();
 }
 
-// Reads one topic setting after the other from where it is set. Values were checked before they
-// were committed.
+// Looks a topic setting up in the topic's own values, then the defaults, then the built-in default.
+// Values were validated before they were committed.
 class SettingReader {
  public:
   SettingReader(const ConfigMap& own, const ConfigMap& defaults) : own_(own), defaults_(defaults) {}

@@ -19,9 +19,9 @@ namespace barnabas::metadata {
 
 enum class KeyType { kBool, kString, kInt, kLong, kDouble, kList, kPassword };  // kInt: 32 bits
 
-// Who may change it while brokers run.
+// The scope in which a key can be changed while brokers run.
 enum class KeyChange {
-  kFile,     // nobody: a broker reads it from its file when it starts
+  kFile,     // none: a broker reads the key from its file at startup
   kCluster,  // for all brokers, or for a topic
   kBroker,   // also for one broker
 };
@@ -35,45 +35,44 @@ struct ConfigKey {
   int64_t min = INT64_MIN;
   int64_t max = INT64_MAX;
   std::string_view allowed = {};  // comma separated, for enumerations; empty: any
-  bool has_effect = true;         // false: accepted, stored and shown, means nothing here
+  bool has_effect = true;         // false: accepted, stored and shown, but otherwise ignored
   KeyChange change = KeyChange::kCluster;
 };
 
-int32_t kafka_type(KeyType type);  // as DescribeConfigs numbers it
+int32_t kafka_type(KeyType type);  // the config type code in DescribeConfigs
 std::string_view type_name(KeyType type);
 // "0 or more", "1 to 100", "one of durable, replicated", "true or false", "any".
 std::string allowed_values(const ConfigKey& key);
 
-// The value as Kafka reads it, and as it is kept: without space around it or around the parts of a
-// list, true and false in lower case. Clients compare what DescribeConfigs answers letter by
-// letter.
+// Normalizes a value as Kafka does: trims the value and its list items, and lowercases booleans.
+// This form is stored, because clients compare DescribeConfigs responses as exact strings.
 std::string tidied(const ConfigKey& key, std::string_view value);
 
 absl::Span<const ConfigKey> topic_keys();
 const ConfigKey* find_topic_key(std::string_view name);
-// OK, or a sentence that names key, value and what is allowed, with the nearest key if unknown.
+// An error names the key, the value and the allowed values, or suggests the nearest known key.
 absl::Status check_topic_config(std::string_view key, std::string_view value);
 
-// Of a consumer group or share group. See group_settings.h.
+// The keys of consumer groups and share groups. See group_settings.h.
 absl::Span<const ConfigKey> group_keys();
 const ConfigKey* find_group_key(std::string_view name);
 absl::Status check_group_config(std::string_view key, std::string_view value);
 
-// Defaults of all brokers (resource type broker, name "") that may be changed while they run: the
-// synonyms of topic and group keys, and those of topics that are created without saying how.
+// Dynamic cluster-wide defaults (resource type broker, name ""): the broker-level synonyms of topic
+// and group keys, and broker-only keys such as num.partitions.
 absl::Span<const ConfigKey> broker_keys();
 const ConfigKey* find_broker_key(std::string_view name);
 absl::Status check_broker_config(std::string_view key, std::string_view value);
-// Of one broker (resource type broker, name "3"), before the default of all: FailedPrecondition for
-// a key that exists and may not differ between brokers, or is read from the file only.
+// Checks one broker's override (resource type broker, name "3") of a cluster-wide default. Returns
+// FailedPrecondition for a known key that must be equal on all brokers, or is file-only.
 absl::Status check_one_broker_config(std::string_view key, std::string_view value);
 
-// What stands in a broker's own file. Those with KeyChange::kBroker can also be changed while it
-// runs, for that broker alone; what they may be, metadata/advertised.h says.
+// The keys of a broker's properties file. Keys with KeyChange::kBroker can also be changed at
+// runtime for one broker; metadata/advertised.h validates their values.
 absl::Span<const ConfigKey> static_broker_keys();
 const ConfigKey* find_static_broker_key(std::string_view name);
 
-// What stands in a controller's own file, and in no broker's.
+// The keys that only a controller's properties file has.
 absl::Span<const ConfigKey> controller_keys();
 const ConfigKey* find_controller_key(std::string_view name);
 
@@ -107,22 +106,22 @@ struct TopicSettings {
 
   bool operator==(const TopicSettings&) const = default;
 };
-// As controllers see them: of the brokers' files, only shared keys count.
+// The controllers' view: it takes only the shared keys from the brokers' files.
 TopicSettings topic_settings(const Image& image, std::string_view topic);
-// On one broker, with the file that it has published, or with the topic defaults in `file`.
+// One broker's view, based on the file that it has published, or on the topic defaults in `file`.
 TopicSettings topic_settings(const Image& image, std::string_view topic, BrokerId broker);
 TopicSettings topic_settings(const Image& image, std::string_view topic, BrokerId broker,
                              const ConfigMap& file);
-// The same for a topic that does not exist yet, or would be changed: `own` are its own settings,
-// `defaults` those of all brokers.
+// For a topic that is about to be created or changed. `own` holds the topic's settings, and
+// `defaults` the cluster-wide defaults.
 TopicSettings topic_settings(const ConfigMap& own, const ConfigMap& defaults);
-// OK, or which two of the new ones cannot hold together. What was so already, by a change of the
-// defaults say, is no reason to refuse another change.
+// Fails if two settings in `after` contradict each other. A conflict that `before` already has, for
+// example after a change of the defaults, does not block other changes.
 absl::Status check_together(const TopicSettings& before, const TopicSettings& after);
-// Of min.insync.replicas: what a partition with so many replicas can ask for.
+// min.insync.replicas, capped at the partition's replica count.
 int32_t effective_min_in_sync(const TopicSettings& settings, size_t replicas);
 
-// What a topic gets that is created without saying it: num.partitions, default.replication.factor.
+// The defaults for new topics: num.partitions and default.replication.factor.
 int32_t default_partitions(const Image& image);
 int32_t default_replication_factor(const Image& image);
 

@@ -33,7 +33,7 @@ const ConfigMap& configs_of(const ConfigResources& configs, ResourceType type,
 
 // The shared keys that brokers' files set.
 ConfigMap shared_file_values(const ConfigResources& configs);
-// The defaults that controllers decide by. Exact for shared keys.
+// The defaults that controllers use for decisions. Only shared keys are sure to match the brokers'.
 ConfigMap cluster_defaults(const ConfigResources& configs);
 // The file layers alone, for the broker whose file has the topic defaults `file`.
 ConfigMap file_defaults(const ConfigResources& configs, const ConfigMap& file);

@@ -32,7 +32,7 @@ std::vector<DiscardedOffsets> discarded_offsets(const Image& image, const std::s
 // Fails for this key until the upgrade is finalized: the previous release does not know it.
 absl::Status check_discard_allowed(const Image& image, std::string_view key);
 
-// The command that gives up `ranges`, for advice.
+// The CLI command that discards `ranges`, for use in operator messages.
 std::string discard_command(const std::string& topic, const std::vector<DiscardedOffsets>& ranges);
 
 }  // namespace barnabas::metadata

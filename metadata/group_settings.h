@@ -47,7 +47,7 @@ struct ConsumerGroupSettings {
 struct ShareOffsetReset {
   enum class Kind { kLatest, kEarliest, kByDuration };
   Kind kind = Kind::kLatest;
-  std::chrono::milliseconds duration{0};  // of kByDuration: before now
+  std::chrono::milliseconds duration{0};  // for kByDuration: how far before now to start
 
   bool operator==(const ShareOffsetReset&) const = default;
 };

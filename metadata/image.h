@@ -1,12 +1,12 @@
-// The cluster as committed records describe it. Controllers (leader and standbys) and brokers build
-// it from the same records with this one apply code, so that equal index means equal image.
+// The cluster state that the committed records describe. All controllers and brokers build it from
+// the same records with the same code, so images with equal indexes are equal.
 //
-// Apply is total: a record that does not fit the image is a broken invariant of metadata and aborts
-// the process (S2: what could be wrong was refused when deciding).
+// apply() never returns an error. Invalid requests are rejected before their records are appended
+// (S2), so a record that does not fit the image is a broken invariant and aborts the process.
 //
-// Plain structs, no protobuf, no lock, no thread. Changed in place: the owner says who may read
-// when (the controller's loop; on brokers a reader-writer lock around apply). A copy shares what it
-// can (partition_list.h), so that it costs little.
+// The image is plain structs, changed in place, and has no lock. Its owner synchronizes access: a
+// controller uses one loop, and a broker holds a reader-writer lock around apply(). Copies are
+// cheap because they share partition blocks (partition_list.h).
 
 #pragma once
 
@@ -45,7 +45,7 @@ namespace barnabas::metadata {
 
 struct ListenerAddress {
   std::string name;  // as in `listeners`
-  std::string host;  // empty: the address class that the client reached us by
+  std::string host;  // empty: clients get the host that they connected to
   uint16_t port = 0;
   std::string protocol;  // PLAINTEXT, SSL, ...
   friend bool operator==(const ListenerAddress&, const ListenerAddress&) = default;
@@ -57,18 +57,18 @@ struct BrokerImage {
   Uuid incarnation;
   std::vector<ListenerAddress> listeners;
   std::string rack;       // empty: none
-  std::string peer_host;  // where it registered from, for probing where listeners name no host
-  std::string host_name;  // what its machine calls itself; empty: it did not say
+  std::string peer_host;  // source address of its registration; used if a listener has no host
+  std::string host_name;  // host name of its machine; empty: not reported
   std::vector<Uuid> directories;
   std::string software;
-  std::map<std::string, std::pair<int32_t, int32_t>> features;  // name -> levels it understands
-  // The last epoch in which this broker was unfenced: a directory that has held this epoch or a
-  // later one has everything the broker ever promised (S10). kNoBrokerEpoch: it never served.
+  std::map<std::string, std::pair<int32_t, int32_t>> features;  // name -> supported levels
+  // The last epoch in which this broker was unfenced. A directory that has stored this epoch or a
+  // later one has all data that the broker acknowledged (S10). kNoBrokerEpoch: it never served.
   BrokerEpoch served = kNoBrokerEpoch;
   bool fenced = true;
   bool in_controlled_shutdown = false;
   bool returning = false;  // registered and trusted, and neither unfenced nor fenced since (S10)
-  bool draining = false;   // an operator's wish: it leads only what nobody else can
+  bool draining = false;   // set by an operator: it leads only if no other replica can
   bool decommissioning = false;
   int64_t decommission_throttle = 0;  // bytes per second; 0: no limit
 
@@ -105,7 +105,7 @@ struct TopicPartition {
   }
 };
 
-// What one decision touched, so that followers of the image need not look at all of it. Sorted.
+// The parts of the image that one decision changed, so that readers need not scan it all. Sorted.
 struct Delta {
   LogIndex index{0};
   std::set<BrokerId> brokers;
@@ -116,14 +116,14 @@ struct Delta {
   std::set<std::string> users;  // whose SCRAM credentials changed
   bool features = false;
   bool producer_ids = false;
-  std::vector<Uuid> requests;  // clients whose remembered request is new, or forgotten now
+  std::vector<Uuid> requests;  // clients whose remembered request was added or evicted
   bool whole = false;          // the image was replaced by a snapshot: everything may have changed
-  // Of a whole one: what the image before had, and this one has not. A topic that was deleted, and
-  // nobody saw it; what lies on disk is dealt with as if the cluster did not know it.
+  // Only with `whole`: topics that the previous image had and the snapshot lacks. Their deletion
+  // records were never applied here, so their files are treated as unknown to the cluster.
   std::map<Uuid, std::string> missed_topics;  // id -> name
 };
 
-// Outcome of a request, kept so that a retry gets the same answer (S3).
+// Outcome of a request, kept so that a retry gets the same response (S3).
 struct RememberedRequest {
   uint64_t sequence = 0;
   std::string outcome;
@@ -135,9 +135,9 @@ class Applier;
 
 class Image {
  public:
-  // Applies one decision at its index; indexes grow (gaps are entries of the Raft layer).
+  // Applies one decision. Indexes must increase; gaps are Raft's own entries.
   Delta apply(LogIndex index, const proto::Decision& decision);
-  // Entries without a payload move the index only.
+  // Advances the index for an entry without a payload.
   void advance_to(LogIndex index);
 
   LogIndex index() const { return index_; }
@@ -156,7 +156,7 @@ class Image {
       BrokerId broker,
       absl::FunctionRef<void(const TopicPartition&, const PartitionImage&)> each) const;
 
-  // Those that were set on this very resource; nullptr: none were.
+  // The settings of exactly this resource, without defaults; nullptr if it has none.
   const ConfigMap* configs(ResourceType type, std::string_view name) const;
   const std::map<std::pair<ResourceType, std::string>, ConfigMap>& all_configs() const {
     return configs_;
@@ -170,16 +170,16 @@ class Image {
   const std::map<std::string, int32_t>& features() const { return features_; }
   ProducerId next_producer_id() const { return next_producer_id_; }
 
-  // The newest request remembered of this client; older ones are answered as too old.
+  // The client's newest request, or nullptr. Older requests are rejected as too old.
   const RememberedRequest* request(const Uuid& client) const;
   const std::map<Uuid, RememberedRequest>& requests() const { return requests_; }
   static constexpr size_t kMaxRememberedClients = 10'000;  // the least recent is forgotten first
 
-  // The image as records, and back. Equal images give equal bytes. The record that `each` is given
-  // is good during the call only.
+  // Conversions to and from records. Equal images give equal bytes. The record passed to `each` is
+  // valid only during the call.
   void for_each_record(absl::FunctionRef<void(const proto::Record&)> each) const;
   proto::Image to_proto() const;
-  // to_proto() with the term of its last entry, as bytes: a snapshot.
+  // A snapshot: the bytes of to_proto(), plus the term of the last applied entry.
   std::string serialized(Term term = Term{0}) const;
   static Image from_proto(const proto::Image& image);
   // A hash of everything, for comparing nodes at equal index (I22).
@@ -193,7 +193,7 @@ class Image {
   std::map<BrokerId, BrokerImage> brokers_;
   absl::flat_hash_map<Uuid, TopicImage> topics_;
   std::map<std::string, Uuid, std::less<>> names_;
-  // How many partitions of which topics have a replica on a broker.
+  // Broker -> topic -> number of the topic's partitions with a replica on that broker.
   std::map<BrokerId, absl::btree_map<Uuid, size_t>> by_broker_;
   size_t partition_count_ = 0;
   std::map<std::pair<ResourceType, std::string>, ConfigMap> configs_;
@@ -205,7 +205,7 @@ class Image {
   std::map<LogIndex, Uuid> requests_by_age_;  // a decision answers one request at most
 };
 
-// An image from records that come one by one, in the order of for_each_record().
+// Builds an image from a stream of records, in the order of for_each_record().
 class ImageReader {
  public:
   explicit ImageReader(LogIndex index);

@@ -12,12 +12,12 @@
 namespace barnabas::metadata {
 namespace {
 
-// With three replicas; a first guess.
+// An estimate for reserve(), assuming three replicas.
 constexpr size_t kBytesPerPartition = 140;
 
 }  // namespace
 
-// One record is filled again and again: its memory is reused.
+// Reuses the record objects to avoid allocations.
 void Image::for_each_record(absl::FunctionRef<void(const proto::Record&)> each) const {
   proto::Record record;
   for (const auto& [name, level] : features_) {
@@ -82,7 +82,7 @@ proto::Image Image::to_proto() const {
   return out;
 }
 
-// The same bytes as those of to_proto(), without the copy of the image that it is.
+// Produces the same bytes as to_proto(), without building a protobuf copy of the whole image.
 std::string Image::serialized(Term term) const {
   proto::Image head;
   head.set_index(index_.value());
@@ -104,7 +104,7 @@ std::string Image::serialized(Term term) const {
   return out;
 }
 
-// FNV-1a: fixed over processes and machines, unlike the library's hashes.
+// FNV-1a gives the same value in every process and on every machine, unlike library hashes.
 uint64_t Image::hash() const {
   uint64_t hash = 0xcbf29ce484222325;
   for (const char c : serialized()) {

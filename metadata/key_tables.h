@@ -1,5 +1,5 @@
-// The tables behind config_keys.h, one row a key, sorted by name. Documentation is a sentence or
-// two that stands by itself: DescribeConfigs and `barnabas config explain` show it as it is.
+// The tables behind config_keys.h: one row per key, sorted by name. A key's documentation must be
+// self-contained, because DescribeConfigs and `barnabas config explain` show it unchanged.
 
 #pragma once
 
@@ -10,14 +10,14 @@
 namespace barnabas::metadata {
 
 absl::Span<const ConfigKey> topic_key_table();
-// Defaults of all brokers that are no synonym of a topic key.
+// Cluster-wide broker keys that are not synonyms of topic keys.
 absl::Span<const ConfigKey> broker_only_key_table();
 absl::Span<const ConfigKey> group_key_table();
 // Limits of all groups, and the bounds of group keys.
 absl::Span<const ConfigKey> group_broker_key_table();
-// Of a broker's own file: read once, at its start.
+// The keys of a broker's properties file, which is read once at startup.
 absl::Span<const ConfigKey> static_key_table();
-// Of a controller's own file, and of no broker's.
+// The keys that only a controller's properties file has.
 absl::Span<const ConfigKey> controller_key_table();
 
 }  // namespace barnabas::metadata

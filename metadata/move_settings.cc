@@ -66,7 +66,7 @@ ThrottledPartitions::ThrottledPartitions(std::string_view list, BrokerId broker)
 
 int64_t throttled_rate(const ConfigMap& settings, const char* key) {
   const int64_t rate = broker_number(settings, key);
-  // Kafka accepts 0, and then copies next to nothing.
+  // A configured 0 becomes 1 byte/s, not "no limit": Kafka accepts 0 and copies almost nothing.
   return rate == INT64_MAX ? 0 : std::max<int64_t>(rate, 1);
 }
 

@@ -10,7 +10,7 @@
 namespace barnabas::metadata {
 
 // FailedPrecondition for a record of an unknown kind, or a `metadata.version` above
-// kNewestMetadataVersion. Any other new feature comes with a new level of that one.
+// kNewestMetadataVersion. Other features need no check: each comes with a new `metadata.version`.
 absl::Status check_supported(const google::protobuf::RepeatedPtrField<proto::Record>& records);
 
 }  // namespace barnabas::metadata

@@ -1,10 +1,9 @@
-// The partitions of one topic, by their index, in blocks that images share until one of them
-// changes.
+// The partitions of one topic, by index, in copy-on-write blocks that images share.
 //
-// An active controller has two images, the committed one and the one that it decides on; a copy of
-// a hundred thousand partitions would keep it from taking office for a tenth of a second. So a copy
-// of the list shares every block, and change() makes a block its own first. A reference that
-// operator[] gave is good until the next change of this list.
+// The active controller has two images: the committed one and the working one. A deep copy of
+// 100,000 partitions would delay its activation by 100 ms. So a copy of the list shares every
+// block, and change() first copies a shared block. A reference from operator[] is valid until the
+// next change of this list.
 
 #pragma once
 
@@ -89,7 +88,7 @@ class PartitionList {
   Block& own(size_t block) {
     std::shared_ptr<Block>& here = blocks_[block];
     if (here.use_count() > 1) here = std::make_shared<Block>(*here);
-    // Whoever held it last may have done so on another thread, and has finished reading.
+    // Orders our writes after the reads of a former co-owner, which may be on another thread.
     std::atomic_thread_fence(std::memory_order_acquire);
     return *here;
   }

@@ -1,5 +1,5 @@
-// Records as messages and as the image's plain structs: the one place that converts between them.
-// Bytes written by serialize() are the same for equal messages on every node and in every process.
+// All conversions between protobuf records and the image's plain structs. serialize() is
+// deterministic: equal messages give equal bytes on every node and in every process.
 
 #pragma once
 
@@ -36,8 +36,8 @@ void set_brokers(const std::vector<BrokerId>& from, proto::BrokerList* to);
 std::vector<BrokerId> brokers_of(const google::protobuf::RepeatedField<int32_t>& ids);
 
 std::string serialize(const google::protobuf::MessageLite& message);
-// An entry of the log, in the memory of `arena`: cheaper than a piece of memory for each record.
-// nullptr: these bytes are no decision.
+// Parses a log entry into `arena`, which is cheaper than one allocation per record. Returns nullptr
+// if `bytes` is not a valid Decision.
 const proto::Decision* parse_decision(std::string_view bytes, google::protobuf::Arena& arena);
 
 }  // namespace barnabas::metadata

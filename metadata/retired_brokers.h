@@ -1,5 +1,5 @@
 // Brokers that were decommissioned. Their data directories may not register again, so a service
-// manager or an old machine cannot bring them back. The id is free for a broker with a new one.
+// manager or an old machine cannot bring them back. A broker with a new directory may reuse the id.
 
 #pragma once
 

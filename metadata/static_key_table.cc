@@ -18,7 +18,7 @@ constexpr ConfigKey key(std::string_view name, KeyType type, std::string_view de
           min,  max,  allowed,       /*effect=*/true, KeyChange::kFile};
 }
 
-// Read from the file, and also changed for one broker while it runs.
+// Marks a file key that can also be changed at runtime for one broker.
 constexpr ConfigKey of_one_broker(ConfigKey key) {
   key.change = KeyChange::kBroker;
   return key;
