@@ -42,7 +42,7 @@ std::string kind_json(const google::protobuf::Message& message) {
   return field == nullptr ? "{}" : audit_json(message.GetReflection()->GetMessage(message, field));
 }
 
-// A caller's access, with the texts that it borrows.
+// Owns the strings that `access` refers to.
 struct AdminCaller {
   AdminCaller(acl::Authorizer* authorizer, const AdminRequest& request)
       : principal(acl::forwarded_principal(request.principal())),
@@ -67,7 +67,7 @@ struct AdminCaller {
   const acl::Access access;
 };
 
-// Checks the entries of one request, each by itself.
+// Authorizes each entry of one request separately.
 class EntryGuard {
  public:
   EntryGuard(std::shared_ptr<const AdminCaller> caller, Operation operation, AdminRequest request,
@@ -143,7 +143,7 @@ Failure EntryGuard::check_deletion(const metadata::Image& image,
   if (topic.id().empty()) return {};
   const metadata::TopicImage* known = image.topic(Uuid::from_bytes(topic.id()).value_or(Uuid()));
   if (known != nullptr) return check_topic(known->name);
-  // An earlier copy of this request may have deleted the topic. Its execution knows that.
+  // An earlier copy of this request may have deleted the topic. The handler recognizes that retry.
   if (caller_->access.allows_any(operation_, Resource::kTopic)) return {};
   return {ErrorCode::kUnknownTopicId, "No topic has this id."};
 }
