@@ -10,7 +10,7 @@
 namespace barnabas::controller {
 
 // Entries are nested messages, unknown fields and the elements of repeated fields. A malformed
-// message counts one for each byte behind its first fault.
+// message counts one entry for each byte after its first error.
 bool has_more_entries_than(size_t limit, const google::protobuf::Descriptor& type,
                            std::string_view bytes);
 
