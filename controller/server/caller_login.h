@@ -12,13 +12,13 @@
 
 namespace barnabas::controller {
 
-// Of a listener without TLS.
+// How a listener without TLS treats logins.
 enum class PlaintextLogins { kIgnored, kAccepted, kRequired };
 
 // A shared_ptr must own it. Everything runs on `loop`.
 class CallerLogin : public std::enable_shared_from_this<CallerLogin> {
  public:
-  // Without an authenticator, every caller is who its connection says.
+  // Without an authenticator, every caller keeps the principal of its connection.
   CallerLogin(sasl::Authenticator* authenticator, Executor& loop, std::function<bool()> is_active,
               PlaintextLogins plaintext)
       : authenticator_(authenticator),

@@ -24,7 +24,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// Besides controller_keys(): those that a broker's file has as well.
+// Keys that controllers read besides controller_keys(). A broker's file has them too.
 constexpr std::string_view kSharedKeys[] = {
     "allow.insecure.listener",
     "controller.listener.names",
@@ -194,7 +194,7 @@ void read_listener(ConfigReader& reader, ControllerConfig& config) {
                    " can change this cluster; nothing on that port is encrypted or authenticated"));
 }
 
-// Whoever reaches it sees the state of the cluster, so it is treated like the other listener.
+// The endpoint exposes cluster state, so it needs allow.insecure.listener like the main listener.
 void read_metrics_address(ConfigReader& reader, ControllerConfig& config) {
   const std::string key = "metrics.address";
   const std::string text = reader.text(key, "");
@@ -236,7 +236,7 @@ void read_sasl(ConfigReader& reader, ControllerConfig& config) {
       reader, names, config.tls.has_value() || config.metrics_tls.has_value());
   if (!config.login.has_value()) return;
   config.node_users = config.authorizer.super_users;
-  // A line for this listener alone names its users on purpose. With ACLs they may be operators.
+  // Users in this listener's own JAAS line may be nodes, unless ACLs are on: they may be operators.
   const bool has_own_line = reader.has(sasl::jaas_key(names[0], sasl::Mechanism::kPlain)) ||
                             reader.has(listener_prefix(names[0]) + "sasl.jaas.config");
   if (!has_own_line || config.authorizer.enabled) return;
@@ -252,7 +252,7 @@ void read_duration(ConfigReader& reader, std::string_view key, Duration& into,
 }
 
 void read_timers(ConfigReader& reader, ControllerConfig& config) {
-  // Twice the interval at which brokers are heard, and some: below it healthy ones are fenced.
+  // The minimum is over two broker heartbeat intervals: a lower value would fence healthy brokers.
   read_duration(reader, "broker.session.timeout.ms", config.session_timeout, /*least_ms=*/1000);
   read_duration(reader, "controller.quorum.heartbeat.interval.ms", config.quorum_heartbeat);
   read_duration(reader, "controller.quorum.election.timeout.ms", config.election_timeout_min);

@@ -27,14 +27,14 @@ struct ControllerConfig {
   std::map<ControllerId, Endpoint> voters;  // controller.quorum.voters; this node among them
   Endpoint listen;                          // where this controller listens
   std::string directory;                    // log.dirs
-  // metrics.address: where metrics and health are served over HTTP; nullopt: nowhere.
+  // metrics.address: the HTTP endpoint for metrics and health; nullopt: disabled.
   std::optional<Endpoint> metrics_address;
   std::optional<TlsSettings> metrics_tls;  // nullopt: plain HTTP
-  // Of the listener; nullopt: it accepts plaintext only.
+  // The listener's TLS settings; nullopt: it accepts plaintext only.
   std::optional<TlsSettings> tls;
   bool accepts_plaintext = true;
   bool dials_tls = false;                         // to the other controllers
-  std::optional<sasl::Login> login;               // at them, and of all nodes at this one
+  std::optional<sasl::Login> login;               // used at other controllers; accepted from nodes
   std::set<std::string, std::less<>> node_users;  // other principals that may be nodes
   sasl::ServerSettings sasl;
   AuthorizerConfig authorizer;
@@ -48,16 +48,16 @@ struct ControllerConfig {
   bool balance_leaders = true;
   Duration balance_delay{std::chrono::seconds(1)};
   std::map<std::string, std::string> broker_defaults;
-  std::map<std::string, std::string> broker_default_lines;  // where each of those is set
-  std::vector<std::string> remarks;                         // said once in the log
-  std::vector<std::string> warnings;  // those about lines that do not do what they say
+  std::map<std::string, std::string> broker_default_lines;  // where each default is set
+  std::vector<std::string> remarks;                         // logged once at startup
+  std::vector<std::string> warnings;  // the remarks about lines that lack their stated effect
   friend bool operator==(const ControllerConfig&, const ControllerConfig&) = default;
 };
 
-// Errors name file, line and fix, one a line: all of them.
+// The status lists all errors, one per line, each with its file, line number and fix.
 absl::StatusOr<ControllerConfig> parse_config(const Properties& properties);
 
-// The same, with each finding by itself; usable only if there is no error among them.
+// Like parse_config(), but appends to `findings`. The result is valid only if none is an error.
 ControllerConfig check_config(const Properties& properties, std::vector<ConfigFinding>& findings);
 
 }  // namespace barnabas::controller

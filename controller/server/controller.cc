@@ -144,15 +144,15 @@ void Controller::active(Term) {
   }
   if (!first.records().empty()) ledger_.commit(first, [](Fate) {});
   publish_file();
-  // Whatever an earlier active controller left unfinished (S1).
+  // Complete any work that an earlier active controller left unfinished (S1).
   ledger_.suspect_unfinished();
   repair_what_is_unfinished();
   if (options_.balance_leaders) balance_.active();
   if (is_active()) mover_.active();
 }
 
-// The file's voters count only when a cluster is founded. A change of the voters ends the suspicion
-// that the operator thinks otherwise.
+// Warns if the file names voters that the quorum lacks: the file counts only when a cluster is
+// founded. Any membership change ends the warning, since the operator then knows the real voters.
 void Controller::compare_voters() {
   const raft::Status status = node_->status();
   std::vector<int32_t> others;
@@ -184,7 +184,7 @@ void Controller::publish_file() {
   if (!change.decision.records().empty()) ledger_.commit(change.decision, [](Fate) {});
 }
 
-// One decision for each turn of the loop: heartbeats and answers get theirs in between.
+// Makes one decision per loop turn, so that heartbeats and responses can run in between.
 void Controller::repair_what_is_unfinished() {
   if (ledger_.take_unfinished()) repair_.begin();
   if (repair_.is_idle() || repairing_) return;
@@ -213,8 +213,8 @@ void Controller::repair_next() {
   }
 }
 
-// Refused: too much is in flight, or leadership is being handed over, which may be given up. Then
-// nothing need ever commit that would have it looked at again.
+// Retries a refused repair: too much was in flight, or a leadership transfer was running, which may
+// be aborted. The timer is needed because no later commit is sure to trigger a retry.
 void Controller::repair_later() {
   if (repairs_later_) return;
   repairs_later_ = true;

@@ -1,13 +1,13 @@
-// One controller of the quorum: the metadata state machine above raft::Node, and, while this node
-// is active (leads, and knows its log), the decisions, the brokers' sessions and the
-// administration.
+// One controller of the quorum: the metadata state machine on top of raft::Node. While the node is
+// active (it leads and has applied an entry of its own term), it also makes decisions and serves
+// broker sessions and admin requests.
 //
 //   quorum --committed entries--> ledger --> store (one batch)
 //                                   |  '---> feed --> brokers' links
-//                                   '------> answers
+//                                   '------> responses
 //
-// Nothing of this survives in memory alone: kill -9 at any point loses only what was not answered.
-// Single-threaded: every call and callback on the loop given.
+// No acknowledged state lives only in memory: kill -9 loses only requests without a response.
+// Single-threaded: every call and callback runs on the given loop.
 
 #pragma once
 
@@ -40,7 +40,7 @@ namespace barnabas::controller {
 
 struct Options {
   ControllerId self;
-  std::map<ControllerId, Endpoint> endpoints;  // of all controllers, for hints
+  std::map<ControllerId, Endpoint> endpoints;  // all controllers, for leader hints
   Brokers::Options brokers;
   Limits limits;
   bool balance_leaders = true;  // auto.leader.rebalance.enable
@@ -78,7 +78,7 @@ class Controller final : private Ledger::Watcher {
   bool is_active() const { return ledger_.is_active(); }
   const metadata::Image& committed_image() const { return ledger_.committed(); }
   const std::string& store_trouble() const { return ledger_.trouble(); }
-  // How long a broker has been silent; nothing: since this controller became active.
+  // Time since the broker's last heartbeat; nullopt if this controller has no liveness data for it.
   std::optional<Duration> silence(BrokerId broker) const;
   std::optional<WallTime> last_backup() const { return admin_.state().backups.last_completed(); }
   size_t sessions() const { return sessions_.size(); }
@@ -114,8 +114,8 @@ class Controller final : private Ledger::Watcher {
   Sessions sessions_;
   Repair repair_;
   bool file_due_ = false;       // the feature level has changed since publish_file()
-  bool repairing_ = false;      // soon
-  bool repairs_later_ = false;  // was refused
+  bool repairing_ = false;      // a call of repair_next() is posted
+  bool repairs_later_ = false;  // a repair was refused, and the retry timer is running
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -1,4 +1,4 @@
-// The TLS contexts of a controller, as its transport and its HTTP port take them.
+// A controller's TLS contexts, for its transport and its HTTP port.
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// What a controller tells gRPC's tools: its health, and the admin service.
+// Serves gRPC health checks, and reflection for the admin service.
 
 #pragma once
 
@@ -8,9 +8,9 @@
 
 namespace barnabas::controller {
 
-// Before listening. `observation` must outlive the loop's last turn.
+// Call it before listening. `observation` must outlive the loop's last turn.
 //   health of "": does this node take part in a quorum that has a leader?
-//   of "barnabas.AdminService": is this the active controller, which answers?
+//   health of "barnabas.AdminService": is this the active controller?
 void serve_grpc_tools(GrpcTransport& transport, Executor& loop, ControllerObservation& observation);
 
 }  // namespace barnabas::controller

@@ -17,7 +17,7 @@ constexpr Duration kLimit = std::chrono::milliseconds(300);
 
 void hand_over(raft::Node& node, Executor& loop, Task ready_to_end) {
   if (!node.is_leading()) return loop.post(std::move(ready_to_end));
-  // The answer and the limit both end it; the later one finds nothing.
+  // Both the transfer's result and the timeout call this. Only the first call posts the task.
   const auto end = [&loop, task = std::make_shared<Task>(std::move(ready_to_end))] {
     if (*task != nullptr) loop.post(std::exchange(*task, nullptr));
   };

@@ -1,6 +1,5 @@
-// The last thing that a controller does when it is stopped: the quorum gets another leader first. A
-// leader that goes without a word costs the others an election; one that names its successor costs
-// them a round trip.
+// Transfers Raft leadership before a controller stops. A transfer costs the quorum one round trip,
+// whereas a leader that just exits costs it an election.
 
 #pragma once
 
@@ -9,9 +8,9 @@
 
 namespace barnabas::controller {
 
-// Calls `ready_to_end` once, from a task of its own on `loop`, which is the node's and the
-// caller's: at once where the node does not lead, else when another one leads or the transfer has
-// failed, and after 300 ms at the latest. Whoever does not take over by then lets the election be.
+// Posts `ready_to_end` to `loop` exactly once: immediately if the node is not the leader, otherwise
+// when the transfer succeeds or fails, or after 300 ms. An unfinished transfer leaves the quorum to
+// a normal election. `loop` must be the node's loop, and the caller must run on it.
 void hand_over(raft::Node& node, Executor& loop, Task ready_to_end);
 
 }  // namespace barnabas::controller

@@ -1,4 +1,4 @@
-// barnabas-controller: the daemon. One ControllerProcess, from a file; no logic.
+// The barnabas-controller daemon: reads the properties file and runs one ControllerProcess.
 
 #include <gflags/gflags.h>
 #include <glog/logging.h>
@@ -34,7 +34,7 @@ int fail(const absl::Status& status) { return say_failure("barnabas-controller",
 }
 
 absl::Status serve(ControllerConfig config) {
-  EventLoop loop;  // of this thread: signals, and the end
+  EventLoop loop;  // the main thread's: waits for signals and for `ended`
   absl::Status status;
   ControllerProcess::Events events;
   events.ended = [&](const absl::Status& why) {

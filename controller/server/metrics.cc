@@ -22,7 +22,7 @@ void show_cluster(const ClusterFacts& cluster, Exposition& into) {
         cluster.not_preferred);
   gauge("activebrokercount", "Unfenced brokers", cluster.brokers_alive);
   gauge("fencedbrokercount", "Fenced brokers", cluster.brokers_fenced);
-  // One that cannot be applied is a broken invariant, and ends the process.
+  // Always 0: a record that cannot be applied aborts the process.
   gauge("metadataerrorcount", "Metadata records that could not be applied", 0);
   into.gauge("barnabas_cluster_under_replicated_partitions", "Under-replicated partitions",
              static_cast<double>(cluster.under_replicated));
@@ -85,12 +85,12 @@ void UncleanElections::look(const metadata::Image& image) {
       const auto lineage = static_cast<int64_t>(topic.partitions[i].lineage.value());
       if (lineage == 0) continue;
       int64_t& known = lineages_[{id, PartitionIndex(static_cast<int32_t>(i))}];
-      // What was there before this process looked is history.
+      // Elections from before the first scan are not counted.
       if (!first_) count_ += std::max<int64_t>(lineage - known, 0);
       known = lineage;
     }
   }
-  first_ = first_ && image.index() == LogIndex{0};  // an empty disk has seen nothing yet
+  first_ = first_ && image.index() == LogIndex{0};  // an empty image is not a baseline
   std::erase_if(lineages_,
                 [&](const auto& entry) { return image.topic(entry.first.topic) == nullptr; });
 }
@@ -196,7 +196,7 @@ void ControllerMetrics::show_quorum(const ControllerFacts& facts, Instant now, E
       const Labels labels = {{"voter", std::to_string(voter.id.value())}};
       const bool self = voter.id == self_;
       lost += !self && voter.since_contact > kVoterLostAfter;
-      // While a wiped node is being replaced two voters have its id: the one that lives is shown.
+      // While a wiped node is being replaced, two voters have its id. Show only the live one.
       const bool former = std::any_of(quorum.members.begin(), quorum.members.end(),
                                       [&](const raft::ProgressView& other) {
                                         return other.kind == voter.kind && other.id == voter.id &&

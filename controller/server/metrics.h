@@ -1,6 +1,5 @@
-// What a controller shows at /metrics: the cluster as its committed image has it, the quorum as
-// this node sees it. Every controller shows both; what only the active one knows says so in its
-// help.
+// A controller's /metrics: the cluster state from its committed image, and its view of the quorum.
+// Every controller exports both. The help text marks metrics that only the active controller has.
 
 #pragma once
 
@@ -20,7 +19,7 @@ struct ClusterFacts {
   int64_t topics = 0;
   int64_t partitions = 0;
   int64_t leaderless = 0;
-  int64_t not_preferred = 0;  // led, but not by the first of their replicas
+  int64_t not_preferred = 0;  // the leader is not the preferred replica
   int64_t under_replicated = 0;
   int64_t brokers_alive = 0;
   int64_t brokers_fenced = 0;
@@ -30,18 +29,18 @@ struct ClusterFacts {
   int64_t waiting_elections = 0;
 };
 
-// Walks the image: on the loop that owns it.
+// Scans the whole image. Call it on the loop that owns the image.
 ClusterFacts look_at_cluster(const metadata::Image& image);
 
-// Unclean elections since this process has known of them. Each moves its partition's lineage on by
-// one, so they are seen in the image, whoever decided them; a topic that goes takes nothing away.
+// Counts unclean elections since the first scan. Each one increments its partition's lineage, so
+// the image shows those of every controller. Deleting a topic does not lower the count.
 class UncleanElections {
  public:
   void look(const metadata::Image& image);
   int64_t count() const { return count_; }
 
  private:
-  std::map<metadata::TopicPartition, int64_t> lineages_;  // those that have moved
+  std::map<metadata::TopicPartition, int64_t> lineages_;  // only lineages above 0
   bool first_ = true;
   int64_t count_ = 0;
 };
@@ -75,7 +74,7 @@ class ControllerMetrics {
   double append_rate_ = 0;
 };
 
-// A voter that the leader has not heard of for so long counts as lost.
+// A voter counts as lost when the leader has had no contact with it for this long.
 inline constexpr Duration kVoterLostAfter = std::chrono::seconds(2);
 
 }  // namespace barnabas::controller

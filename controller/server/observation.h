@@ -1,4 +1,4 @@
-// A controller, as its port for metrics and health sees it, and gRPC's health service.
+// Provides a controller's state to the metrics and health port, and to gRPC's health service.
 
 #pragma once
 
@@ -18,7 +18,7 @@ class ControllerObservation final : public http::Observed {
   ControllerObservation(ControllerId self, std::string directory, Executor& loop)
       : self_(self), loop_(loop), metrics_(self, std::move(directory)) {}
 
-  // On the loop, when it has started. Both must outlive the port.
+  // Call it on the loop once the controller has started. Both arguments must outlive the port.
   void show(Controller& controller, raft::Node& node);
 
   std::vector<Loop> loops() override { return {{"controller", &loop_}}; }

@@ -195,8 +195,8 @@ absl::Status ControllerProcess::open_port() {
   return absl::OkStatus();
 }
 
-// A controller that was killed while its disk was full comes back by itself, as one that has gone
-// on does. The others rule meanwhile.
+// Retries the start while the disk is full, so a restarted controller recovers without an operator,
+// as a running one does. The other controllers run the quorum meanwhile.
 void ControllerProcess::begin() {
   constexpr auto kLookAgain = std::chrono::seconds(1);
   if (stopping_) return;
@@ -241,7 +241,7 @@ absl::Status ControllerProcess::start() {
   return absl::OkStatus();
 }
 
-// A damaged store is thrown away: nothing was promised on it, and the Raft log knows all of it.
+// A damaged store is set aside and rebuilt. That is safe: the Raft log and snapshots have its data.
 absl::Status ControllerProcess::load_store(const ScramUsers& initial_users) {
   const std::string path = config_.directory + "/store";
   controller_.reset();

@@ -1,5 +1,5 @@
-// A whole controller in this process: its loop, sockets, disk and store, the Controller and its
-// Raft node composed of them. The daemon holds one, `barnabas dev` several.
+// A complete controller: the loop, sockets, disk and store, and the Controller and Raft node built
+// on them. The daemon has one instance, and `barnabas dev` several.
 //
 //   constructor -> (its thread: load, listen) -> listening -> stop() -> ended -> destructor
 
@@ -31,31 +31,31 @@ namespace barnabas::controller {
 
 class ControllerProcess {
  public:
-  // On the controller's own thread, where they must not block.
+  // The callbacks run on the controller's thread and must not block.
   struct Events {
     absl::AnyInvocable<void(const Endpoint&)> listening = [](const Endpoint&) {};
-    // Once. OK: it has stopped, and the destructor may come. Else: why it could not start.
+    // Called once. OK: it has stopped and may be destroyed. Otherwise: why it could not start.
     absl::AnyInvocable<void(const absl::Status&)> ended = [](const absl::Status&) {};
     // A broken invariant or disk. It must not return: nothing may be decided after it (S13).
     absl::AnyInvocable<void(const absl::Status&)> fatal;
   };
 
-  // Begins to start and returns at once.
+  // Starts the controller asynchronously.
   ControllerProcess(ControllerConfig config, Events events);
-  // After `ended`. Closes what is open, and makes the store durable.
+  // Only after `ended`. Closes sockets and files, and flushes the store.
   ~ControllerProcess();
   ControllerProcess(const ControllerProcess&) = delete;
   ControllerProcess& operator=(const ControllerProcess&) = delete;
 
-  // Thread-safe. A leader hands over first, within a moment.
+  // Thread-safe. A leader first transfers leadership (hand_over.h).
   void stop();
 
-  // For what is to run beside the controller: it sees the controller from this loop only.
+  // Other code in the process may access the controller only from this loop.
   EventLoop& loop() { return thread_.loop(); }
   // On the loop; nullptr until it has started.
   Controller* controller() { return controller_.get(); }
   raft::Node* node() { return node_.get(); }
-  // Where metrics and health are served (metrics.address); nullopt: nowhere.
+  // The endpoint for metrics and health (metrics.address); nullopt: disabled.
   std::optional<Endpoint> operations() const {
     return port_ == nullptr ? std::nullopt : std::optional<Endpoint>(port_->endpoint());
   }
