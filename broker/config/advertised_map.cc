@@ -18,7 +18,7 @@ constexpr char kExample[] =
     "; entries are NETWORK -> HOST:PORT, as in 172.16.0.0/12 -> auto, * -> "
     "k{node}.example.com:{9092+node}";
 
-// 32 or 128; 0 for what is no address in numbers.
+// 32 for IPv4, 128 for IPv6, and 0 if `address` is not a numeric IP address.
 int bits_of(const std::string& address) {
   char bytes[16];
   if (inet_pton(AF_INET, address.c_str(), bytes) == 1) return 32;
@@ -45,7 +45,7 @@ std::optional<uint16_t> port_of(absl::string_view text) {
   return static_cast<uint16_t>(port);
 }
 
-// A brace that stays is a name that nobody replaces, and no host has it.
+// Any other brace is an unknown placeholder, and would make the host name invalid.
 bool has_only_known_names(absl::string_view host) {
   const std::string rest = absl::StrReplaceAll(host, {{"{node}", ""}, {"{hostname}", ""}});
   return rest.find_first_of("{}") == std::string::npos;

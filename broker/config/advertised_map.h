@@ -1,13 +1,13 @@
-// advertised.map: what clients of some networks are told, where advertised.listeners=auto does not
-// suffice (a load balancer, ports that are published under other numbers):
+// advertised.map: the advertised address for each client network, for cases that
+// advertised.listeners=auto cannot handle (a load balancer, or remapped ports):
 //
 //   advertised.map=172.16.0.0/12 -> auto, 10.1.2.3 -> 10.1.2.4:9092, * ->
 //   k{node}.example.com:{9092+node}
 //   advertised.map=172.16.0.0/12 -> {hostname}:9092, * -> kafka.example.com:{9092+node}
 //
-// The first network that has the client's address in it counts; `*` is all of them, and whoever is
-// in none is told what auto finds. {node} is the id of the broker that the address is for and
-// {hostname} what its machine is called there, so one line does for all brokers.
+// The first network that contains the client's address wins, and `*` matches every client. Without
+// a match, `auto` applies. {node} and {hostname} expand to the id and host name of the advertised
+// broker, so one line works for all brokers.
 
 #pragma once
 
@@ -24,20 +24,20 @@
 namespace barnabas::broker {
 
 struct AdvertisedRule {
-  std::string network;  // an address in numbers; empty: all
-  int prefix = 0;       // how many bits of it count
+  std::string network;  // a numeric IP address; empty: all networks
+  int prefix = 0;       // prefix length in bits
   bool is_auto = false;
   std::string host;   // may hold {node} and {hostname}
-  uint16_t port = 0;  // to which the id is added, if add_node
+  uint16_t port = 0;  // the broker id is added if add_node is set
   bool add_node = false;
   friend bool operator==(const AdvertisedRule&, const AdvertisedRule&) = default;
 };
 
-// An error names the entry that is wrong, and an example.
+// An error quotes the invalid entry and gives an example.
 absl::StatusOr<std::vector<AdvertisedRule>> parse_advertised_map(std::string_view text);
 
-// Where clients are told that broker `node`, on the machine `host_name`, is: for a rule that is not
-// auto. A port beyond 65535 is given as 0.
+// Expands a rule that is not `auto` into the advertised address of broker `node`, which runs on
+// `host_name`. A port above 65535 becomes 0.
 Endpoint told_by(const AdvertisedRule& rule, BrokerId node, std::string_view host_name);
 
 }  // namespace barnabas::broker

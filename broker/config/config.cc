@@ -128,7 +128,7 @@ void read_controllers(ConfigReader& reader, BrokerConfig& out) {
   }
 }
 
-// The two that Kafka has, by the names of their classes.
+// Accepts the class names of Kafka's two built-in replica selectors.
 void read_selector(ConfigReader& reader, BrokerConfig& out) {
   const std::string full = reader.text("replica.selector.class", "");
   const std::string name = full.substr(full.rfind('.') + 1);
@@ -140,7 +140,7 @@ void read_selector(ConfigReader& reader, BrokerConfig& out) {
   }
 }
 
-// A double in Kafka, whose default is the largest one.
+// In Kafka this key is a double, and defaults to the largest double.
 void read_cleaner_rate(ConfigReader& reader, BrokerConfig& out) {
   constexpr std::string_view kKey = "log.cleaner.io.max.bytes.per.second";
   if (!reader.has(kKey)) return;
@@ -241,7 +241,7 @@ void read_groups(ConfigReader& reader, BrokerConfig& out) {
     return milliseconds(number(
         key, std::chrono::duration_cast<std::chrono::milliseconds>(otherwise).count(), min, max));
   };
-  // More than that the controller does not create at once.
+  // The controller creates at most this many partitions at once.
   constexpr int64_t kPartitionsMax = 10'000;
   out.offsets_partitions =
       small("offsets.topic.num.partitions", out.offsets_partitions, 1, kPartitionsMax);

@@ -36,7 +36,7 @@ namespace barnabas::broker {
 struct ListenerConfig {
   std::string name;
   SecurityProtocol protocol = SecurityProtocol::kPlaintext;
-  Endpoint bind;         // an empty host for all addresses, of IPv6 too
+  Endpoint bind;         // an empty host means all IPv4 and IPv6 addresses
   TlsSettings tls = {};  // if the protocol uses TLS
   friend bool operator==(const ListenerConfig&, const ListenerConfig&) = default;
 };
@@ -55,7 +55,7 @@ struct BrokerConfig {
   AuthorizerConfig authorizer;
   AuditConfig audit;
   MemoryConfig memory;
-  // Of advertised.listeners; empty: auto. Same names as `listeners`.
+  // From advertised.listeners; empty: auto. Has the same names as `listeners`.
   std::vector<metadata::ListenerAddress> advertised;
   std::vector<AdvertisedRule> advertised_map;
   std::vector<Endpoint> controllers;
@@ -66,7 +66,7 @@ struct BrokerConfig {
   bool delete_topics = true;
   size_t request_max_bytes = 104'857'600;
   int64_t queued_request_bytes = int64_t{1} << 30;  // 0 or less: no limit, as in Kafka
-  size_t max_connections = INT32_MAX;               // and never all files that may be open
+  size_t max_connections = INT32_MAX;               // also capped below the open-file limit
   size_t max_connections_per_ip = INT32_MAX;
   size_t max_unauthenticated_connections = 1024;
   ClientLimits client_limits;
@@ -85,8 +85,8 @@ struct BrokerConfig {
   size_t replica_fetch_response_bytes = 10'485'760;
   Duration flush_lag_max{std::chrono::seconds(10)};
   size_t unflushed_bytes_max = size_t{256} << 20;
-  size_t journal_bytes = size_t{16} << 20;  // of each of two files; 0: there is none
-  // No settings change these. The simulator lowers them, to reach what only large brokers do.
+  size_t journal_bytes = size_t{16} << 20;  // size of each of its two files; 0: no journal
+  // No setting changes these. The simulator lowers them to reach the code paths of large brokers.
   std::optional<size_t> inline_request_bytes;
   std::optional<size_t> quiet_rechecks;
   std::optional<uint64_t> rescan_bytes;
@@ -103,12 +103,12 @@ struct BrokerConfig {
   // Produce is refused below this much free space; -1: 256 MiB, or a twentieth of a small disk.
   int64_t free_bytes_min = -1;
   bool allow_insecure_listener = false;
-  // metrics.address: where metrics and health are served over HTTP; nullopt: nowhere.
+  // metrics.address: the HTTP endpoint for metrics and health; nullopt: disabled.
   std::optional<Endpoint> metrics_address;
   std::optional<TlsSettings> metrics_tls;  // nullopt: plain HTTP
   Duration controlled_shutdown_limit{std::chrono::seconds(5)};
 
-  // Consumer groups, and the topic in which their state lies.
+  // Consumer groups and __consumer_offsets.
   int32_t offsets_partitions = 50;
   int32_t offsets_replication = 3;
   int64_t offsets_segment_bytes = 104'857'600;
@@ -126,26 +126,26 @@ struct BrokerConfig {
 
   // By their broker-level keys. Values that were set at runtime override them.
   metadata::ConfigMap topic_defaults;
-  metadata::ConfigMap topic_default_lines;  // where each of those is set
+  metadata::ConfigMap topic_default_lines;  // where each default is set
 
-  // All that stands in the file, for DescribeConfigs.
+  // Every entry of the file, for DescribeConfigs.
   metadata::ConfigMap file;
 
-  // Not from the file: the daemon looks (advertised.listeners=auto).
+  // For advertised.listeners=auto. The daemon fills it in; it does not come from the file.
   HostFacts host;
   bool skip_bad_records = false;  // coordinator.skip.bad.records
 
-  // For the log, once: keys without effect, what an insecure listener means.
+  // Logged once at startup: keys without effect, and the risks of insecure listeners.
   std::vector<std::string> remarks;
-  std::vector<std::string> warnings;  // those about lines that do not do what they say
+  std::vector<std::string> warnings;  // the remarks about lines that lack their stated effect
   friend bool operator==(const BrokerConfig&, const BrokerConfig&) = default;
 };
 
-// `cores`: for num.network.threads, where the file does not say. Errors name file, line and fix,
-// one a line: all of them.
+// `cores` determines the default of num.network.threads. The status lists all errors, one per line,
+// each with its file, line number and fix.
 absl::StatusOr<BrokerConfig> parse_config(const Properties& properties, int cores);
 
-// The same, with each finding by itself; usable only if there is no error among them.
+// Like parse_config(), but appends to `findings`. The result is valid only if none is an error.
 BrokerConfig check_config(const Properties& properties, int cores,
                           std::vector<ConfigFinding>& findings);
 

@@ -1,4 +1,4 @@
-// The keys of a broker's properties file, and what becomes of each.
+// Classifies the keys of a broker's properties file.
 
 #pragma once
 
@@ -14,11 +14,11 @@ enum class KeyKind {
   kTopicDefault,  // a default for topics, see metadata/default_layers.h
   kNotNeeded,     // tunes the JVM broker or ZooKeeper
   kWarned,        // a controller's key, or one of common/config/unsupported_keys.h
-  kNotHere,       // security and the like: to ignore it would be to lie
+  kNotHere,       // refused: unsupported, and unsafe to ignore (such as security keys)
 };
 
 KeyKind kind_of(std::string_view key);
-// All that can be written, for the nearest match of a misspelt one.
+// The known keys, for suggesting the nearest match to a misspelt one.
 std::vector<std::string> all_key_names();
 
 }  // namespace barnabas::broker

@@ -52,8 +52,8 @@ bool in_container() {
   return std::getenv("container") != nullptr;  // as systemd and podman set it
 }
 
-// The line of /proc/net/route whose destination and mask are 0: addresses are hexadecimal, in the
-// machine's own byte order.
+// Uses the first line of /proc/net/route with destination 0 and a gateway. Addresses there are
+// hexadecimal, in host byte order.
 std::string default_gateway() {
   std::ifstream in("/proc/net/route");
   std::string line;
@@ -107,8 +107,7 @@ std::string reachable_host(const std::vector<Endpoint>& controllers) {
       }
     }
   }
-  // The network is not there yet, perhaps. Which address will count shows when this broker
-  // registers: the one that it comes from.
+  // The network may not be up yet. The source address of the broker's registration is used instead.
   return "";
 }
 

@@ -1,5 +1,5 @@
-// What advertised.listeners=auto needs to know of the machine: its addresses, and whether it is a
-// container. Gathered once, at the start, by the daemon; empty in simulations.
+// The facts about the machine that advertised.listeners=auto needs: its addresses, and whether it
+// is a container. The daemon gathers them once at startup. They are empty in simulations.
 
 #pragma once
 
@@ -11,26 +11,26 @@
 namespace barnabas::broker {
 
 struct InterfaceAddress {
-  std::string host;  // in numbers, IPv4 or IPv6; never loopback
-  int prefix = 0;    // how many bits of it name the network
+  std::string host;  // a numeric IPv4 or IPv6 address; never loopback
+  int prefix = 0;    // network prefix length in bits
   friend bool operator==(const InterfaceAddress&, const InterfaceAddress&) = default;
 };
 
 struct HostFacts {
-  std::string name;  // what the machine calls itself
+  std::string name;  // from gethostname()
   std::vector<InterfaceAddress> interfaces;
-  // In a container: the address of its default gateway, by which the machine that runs the
-  // container comes in. Empty otherwise.
+  // In a container: the default gateway, which is the source address of connections from the
+  // container's host. Empty otherwise.
   std::string container_gateway;
   friend bool operator==(const HostFacts&, const HostFacts&) = default;
 };
 
-// From the kernel. What it does not tell is left out.
+// Queries the kernel. Facts that are not available stay empty.
 HostFacts look_at_host();
 
-// The address by which this machine reaches the controllers: what other machines are told first
-// where a listener is bound to all addresses. Asking for a route sends nothing; a name may be
-// looked up. Empty if no controller can be resolved or reached yet.
+// The local address of the route to the controllers. It is the first address that a listener bound
+// to all addresses registers. The route lookup sends no packets, but host names may be resolved.
+// Empty if no controller can be resolved or has a route yet.
 std::string reachable_host(const std::vector<Endpoint>& controllers);
 
 }  // namespace barnabas::broker

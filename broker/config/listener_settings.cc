@@ -138,7 +138,7 @@ void read_listeners(ConfigReader& reader, BrokerConfig& out) {
   }
 }
 
-// Whoever reaches it sees names of topics and groups, so it is treated like the other listeners.
+// The endpoint exposes topic and group names, so it needs allow.insecure.listener like a listener.
 void read_metrics_address(ConfigReader& reader, BrokerConfig& out) {
   const std::string text = reader.text("metrics.address", "");
   if (text.empty()) return;

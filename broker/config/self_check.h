@@ -1,7 +1,6 @@
-// One look, when a broker begins to serve, at what it tells clients about where it is: the
-// commonest mistake of newcomers is an address that only the broker's own machine can use. Each
-// doubt is one line in the log; nothing is refused, for what is odd here may be right behind a
-// proxy.
+// Checks a broker's advertised addresses when it starts to serve. The most common beginner mistake
+// is an address that only the broker's own machine can use. Each finding is only a logged warning,
+// because an address that looks wrong here may be correct behind a proxy.
 
 #pragma once
 
@@ -14,10 +13,10 @@
 
 namespace barnabas::broker {
 
-// What can be seen from the settings alone.
+// The warnings that follow from the settings alone.
 std::vector<std::string> doubts_about(const BrokerConfig& config);
 
-// Those, and a connection attempt to each address of advertised.listeners; on `loop`.
+// Logs doubts_about(), and tries on `loop` to connect to each address of advertised.listeners.
 void check_advertised(const BrokerConfig& config, Transport& transport, Executor& loop);
 
 }  // namespace barnabas::broker
