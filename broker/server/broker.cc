@@ -28,9 +28,9 @@ namespace {
 constexpr Duration kTick = std::chrono::seconds(1);
 constexpr Duration kOfferTime = std::chrono::seconds(2);
 constexpr int kOffersPerWarning = 60;
-constexpr uint64_t kJournalPart = 64;  // of the file system, at most, for each of its files
+constexpr uint64_t kJournalPart = 64;  // a journal file takes at most 1/64 of the file system
 
-// So much must stay free that one second of full load, which is how often we look, cannot fill it.
+// Free space is checked once a second, so the reserve must outlast one second of full load.
 uint64_t least_free(const BrokerConfig& config, const storage::Space& space) {
   if (config.free_bytes_min >= 0) return static_cast<uint64_t>(config.free_bytes_min);
   return std::min(uint64_t{256} << 20, space.total_bytes / 20);
@@ -99,7 +99,7 @@ Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
 Broker::~Broker() {
   seams_.metadata_loop.cancel(tick_timer_);
   seams_.metadata_loop.cancel(stop_timer_);
-  // What answers requests goes before what it answers from.
+  // Destroy the server before the parts that its request handlers use.
   server_.reset();
 }
 
@@ -108,8 +108,8 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::start(BrokerConfig config, Broke
                                                       std::string reachable_host) {
   std::unique_ptr<Broker> broker(new Broker(std::move(config), std::move(seams), std::move(events),
                                             std::move(reachable_host)));
-  // Ports first: who is refused for one leaves the directory as it was, with the mark of a clean
-  // stop.
+  // Check the ports first, so that a port conflict leaves the directory and its clean-shutdown
+  // marker untouched.
   RETURN_IF_ERROR(broker->check_listeners());
   RETURN_IF_ERROR(broker->open_directory());
   broker->make_parts();
@@ -136,7 +136,7 @@ absl::Status Broker::open_directory() {
   return absl::OkStatus();
 }
 
-// Behind the recovery, which reads what the last one has left.
+// Must run after log recovery, which reads the previous run's journal.
 absl::Status Broker::begin_journal() {
   if (config_.journal_bytes == 0) return absl::OkStatus();
   storage::JournalOptions options;
@@ -149,10 +149,10 @@ absl::Status Broker::begin_journal() {
   return absl::OkStatus();
 }
 
-// A port that is in use is to be told before the cluster hears of this broker. A port of the
-// kernel's choice must be known for the registration, so such a listener stays; the others are
-// opened when there is something to serve, and until then refuse connections (S12: a probe of the
-// incarnation before must not be answered by this one).
+// Tries each fixed port, to report a conflict before this broker registers. These listeners open
+// only when the broker can serve, and refuse connections until then (S12: this incarnation must not
+// accept a probe for the previous one). Listeners on port 0 open earlier, because the registration
+// needs their ports.
 absl::Status Broker::check_listeners() {
   for (const ListenerConfig& listener : config_.listeners) {
     endpoints_.push_back(listener.bind);
@@ -165,7 +165,7 @@ absl::Status Broker::check_listeners() {
   return absl::OkStatus();
 }
 
-// ---- What the session says ----
+// ---- Session events ----
 
 absl::Status Broker::registered(const std::string& cluster_id, BrokerEpoch epoch) {
   epoch_ = epoch;
@@ -194,7 +194,7 @@ void Broker::epoch_written(const absl::Status& status) {
 }
 
 void Broker::controllers_told(const std::vector<Endpoint>& controllers) {
-  // Without it this broker works as long as it runs, and as its configuration is true.
+  // A failure only warns: the list matters only after a restart with an outdated configuration.
   files_.run([this, controllers]() -> Task {
     const absl::Status kept = directory_->set_controllers(controllers);
     LOG_IF(WARNING, !kept.ok()) << "cannot keep where the controllers are: " << kept.message();
@@ -261,8 +261,8 @@ void Broker::when_replicas_open(Task then) {
 void Broker::caught_up() {
   if (phase_ != Phase::kStarting) return;
   phase_ = Phase::kCaughtUp;
-  // Before the first client, so that no topic is created with other defaults in between; but a
-  // broker that cannot get them through serves all the same.
+  // Publish before the first client connects, so that no topic is created with other defaults. The
+  // broker serves even if publishing fails.
   offer_defaults([this] { serve(); });
 }
 
@@ -345,8 +345,8 @@ void Broker::proposal_answered(const partition::InSyncProposal& proposal, kafka:
 
 void Broker::refused(absl::Status why) {
   if (epoch_ == kNoBrokerEpoch && phase_ == Phase::kStarting) {
-    // Nothing was served or copied. Whoever corrects the configuration starts where the last stop
-    // was.
+    // Nothing was served or replicated. Stop cleanly, so that the start after a configuration fix
+    // need not scan the logs.
     absl::Status kept = partitions_->stop();
     if (kept.ok()) kept = directory_->mark_clean();
     LOG_IF(WARNING, !kept.ok()) << "the next start looks through all logs: " << kept.message();
@@ -390,7 +390,7 @@ void Broker::look_at_space() {
     if (!space.ok()) return;
     const uint64_t least = least_free(config, *space);
     const bool was_full = state->full.load();
-    // A tenth more must be free again before produce resumes, lest it flaps at the mark.
+    // Produce resumes only 10% above the limit, so that the state does not flap.
     const bool full = space->free_bytes < (was_full ? least + least / 10 : least);
     state->free_bytes = space->free_bytes;
     state->total_bytes = space->total_bytes;

@@ -1,5 +1,5 @@
-// A broker, composed over the seams: the daemon gives it real loops and disks, the simulator one
-// executor for everything.
+// A broker, built on the interfaces in BrokerSeams. The daemon supplies real loops and disks; the
+// simulator supplies one executor for everything.
 //
 //   start(): lock and read the directory, recover the replicas
 //     -> register (a new incarnation, which fences the old one; S9)
@@ -7,9 +7,9 @@
 //     -> listeners -> unfenced: serving
 //   stop(): leaderships are moved away (bounded) -> connections -> logs -> clean marker, last
 //
-// A failed or stuck disk (S20), a final refusal by the controller and the like end it: events.ended
-// with the reason, and the process is to exit; what it led is moved by the controller, which sees
-// the session close. Everything below runs on the metadata loop.
+// A failed or hung disk (S20), a final refusal by the controller or a similar fatal error calls
+// events.ended with the reason, and the process must exit. The controller sees the session close
+// and moves the broker's leaderships. Everything below runs on the metadata loop.
 
 #pragma once
 
@@ -64,10 +64,10 @@ struct BrokerSeams {
   Executor& metadata_loop;
   std::vector<Executor*> io_loops;
   Executor& disk_loop;                              // flushes
-  partition::RecoveryProgress* recovery = nullptr;  // told how far start() has come
+  partition::RecoveryProgress* recovery = nullptr;  // receives the progress of start()
   Executor* background_loop = nullptr;              // compaction, scrubbing; nullptr: none
-  bool io_can_write = false;  // without waiting: the disk has a ring for each of io_loops
-  // Threads that wait for the disk (decision 0019). Without them the loops above wait.
+  bool io_can_write = false;  // each of io_loops has a write ring, so it writes without blocking
+  // Threads for blocking disk calls (decision 0019). Without them, the loops above block.
   Executor* files_loop = nullptr;
   Executor* upkeep_loop = nullptr;
   std::vector<Executor*> read_loops{};
@@ -89,19 +89,19 @@ struct BrokerEvents {
 
 class Broker final : public SessionEvents {
  public:
-  // Everything up to registering; waits for the disk. `reachable_host`: the address by which this
-  // machine reaches the cluster, told to others when a listener is bound to all addresses.
+  // Runs the startup until registration, and blocks on the disk. `reachable_host` is the local
+  // address of the route to the cluster. Listeners that are bound to all addresses register it.
   static absl::StatusOr<std::unique_ptr<Broker>> start(BrokerConfig config, BrokerSeams seams,
                                                        BrokerEvents events,
                                                        std::string reachable_host);
-  // When the loops have stopped, or on the metadata loop after `ended` if all loops are one.
+  // Only after the loops have stopped or, if all loops are one, on that loop after `ended`.
   ~Broker();
 
   // A clean stop; `ended` follows.
   void stop();
 
   const api::RequestMetrics& metrics() const { return metrics_; }
-  // Where the listeners really are; where port 0 was asked for too.
+  // The listeners' bound addresses, with the actual port where port 0 was configured.
   const std::vector<Endpoint>& endpoints() const { return endpoints_; }
   partition::Partitions& partitions() { return *partitions_; }
   const quota::Quotas& quotas() const { return *quotas_; }
@@ -146,8 +146,8 @@ class Broker final : public SessionEvents {
   void may_shut_down() override;
   void refused(absl::Status why) override;
 
-  // Doubts about what clients are told of this broker go to the log: when it begins to serve, and
-  // when somebody says otherwise (metadata/advertised.h).
+  // Logs warnings about this broker's advertised addresses. Runs when the broker starts to serve,
+  // and when the dynamic setting changes (metadata/advertised.h).
   void look_at_advertised(const metadata::Image& image);
   void tick();
   absl::Status disk_trouble() const;
@@ -166,14 +166,14 @@ class Broker final : public SessionEvents {
   std::unique_ptr<Random> random_;
   std::shared_ptr<char> alive_ = std::make_shared<char>();
   Phase phase_ = Phase::kStarting;
-  bool image_reached_ = false;  // it has reached this registration (S8)
+  bool image_reached_ = false;  // the image includes this registration (S8)
   bool epoch_durable_ = false;
-  bool image_counts_ = false;  // both
+  bool image_counts_ = false;  // image_reached_ && epoch_durable_
   std::vector<Task> awaiting_epoch_;
   bool fenced_ = true;
   bool defaults_due_ = false;          // the file's topic defaults may need publishing
-  std::vector<std::string> shadowed_;  // warnings about them that were logged
-  std::string advertised_;             // what was set for this broker and looked at; empty: nothing
+  std::vector<std::string> shadowed_;  // the logged warnings about overridden topic defaults
+  std::string advertised_;             // the dynamic advertised.listeners last checked, or empty
 
   peer::Dialer dialer_{seams_.transport};
   std::unique_ptr<Transport> login_transport_;  // null unless this broker logs in at controllers

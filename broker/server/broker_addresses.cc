@@ -34,7 +34,7 @@ std::vector<metadata::ListenerAddress> Broker::registered_listeners() const {
     listener.protocol = to_string(config_.listeners[i].protocol);
     const std::string& bound = config_.listeners[i].bind.host;
     listener.host = is_any_address(bound) ? reachable_host_ : bound;
-    // Who listens for IPv4 only is not to be called by IPv6; empty: where it comes from.
+    // An IPv4-only listener must not register an IPv6 address. Empty: use the source address.
     if (bound == "0.0.0.0" && listener.host.find(':') != std::string::npos) {
       const auto fits = std::find_if(
           config_.host.interfaces.begin(), config_.host.interfaces.end(),
@@ -43,8 +43,8 @@ std::vector<metadata::ListenerAddress> Broker::registered_listeners() const {
     }
     listener.port = endpoints_[i].port;
   }
-  // Where it is bound to all addresses, clients from any of its networks are told by any broker
-  // which one they can use. The first entry of a name is the one for all others.
+  // A listener bound to all addresses registers every interface, so that any broker can give a
+  // client the address in its network. The first entry of each name serves all other clients.
   const size_t own = out.size();
   for (size_t i = 0; i < own; ++i) {
     if (!is_any_address(config_.listeners[i].bind.host)) continue;

@@ -43,8 +43,8 @@ group::CoordinatorOptions group_options(const BrokerConfig& config) {
 }  // namespace
 
 void Broker::make_parts() {
-  // The parts refer to each other in a circle (a replica proposes through the session, the
-  // session's image moves the replicas), which is closed here and nowhere else.
+  // The parts depend on each other in a cycle: replicas propose ISR changes through the session,
+  // and the session's image updates the replicas. Only this function wires that cycle.
   SessionOptions session;
   session.controllers = config_.controllers;
   session.learned_controllers = directory_->controllers();

@@ -1,4 +1,4 @@
-// The TLS contexts of a broker, as its transport and its HTTP port take them.
+// A broker's TLS contexts, for its transport and its HTTP port.
 
 #pragma once
 

@@ -27,8 +27,8 @@ class DiskWatch {
 
   struct Observation {
     storage::SyncActivity syncs;
-    Duration flush_wait{0};  // of the oldest unflushed records
-    Duration file_wait{0};   // of the current checkpoint or replica creation
+    Duration flush_wait{0};  // how long the oldest unflushed records have waited
+    Duration file_wait{0};   // how long the current checkpoint or replica creation has taken
   };
 
   void step(Instant now, const Observation& seen);

@@ -1,4 +1,4 @@
-// What a broker's listeners mean for the security of replication.
+// Raises conditions for listener settings that make replication insecure or impossible.
 
 #pragma once
 
@@ -9,7 +9,7 @@ namespace barnabas::broker {
 
 SecurityProtocol inter_broker_protocol(const BrokerConfig& config);
 
-// Those that follow from the settings alone, and so hold until a restart.
+// These conditions follow from the settings alone, so they hold until a restart.
 void raise_listener_conditions(const BrokerConfig& config, Conditions& conditions);
 
 }  // namespace barnabas::broker

@@ -1,4 +1,4 @@
-// Tells the active controller, in heartbeats, where the logs end that an election waits for (S30).
+// Reports log ends to the active controller, in heartbeats, when an election waits for them (S30).
 // Used on the metadata loop.
 
 #pragma once
@@ -22,7 +22,7 @@ class LogReporter {
 
   // Call it after the replicas have applied the image, and when replicas have been created.
   void image_changed(const metadata::Image& image, const metadata::Delta& delta);
-  // The session has a new stream, so the controller may know nothing.
+  // Call it when the session has a new stream: the controller may lack the earlier reports.
   void restart() { rescan_ = true; }
   bool has_reports() const { return !unreported_.empty(); }
   void add_to(proto::Heartbeat& heartbeat, const metadata::Image& image,

@@ -1,4 +1,4 @@
-// barnabas-broker: the daemon. One BrokerProcess, from a file; no logic.
+// The barnabas-broker daemon: reads the properties file and runs one BrokerProcess.
 
 #include <gflags/gflags.h>
 #include <glog/logging.h>
@@ -34,7 +34,7 @@ int fail(const absl::Status& status) { return say_failure("barnabas-broker", sta
 }
 
 int serve(BrokerConfig config) {
-  EventLoop loop;  // of this thread: signals, and the end
+  EventLoop loop;  // the main thread's: waits for signals and for `ended`
   absl::Status status;
   BrokerProcess::Events events;
   events.serving = [](const std::vector<Endpoint>&) { tell_service_manager("READY=1"); };

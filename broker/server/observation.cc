@@ -39,7 +39,7 @@ void BrokerObservation::look() {
   facts.fenced = broker_->is_fenced();
   facts.epoch = broker_->epoch();
   facts.cluster_id = broker_->cluster_id();
-  if (!facts.stopping) {  // each call begins a look at the coordinator's shards
+  if (!facts.stopping) {  // each call starts a refresh of the coordinator's statistics
     broker_->groups().facts();
     broker_->transactions().facts();
     broker_->shares().coordinator().facts();

@@ -1,8 +1,8 @@
-// A broker, as its port for metrics and health sees it.
+// Provides a broker's state to the metrics and health port.
 //
 //   starting (directory, recovery) --show()--> started --> serving
 //
-// It is there before the broker is, so that a start that takes long shows how far it has come.
+// It is created before the Broker, so that a slow startup can report its progress.
 
 #pragma once
 
@@ -24,9 +24,9 @@ class BrokerObservation final : public http::Observed {
   // `tcp`, if given, must outlive the port.
   BrokerObservation(BrokerId self, std::vector<Loop> loops, const TcpTransport* tcp = nullptr);
 
-  // Filled in by the start of the broker.
+  // Broker::start() updates it.
   partition::RecoveryProgress& recovery() { return recovery_; }
-  // On the metadata loop, when the broker has started. It must outlive the port.
+  // Call it on the metadata loop once the broker has started. `broker` must outlive the port.
   void show(Broker& broker);
 
   std::vector<Loop> loops() override { return loops_; }
@@ -44,7 +44,7 @@ class BrokerObservation final : public http::Observed {
   partition::RecoveryProgress recovery_;
 
   Broker* broker_ = nullptr;  // on the metadata loop
-  // Held for moments only: the metadata loop takes it as well.
+  // Hold it only briefly: the metadata loop takes it too.
   Mutex mutex_;
   SessionFacts facts_ GUARDED_BY(mutex_);
   const scrub::Scrubber* scrubber_ GUARDED_BY(mutex_) = nullptr;

@@ -18,12 +18,12 @@
 namespace barnabas::broker {
 namespace {
 
-// Named limit: of the files that may be open, so many (or half of them) are never clients'
-// connections. An eighth of those may be other brokers'.
+// This many file descriptors, or half of the limit if that is less, are never used for client
+// connections. An eighth of them may be used for connections from other brokers.
 constexpr size_t kOtherFiles = 8192;
-// Below this, the files that are kept from connections are fewer than kOtherFiles.
+// Below this open-file limit, fewer than kOtherFiles descriptors are reserved.
 constexpr size_t kAdvisedFiles = 2 * kOtherFiles;
-// Named limit: uncached reads that wait for the disk at the same time.
+// Limits how many uncached reads wait for the disk at the same time.
 constexpr int kReadThreads = 8;
 
 TcpOptions tcp_options(const BrokerConfig& config, const MemoryBudget& memory,
@@ -36,7 +36,7 @@ TcpOptions tcp_options(const BrokerConfig& config, const MemoryBudget& memory,
     tcp.max_unfinished_bytes =
         std::min(tcp.max_unfinished_bytes, memory.unfinished_request_bytes());
   }
-  // The others are for what lies on the disk.
+  // `others` are reserved for files on disk.
   const size_t files = raise_file_limit();
   const size_t others = std::min(files / 2, kOtherFiles);
   tcp.max_connections = std::min(config.max_connections, files - others);
@@ -65,7 +65,7 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
       disk_(&disk_loop_.loop()),
       background_("background"),
       metadata_("metadata") {
-  // It yields to everybody else: on Linux, 0 is the thread that asks.
+  // Lowers the priority of the background thread only: on Linux, id 0 means the calling thread.
   background_.loop().post([] { ::setpriority(PRIO_PROCESS, 0, 10); });
   for (int i = 0; i < kReadThreads; ++i) {
     readers_.push_back(std::make_unique<LoopThread>("read-" + std::to_string(i)));
@@ -125,7 +125,7 @@ std::vector<Executor*> BrokerProcess::loops() {
   return out;
 }
 
-// Before the start, which may take long, and is to be seen.
+// Runs before the broker starts, so that the port can report the progress of a slow startup.
 absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
   std::vector<http::Observed::Loop> loops = {{"metadata", &metadata_.loop()}};
   for (size_t i = 0; i < io_.size(); ++i) {

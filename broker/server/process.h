@@ -1,10 +1,10 @@
-// A whole broker in this process: its loops, sockets and disk, and the Broker composed of them. The
-// daemon holds one, `barnabas dev` several.
+// A complete broker: the loops, sockets and disk, and the Broker built on them. The daemon has one
+// instance, and `barnabas dev` several.
 //
 //   constructor -> (its threads: start, register) -> serving -> stop() -> ended -> destructor
 //
-// Why several may share a process: nothing here is global; each has threads, descriptors and a data
-// directory of its own, and the directory is locked.
+// Instances can share a process because nothing here is global. Each has its own threads, file
+// descriptors and locked data directory.
 
 #pragma once
 
@@ -34,15 +34,15 @@ namespace barnabas::broker {
 
 class BrokerProcess {
  public:
-  // On the broker's own thread, where they must not block.
+  // The callbacks run on the broker's metadata thread and must not block.
   struct Events {
     absl::AnyInvocable<void(const std::vector<Endpoint>&)> serving =
-        [](const std::vector<Endpoint>&) {};  // where the listeners really are
-    // Once. OK: a clean stop is complete. Else: why this process must exit now.
+        [](const std::vector<Endpoint>&) {};  // gets the listeners' bound addresses
+    // Called once. OK: a clean stop is complete. Otherwise: why this process must exit now.
     absl::AnyInvocable<void(const absl::Status&)> ended = [](const absl::Status&) {};
   };
 
-  // Begins to start and returns at once.
+  // Starts the broker asynchronously.
   BrokerProcess(BrokerConfig config, Events events);
   // After a clean stop. (After a failure a thread may hang in the kernel for ever: leave the
   // process with _exit instead.)
@@ -53,15 +53,15 @@ class BrokerProcess {
   // Thread-safe: a clean stop, which moves leaderships away first.
   void stop();
 
-  // For what is to run beside the broker: it sees the broker from this loop only.
+  // Other code in the process may access the broker only from this loop.
   EventLoop& metadata_loop() { return metadata_.loop(); }
   // On the metadata loop; nullptr until it has started.
   Broker* broker() { return broker_.get(); }
-  // Where metrics and health are served (metrics.address); nullopt: nowhere.
+  // The endpoint for metrics and health (metrics.address); nullopt: disabled.
   std::optional<Endpoint> operations() const {
     return port_ == nullptr ? std::nullopt : std::optional<Endpoint>(port_->endpoint());
   }
-  // All that must turn, the metadata loop first.
+  // The loops that must stay responsive, for the watchdog. The metadata loop is first.
   std::vector<Executor*> loops();
 
  private:
@@ -80,7 +80,7 @@ class BrokerProcess {
   LoopThread disk_loop_;
   storage::PosixDisk disk_;
   std::vector<std::unique_ptr<LoopThread>> io_;
-  std::vector<std::unique_ptr<storage::WriteRing>> rings_;  // of io_, if the kernel gives any
+  std::vector<std::unique_ptr<storage::WriteRing>> rings_;  // one per io_ thread, if supported
   std::unique_ptr<Broker> broker_;  // on the metadata loop, until all loops have stopped
   LoopThread background_;
   LoopThread files_{"files"};

@@ -56,7 +56,7 @@ class TopicCatalog {
   storage::Disk& disk_;
   const std::string path_;
   partition::FileWorker& files_;
-  int64_t index_ = 0;  // of the metadata; 0: there is no catalog
+  int64_t index_ = 0;  // Raft index of the recorded image; 0: there is no catalog
   std::map<Uuid, Entry> topics_;
   std::deque<Uuid> deleted_;  // oldest first
   bool following_ = false;    // the previous image was recorded
