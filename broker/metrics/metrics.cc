@@ -91,7 +91,7 @@ void BrokerMetrics::show_idle(Instant now, Exposition& into) {
     if (found != threads.end()) busy += found->second;
   }
   const double passed = std::chrono::duration<double>(now - looked_at_).count();
-  // The kernel counts in hundredths of a second: over less than a second that says nothing.
+  // The kernel counts CPU time in 10 ms ticks, which is too coarse for intervals under a second.
   if (looked_at_ == Instant{} || passed >= 1) {
     if (looked_at_ != Instant{} && !io_threads_.empty()) {
       const double share =
@@ -101,7 +101,7 @@ void BrokerMetrics::show_idle(Instant now, Exposition& into) {
     looked_at_ = now;
     busy_seconds_ = busy;
   }
-  // Requests are handled on the threads that read them: both are one here.
+  // The network threads also handle requests, so Kafka's two idle metrics have the same value.
   into.gauge("kafka_network_socketserver_networkprocessoravgidle_percent",
              "Idle share of the network threads, from 0 to 1", idle_);
   into.gauge("kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",

@@ -1,5 +1,4 @@
-// What a broker shows at /metrics, collected when somebody asks. The path of a request pays for
-// nothing but its own atomics.
+// A broker's /metrics, collected at each scrape. The request path only updates atomic counters.
 
 #pragma once
 
@@ -36,7 +35,7 @@ struct MetricsSources {
   share::Service* shares = nullptr;
 };
 
-// What only the metadata loop may see, as it was at the last look.
+// A copy of state that only the metadata loop may access, from the last BrokerObservation::look().
 struct SessionFacts {
   bool serving = false;
   bool stopping = false;
@@ -66,7 +65,7 @@ class BrokerMetrics {
   RequestCollector requests_;
   PartitionCollector partitions_;
   GroupCollector groups_;
-  // For the share of time in which the I/O threads had nothing to do, since the look before.
+  // For computing the idle share of the I/O threads since the previous scrape.
   Instant looked_at_{};
   double busy_seconds_ = 0;
   double idle_ = 1;

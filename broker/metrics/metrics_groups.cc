@@ -59,10 +59,10 @@ void show_sums(const group::Statistics& sums, Exposition& into) {
                static_cast<double>(sums.share_initialization_failures));
 }
 
-// Of a group, or of a topic in it. A sum over a part would look like a group that keeps up.
+// The lag of a group, or of one of its topics. A partial sum would make the group look caught up.
 struct Lag {
-  bool is_known = true;  // of every partition with a committed offset
-  bool has_age = true;   // no record is waiting where its timestamp cannot be seen
+  bool is_known = true;  // for every partition with a committed offset
+  bool has_age = true;   // the first unconsumed timestamp is known for every lagging partition
   std::optional<int64_t> records;
   std::optional<double> seconds;
 
@@ -82,7 +82,7 @@ std::optional<int64_t> GroupCollector::age(const group::OffsetFacts& committed,
   Next& next = next_[{committed.group, committed.topic, committed.partition}];
   next.seen = true;
   if (committed.offset >= partition.view.high_watermark.value()) return 0;
-  // What retention has taken away is not consumed any more: the first that is there is next.
+  // If retention has deleted the committed offset, the next record is at the log start offset.
   const Offset first = std::max(Offset{committed.offset}, partition.view.log_start);
   if (next.offset != first.value() || next.timestamp_ms < 0) {
     if (++reads > kMaxReads) return std::nullopt;

@@ -1,10 +1,10 @@
-// Consumer groups as metrics: state, members, and how far they are behind.
+// Consumer group metrics: state, members and lag.
 //
-// Each group is shown by the broker that coordinates it. Its lag is the distance from what is
-// committed to the high watermark, as this broker's own replica knows it, or else as the leader has
-// told it (remote_offsets.h). Where neither is known, the group has no lag at all, as a sum over
-// the other partitions would be too small. In seconds it is the age of the first record that is not
-// consumed, as its own timestamp says: that is read from the log here, or from the leader's.
+// Each group's coordinator exports its metrics. Lag is the high watermark minus the committed
+// offset. The high watermark comes from the local replica, or else from the leader
+// (remote_offsets.h). If it is unknown for any partition, the group's lag is omitted, because a
+// partial sum would be too small. Lag in seconds is the age of the first unconsumed record, by its
+// timestamp, which is read from the local log or from the leader.
 
 #pragma once
 
@@ -25,19 +25,19 @@ namespace barnabas::broker {
 
 class GroupCollector {
  public:
-  // So many groups have series of their own; of the others only sums are shown.
+  // At most this many groups get their own series. The others appear only in the totals.
   static constexpr size_t kMaxGroups = 1'000;
-  // So many batches are read for their timestamps in one look.
+  // One scrape reads at most this many batches for their timestamps.
   static constexpr int kMaxReads = 200;
 
-  // `partitions`: those that have a replica here; `remote`: others.
+  // `partitions` have a replica on this broker. `remote` covers the others.
   void collect(const group::CoordinatorFacts& groups, const std::vector<PartitionFacts>& partitions,
                const partition::Partitions& replicas, const RemoteOffsets::Ranges& remote,
                WallTime now, const http::MetricsQuery& query, Exposition& into);
 
  private:
   using Place = std::tuple<std::string, std::string, int32_t>;  // group, topic, partition
-  // The timestamp of what is next to be consumed, as it was read when the offset was committed.
+  // Caches the timestamp of the first unconsumed record until its offset changes.
   struct Next {
     int64_t offset = -1;
     int64_t timestamp_ms = -1;

@@ -93,7 +93,7 @@ void show_partition(const PartitionFacts& partition, BrokerId self, Exposition& 
   gauge("barnabas_log_open_transaction_seconds",
         "Age of the partition's oldest open transaction; 0 if none",
         oldest_transaction_seconds(partition.view));
-  // As kafka_exporter names them; each by the leader alone, so that they may be added up.
+  // kafka_exporter's names. Only the leader exports them, so they can be summed over brokers.
   gauge("kafka_topic_partition_current_offset", "High watermark",
         offset(partition.view.high_watermark));
   gauge("kafka_topic_partition_oldest_offset", "First offset", offset(partition.view.log_start));
@@ -122,7 +122,7 @@ std::vector<PartitionFacts> look_at_partitions(const ControllerSession& session,
   session.with_image([&](const metadata::Image& image) {
     const std::vector<metadata::TopicPartition> ours = image.partitions_of(self);
     out.reserve(ours.size());
-    const metadata::TopicImage* topic = nullptr;  // of the partition before: they are sorted
+    const metadata::TopicImage* topic = nullptr;  // of the previous partition; `ours` is sorted
     metadata::TopicSettings settings;
     PartitionIndex tells;
     for (const metadata::TopicPartition& id : ours) {
@@ -130,7 +130,7 @@ std::vector<PartitionFacts> look_at_partitions(const ControllerSession& session,
         topic = image.topic(id.topic);
         if (topic == nullptr) continue;
         settings = metadata::topic_settings(image, topic->name);
-        // The first partition that is led speaks for its topic.
+        // The first partition with a leader reports the topic's partition count.
         size_t first = 0;
         while (first + 1 < topic->partitions.size() &&
                topic->partitions[first].leader == kNoBroker) {

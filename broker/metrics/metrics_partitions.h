@@ -1,4 +1,4 @@
-// Partitions as metrics: how many are in which state, and with /metrics/full one series for each.
+// Partition metrics: counts by state and, for /metrics/full, series for each partition.
 
 #pragma once
 
@@ -13,7 +13,7 @@
 
 namespace barnabas::broker {
 
-// One partition of which this broker has a replica, as the image says, and as it is here.
+// A partition with a replica on this broker: its state in the image, and the local replica's state.
 struct PartitionFacts {
   metadata::TopicPartition id;
   std::string topic;
@@ -22,14 +22,14 @@ struct PartitionFacts {
   size_t min_in_sync = 1;
   BrokerId leader = kNoBroker;
   bool leader_is_preferred = false;
-  // How many partitions the topic has, told by one partition of each topic; else 0.
+  // The topic's partition count. Set in one partition of each topic, and 0 in the others.
   size_t partitions_of_topic = 0;
 
   bool here = false;  // false: not opened, or damaged
   partition::PartitionView view;
 };
 
-// Under the image's lock only as long as copying takes.
+// Holds the image's lock only while it copies from the image.
 std::vector<PartitionFacts> look_at_partitions(const ControllerSession& session,
                                                const partition::Partitions& partitions,
                                                BrokerId self);
@@ -43,7 +43,7 @@ class PartitionCollector {
   TrafficSums traffic_;
 };
 
-// "board" asks for that topic, "bo*" for all that begin so, "" for all.
+// "board" matches only that name, "bo*" matches by prefix, and "" matches every name.
 bool matches(const std::string& asked, const std::string& name);
 
 }  // namespace barnabas::broker

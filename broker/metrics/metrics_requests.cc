@@ -26,7 +26,7 @@ double number(const Count& count) { return static_cast<double>(count.value()); }
 
 void RequestCollector::show(const std::string& name, const api::RequestMetrics::OfApi& counted,
                             Instant now, Exposition& into) {
-  if (counted.requests.value() == 0) return;  // nobody here uses it
+  if (counted.requests.value() == 0) return;  // omit unused APIs
   into.counter("kafka_network_requestmetrics_requests_total", "Requests received",
                number(counted.requests), {{"request", name}});
   into.counter("kafka_network_requestmetrics_errors_total", "Responses with an error",
@@ -52,7 +52,7 @@ void RequestCollector::collect(const api::RequestMetrics& requests, Instant now,
     into.histogram("barnabas_request_seconds", "Time from request to response",
                    counted.total.snapshot(), 1e6, {{"request", name}});
   }
-  // As Kafka names them, beside Fetch for both.
+  // Kafka's names for the two kinds of fetch. "Fetch" counts both.
   show("FetchConsumer", requests.fetches_of_consumers, now, into);
   show("FetchFollower", requests.fetches_of_followers, now, into);
   for (size_t code = 0; code < requests.errors.size(); ++code) {

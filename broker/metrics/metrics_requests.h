@@ -1,4 +1,4 @@
-// Requests of the Kafka port as metrics: real histograms, and Kafka's own view with quantiles.
+// Kafka request metrics, both as histograms and as Kafka's quantile gauges.
 
 #pragma once
 

@@ -18,7 +18,7 @@ namespace barnabas::broker {
 // One scrape.
 class ShareCollector {
  public:
-  // So many groups have series of their own. The others are summed under the empty name.
+  // At most this many groups get their own series. The others are summed under the empty name.
   static constexpr size_t kMaxGroups = 1'000;
 
   // `shares` may be null.

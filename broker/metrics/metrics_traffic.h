@@ -1,8 +1,8 @@
-// Traffic of the broker and of each topic, summed up over replicas that come and go.
+// Traffic totals of the broker and of each topic, over replicas that are opened and closed.
 //
-// A counter must not fall, or a rate taken from it shows a burst that never was. Each replica
-// counts for itself; here it is remembered what each had counted when it was seen last, so that
-// what a replica counted stays in the sums when the replica is gone.
+// A counter must never decrease, or its rate would show a false burst. Each replica has its own
+// counters. This class remembers their last values, so that they stay in the totals after the
+// replica is gone.
 
 #pragma once
 
@@ -17,14 +17,14 @@ namespace barnabas::broker {
 
 class TrafficSums {
  public:
-  // Once for every replica that is here, then end().
+  // Call it once for every local replica, then call end().
   void see(const metadata::TopicPartition& id, const std::string& topic,
            const partition::TrafficView& traffic);
-  // Those that were not seen since the last end() are gone.
+  // Retires the replicas that see() has not reported since the last end().
   void end();
 
   const partition::TrafficView& all() const { return all_; }
-  // Of topics that have a replica here.
+  // Only topics with a replica on this broker.
   const std::map<std::string, partition::TrafficView>& topics() const { return topics_; }
 
  private:

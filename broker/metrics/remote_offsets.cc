@@ -23,8 +23,8 @@ constexpr int64_t kEarliest = -2;
 
 }  // namespace
 
-// To one leader, on a connection of its own. Two requests for the ends, as one names a partition
-// only once; then a fetch for each record that waits, one after the other, as a batch may be large.
+// Queries one leader on its own connection. It sends two ListOffsets requests, since each may name
+// a partition only once. Then it fetches the unconsumed records one by one: a batch may be large.
 class RemoteOffsets::Question final : private peer::KafkaClient::Events {
  public:
   Question(RemoteOffsets& owner, BrokerId leader, const Leader& asked)
@@ -85,7 +85,7 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
     auto& line = topic.partitions.emplace_back();
     line.partition = unread.place.second;
     line.fetch_offset = unread.offset.value();
-    line.partition_max_bytes = 1;  // one batch comes in any case
+    line.partition_max_bytes = 1;  // the first batch is returned regardless of this limit
     call<kafka::FetchResponse>(request, kFetchVersion);
   }
 
@@ -97,7 +97,7 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
                            });
   }
 
-  // Answers come in the order of the requests: first offsets, then high watermarks.
+  // Responses arrive in request order: log start offsets, then high watermarks.
   absl::Status read(const kafka::ListOffsetsResponse& response) {
     for (const auto& topic : response.topics) {
       for (const auto& line : topic.partitions) {
@@ -132,7 +132,7 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
     }
   }
 
-  // Each is told at once: the next question may come before the last of them.
+  // Caches each timestamp immediately, because the next refresh may cancel the remaining fetches.
   absl::Status read(const kafka::FetchResponse& response) {
     const Unread unread = std::move(unread_.back());
     unread_.pop_back();
@@ -169,7 +169,7 @@ std::optional<int64_t> RemoteOffsets::Range::age(const group::OffsetFacts& commi
   const auto found = waiting.find(committed.group);
   const Offset first = std::max(Offset{committed.offset}, log_start);
   if (found == waiting.end() || first < found->second.offset) return std::nullopt;
-  // Of a group that has gone on since, it is known how far behind it was.
+  // If the group has advanced since the query, report the age as of that query.
   const WallTime at = first == found->second.offset ? now : when;
   return std::max<int64_t>(at.time_since_epoch().count() - found->second.timestamp_ms, 0);
 }
@@ -219,7 +219,7 @@ RemoteOffsets::Ranges RemoteOffsets::look(const std::vector<group::OffsetFacts>&
   return out;
 }
 
-// Who has not answered by now is asked anew.
+// Cancels the unfinished queries, and queries every leader again.
 void RemoteOffsets::ask(const std::map<BrokerId, Leader>& leaders) {
   questions_.clear();
   for (const auto& [id, leader] : leaders) {

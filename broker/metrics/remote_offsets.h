@@ -1,13 +1,13 @@
-// First offsets and high watermarks of partitions without a replica here, as their leaders tell
-// them, and how old the records are that wait there: for the lag of the groups that this broker
+// Gets log start offsets, high watermarks and the timestamps of unconsumed records from the leaders
+// of partitions without a local replica. They give the lag of the groups that this broker
 // coordinates.
 //
-//   look(): what is known --post--> ListOffsets to each leader --answers--> known to the next
-//                                   then Fetch of what waits   --answers--> look()
+//   look() returns the cache --post--> ListOffsets to each leader   --responses--> cache
+//                                      Fetch of unconsumed records  --responses--> cache
 //
-// So nobody is asked while nobody looks. What a leader has told counts only while it leads. No
-// request tells the timestamp of an offset, so the batch there is fetched: once, for as long as a
-// group stands still.
+// So requests are sent only while metrics are scraped. A cached value is valid only while its
+// source is the leader. No API returns the timestamp of an offset, so the batch at that offset is
+// fetched, and is not fetched again until the group's offset changes.
 
 #pragma once
 
@@ -32,12 +32,12 @@ namespace barnabas::broker {
 
 class RemoteOffsets final : public std::enable_shared_from_this<RemoteOffsets> {
  public:
-  // Of so many at most: a group that has committed in more has no lag.
+  // At most this many partitions are queried. Groups with offsets in the others export no lag.
   static constexpr size_t kMaxPartitions = 10'000;
   static constexpr Duration kBetweenQuestions = std::chrono::seconds(5);
-  // Without another answer; longer than scrapes are apart.
+  // How long a cached response is kept. Longer than the interval between scrapes.
   static constexpr Duration kKeep = std::chrono::minutes(5);
-  // So many batches are fetched from one leader for their timestamps in one look.
+  // One scrape fetches at most this many batches from each leader for their timestamps.
   static constexpr size_t kMaxReads = 200;
 
   // The first record that a group had not consumed.
@@ -47,20 +47,20 @@ class RemoteOffsets final : public std::enable_shared_from_this<RemoteOffsets> {
   };
   struct Range {
     Offset log_start, high_watermark;
-    WallTime when{};                           // it was so
+    WallTime when{};                           // when the offsets were received
     std::map<std::string, Waiting> waiting{};  // by group
 
-    // Of what waits for a group, in milliseconds; nullopt: not known.
+    // Age of the group's first unconsumed record, in milliseconds; nullopt: not known.
     std::optional<int64_t> age(const group::OffsetFacts& committed, WallTime now) const;
   };
   using Place = std::pair<std::string, int32_t>;  // topic, partition
   using Ranges = std::map<Place, Range>;
 
-  // Leaders are asked on `loop`, at their listener of that name.
+  // Requests run on `loop`, and go to each leader's listener with the name `listener`.
   RemoteOffsets(BrokerId self, const peer::Dialer& dialer, Executor& loop, std::string listener);
   ~RemoteOffsets();
 
-  // What is known of the partitions in which somebody has committed. Thread-safe.
+  // Returns the cached ranges of the partitions in `committed`, and may refresh them. Thread-safe.
   Ranges look(const std::vector<group::OffsetFacts>& committed, const ControllerSession& session);
 
  private:
@@ -77,7 +77,7 @@ class RemoteOffsets final : public std::enable_shared_from_this<RemoteOffsets> {
 
   void ask(const std::map<BrokerId, Leader>& leaders);
   void told(BrokerId leader, const Ranges& ranges);
-  // What waits for the group, if that was the record at `offset` before.
+  // The group's cached first unconsumed record, if that record is at `offset`.
   std::optional<Waiting> known(const Place& place, const std::string& group, Offset offset);
 
   const BrokerId self_;
