@@ -9,14 +9,14 @@
 namespace barnabas::api {
 namespace {
 
-// IPv6 sockets show IPv4 peers like this.
+// Strips the prefix with which IPv6 sockets report IPv4 peers.
 std::string_view without_mapping(std::string_view host) {
   constexpr std::string_view kMapped = "::ffff:";
   if (host.substr(0, kMapped.size()) == kMapped) host.remove_prefix(kMapped.size());
   return host;
 }
 
-// The bits of `local`, an address of this machine, that name its network.
+// The network prefix length of `local`, an address of this machine.
 int prefix_of(std::string_view local, const Options& options) {
   for (const broker::InterfaceAddress& own : options.host.interfaces) {
     if (own.host == local) return own.prefix;
@@ -29,9 +29,9 @@ bool is_own(std::string_view host, const Options& options) {
                      [&](const broker::InterfaceAddress& own) { return own.host == host; });
 }
 
-// Of the addresses that `broker` has registered for the listener, the one in the network by which
-// the client came; nullptr if there is none. What is also an address of ours is no address of
-// another machine, whatever it says: a container bridge has the same one everywhere.
+// The address that `broker` has registered for the listener in the network of `reached`, or
+// nullptr. Skips addresses that this machine also has: a container bridge has the same address on
+// every host, so that address does not lead to the other broker.
 const metadata::ListenerAddress* in_network_of(std::string_view reached,
                                                const metadata::BrokerImage& broker,
                                                const std::string& listener,
@@ -46,7 +46,7 @@ const metadata::ListenerAddress* in_network_of(std::string_view reached,
   return nullptr;
 }
 
-// What advertised.map says to a client there; nullptr: nothing, or auto.
+// The advertised.map rule for a client at `peer`. nullptr: no rule matches, or the rule is auto.
 const broker::AdvertisedRule* rule_for(std::string_view peer, const Options& options) {
   for (const broker::AdvertisedRule& rule : options.advertised_map) {
     if (!rule.network.empty() && !in_same_network(rule.network, peer, rule.prefix)) continue;
@@ -83,7 +83,7 @@ bool told_by_hand(const metadata::Image& image, std::string_view listener, const
 std::optional<Endpoint> address_for(const metadata::Image& image,
                                     const metadata::BrokerImage& broker,
                                     const ConnectionFacts& connection, const Options& options) {
-  // The broker may have been started with other listeners since.
+  // The broker may have restarted with other listeners since the address was set.
   if (!has_listener(broker, connection.listener)) return std::nullopt;
   if (const auto set = metadata::advertised_address(image, broker.id, connection.listener)) {
     return Endpoint{set->host, set->port};

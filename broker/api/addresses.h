@@ -1,21 +1,21 @@
-// Which address a client is told for a broker: of the listener that its request came in on, and
-// with advertised.listeners=auto in the address class by which it reached us.
+// Chooses the broker address to advertise to a client. It belongs to the listener that the request
+// arrived on, and with advertised.listeners=auto to the network from which the client connected.
+// The first matching rule wins:
 //
-//   advertised.listeners was set while it runs         what it says (metadata/advertised.h)
-//   advertised.listeners is in the file                what it says
-//   advertised.map names the client's network          what it says
-//   the client came through our container's gateway    localhost: it is the machine that runs us
+//   advertised.listeners was set at run time           that value (metadata/advertised.h)
+//   advertised.listeners is in the file                that value
+//   advertised.map names the client's network          that value
+//   the client came through our container's gateway    localhost: the client is the container host
 //   to a listener on all addresses
 //   this broker itself                                 the local address of the connection
-//   another broker, without a host, or with a          the same: all are on this machine
+//   another broker, without a host, or with a          the same: all brokers are on this machine
 //   loopback one that the client could not reach
-//   another broker                                     of its addresses, the one in the network by
-//                                                      which the client reached us; else its first
+//   another broker                                     its address in the network by which the
+//                                                      client reached us; else its first address
 //
-// A client can always connect to what it connected to already; the fatal mistake of naming an
-// address that it cannot reach is thereby left to explicit settings alone. (For the same reason a
-// client on this machine is told 127.0.0.1 and not localhost, which may lead to ::1 first, where
-// nobody need listen.)
+// A client can always reconnect to the address that it has just used, so only explicit settings can
+// advertise an unreachable one. For the same reason a local client gets 127.0.0.1: localhost may
+// resolve to ::1 first, where the broker may not listen.
 
 #pragma once
 
@@ -35,20 +35,20 @@ bool is_loopback(std::string_view host);
 std::optional<Endpoint> address_for(const metadata::Image& image,
                                     const metadata::BrokerImage& broker,
                                     const ConnectionFacts& connection, const Options& options);
-// The same where nothing was set while it runs.
+// The same, ignoring advertised addresses that were set at run time.
 std::optional<Endpoint> address_for(const metadata::BrokerImage& broker,
                                     const ConnectionFacts& connection, const Options& options);
 bool has_listener(const metadata::BrokerImage& broker, std::string_view listener);
 
-// Whether somebody wrote down what clients of that listener are told of this broker.
+// Whether this broker's advertised address for `listener` is configured rather than automatic.
 bool told_by_hand(const metadata::Image& image, std::string_view listener, const Options& options);
 
-// Says in the log, once for each listener and network, what auto makes of clients from there.
+// Logs the address chosen for this client, once for each listener and client network.
 void tell_guess(const metadata::Image& image, const ConnectionFacts& connection,
                 const Options& options);
 
-// The broker that clients take for the controller: the same one for all, as long as it lives. Every
-// broker forwards what is the controller's business. kNoBroker: none is live.
+// The broker reported to clients as the controller. All brokers report the same one while it is
+// live, and any broker forwards admin requests to the real controller. kNoBroker: none is live.
 BrokerId stand_in_controller(const metadata::Image& image);
 
 // Fills one element of `nodeEndpoints` (KIP-951) for `leader`; nothing if its address is unknown.

@@ -33,7 +33,7 @@ void report(const proto::AdminAnswer& answer, const std::string& host) {
 struct AutoCreation::Waiter {
   Executor& loop;
   Task then;        // on the loop only
-  size_t left = 0;  // names, under the mutex
+  size_t left = 0;  // names still in flight; guarded by the mutex
 
   static void tell(const std::shared_ptr<Waiter>& waiter) {
     if (Task then = std::exchange(waiter->then, Task())) then();

@@ -1,8 +1,7 @@
-// Topics that come into being because somebody asked for their metadata
-// (auto.create.topics.enable). Each name is asked of the controller once at a time, however many
-// clients ask for it. Those who ask wait a moment for the outcome, as clients that are told
-// "unknown topic" sleep for up to a second before they ask again; nobody waits longer than that
-// moment.
+// Creates topics that a Metadata request names (auto.create.topics.enable). At most one request
+// per topic name is in flight to the controller, however many clients ask. The Metadata response
+// waits up to kMoment for the outcome, because clients sleep for up to a second after
+// UNKNOWN_TOPIC_OR_PARTITION before they retry.
 
 #pragma once
 
@@ -23,12 +22,12 @@ class AutoCreation {
  public:
   explicit AutoCreation(broker::ControllerSession& session) : session_(session) {}
 
-  // More names than this under way: further ones are for the clients' next try.
+  // The most names in flight. Further names are skipped until the client retries.
   static constexpr size_t kMaxUnderWay = 1000;
   static constexpr Duration kMoment = std::chrono::milliseconds(500);
 
-  // On the client's loop. `then` runs there, once, when all outcomes are known and applied here, or
-  // the moment is over. The topics are created in the client's name.
+  // Call on the client's loop. `then` runs there once, when this broker has applied all outcomes or
+  // after kMoment. The topics are created under the client's principal.
   void create(const std::vector<std::string>& names, const ConnectionFacts& client, Task then);
 
  private:

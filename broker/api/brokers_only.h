@@ -1,7 +1,7 @@
 // Replica fetches, durable reports, transaction markers and AddPartitionsToTxn from version 4 come
 // from brokers. On any listener but a plaintext one they need a broker's certificate or login,
-// whatever the ACLs say and even without an authorizer. With security.strict, so they do on a
-// plaintext one that is left over beside a secured inter-broker listener.
+// whatever the ACLs say and even without an authorizer. With security.strict, that also holds on a
+// plaintext listener if the inter-broker listener is secured.
 
 #pragma once
 
@@ -12,7 +12,7 @@
 
 namespace barnabas::api {
 
-// The client.id of what coordinators send to other brokers.
+// The client.id of the requests that coordinators send to other brokers.
 inline constexpr std::string_view kPeerClientId = "barnabas-transactions";
 
 // Whether the connection may act as the broker `id`. A refusal goes to the audit log.
@@ -23,7 +23,7 @@ bool may_act_as_broker(const Services& services, const ConnectionFacts& connecti
 bool may_act_as_some_broker(const Services& services, const ConnectionFacts& connection,
                             const char* api);
 
-// Decision 0048.
+// Whether the SASL login counts as a broker: the brokers' own user or a super user (decision 0048).
 inline bool is_broker_login(const Options& options, const ConnectionFacts& connection) {
   const Options::BrokerLogins& logins = options.broker_logins;
   if (!logins.enabled || !uses_sasl(connection.protocol)) return false;
@@ -40,8 +40,8 @@ inline bool trusts_any_broker(const Services& services, const ConnectionFacts& c
   return services.options.brokers_use_plaintext || !services.options.access.strict;
 }
 
-// Whether the request shows that another broker uses its connection. A follower's fetch shows that
-// in its handler.
+// Whether the request proves that its connection comes from another broker. For a follower's
+// fetch, the Fetch handler decides that.
 bool is_from_broker(const Services& services, const Request& request);
 
 // Whether the requests of this connection must pass refuse_coordinator_request().

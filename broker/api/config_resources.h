@@ -10,7 +10,7 @@ namespace barnabas::api {
 inline constexpr int8_t kTopicResource = 2, kBrokerResource = 4, kBrokerLoggerResource = 8,
                         kClientMetricsResource = 16, kGroupResource = 32;
 
-// Where a value stands.
+// Where a config value comes from.
 enum class ConfigSource : int8_t {
   kTopic = 1,
   kBroker = 2,         // changed at run time, for one broker

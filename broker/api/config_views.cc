@@ -40,7 +40,7 @@ class Defaults {
     add_if_set(own_, name, ConfigSource::kBroker, view);
     add_if_set(all_, name, ConfigSource::kBrokerDefault, view);
     add_if_set(&files_, name, ConfigSource::kFile, view);
-    // Of a shared key, another broker's file may have won.
+    // For a shared key, the effective value may come from another broker's file.
     const auto line = options_.topic_defaults.find(std::string(name));
     const auto winner = files_.find(std::string(name));
     if (line != options_.topic_defaults.end() &&
@@ -160,7 +160,7 @@ std::vector<ConfigView> cluster_configs(const Image& image) {
   if (all == nullptr) return out;
   for (const auto& [name, value] : *all) {
     const ConfigKey* key = metadata::find_broker_key(name);
-    if (key == nullptr) continue;  // of a newer version of this software
+    if (key == nullptr) continue;  // a key from a newer release
     ConfigView& view = out.emplace_back(*key);
     view.synonyms.push_back({key->name, value, ConfigSource::kBrokerDefault});
     settle(view);

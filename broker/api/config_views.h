@@ -1,5 +1,5 @@
-// What DescribeConfigs says of a topic, of a broker, and of all brokers together: each key with the
-// value that holds, where that stands, and what would hold without it.
+// The configs that DescribeConfigs returns for a topic, a group, a broker or the cluster: each key
+// with its effective value, its source, and the values that it overrides (synonyms).
 //
 //   a topic's key    set on the topic > its broker-level key
 //   a group's key    set on the group > its broker-level key
@@ -38,7 +38,7 @@ struct ConfigView {
   std::optional<std::string> value;  // nullopt: not set, and there is no default
   ConfigSource source = ConfigSource::kDefault;
   bool read_only = false;
-  std::vector<ConfigSynonym> synonyms;  // the first is the one that holds
+  std::vector<ConfigSynonym> synonyms;  // the first is the effective one
 };
 
 std::vector<ConfigView> topic_configs(const metadata::Image& image, std::string_view topic,
@@ -46,7 +46,7 @@ std::vector<ConfigView> topic_configs(const metadata::Image& image, std::string_
 std::vector<ConfigView> group_configs(const metadata::Image& image, std::string_view group,
                                       const Options& options);
 std::vector<ConfigView> broker_configs(const metadata::Image& image, const Options& options);
-// Those that were changed, only.
+// Only the cluster-wide defaults that were set at run time.
 std::vector<ConfigView> cluster_configs(const metadata::Image& image);
 
 }  // namespace barnabas::api

@@ -4,7 +4,7 @@
 // or while a topic is being created, there is no replica to remember them:
 //
 //   sequence 100 ---> no replica yet: NOT_LEADER_OR_FOLLOWER
-//   sequence 130 ---> the replica is open and leads: a gap, which ends the producer
+//   sequence 130 ---> the replica is open and leads: a sequence gap, fatal for the producer
 //
 // The connection keeps such refusals and passes them to the replica before its next batch.
 // Pipelined batches share a connection, so this needs no lock. Use it on the connection's loop.

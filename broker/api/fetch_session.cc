@@ -118,14 +118,14 @@ bool FetchSessions::make_slot(bool for_replica, const std::string& user, Instant
   for (const auto& [id, session] : sessions_)
     counts[session->user_] += session->is_replica_ ? 0 : 1;
   const size_t own = counts[user];
-  // Idle ones first, then the heaviest user's, then the longest unused.
+  // Evict idle sessions first, then those of the user with the most, then the least recently used.
   const auto rank = [&](const FetchSession& session) {
     return std::tuple(now - session.used_ >= idle_, counts.at(session.user_), now - session.used_,
                       session.id_);
   };
   const FetchSession* victim = nullptr;
   for (const auto& [id, session] : sessions_) {
-    // A parked fetch of a consumer ends as usual, and the next one opens a session anew.
+    // If a busy session is evicted, its parked fetch completes and the consumer opens a new one.
     const bool is_heavier = !session->is_replica_ && counts.at(session->user_) > own + 1;
     const bool is_spare = now - session->used_ >= idle_ || (for_replica && !session->is_replica_);
     if (!is_heavier && (!is_spare || session->busy_)) continue;
@@ -137,7 +137,7 @@ bool FetchSessions::make_slot(bool for_replica, const std::string& user, Instant
 
 bool FetchSessions::reserve(FetchSession& session, size_t partitions, Instant now) {
   const size_t bytes = partitions * kPartitionBytes;
-  // Containers keep their room when partitions are forgotten.
+  // The charge never shrinks, because containers keep their capacity when partitions are removed.
   if (bytes <= session.charge_.bytes() || session.charge_.try_set(bytes)) return true;
   {
     MutexLock lock(mutex_);
@@ -153,7 +153,7 @@ bool FetchSessions::reserve(FetchSession& session, size_t partitions, Instant no
 std::shared_ptr<FetchSession> FetchSessions::open(std::optional<BrokerId> replica, Instant now,
                                                   const std::string& user) {
   MutexLock lock(mutex_);
-  // A replica has one connection to fetch by. What it opens anew, it has lost.
+  // A follower fetches over one connection, so a new session means that it has lost its old one.
   if (replica.has_value()) {
     absl::erase_if(sessions_, [&](const auto& known) { return known.second->owner_ == *replica; });
   }

@@ -1,20 +1,19 @@
-// Fetch sessions (KIP-227): the server remembers what a client fetches, so that a fetch names only
-// what changed, and an answer only what has news.
+// Fetch sessions (KIP-227): the broker remembers the partitions that a client fetches, so that
+// requests and responses list only the changed ones. By (session id, session epoch):
 //
-//   (0, 0)   full fetch; a session is opened if there is a slot, else the answer says session 0
+//   (0, 0)   full fetch; opens a session if there is a slot, else the response has session id 0
 //   (id, n)  incremental; n counts the requests of this session: 1, 2, ... INT32_MAX, 1
-//   (id, 0)  closes and opens anew          (id, -1)  closes
+//   (id, 0)  closes it and opens a new one          (id, -1)  closes it
 //   (0, -1)  no session
 //
-// What a fetch costs follows the partitions in which something happens, not those that there are:
-// one that was looked at and had nothing is `quiet` until its watcher says otherwise. Twice a
-// second the session rechecks a few of those, and all whose fetching replica is outside the ISR.
+// The cost of a fetch depends on the number of active partitions, not on the total. A partition
+// with nothing to return is `quiet` and skipped until its watcher is woken. Twice a second the
+// session rechecks a few quiet partitions, and all whose fetching replica is outside the ISR.
 //
-// A replica has one session, the one that it opened last. Slots are limited. When all are taken,
-// one that was idle for a while gives way, or one of the user who has the most, and to a replica
-// any consumer's. A consumer's session also counts toward its user's memory. A session is used by
-// one request at a time, which holds it from begin() to finish(); a second request meanwhile is out
-// of order by definition and refused.
+// A follower keeps only its newest session. When all slots are taken, a new session evicts an idle
+// one, or one of the user with the most sessions; a follower may also evict any consumer's. A
+// consumer's session counts toward its user's memory. One request at a time holds a session, from
+// begin() to finish(). A concurrent request is out of order and is rejected.
 
 #pragma once
 
@@ -36,13 +35,13 @@
 
 namespace barnabas::api {
 
-// Who of a session's partitions has news, while nobody looks. Watchers wake it from any thread.
+// Collects the partitions of a session that have changed. Watchers report from any thread.
 class SessionNews final : public std::enable_shared_from_this<SessionNews> {
  public:
   std::shared_ptr<partition::Waiter> watcher(const metadata::TopicPartition& id);
-  // Those that were woken since the last call.
+  // Returns the partitions that were woken since the last call.
   std::vector<metadata::TopicPartition> take() EXCLUDES(mutex_);
-  // Whom to wake when there is more. True if there is already.
+  // Sets the waiter to wake on the next change. Returns true if a change is already pending.
   bool call(std::weak_ptr<partition::Waiter> waiter) EXCLUDES(mutex_);
 
  private:
@@ -54,24 +53,24 @@ class SessionNews final : public std::enable_shared_from_this<SessionNews> {
   std::weak_ptr<partition::Waiter> waiter_ GUARDED_BY(mutex_);
 };
 
-// What is asked of one partition, and what was told of it last.
+// One partition of a session: the fetch parameters, and the offsets last sent to the client.
 struct SessionPartition {
   metadata::TopicPartition id;
   Offset offset;
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
   LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;
-  Offset log_start = kNoOffset;  // the asking replica's own
+  Offset log_start = kNoOffset;  // the follower's log start offset
   int32_t max_bytes = 0;
   Uuid directory;
-  bool on_disk = false;  // of the asking replica: all below `offset`
+  bool on_disk = false;  // the follower has fsynced all records below `offset`
 
   Offset told_high_watermark = kNoOffset;
   Offset told_last_stable = kNoOffset;
   Offset told_log_start = kNoOffset;
 
   std::shared_ptr<partition::Waiter> watcher;
-  bool watched = false;  // the partition knows the watcher, and has not woken it
-  bool quiet = false;    // watched, and there is nothing to tell
+  bool watched = false;  // the watcher is registered with the partition and not yet woken
+  bool quiet = false;    // watched, and there is nothing to send
 };
 
 class FetchSession {
@@ -84,18 +83,17 @@ class FetchSession {
   // Only for the request that holds the session.
   std::vector<SessionPartition>& partitions() { return partitions_; }
   bool has(const metadata::TopicPartition& id) const { return places_.contains(id); }
-  void set(const SessionPartition& asked);  // adds, or changes what is asked
+  void set(const SessionPartition& asked);  // adds it, or updates its fetch parameters
   void forget(const metadata::TopicPartition& id);
-  // Where among the partitions an answer begins, one further each time, so that none starves behind
-  // others.
+  // The position at which a response starts. It advances with each call, so no partition starves.
   size_t next_start() { return start_++; }
 
-  // Places in partitions() that are to be looked at, ascending.
+  // The indexes in partitions() that are not quiet, ascending.
   std::vector<size_t> awake(Instant now);
   void set_quiet(size_t place, bool quiet);
   // The next recheck includes this partition.
   void recheck(const metadata::TopicPartition& id) { to_recheck_.insert(id); }
-  // Of those that were woken since the last call.
+  // The indexes of the partitions that were woken since the last call.
   std::vector<size_t> woken();
   SessionNews& news() { return *news_; }
 
@@ -125,7 +123,7 @@ class FetchSession {
 
 class FetchSessions {
  public:
-  // What a session holds for each partition: an estimate.
+  // Estimated memory for each partition of a session.
   static constexpr size_t kPartitionBytes = 384;
 
   FetchSessions(size_t slots, Duration idle, size_t quiet_rechecks, Random& random,
@@ -145,7 +143,7 @@ class FetchSessions {
     kafka::ErrorCode error = kafka::ErrorCode::kNone;
     std::shared_ptr<FetchSession> session;
   };
-  // The session for its request number `epoch`, held by the caller.
+  // Validates `epoch` and returns the session, which the caller holds until finish().
   Held begin(int32_t id, int32_t epoch, std::optional<BrokerId> replica, Instant now);
   void finish(const std::shared_ptr<FetchSession>& session, Instant now);
   void close(int32_t id);

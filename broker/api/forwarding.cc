@@ -14,9 +14,9 @@
 namespace barnabas::api {
 namespace {
 
-// A client that gives no time at all still gets one round trip to the controller.
+// A request with a timeout of 0 still gets one round trip to the controller.
 constexpr Duration kLeastTime = std::chrono::milliseconds(100);
-// How long an answer waits for this broker's own image, at most: being kind must not cost more.
+// The longest that a response waits for this broker's image to include the change.
 constexpr Duration kApplyTime = std::chrono::seconds(2);
 
 int64_t index_of(const proto::AdminAnswer& answer) {
@@ -34,7 +34,7 @@ int64_t index_of(const proto::AdminAnswer& answer) {
   return 0;
 }
 
-// KIP-599; other clients know the error by its number only, and do not try again.
+// Whether the client retries THROTTLING_QUOTA_EXCEEDED (KIP-599). Older ones treat it as fatal.
 bool knows_of_quotas(int16_t api_key, int16_t version) {
   switch (api_key) {
     case kafka::CreateTopicsRequest::kApiKey:
@@ -72,7 +72,7 @@ void forward(Services& services, const Request& request, proto::AdminRequest mes
           out.error = kafka::ErrorCode::kInvalidRequest;
           out.message = std::string(answer.status().message());
         } else if (!answer.ok()) {
-          // Whether it was carried out is not known, and never reported as a failure.
+          // The outcome is unknown, so report a timeout and never a definite failure.
           out.error = kafka::ErrorCode::kRequestTimedOut;
           out.message =
               absl::StrCat("no answer from the active controller in time (",

@@ -1,5 +1,5 @@
-// Forwards what is the controller's business, and answers the client when this broker has applied
-// the outcome itself: a client that creates a topic and asks the same broker for it finds it.
+// Forwards an admin request to the controller, and responds once this broker has applied the
+// outcome. A client that creates a topic then finds it in the same broker's metadata.
 
 #pragma once
 
@@ -21,7 +21,7 @@ struct Forwarded {
   proto::AdminAnswer answer;
 };
 
-// Clients that hear THROTTLING_QUOTA_EXCEEDED ask again after so long, and without it at once.
+// The backoff after THROTTLING_QUOTA_EXCEEDED. Without one, clients retry at once.
 inline int32_t throttle_ms(kafka::ErrorCode error) {
   return error == kafka::ErrorCode::kThrottlingQuotaExceeded ? 1000 : 0;
 }

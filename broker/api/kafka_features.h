@@ -9,8 +9,8 @@
 
 namespace barnabas::api {
 
-// Our levels of metadata.version count formats of our own. Under that name tools and user
-// interfaces expect Kafka's and read a release from it: 4.0-IV3 (MetadataVersion.java).
+// Our metadata.version levels number our own formats. Tools expect Kafka's numbering and derive a
+// release from it, so clients see 4.0-IV3 (MetadataVersion.java).
 inline constexpr int16_t kKafkasMetadataVersion = 25;
 
 // Clients use the protocol of KIP-890 if this feature has level 2.

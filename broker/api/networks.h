@@ -1,4 +1,4 @@
-// Which addresses lie in the same network, and which guesses about them have been told already.
+// IP network helpers, and a record of the automatically advertised addresses already logged.
 
 #pragma once
 
@@ -12,12 +12,12 @@
 
 namespace barnabas::api {
 
-// Whether both are addresses in numbers, of one family, and agree in their first `prefix` bits.
+// Whether both are numeric addresses of one family that agree in their first `prefix` bits.
 bool in_same_network(std::string_view one, std::string_view other, int prefix);
-// "10.1.2.0/24": the network of an address; the text itself if it is none in numbers.
+// The network of an address, such as "10.1.2.0/24". Returns a non-numeric address unchanged.
 std::string network_of(std::string_view address, int prefix);
 
-// What clients of a network, through a listener, are told that this broker is at, and why.
+// The address advertised to the clients of one listener and network, and the reason.
 struct Guess {
   std::string listener;
   std::string network;
@@ -25,12 +25,12 @@ struct Guess {
   std::string reason;
 };
 
-// Each pair of listener and network is new once; at most some hundreds are remembered, for
-// strangers choose the networks. Thread-safe.
+// Keeps one Guess for each listener and network. It holds at most a few hundred, because untrusted
+// clients choose the networks. Thread-safe.
 class GuessLog {
  public:
   bool is_new(const std::string& listener, const std::string& network) const;
-  // True: it was new.
+  // Returns false if the listener and network are already known, or the log is full.
   bool add(Guess guess);
   // The first ones, at most `limit`, by listener and network.
   std::vector<Guess> first(size_t limit) const;

@@ -1,5 +1,5 @@
-// A partition as the clients of one listener are told of it: Metadata and DescribeTopicPartitions
-// say the same.
+// A partition's state as the clients of one listener see it. Shared by Metadata and
+// DescribeTopicPartitions.
 
 #pragma once
 
@@ -32,7 +32,7 @@ inline void add_ids(const std::vector<BrokerId>& from, std::vector<int32_t>& to)
   for (BrokerId id : from) to.push_back(id.value());
 }
 
-// Those of its replicas whose brokers are not there.
+// Appends the replicas whose brokers are fenced or not registered.
 inline void add_offline(const metadata::Image& image, const metadata::PartitionImage& state,
                         std::vector<int32_t>& to) {
   for (BrokerId replica : state.replicas) {

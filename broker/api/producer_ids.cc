@@ -6,7 +6,7 @@
 namespace barnabas::api {
 namespace {
 
-// Ask for more when fewer than these are left.
+// Request the next block when fewer ids than this are left.
 constexpr int32_t kLow = 100;
 
 ProducerId take(broker::ProducerIdBlock& from) {

@@ -1,5 +1,5 @@
-// Producer ids for this broker's clients, from blocks that the controller hands out: an id is never
-// given twice in the life of the cluster. The next block is asked for before the present one ends.
+// Allocates producer ids from blocks that the controller assigns, so no id is ever used twice in a
+// cluster. Requests the next block before the current one runs out.
 
 #pragma once
 
@@ -19,11 +19,11 @@ class ProducerIds {
  public:
   explicit ProducerIds(broker::ControllerSession& session) : session_(session) {}
 
-  // Requests that wait for a block; beyond, they are told to try again.
+  // The most requests that may wait for a block. Further ones get a retriable error.
   static constexpr size_t kMaxWaiting = 10'000;
 
   using Done = absl::AnyInvocable<void(absl::StatusOr<ProducerId>)>;
-  // Thread-safe. `done` runs on `loop`, never from inside.
+  // Thread-safe. `done` runs on `loop`, never inside this call.
   void next(Executor& loop, Done done);
 
  private:

@@ -1,5 +1,5 @@
-// What a request names again and again is told of once: where the answer is much longer than a
-// name, a small request would otherwise take all memory.
+// Removes duplicate entries from a request. A response entry can be much larger than a name, so a
+// small request full of duplicates could otherwise exhaust memory.
 
 #pragma once
 
@@ -10,7 +10,7 @@
 
 namespace barnabas::api {
 
-// Of the items with equal keys the first stays.
+// Keeps the first item with each key.
 template <class Item, class KeyOf>
 void drop_repeats(std::vector<Item>& items, KeyOf key_of) {
   absl::btree_set<std::decay_t<decltype(key_of(items.front()))>> seen;

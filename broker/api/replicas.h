@@ -1,5 +1,5 @@
-// Finds the replica that a request means: in the image by name or id, then among those on this
-// broker; and who it is that asks as a replica. One look at the image for a whole request.
+// Resolves a request's partitions to local replicas: first in the image, under one lock for the
+// whole request, and then among this broker's replicas. Also identifies a requesting follower.
 
 #pragma once
 
@@ -15,11 +15,11 @@ namespace barnabas::api {
 struct Sought {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   metadata::TopicPartition id;
-  partition::LeaderHint leader;  // as the image has it
+  partition::LeaderHint leader;  // from the image
   std::shared_ptr<partition::Partition> replica;
 };
 
-// With the image's reader lock held. `topic` may be null: it does not exist.
+// Call with the image's reader lock held. `topic` is null if the topic does not exist.
 inline Sought seek(const metadata::TopicImage* topic, int32_t index) {
   Sought out;
   if (topic == nullptr || index < 0 || static_cast<size_t>(index) >= topic->partitions.size()) {
@@ -32,16 +32,16 @@ inline Sought seek(const metadata::TopicImage* topic, int32_t index) {
   return out;
 }
 
-// Without it: the replica itself, or NOT_LEADER_OR_FOLLOWER if there is none of it here.
+// Call without the image's lock. Sets `replica`, or NOT_LEADER_OR_FOLLOWER if it is not here.
 inline void find_replica(Services& services, Sought& sought) {
   if (sought.error != kafka::ErrorCode::kNone) return;
   sought.replica = services.partitions.find(sought.id);
   if (sought.replica == nullptr) sought.error = kafka::ErrorCode::kNotLeaderOrFollower;
 }
 
-// The broker that a request says it is from, if it is registered with the epoch that it claims:
-// what an earlier incarnation sent may arrive after the next one has registered, and says nothing
-// about that one (P27). With the image's reader lock held.
+// Identifies the sending broker, if it is registered with the claimed epoch. A request from an
+// earlier incarnation may arrive after the next one has registered, and must not count for the new
+// one (P27). Call with the image's reader lock held.
 inline std::optional<partition::ReplicaIdentity> identify(const metadata::Image& image, BrokerId id,
                                                           BrokerEpoch claimed) {
   const metadata::BrokerImage* const broker = image.broker(id);

@@ -1,9 +1,9 @@
-// One request as a handler gets it, and the handle by which it answers.
+// A request as its handler receives it, and the Responder through which the handler responds.
 //
-// Handlers run on the loop that owns the connection, in the order in which requests came, and must
-// not block. What they keep beyond their return (a parked fetch) they give to the connection by
-// Responder::keep(): it goes when the request is answered or the connection closes, whichever is
-// first, so that nobody waits for a client that has left.
+// Handlers run on the loop that owns the connection, in request order, and must not block. State
+// that outlives the handler, such as a parked fetch, goes to the connection by Responder::keep().
+// It is destroyed when the response is sent or the connection closes, so nothing keeps waiting for
+// a client that has disconnected.
 
 #pragma once
 
@@ -35,7 +35,7 @@ class ClientThrottle;
 namespace barnabas::api {
 
 struct ConnectionFacts {
-  std::string listener;  // the name in `listeners`; endpoints in answers are of this one
+  std::string listener;  // the name in `listeners`; responses give this listener's endpoints
   Endpoint local;        // the address by which the client reached us
   Endpoint peer;
   Executor* loop = nullptr;
@@ -51,7 +51,7 @@ struct ConnectionFacts {
   mutable std::shared_ptr<quota::ClientThrottle> throttle;
   // Closes the share sessions that the connection has opened. Runs on `loop`, when it closes.
   mutable std::function<void()> on_close;
-  // Set once it has shown that another broker uses it. No quota and no memory share applies then.
+  // Set once the peer is known to be a broker. Quotas and per-user memory limits then do not apply.
   mutable bool is_broker = false;
   // Expires when the connection closes. Any thread.
   std::weak_ptr<const void> while_open;
@@ -63,7 +63,7 @@ struct Request {
   int16_t api_key = 0;
   int16_t version = 0;
   int32_t correlation = 0;
-  std::string_view client_id;  // borrowed from `frame`, as everything that is decoded from `body`
+  std::string_view client_id;  // borrowed from `frame`, like all fields decoded from `body`
   Buffer frame;
   std::string_view body;
   std::shared_ptr<const ConnectionFacts> connection;
@@ -74,11 +74,11 @@ struct Request {
 // How many bytes of records a response may hold now.
 struct RecordsRoom {
   size_t bytes = SIZE_MAX;    // if 0, the request should wait
-  bool has_one_batch = true;  // then, for a request that cannot wait
+  bool has_one_batch = true;  // if `bytes` is 0: a request that cannot wait may get one batch
 };
 
-// What a connection does for those who answer. On its loop only. Slots that are answered already,
-// or were given up, are ignored.
+// The connection's interface for Responder. Use it on the connection's loop only. It ignores slots
+// that already have a response or were abandoned.
 class ResponseSink {
  public:
   virtual ~ResponseSink() = default;
@@ -90,7 +90,7 @@ class ResponseSink {
   virtual void close_because(std::string_view reason) = 0;
   // Charges a response to the client's quotas, and returns its throttle time in milliseconds.
   virtual int32_t charge_response(int16_t /*api_key*/, size_t /*bytes*/) { return 0; }
-  // For the memory budget: what an unanswered request holds, and what it may hold.
+  // For the memory budget: report the memory that a pending request holds, and query its limit.
   virtual void decoded(uint64_t /*slot*/, size_t /*entries*/) {}
   virtual void hold_records(uint64_t /*slot*/, size_t /*bytes*/) {}
   virtual RecordsRoom records_room(uint64_t /*slot*/) { return {}; }
@@ -105,13 +105,13 @@ class Responder {
         api_key_(request.api_key),
         version_(request.version) {}
 
-  // `error`: the first error code in the answer, for the metrics; 0: none.
+  // `error`: the first error code in the response, for the metrics; 0: none.
   template <class Response>
   void send(const Response& response, int16_t error = 0, size_t expected_size = 256) {
     send_as(response, version_, error, expected_size);
   }
 
-  // In another version than the request's: ApiVersions alone does that (KIP-511).
+  // Responds in a version other than the request's. Only ApiVersions does that (KIP-511).
   template <class Response>
   void send_as(const Response& response, int16_t version, int16_t error,
                size_t expected_size = 256) {
@@ -211,8 +211,8 @@ void refuse_too_many_entries(const Request& request, Responder& responder) {
                   " entries. Name fewer topics, partitions or groups at a time");
 }
 
-// Decodes the body, or ends the request and gives false. A message that does not decode closes the
-// connection, as there is nothing sensible to answer.
+// Decodes the body, or ends the request and returns false. A malformed message closes the
+// connection, because no meaningful response exists.
 template <class Message>
 bool decode(const Request& request, Message& into, Responder& responder) {
   EntryCount entries{.limit = request.max_entries};

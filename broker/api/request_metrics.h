@@ -1,5 +1,5 @@
-// What the Kafka port counts. Plain relaxed atomics, one cache line's worth of work a request; the
-// daemon copies them into its registry when somebody looks (broker/metrics/metrics.h).
+// Metrics of the Kafka listeners. They are relaxed atomics, so a request costs about one cache
+// line. The daemon copies them into its registry on each scrape (broker/metrics/metrics.h).
 
 #pragma once
 
@@ -12,7 +12,7 @@
 namespace barnabas::api {
 
 struct RequestMetrics {
-  // One place for each API key that exists; the last is for keys of our own.
+  // One slot for each Kafka API key. Our own keys share the last slot.
   static constexpr int kPlaces = 97;
   static int place(int16_t api_key) {
     return api_key >= 0 && api_key < kPlaces - 1 ? api_key : kPlaces - 1;
@@ -21,13 +21,13 @@ struct RequestMetrics {
   struct OfApi {
     Count requests;
     Count errors;
-    // In microseconds. Total is local (while its thread worked on it) and remote (while it waited
-    // for replicas, controllers, data).
+    // In microseconds. Total is the sum of local time (processing on the request's thread) and
+    // remote time (waiting for replicas, controllers or data).
     Histogram total;
     Histogram local;
     Histogram remote;
 
-    // One that was answered. `remote_time`: the part of `took` for which it waited.
+    // Records a completed request. `remote_time`: the part of `took` spent waiting.
     void add(int16_t error, Duration took, Duration remote_time) {
       if (error != 0) errors.add(1);
       total.add(took.count());
@@ -36,17 +36,17 @@ struct RequestMetrics {
     }
   };
   std::array<OfApi, kPlaces> apis;
-  // Kafka counts each fetch by who asks as well.
+  // As in Kafka, each fetch is also counted as a consumer's or a follower's.
   OfApi fetches_of_consumers;
   OfApi fetches_of_followers;
-  // Answers by the error code that they carry first; what lies beyond shares the last place.
+  // Responses by their first error code. Codes outside the range share the last slot.
   static constexpr int kErrors = 160;
   std::array<Count, kErrors> errors;
   Count bytes_in;
   Count bytes_out;
   Count connections;          // open now
-  Count refused_connections;  // closed for what they sent
-  Count unreached_clients;    // machines whose clients never use what they are told
+  Count refused_connections;  // closed by the broker because of what the client sent
+  Count unreached_clients;    // hosts whose clients never connect to the advertised addresses
   Count produced_bytes;
   Count produce_refused_disk_full;
 
@@ -54,7 +54,7 @@ struct RequestMetrics {
     apis[static_cast<size_t>(place(api_key))].requests.add(1);
     bytes_in.add(static_cast<int64_t>(bytes));
   }
-  // `remote`: the part of `took` for which it waited.
+  // `remote`: the part of `took` spent waiting.
   void answered(int16_t api_key, size_t bytes, int16_t error, Duration took, Duration remote) {
     OfApi& api = apis[static_cast<size_t>(place(api_key))];
     if (error != 0) {

@@ -1,5 +1,5 @@
-// What the handlers of one broker share. Everything here is thread-safe; a connection on any loop
-// may use it.
+// The services that all handlers of a broker share. All are thread-safe, so a connection on any
+// loop may use them.
 
 #pragma once
 
@@ -72,7 +72,7 @@ struct Options {
   struct BrokerLogins {
     bool enabled = false;
     std::string listener;   // the inter-broker listener
-    std::string principal;  // that this broker logs in as; empty: it does not
+    std::string principal;  // this broker's own login; empty if it has none
   } broker_logins;
   std::vector<broker::AdvertisedRule> advertised_map;
   broker::HostFacts host;
@@ -82,18 +82,18 @@ struct Options {
   size_t fetch_max_bytes = 57671680;  // fetch.max.bytes: the broker's own cap
   bool rack_aware_fetch = false;      // replica.selector.class=...RackAwareReplicaSelector
   std::string log_dir;                // log.dirs
-  // What stands in this broker's file, and what was chosen where it says nothing and no constant
-  // would be true: for DescribeConfigs.
+  // For DescribeConfigs. `file`: the settings in this broker's file. `chosen`: the values computed
+  // at startup for keys that have no constant default.
   metadata::ConfigMap file;
   metadata::ConfigMap chosen;
-  metadata::ConfigMap topic_defaults;  // those of the file, by a broker's keys
-  // A parked fetch is answered after this at the latest, whatever the client asks for.
+  metadata::ConfigMap topic_defaults;  // from the file, under their broker-level keys
+  // The longest wait of a parked fetch, whatever the client requests.
   Duration fetch_wait_max{std::chrono::minutes(5)};
-  // A parked produce or a forwarded request likewise.
+  // The same limit for a parked produce or a forwarded request.
   Duration request_timeout_max{std::chrono::minutes(10)};
 };
 
-// What the once-a-second look at the disk has found.
+// The results of the disk check that runs once a second.
 struct DiskState {
   std::atomic<bool> full{false};  // free space is below log.dirs.free.min.bytes
   std::atomic<uint64_t> free_bytes{0};

@@ -1,5 +1,5 @@
-// The APIs that this broker serves: the one table from which requests are dispatched and
-// ApiVersions is answered. What is not in it does not exist for clients.
+// The APIs that this broker serves. This one table drives both request dispatch and the
+// ApiVersions response.
 
 #pragma once
 
@@ -19,7 +19,7 @@ struct Api {
   const char* name;
   int16_t advertised_min;
   int16_t max;         // the newest version, served and advertised
-  int16_t served_min;  // above advertised_min where old clients need to see what they never send
+  int16_t served_min;  // above advertised_min if old clients look for versions they never send
   bool advertised;     // false: between brokers only
   Handler handle;
 };
@@ -30,11 +30,11 @@ inline constexpr int16_t kApiVersionsKey = 18;
 absl::Span<const Api> all_apis();
 const Api* find_api(int16_t key);
 
-// ApiVersions in a version that we do not know: error 35 and the versions of this one API, in the
-// encoding of version 0 (KIP-511).
+// Responds to an unknown version of ApiVersions with UNSUPPORTED_VERSION and the supported versions
+// of that one API, encoded as version 0 (KIP-511).
 void answer_unknown_api_versions(Responder responder);
 
-// One file each, of that name.
+// Most handlers are in a file named after their API, in a subfolder.
 void handle_produce(Services&, Request, Responder);
 void handle_fetch(Services&, Request, Responder);
 void handle_list_offsets(Services&, Request, Responder);

@@ -1,5 +1,5 @@
-// Which names a topic can have: 1 to 249 of [a-zA-Z0-9._-], and neither "." nor "..". Names become
-// directories, so nothing else may ever get through.
+// A valid topic name has 1 to 249 of [a-zA-Z0-9._-], and is neither "." nor "..". Names become
+// directory names, so no other name may ever be accepted.
 
 #pragma once
 

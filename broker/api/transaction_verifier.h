@@ -42,9 +42,9 @@ class TransactionVerifier {
 
   virtual ~TransactionVerifier() = default;
 
-  // Called on `loop`. Calls `done` there exactly once, possibly from inside. kNone means that the
-  // partition is durably part of the transaction, so that it will get a marker. The callers do not
-  // retry: with `add`, wait for the previous transaction to complete where that is quick.
+  // Called on `loop`. Calls `done` there exactly once, possibly before it returns. kNone: the
+  // partition is durably in the transaction and will get a marker. Callers do not retry, so with
+  // `add` an implementation should wait briefly for the previous transaction to complete.
   virtual void verify(Query query, Executor& loop, Done done) = 0;
 };
 

@@ -1,9 +1,8 @@
-// Notices clients that reach this broker, are told where the cluster is, and then are never seen to
-// do anything: the sign of an advertised address that they cannot use. Their own error messages
-// name every cause but that one.
+// Detects clients that fetch metadata from this broker and then send no other request. That points
+// to an advertised address that they cannot reach, a cause that their own error messages omit.
 //
-// A guess, for somebody may really want nothing but metadata; so it is said once for each machine,
-// and counted. Thread-safe; called for Metadata, and once for each connection that does more.
+// This is a heuristic, since a client may want only metadata, so each host is logged and counted
+// once. Thread-safe. Called for Metadata requests, and once for each connection that does more.
 
 #pragma once
 
@@ -20,25 +19,25 @@ namespace barnabas::api {
 
 class UnreachedClients {
  public:
-  // Somebody on the machine `host` asked where the brokers are. True, once for each machine: it has
-  // asked five times within ten seconds, and nobody there did anything else within a minute.
+  // Records a Metadata request from `host`. Returns true once for each host: when it has sent five
+  // within ten seconds, and no other request within a minute.
   bool asked(std::string_view host, Instant now);
-  // Somebody there did something else.
+  // Records that `host` sent a request other than Metadata or ApiVersions.
   void worked(std::string_view host, Instant now);
 
-  uint64_t suspected() const;  // machines, so far
-  // Machines that still ask, within ten minutes, and have done nothing else since they were
-  // suspected: the first `limit`, by address.
+  uint64_t suspected() const;  // the number of hosts suspected so far
+  // The suspected hosts that requested metadata in the last ten minutes and have sent no other
+  // request since they were suspected. Returns the first `limit`, ordered by address.
   std::vector<std::string> unreached(size_t limit, Instant now) const;
 
  private:
   struct Machine {
-    Instant since{};  // of the ten seconds
+    Instant since{};  // the start of the ten-second window
     int asked = 0;
     Instant asked_last{};
     Instant worked{};
-    bool told = false;        // that it is suspected
-    bool is_reached = false;  // it worked after that
+    bool told = false;        // reported as suspected
+    bool is_reached = false;  // sent another kind of request after that
   };
 
   Machine* find_or_add(std::string_view host) REQUIRES(mutex_);
