@@ -22,7 +22,7 @@ namespace {
 using acl::Operation;
 using acl::Resource;
 
-// Brokers write dead letters on behalf of the caller that names their topic.
+// Brokers write dead letters on behalf of the caller that sets the topic, so it needs Write there.
 template <class Group>
 Denial check_group_settings(GuardedCall& call, const Group& group) {
   if (const Denial denial = call.check(Resource::kGroup, group.resource_name)) return denial;
@@ -149,8 +149,7 @@ void guard_delete_topics(GuardedCall& call) {
           denial.write_to(out);
         });
   }
-  // "No topic has this id" tells the client that its topic is gone, so an old image must not say
-  // it.
+  // UNKNOWN_TOPIC_ID tells the client that its topic is gone, so never send it from a stale image.
   const bool knows_all =
       call.allowed_on_cluster() || std::ranges::all_of(message.topics, [&](const auto& topic) {
         return topic.topic_id.is_none() ||

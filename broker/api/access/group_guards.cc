@@ -53,7 +53,7 @@ void hide_if_topics_denied(kafka::ConsumerGroupDescribeResponse::DescribedGroup&
   }
 }
 
-// Hides the offsets of topics that the caller may not describe. Reading them has changed nothing.
+// Hides the offsets of topics that the caller may not describe. The read had no side effects.
 class OffsetFilter {
  public:
   explicit OffsetFilter(const GuardedCall& call)

@@ -15,7 +15,7 @@ inline constexpr auto kAddDeniedGroup = [](std::string_view group, const Denial&
   denial.write_to(out);
 };
 
-// Needs the group and every subscribed topic.
+// Requires permission on the group and on every subscribed topic.
 template <class Message, class Response>
 void guard_subscribing_heartbeat(GuardedCall& call) {
   Message message;

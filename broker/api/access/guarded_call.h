@@ -39,7 +39,7 @@ class GuardedCall {
               Request request, Responder responder);
 
   const Services& services() const { return services_; }
-  // Valid until the response is sent, also as a copy.
+  // The result and its copies are valid until the response is sent.
   const acl::Access& access() const { return access_; }
   int16_t version() const { return kept_->request.version; }
   // Whether the caller has the row's `or_on_cluster`.
@@ -49,9 +49,9 @@ class GuardedCall {
 
   // Checks the row's operation on this resource. A denial goes to the audit log.
   Denial check(acl::Resource resource, std::string_view name = acl::kClusterName);
-  // The id must be known: a handler might know it a moment later.
+  // Denies an unknown id: the handler might resolve it a moment later, without a check.
   Denial check_topic_id(const Uuid& id);
-  // Checks what applies to the whole request: the cluster, its transactional id and its group.
+  // Checks the resources of the whole request: the cluster, the transactional id and the group.
   template <class Message>
   Denial check_request(const Message& message) {
     Denial denial;
@@ -82,8 +82,8 @@ class GuardedCall {
     });
   }
 
-  // Goes on with `then` once this broker has the controller's present metadata, or has waited
-  // kCatchUpTime for it. This object is moved from.
+  // Calls `then` once this broker has caught up with the controller's metadata, or has waited
+  // kCatchUpTime for that. This object is moved from.
   static constexpr Duration kCatchUpTime = std::chrono::seconds(2);
   void after_catching_up(void (*then)(GuardedCall& call, bool is_current));
 
@@ -94,8 +94,8 @@ class GuardedCall {
     responder_.send(response, denial.code);
   }
 
-  // Passes `message` on without those of its `entries` for which `judge(entry)` gives a Denial. The
-  // response gets `edit(response)`, and then `add(entry, denial, response)` for each of them.
+  // Removes the `entries` that `judge(entry)` denies, and passes `message` to the handler. On the
+  // response it calls `edit(response)`, then `add(entry, denial, response)` for each denied entry.
   template <class Response, class Message, class Entry, class Judge, class Add, class Edit>
   void pass_allowed(Message& message, std::vector<Entry>& entries, Judge judge, Add add,
                     Edit edit) {
@@ -126,7 +126,7 @@ class GuardedCall {
   }
 
  private:
-  // What the response borrows from.
+  // Owns the data that the response borrows.
   struct Kept {
     Request request;
     std::array<std::string, static_cast<size_t>(acl::Resource::kUser) + 1> messages = {};

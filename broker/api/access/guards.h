@@ -1,4 +1,4 @@
-// The guards of the APIs that have a shape or a rule of their own.
+// The guards of the APIs that the generic guards do not fit.
 
 #pragma once
 

@@ -22,8 +22,8 @@ constexpr Permission txn_id(acl::Operation operation) {
 }
 
 constexpr Guard* kOpen = nullptr;
-// These four check while they look up the topics: Produce and Fetch for speed and for fetch
-// sessions, the others because they create topics or page through them.
+// These handlers check permissions themselves. Most do so while they look up the topics: for speed,
+// for fetch sessions, or because they create topics or page through them.
 constexpr Guard* kInHandler = nullptr;
 
 #define WHOLE(Name) ApiKey::k##Name, guard_request<kafka::Name##Request, kafka::Name##Response>
@@ -115,7 +115,7 @@ constexpr ApiPermissions kRows[] = {
     // Topics are checked for each request of a share session, as for Fetch.
     {ApiKey::kShareFetch, kInHandler, {group(kRead), topic(kRead)}},
     {ApiKey::kShareAcknowledge, kInHandler, {group(kRead), topic(kRead)}},
-    // On a secured listener these also need a broker's certificate.
+    // On a secured listener these also need a broker's certificate or login.
     {ApiKey::kInitializeShareGroupState, kInHandler, {cluster(kClusterAction)}},
     {ApiKey::kReadShareGroupState, kInHandler, {cluster(kClusterAction)}},
     {ApiKey::kWriteShareGroupState, kInHandler, {cluster(kClusterAction)}},

@@ -19,7 +19,7 @@ namespace {
 
 using acl::Resource;
 
-// Needs the group, and then each topic. `deny_topic(topic, denial, response)` adds a refused one.
+// Checks the group, then each topic. `deny_topic(topic, denial, response)` adds a denied topic.
 template <class Message, class Response, class DenyTopic>
 void guard_offset_changes(GuardedCall& call, DenyTopic deny_topic) {
   Message message;
@@ -75,7 +75,7 @@ void guard_share_group_describe(GuardedCall& call) {
       });
 }
 
-// Denied topics are hidden afterwards: reading them has changed nothing.
+// Denied topics are hidden in the response. That is safe because the read has no side effects.
 void guard_describe_share_group_offsets(GuardedCall& call) {
   using Response = kafka::DescribeShareGroupOffsetsResponse;
   kafka::DescribeShareGroupOffsetsRequest message;
