@@ -46,7 +46,7 @@ acl::Acl created_acl(const kafka::CreateAclsRequest::AclCreation& creation) {
           .effect = acl::from_number<acl::Effect>(creation.permission_type)};
 }
 
-// The entries of a change, of which the valid ones are forwarded.
+// The entries of a CreateAcls or DeleteAcls request. Only the valid ones are forwarded.
 class AclEntries {
  public:
   AclEntries(const Services& services, size_t count) : count_(count) {

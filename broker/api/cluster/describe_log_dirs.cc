@@ -1,6 +1,5 @@
-// DescribeLogDirs (35): what lies in this broker's data directory. There is one (a broker has one
-// disk), and it works, or the broker would not answer. It is never closed to new replicas
-// (cordoned) as one of several may be.
+// DescribeLogDirs (35): the replicas in this broker's only data directory. The directory is never
+// offline, since a broker with a failed disk stops, and never cordoned (closed to new replicas).
 
 #include "kafka/messages/describe_log_dirs.h"
 
@@ -24,7 +23,7 @@ using kafka::DescribeLogDirsRequest;
 using kafka::DescribeLogDirsResponse;
 using PartitionPtr = std::shared_ptr<partition::Partition>;
 
-// By topic and number, those that were asked for.
+// The requested local replicas, by topic and partition.
 std::map<std::string, std::map<int32_t, PartitionPtr>> chosen(
     const Services& services, const DescribeLogDirsRequest& request) {
   std::map<std::string, std::set<int32_t>> asked;
@@ -65,7 +64,7 @@ void handle_describe_log_dirs(Services& services, Request request, Responder res
       auto& out = topic.partitions.emplace_back();
       out.partition_index = index;
       out.partition_size = static_cast<int64_t>(view.size_bytes);
-      // How far the log is behind what it knows to be committed.
+      // How far the log end is behind the high watermark.
       out.offset_lag = std::max<int64_t>(distance(view.log_end, view.high_watermark), 0);
     }
   }

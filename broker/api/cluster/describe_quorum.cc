@@ -1,9 +1,9 @@
-// DescribeQuorum (55): the controllers as voters, and as observers of the metadata log, which
-// clients know as partition 0 of the topic __cluster_metadata, the controllers that do not vote
-// (yet) and the brokers. Asked of the active controller, the quorum first and then the brokers.
+// DescribeQuorum (55): the voters and observers of the metadata log, which clients know as
+// partition 0 of __cluster_metadata. Observers are the non-voting controllers and the brokers.
+// This broker asks the active controller for the quorum first, and then for the brokers.
 //
-// An entry of the log has the offset of its Raft index; "end" and high watermark are exclusive, as
-// everywhere in Kafka. When a member was last caught up is known only while it is: else -1.
+// An entry's offset is its Raft index. As in Kafka, log end offset and high watermark are
+// exclusive. A member's last caught-up time is known only while it is caught up, and -1 otherwise.
 
 #include "kafka/messages/describe_quorum.h"
 
@@ -29,7 +29,7 @@ constexpr std::string_view kMetadataTopic = "__cluster_metadata";
 constexpr std::string_view kControllerListener = "CONTROLLER";
 constexpr int32_t kTimeoutMs = 30'000;
 
-// What is under way for one client. `message` borrows from the frame, which `request` holds.
+// The state of one request in progress. `message` borrows from the frame, which `request` holds.
 struct Asking {
   Services& services;
   Request request;
@@ -68,7 +68,7 @@ void refuse(ErrorCode error, std::string_view text, Responder& responder) {
   responder.send(response, response.error_code);
 }
 
-// `since_ms`: how long ago the member was heard of, -1: never.
+// `since_ms`: the time since the last contact with the member; -1: never.
 ReplicaState member(int32_t id, int64_t last, int64_t newest, int64_t since_ms, int64_t now_ms) {
   ReplicaState out;
   out.replica_id = id;
@@ -105,7 +105,7 @@ void add_observers(const Asking& asking, const proto::DescribeClusterAnswer& clu
   }
   asking.services.session.with_image([&](const metadata::Image& image) {
     for (const proto::BrokerView& broker : cluster.brokers()) {
-      if (broker.since_heartbeat_ms() < 0) continue;  // it follows nobody
+      if (broker.since_heartbeat_ms() < 0) continue;  // it has no controller session
       ReplicaState& to = out.observers.emplace_back(member(broker.id(), broker.metadata_index(),
                                                            asking.quorum.last(),
                                                            broker.since_heartbeat_ms(), now_ms));
@@ -130,7 +130,7 @@ void answer(Asking& asking, const proto::DescribeClusterAnswer& cluster) {
   add_voters(asking, now_ms, partition);
   add_observers(asking, cluster, now_ms, partition);
   std::vector<std::string> hosts;
-  hosts.reserve(static_cast<size_t>(quorum.voters_size()));  // the answer borrows them
+  hosts.reserve(static_cast<size_t>(quorum.voters_size()));  // the response borrows them
   std::set<int32_t> named;  // two voters may share an id while one is being replaced
   for (const proto::VoterView& voter : quorum.voters()) {
     const auto endpoint = parse_endpoint(voter.endpoint());

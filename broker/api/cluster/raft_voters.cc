@@ -1,5 +1,5 @@
-// AddRaftVoter (80) and RemoveRaftVoter (81). The controller takes a new voter's address from its
-// introduction, so the request's listeners are not used. The response always follows the commit.
+// AddRaftVoter (80) and RemoveRaftVoter (81). A new voter announces its address to the controller
+// itself, so the request's listeners are not used. The response always follows the commit.
 
 #include <absl/strings/str_cat.h>
 
@@ -76,7 +76,7 @@ class VoterChange : public std::enable_shared_from_this<VoterChange<Response>> {
 
   void attempt() {
     send(change_, [this](const Forwarded& forwarded) {
-      // The change was due when start() checked, so an earlier attempt has committed it.
+      // start() saw that the change was still needed, so an earlier attempt has committed it.
       if (forwarded.error == already_done()) return finish(kafka::ErrorCode::kNone, "");
       if (forwarded.error != kafka::ErrorCode::kNone ||
           forwarded.answer.quorum_change().state() == proto::QuorumChangeAnswer::DONE) {

@@ -1,4 +1,4 @@
-// UnregisterBroker (64): a broker that does not come back leaves the cluster's metadata. Forwarded.
+// UnregisterBroker (64): removes a decommissioned broker from the cluster's metadata. Forwarded.
 
 #include "kafka/messages/unregister_broker.h"
 
