@@ -1,5 +1,5 @@
-// AlterConfigs (33): the old way. What is named holds from now on, and all else of that resource is
-// as if it had never been set.
+// AlterConfigs (33), the non-incremental API: sets the given keys, and reverts all other keys of
+// the resource to their defaults.
 
 #include "kafka/messages/alter_configs.h"
 

@@ -101,9 +101,9 @@ void ConfigChanges::add(std::string_view key, int8_t operation,
   if (!value.has_value() && *known != Change::DELETE) {
     return refuse(asked, absl::StrCat("Null value not supported for : ", name));
   }
-  // A topic never has a setting of that name. Tools that mirror a topic of an older cluster have
-  // the settings deleted that are the default there, also those that went with Kafka 4.0, and their
-  // other changes in the same request count.
+  // Deleting an unknown topic key is a no-op. Tools that mirror from an older cluster delete the
+  // keys that have their default there, including keys removed in Kafka 4.0, and the other changes
+  // in the same request must still apply.
   if (*known == Change::DELETE && asked.outcome.type == kTopicResource &&
       metadata::find_topic_key(name) == nullptr) {
     return;
@@ -129,7 +129,7 @@ void ConfigChanges::carry_out(ConfigChanges changes, Services& services, const R
                               Done done) {
   changes.refuse_repeated();
   std::vector<ResourceOutcome> outcomes;
-  std::vector<size_t> places;  // of those that are forwarded
+  std::vector<size_t> places;  // the indexes in `outcomes` of the forwarded resources
   proto::AdminRequest admin;
   proto::AlterConfigsRequest& alter = *admin.mutable_alter_configs();
   alter.set_validate_only(changes.validate_only_);

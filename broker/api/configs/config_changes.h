@@ -1,6 +1,6 @@
-// Changes of configuration on their way to the controller, for AlterConfigs and for
-// IncrementalAlterConfigs. What is wrong about a resource without asking anybody is refused here;
-// the others are forwarded together, and the answers of all come in the order of the request.
+// Config changes for AlterConfigs and IncrementalAlterConfigs. Resources that fail local validation
+// are rejected here, and the others go to the controller in one request. The outcomes are returned
+// in request order.
 
 #pragma once
 
@@ -28,11 +28,11 @@ struct ResourceOutcome {
 
 class ConfigChanges {
  public:
-  // `replace`: what is not named goes back to its default.
+  // `replace`: keys that the request omits revert to their defaults.
   ConfigChanges(BrokerId self, bool validate_only, bool replace);
 
   void begin(int8_t type, std::string_view name);
-  // Of the resource begun last. `operation` as Kafka numbers them.
+  // Adds a change to the resource of the last begin(). `operation` uses Kafka's numbering.
   void add(std::string_view key, int8_t operation, std::optional<std::string_view> value);
 
   using Done = absl::AnyInvocable<void(std::vector<ResourceOutcome>)>;
@@ -56,7 +56,7 @@ class ConfigChanges {
   std::vector<Asked> asked_;
 };
 
-// Fills the `responses` that both APIs have alike; gives the first error.
+// Fills the `responses` field, which both APIs have. Returns the first error.
 template <class Response>
 int16_t add_outcomes(const std::vector<ResourceOutcome>& outcomes, Response& response) {
   int16_t first_error = 0;

@@ -1,8 +1,8 @@
-// DescribeConfigs (32): every key of a topic, of a group, of this broker, or what was changed for
-// all brokers (a broker resource without a name). Another broker's settings stand in a file that
-// only it has.
+// DescribeConfigs (32): every key of a topic, a group or this broker, or the cluster-wide defaults
+// (a broker resource without a name). It cannot describe another broker, because only that broker
+// has its config file.
 //
-// The answer borrows its texts from its Description.
+// The response borrows its strings from its Description.
 
 #include "kafka/messages/describe_configs.h"
 
@@ -130,7 +130,7 @@ class Description {
   }
 
   void add_views(std::vector<ConfigView> views, const Asked& asked, Result& out) {
-    constexpr size_t kMostKeys = 1000;  // there are not half as many
+    constexpr size_t kMostKeys = 1000;  // more than twice the number of existing keys
     if (asked.configuration_keys.has_value() && asked.configuration_keys->size() > kMostKeys) {
       return refuse(ErrorCode::kInvalidRequest, "The request names more keys than there are.", out);
     }

@@ -1,4 +1,4 @@
-// IncrementalAlterConfigs (44): single keys are set, unset, and lists grow and shrink.
+// IncrementalAlterConfigs (44): sets or deletes single keys, or appends to or subtracts from lists.
 
 #include "kafka/messages/incremental_alter_configs.h"
 

@@ -1,5 +1,5 @@
-// ListConfigResources (74): what there is to be described by DescribeConfigs. Version 0 knew client
-// metrics only, of which there are none.
+// ListConfigResources (74): the resources that DescribeConfigs can describe. Version 0 lists only
+// client metrics, of which there are none.
 
 #include "kafka/messages/list_config_resources.h"
 
@@ -19,7 +19,7 @@ namespace {
 
 using kafka::ListConfigResourcesResponse;
 
-// Broker loggers and client metrics are known as kinds, and there are none.
+// Broker loggers and client metrics are valid types, but no such resources exist.
 constexpr int8_t kKnown[] = {kTopicResource, kBrokerResource, kBrokerLoggerResource,
                              kClientMetricsResource, kGroupResource};
 
