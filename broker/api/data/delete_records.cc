@@ -1,5 +1,5 @@
-// DeleteRecords (21): partitions lose what lies below an offset. Answered when every partition has
-// answered: when all its in-sync replicas have let go, or the request's time is over.
+// DeleteRecords (21): deletes the records below an offset. Responds when the whole ISR of every
+// partition has advanced its log start offset, or when the request times out.
 
 #include "kafka/messages/delete_records.h"
 
@@ -82,7 +82,7 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
   void answered(size_t topic, size_t index, const DeleteRecordsAnswer& answer) {
     auto& out = response_.topics[topic].partitions[index];
     out.error_code = code(answer.error);
-    // As in Kafka: a request whose time is over has no low watermark either.
+    // As in Kafka, any error, including a timeout, returns no low watermark.
     out.low_watermark = answer.error == ErrorCode::kNone ? answer.low_watermark.value() : -1;
     if (first_error_ == ErrorCode::kNone) first_error_ = answer.error;
     // A deletion that times out may still complete.
@@ -102,7 +102,7 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
   const Instant received_;
   Responder responder_;
   DeleteRecordsResponse response_;
-  std::deque<std::string> texts_;  // what the response borrows
+  std::deque<std::string> texts_;  // strings that the response borrows
   ErrorCode first_error_ = ErrorCode::kNone;
   size_t pending_ = 1;  // one for run() itself
 };

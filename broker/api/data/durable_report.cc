@@ -1,5 +1,5 @@
-// DurableReport (15000): a follower says how far its disk has come (S16). Between brokers only:
-// refused unless the sender is registered with the epoch that it claims. Answered at once.
+// DurableReport (15000): a follower reports how far it has fsynced (S16). For brokers only: it is
+// rejected unless the sender is registered with the claimed epoch. Responds at once.
 
 #include "kafka/messages/durable_report.h"
 

@@ -19,7 +19,7 @@ using kafka::FetchRequest;
 
 class FetchWaiter final : public partition::Waiter {
  public:
-  // Waits for one item of a call without a session, and remembers that it was woken.
+  // The waiter for one item of a fetch without a session. Records that the item was woken.
   struct OfItem final : partition::Waiter {
     FetchWaiter* whole = nullptr;
     std::atomic<bool> woken{false};
@@ -37,7 +37,7 @@ class FetchWaiter final : public partition::Waiter {
 
   OfItem& item(size_t place) { return items_[place]; }
 
-  // The call is touched on its loop only, where it also dies.
+  // Any thread. The call is accessed and destroyed only on its own loop.
   void wake() override {
     if (woken_.exchange(true, std::memory_order_acq_rel)) return;
     loop_.post([call = call_] {
@@ -56,7 +56,7 @@ namespace {
 
 constexpr Duration kAskForRoomAgain = std::chrono::milliseconds(10);
 
-// The offset behind the batches in `records`, to watch for what comes after them.
+// The offset after the last batch in `records`, from which to watch for new records.
 Offset behind(const Buffer& records, Offset from) {
   kafka::BatchStream batches(records.view());
   while (const auto batch = batches.next()) from = std::max(from, batch->next_offset());
@@ -91,7 +91,7 @@ void FetchCall::run(const FetchRequest& message) {
     error = ErrorCode::kInvalidRequest;
     close_session();
   }
-  // A full fetch goes on without a session. After an incremental one, the client sends a full one.
+  // If the session does not fit, a full fetch continues without it, and an incremental one fails.
   if (error == ErrorCode::kNone && !session_fits(message)) {
     if (incremental_) error = ErrorCode::kFetchSessionIdNotFound;
     close_session();
@@ -149,7 +149,7 @@ void FetchCall::go_on() {
 
 bool FetchCall::has_room_to_read() {
   const Instant now = connection_->loop->now();
-  // As in Kafka, a client in debt gets no records, and its throttle time at once.
+  // As in Kafka, a client over its quota gets no records, and its throttle time at once.
   if (const quota::ClientThrottle* throttle = connection_->throttle.get();
       throttle != nullptr && throttle->debt(metadata::kFetchQuota, now) > Duration::zero()) {
     room_ = {0, false};
@@ -175,8 +175,8 @@ void FetchCall::hold_records(size_t bytes) {
 
 void FetchCall::wait_for_records() {
   if (!watch_all()) return park();
-  // What came between looking and watching is news. On busy partitions there always is some, and
-  // others of this loop are not to wait for the end of that.
+  // A partition changed between the read and the watch. That is constant on busy partitions, so
+  // post the next pass to let other tasks of this loop run.
   if (std::exchange(goes_on_, true)) return;
   connection_->loop->post([self = shared_from_this()] {
     self->goes_on_ = false;
@@ -184,11 +184,11 @@ void FetchCall::wait_for_records() {
   });
 }
 
-// Would there be enough now? Records are read only if so.
+// Whether to read now. A fetch that has too little only counts new bytes, until they are enough.
 bool FetchCall::worth_reading() {
-  // Where there was nothing, only news is read, and usually it is enough.
+  // If nothing was found so far, a read covers only new records, which are usually enough.
   if (total_bytes_ == 0 || enough()) return true;
-  // News of one whose replica is gone.
+  // A woken partition whose replica is gone cannot be counted, and its error must be sent.
   const bool lost = std::any_of(items_.begin(), items_.end(),
                                 [](const FetchItem& item) { return item.at.replica == nullptr; });
   if (lost) return true;
@@ -240,7 +240,7 @@ void FetchCall::read_from(size_t first) {
   wait_for_records();
 }
 
-// A consumer without a session names all its partitions in each request. Only those with news are
+// A consumer without a session names all its partitions in each request. Only the changed ones are
 // read again, so that the others do not delay the response.
 bool FetchCall::is_still_empty(size_t place) const {
   if (waiter_ == nullptr || incremental_ || replica_.has_value()) return false;
@@ -254,8 +254,8 @@ void FetchCall::count_read(const FetchItem& item) {
   urgent_ |= must_tell_now(item);
 }
 
-// The reader gets copies: the call ends on its own loop if the client leaves meanwhile. News and
-// the deadline are noticed afterwards, by enough() and watch_all().
+// The reader thread gets copies, so the call is destroyed on its own loop if the client disconnects
+// meanwhile. enough() and watch_all() notice new records and the deadline afterwards.
 void FetchCall::read_uncached(size_t turn, storage::ColdBytes cold) {
   on_reader_ = true;
   responder_.keep(shared_from_this());
@@ -282,8 +282,8 @@ void FetchCall::read_uncached(size_t turn, storage::ColdBytes cold) {
       });
 }
 
-// Whole batches hardly ever fill a limit, and one read may end before the log does. What is there
-// behind them counts all the same, or a fetch for as much as its limit would wait for nothing.
+// Whole batches rarely fill a limit exactly, and a read may stop before the log end. Count the
+// unread bytes too, or a fetch whose min_bytes equals its limit would wait until its deadline.
 void FetchCall::count_the_rest() {
   for (FetchItem& item : items_) {
     item.limit_left = item.max_bytes - std::min(item.max_bytes, item.answer.records.size());
@@ -292,8 +292,8 @@ void FetchCall::count_the_rest() {
   }
 }
 
-// Everything is read again before the answer; meanwhile it would only hold memory, of which the log
-// thinks that it is free.
+// The records are read again before the response. Keeping them while parked would pin memory that
+// the log accounts as free.
 void FetchCall::forget_records() {
   for (FetchItem& item : items_) item.answer.records = Buffer();
   hold_records(0);
@@ -308,7 +308,7 @@ bool FetchCall::nothing_asked() const {
   return session_ != nullptr ? session_->partitions().empty() : items_.empty();
 }
 
-// What has become of partitions that had nothing.
+// Adds the session's quiet partitions that have been woken to this call.
 void FetchCall::take_news() {
   if (!incremental_) return;
   const size_t known = items_.size();
@@ -344,7 +344,7 @@ bool FetchCall::watch_all() {
   return news;
 }
 
-// Those that have nothing leave this call, too.
+// Also removes quiet partitions from this call, unless a partition has changed.
 bool FetchCall::watch_session() {
   bool news = session_->news().call(waiter_);
   for (FetchItem& item : items_) {
@@ -379,7 +379,7 @@ void FetchCall::park() {
   responder_.keep(shared_from_this());
 }
 
-// The log has lost its beginning since this replica was told last where it starts.
+// Whether the log start offset has advanced since it was last sent to this follower.
 bool FetchCall::must_follow(const FetchItem& item) const {
   if (!replica_.has_value() || !incremental_) return false;
   const SessionPartition& told = session_->partitions()[item.place];

@@ -1,21 +1,21 @@
-// One fetch from its decoding to its answer: reads what is there, and if that is too little parks
-// until somebody appends, a role changes, or the time is over.
+// One Fetch request, from decoding to the response. Reads the available records and, if they are
+// too few, parks until an append, a role change or the deadline.
 //
-//   run() --> read all --> enough? --yes--> answer
+//   run() --> read all --> enough? --yes--> respond
 //               ^            | no
 //            enough?         v
-//               +-- wake() -- parked -- deadline --> answer with what there is
+//               +-- wake() -- parked -- deadline --> respond with the available records
 //
-// Enough is what Kafka calls so: what could be read, of each partition up to its limit. The answer
-// may have less, as it holds whole batches.
+// As in Kafka, "enough" compares min_bytes with the readable bytes, each partition counted up to
+// its limit. The response may have less, because it holds whole batches.
 //
-// Whoever waits for much is woken often. Until there is enough, a wake-up only counts what has
-// come.
+// A fetch with a large min_bytes is woken often. Until there is enough, a wake-up only counts the
+// new bytes and does not read them.
 //
-// One waiter object stands in all partitions of a parked fetch; it is replaced at each park, so
-// that an old registration is simply dead. Within a session each partition has a watcher that
-// stays, and only those that have something are looked at (fetch_session.h). Everything happens on
-// the connection's loop; only wake() comes from elsewhere, and only posts.
+// A parked fetch registers one waiter with all its partitions. Each park replaces the waiter, which
+// invalidates the old registrations. In a session each partition has a lasting watcher instead, and
+// only changed partitions are examined (fetch_session.h). Everything runs on the connection's loop,
+// except wake(), which may run on any thread and only posts to that loop.
 
 #pragma once
 
@@ -36,7 +36,7 @@ namespace barnabas::api {
 class FetchWaiter;
 
 struct FetchItem {
-  size_t place = 0;  // in the session
+  size_t place = 0;  // the index in the session's partitions
   Sought at;
   std::string_view topic;  // up to version 12; it borrows from FetchCall::texts_
   Uuid topic_id;
@@ -44,8 +44,8 @@ struct FetchItem {
   size_t max_bytes = 0;
   partition::FetchArgs args;
   partition::FetchAnswer answer;
-  Offset counted;         // total_bytes_ has what could be read up to here
-  size_t limit_left = 0;  // so much more may count until max_bytes is reached
+  Offset counted;         // total_bytes_ includes the readable bytes below this offset
+  size_t limit_left = 0;  // the part of max_bytes that has not been counted yet
 };
 
 class FetchCall : public std::enable_shared_from_this<FetchCall> {
@@ -60,7 +60,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
  private:
   friend class FetchWaiter;
 
-  // Who fetches: a consumer, or a replica whose identity is proved (CVE-2018-1288).
+  // Tells a consumer from a follower. A follower must prove its identity (CVE-2018-1288).
   kafka::ErrorCode identify(const kafka::FetchRequest& message);
   kafka::ErrorCode open_session(const kafka::FetchRequest& message);
   bool session_fits(const kafka::FetchRequest& message);
@@ -75,11 +75,11 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   int32_t charge_throttle();  // returns throttle_time_ms
 
   bool worth_reading();
-  // Adds what lies behind `counted`, without reading it.
+  // Adds the bytes after `item.counted` to total_bytes_, without reading them.
   partition::FetchAnswer count_on(FetchItem& item);
-  // False: the user holds too much memory, and the fetch looks again in a moment.
+  // False: the user holds too much memory, and the fetch retries shortly.
   bool has_room_to_read();
-  // Reads the items from the `first` in turn on, and then responds or waits for more.
+  // Reads the items from position `first` of this pass on, and then responds or waits for more.
   void read_from(size_t first);
   void read_uncached(size_t turn, storage::ColdBytes cold);
   bool is_still_empty(size_t place) const;
@@ -90,7 +90,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   void forget_records();
   bool must_tell_now(const FetchItem& item) const;
   bool enough() const;
-  bool watch_all();  // true: there is news already
+  bool watch_all();  // true: a partition has already changed
   bool watch_session();
   void take_news();
   bool nothing_asked() const;
@@ -112,7 +112,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   bool by_follower_ = false;
   bool by_repair_ = false;
   replication::RateLimit* throttle_ = nullptr;  // set for the fetches of throttled replicas
-  bool exhausted_ = false;                      // by the throttle: no records may be sent
+  bool exhausted_ = false;                      // the throttle allows no records
   bool read_committed_ = false;
   std::string rack_;
   std::optional<partition::ReplicaIdentity> replica_;
@@ -125,14 +125,14 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   std::vector<FetchItem> items_;
   size_t start_ = 0;  // the item that is read first
   size_t total_bytes_ = 0;
-  bool urgent_ = false;  // an error or a divergence is to be told at once
+  bool urgent_ = false;  // respond at once, as for an error or a diverging epoch
   std::shared_ptr<FetchWaiter> waiter_;
   TimerId timer_ = 0;
   TimerId room_timer_ = 0;
   RecordsRoom room_;        // in this pass over the items
-  size_t held_bytes_ = 0;   // as the connection was told
-  Instant parked_{};        // since then it waits
-  bool goes_on_ = false;    // soon, by itself
+  size_t held_bytes_ = 0;   // as last reported to the connection
+  Instant parked_{};        // when the fetch was parked
+  bool goes_on_ = false;    // a call of go_on() is already posted
   bool on_reader_ = false;  // an item is being read from the disk, on another thread
   bool done_ = false;
 

@@ -1,4 +1,4 @@
-// FetchCall: who asks, in which session, and for which replicas.
+// FetchCall: identifies the client, opens its session and finds the replicas.
 
 #include <algorithm>
 #include <utility>
@@ -46,7 +46,7 @@ ErrorCode FetchCall::identify(const FetchRequest& message) {
       !access_.check(acl::Operation::kClusterAction, acl::Resource::kCluster)) {
     return ErrorCode::kClusterAuthorizationFailed;
   }
-  // Without an epoch (before version 15) anybody could claim to be a broker.
+  // Before version 15 there is no broker epoch, so any client could claim to be a broker.
   if (version_ < 15) return ErrorCode::kClusterAuthorizationFailed;
   services_.session.with_image([&](const metadata::Image& image) {
     replica_ = api::identify(image, BrokerId{id}, BrokerEpoch{message.replica_state.replica_epoch});
@@ -66,8 +66,8 @@ ErrorCode FetchCall::open_session(const FetchRequest& message) {
   const Instant now = connection_->loop->now();
   if (message.session_epoch == 0) {
     if (message.session_id != 0) services_.fetch_sessions.close(message.session_id);
-    // By name there would be two kinds of sessions; a client of an older version loses only
-    // speed by going without.
+    // Sessions need topic ids (version 13). Supporting names would need a second kind of session,
+    // and an older client loses only speed without one.
     if (version_ >= 13) session_ = services_.fetch_sessions.open(owner, now, connection_->user());
     return ErrorCode::kNone;
   }
@@ -97,8 +97,8 @@ bool FetchCall::session_fits(const FetchRequest& message) {
   return services_.fetch_sessions.reserve(*session_, partitions, connection_->loop->now());
 }
 
-// A name is short, and what is kept for it is long, and stays for as long as the fetch or its
-// session does. Nobody reads more partitions than there are, but for some that were just deleted.
+// A partition entry is small in the request, but its state is large and lives as long as the fetch
+// or its session. A valid client names no more partitions than exist, plus some just deleted.
 bool FetchCall::names_too_many(const FetchRequest& message) const {
   constexpr size_t kAlwaysTaken = 10'000;
   size_t named = session_ == nullptr ? 0 : session_->partitions().size();
@@ -158,7 +158,7 @@ void FetchCall::take_from_message(const FetchRequest& message) {
   take_from_session();
 }
 
-// The first answer of a session names everything.
+// Makes an item of each partition that is not quiet. In a new session, that is all of them.
 void FetchCall::take_from_session() {
   const std::vector<size_t> awake = session_->awake(connection_->loop->now());
   items_.reserve(awake.size());
@@ -200,8 +200,8 @@ void FetchCall::find_replicas(size_t first) {
       }
       item.at = seek(topic, item.index);
       if (topic == nullptr && version_ >= 13) item.at.error = ErrorCode::kUnknownTopicId;
-      // KIP-110: where the topic itself says zstd. Where producers choose, the client may well know
-      // it: aiokafka before 0.14 reads zstd and speaks version 4.
+      // KIP-110: reject old versions only if the topic's compression.type is zstd. If producers
+      // choose the codec, the client may support it: aiokafka before 0.14 reads zstd at version 4.
       if (version_ < 10 && topic != nullptr &&
           metadata::topic_settings(image, topic->name, services_.options.self,
                                    services_.options.topic_defaults)
@@ -220,15 +220,15 @@ void FetchCall::find_replicas(size_t first) {
   }
 }
 
-// KIP-392: the in-sync replicas in the consumer's rack. Where this broker is in it, or nobody is,
-// there is nothing to prefer.
+// KIP-392: finds the ISR members in the consumer's rack. If this broker is one of them, or there
+// are none, no other replica is preferred.
 void FetchCall::find_nearby(const metadata::Image& image, FetchItem& item) {
   if (rack_.empty() || replica_.has_value() || !services_.options.rack_aware_fetch) return;
   const metadata::PartitionImage* state = image.partition(item.at.id);
   for (const BrokerId member : state->in_sync) {
     const metadata::BrokerImage* broker = image.broker(member);
     if (broker == nullptr || broker->fenced || broker->rack != rack_) continue;
-    // A client would not find it, and ask here again without end.
+    // The client could not reach that broker, and would return here forever.
     if (!has_listener(*broker, connection_->listener)) continue;
     if (member == services_.options.self) return item.args.nearby.clear();
     item.args.nearby.push_back(member);

@@ -18,7 +18,7 @@ bool FetchCall::has_news(const FetchItem& item) {
       answer.preferred != kNoBroker || !answer.records.empty()) {
     return true;
   }
-  // Told before, perhaps, but to a follower of another epoch, which keeps no wish of the last one.
+  // Resend the log start offset while the follower's is lower: it forgets ours on an epoch change.
   if (replica_.has_value() && item.args.log_start < answer.log_start) return true;
   const SessionPartition& told = session_->partitions()[item.place];
   return told.told_high_watermark != answer.high_watermark ||
@@ -98,7 +98,7 @@ void FetchCall::finish() {
       }
     });
   }
-  // The session is free before the client can have the answer, and so the next request.
+  // Release the session first, because the client's next request may follow the response at once.
   if (session_ != nullptr) {
     services_.fetch_sessions.finish(session_, connection_->loop->now());
     session_.reset();
@@ -116,7 +116,7 @@ void FetchCall::count(ErrorCode error) const {
 void FetchCall::refuse(ErrorCode error, const FetchRequest& message) {
   FetchResponse response;
   response.error_code = code(error);
-  // Versions before 7 have no error for the whole; those before 13 may look only at partitions.
+  // Versions before 7 have no top-level error, and clients before 13 may check only partitions.
   if (version_ < 13 && error == ErrorCode::kClusterAuthorizationFailed) {
     for (const FetchRequest::FetchTopic& topic : message.topics) {
       auto& out = response.responses.emplace_back();

@@ -174,7 +174,7 @@ void HeldBatches::advance() {
     work += request->allowance_.used;
     request = std::exchange(request->next_, nullptr);
     request->behind_another_ = false;
-    if (work > kInlineWorkBytes && !request->verifying_) {  // the loop gets a turn
+    if (work > kInlineWorkBytes && !request->verifying_) {  // yield to the loop
       connection_->loop->after(Duration::zero(), [request] { request->advance(); });
       return;
     }

@@ -30,24 +30,24 @@ class HeldBatches : public std::enable_shared_from_this<HeldBatches> {
     return message.transactional_id.has_value() || !request.connection->waiting_produce.expired();
   }
 
-  // The work that a request may cause on its network thread: so much, and so much more for each of
-  // its bytes, up to a limit.
+  // The work that a request may do on its network thread: a base amount, plus an amount for each
+  // byte of the request, up to a maximum.
   static constexpr size_t kInlineWorkBytes = size_t{2} << 20;
   static constexpr size_t kInlineWorkPerByte = 16;
   static constexpr size_t kMaxInlineWorkBytes = size_t{32} << 20;
-  // The records that it may decompress on the worker, far more than a producer buffers. Its other
-  // batches then get a retriable error.
+  // The bytes that a request may decompress on the worker, far more than a producer buffers. Once
+  // they are used up, its remaining batches get a retriable error.
   static constexpr size_t kMaxRequestWorkBytes = size_t{1} << 30;
   static constexpr size_t kRequestWorkPerByte = 64;
 
   static partition::WorkAllowance inline_allowance(const Services& services,
                                                    const Request& request);
 
-  // `allowance`: what is left of inline_allowance().
+  // `allowance`: the unused part of inline_allowance().
   HeldBatches(Services& services, const Request& request, const kafka::ProduceRequest& message,
               Instant deadline, partition::WorkAllowance allowance);
 
-  // `done` is called once, possibly from inside.
+  // `done` is called once, possibly before add() returns.
   void add(std::string_view topic, std::shared_ptr<partition::Partition> replica, Buffer records,
            Done done);
   void start();
@@ -66,14 +66,14 @@ class HeldBatches : public std::enable_shared_from_this<HeldBatches> {
   // True if the query now has partitions that need a second verification.
   bool renew_stale_guards();
   void verified(const TransactionVerifier::Result& result);
-  // Appends this request if it is ready, and then those behind it that are.
+  // Appends this request if it is ready, and then the ready requests queued behind it.
   void advance();
   // False: a batch is on the worker, and advance() follows.
   bool append_all();
-  // False: it exceeds the allowance, and nothing has happened.
+  // False: the batch exceeds the allowance and was not appended.
   bool append_here(Batch& batch);
   void append_on_worker();
-  // For a request that has to wait for others, perhaps beyond the end of its connection.
+  // Charges a request that waits behind others, because it may outlive its connection.
   void charge_memory();
   void refuse(Batch& batch, partition::ProduceAnswer answer);
   void appended(Batch& batch, std::optional<partition::ProduceAnswer> answer) const;

@@ -64,7 +64,7 @@ void handle_init_producer_id(Services& services, Request request, Responder resp
   }
   services.producer_ids.next(*request.connection->loop, [responder = std::move(responder)](
                                                             absl::StatusOr<ProducerId> id) mutable {
-    // The controller cannot be reached just now: try again.
+    // The controller is unreachable for now. Clients retry this error.
     if (!id.ok()) return refuse(responder, kafka::ErrorCode::kCoordinatorLoadInProgress);
     kafka::InitProducerIdResponse response;
     response.producer_id = id->value();

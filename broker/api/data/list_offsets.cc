@@ -23,7 +23,7 @@ using partition::ListOffsetsAnswer;
 using partition::ListOffsetsArgs;
 using partition::ListOffsetsKind;
 
-// A timestamp below zero names a place, if the version knows the name.
+// Negative timestamps select special offsets. Some need a minimum request version.
 constexpr int64_t kLatest = -1;
 constexpr int64_t kEarliest = -2;
 constexpr int64_t kMaxTimestamp = -3;           // from version 7
@@ -31,9 +31,9 @@ constexpr int64_t kEarliestLocal = -4;          // 8
 constexpr int64_t kLatestTiered = -5;           // 9
 constexpr int64_t kEarliestPendingUpload = -6;  // 11
 
-// Who asks, if it is no broker.
+// The replica ids of callers that are not brokers.
 constexpr int32_t kConsumer = -1;
-constexpr int32_t kDebugger = -2;  // wants to know what this very replica has
+constexpr int32_t kDebugger = -2;  // queries this replica, even if it is a follower
 
 int16_t first_version_of(int64_t timestamp) {
   switch (timestamp) {
@@ -94,7 +94,7 @@ ListOffsetsAnswer ask(Sought& at, const ListOffsetsRequest& request,
   args.replica = request.replica_id != kConsumer;
   args.any_replica = request.replica_id == kDebugger;
   answer = at.replica->list_offsets(args);
-  // Nothing is tiered here: the question is understood, and the answer is "none".
+  // There is no tiered storage, so these queries are valid but find no offset.
   if (asked.timestamp == kLatestTiered || asked.timestamp == kEarliestPendingUpload) {
     answer.offset = kNoOffset;
     answer.timestamp_ms = -1;
@@ -106,7 +106,7 @@ ListOffsetsAnswer ask(Sought& at, const ListOffsetsRequest& request,
   return answer;
 }
 
-// These search the indexes and the records, which need not be in memory.
+// Whether a query searches the indexes and the records, which may need disk reads.
 bool reads_log(const ListOffsetsRequest& message) {
   for (const auto& topic : message.topics) {
     for (const auto& asked : topic.partitions) {
@@ -170,7 +170,7 @@ void handle_list_offsets(Services& services, Request request, Responder responde
     lookup->run(services);
     return lookup->respond();
   }
-  // The second task owns it, so that it ends on the connection's loop.
+  // The second task owns the lookup, so that it is destroyed on the connection's loop.
   Task read = [&services, &lookup = *lookup] {
     if (!lookup.responder.abandoned()) lookup.run(services);
   };

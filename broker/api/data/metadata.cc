@@ -1,5 +1,5 @@
-// Metadata (3): brokers, topics, leaders. The answer borrows its texts from the image and is
-// therefore written out under the image's reader lock.
+// Metadata (3): brokers, topics, leaders. The response borrows its strings from the image, so it
+// is encoded under the image's reader lock.
 
 #include "kafka/messages/metadata.h"
 
@@ -61,11 +61,11 @@ class MetadataAnswer {
   ErrorCode first_error_ = ErrorCode::kNone;
 };
 
-// The live ones, and for a moment who has just died: librdkafka (2.14) drops a broker that is named
-// no more, and partitions that the same answer moves away from there are sometimes led by nobody
-// until it looks again, a second later. Not for longer: Sarama calls a dead coordinator for as long
-// as it is named. While all are fenced, all are listed: after an empty list, librdkafka (2.10 to
-// 2.16) never connects again.
+// Lists the live brokers, and briefly one that has just died. librdkafka (2.14) drops a broker that
+// is no longer listed, and partitions that the same response moves away from it can stay leaderless
+// until its next refresh, a second later. Only briefly, because Sarama keeps calling a dead
+// coordinator while it is listed. If all brokers are fenced, all are listed: after an empty list,
+// librdkafka (2.10 to 2.16) never connects again.
 void MetadataAnswer::add_brokers() {
   tell_guess(*image_, *request_.connection, services_.options);
   const std::vector<BrokerId> lost = services_.lost_leaders.recent(services_.clock.now());
@@ -152,7 +152,7 @@ void MetadataAnswer::add_asked(const MetadataRequest::MetadataRequestTopic& aske
   if (!is_topic_name(*asked.name)) {
     return add_failed(asked.name, Uuid(), ErrorCode::kInvalidTopicException);
   }
-  // The cluster's own topics come into being with their own settings, when there is use for them.
+  // Internal topics are not auto-created here. They are created on first use, with their settings.
   const bool allowed = (request_.version < 4 || message_.allow_auto_topic_creation) &&
                        !is_internal_topic(*asked.name);
   if (allowed && services_.options.auto_create_topics) {
@@ -183,7 +183,7 @@ void MetadataAnswer::build(const metadata::Image& image) {
     }
     return;
   }
-  // By its id, where it has one: the name is not looked at then.
+  // Remove duplicates by topic id where there is one, because the name is then ignored.
   std::vector<MetadataRequest::MetadataRequestTopic> topics = *message_.topics;
   drop_repeats(topics, [](const auto& asked) {
     return std::pair(asked.topic_id,
@@ -192,7 +192,7 @@ void MetadataAnswer::build(const metadata::Image& image) {
   for (const auto& asked : topics) add_asked(asked);
 }
 
-// Builds and sends; or, if there are names to be created, gives them and sends nothing.
+// Builds and sends the response. If topics should be created first, returns their names instead.
 std::vector<std::string> answer_or_wish(Services& services, const Request& request,
                                         const MetadataRequest& message, bool may_wish,
                                         Responder& responder) {
@@ -208,12 +208,12 @@ std::vector<std::string> answer_or_wish(Services& services, const Request& reque
 }
 
 constexpr Duration kLookAgain = std::chrono::milliseconds(2);
-// The connections of a dead process are closed one after the other: its clients may know before us.
+// A dead process's connections close one by one, so its clients may notice before this broker.
 constexpr Duration kToHearOfIt = std::chrono::milliseconds(5);
-// Who asks on a connection that is older asks again: by its clock, or because it has lost a leader.
+// A request on a connection older than this is a refresh: periodic, or after losing a leader.
 constexpr Duration kFirstQuestions = std::chrono::milliseconds(100);
 
-// Where nobody else serves, nobody else's death can be heard of.
+// Whether this is the only live broker, so that there is no other broker's failure to wait for.
 bool alone(Services& services) {
   bool others = false;
   services.session.with_image([&](const metadata::Image& image) {
@@ -224,7 +224,7 @@ bool alone(Services& services) {
   return !others;
 }
 
-// Whether a broker that we copy from is most likely dead and the controller has not said so yet.
+// Whether a leader that this broker replicates from is probably dead, but not yet fenced.
 bool news_are_near(Services& services) {
   const std::vector<BrokerId> lost = services.lost_leaders.recent(services.clock.now());
   if (lost.empty()) return false;
@@ -240,7 +240,7 @@ bool news_are_near(Services& services) {
 
 void answer(Services& services, Request request, MetadataRequest message, Responder responder);
 
-// Waits for what the controller makes of a broken connection, at most LostLeaders::kMoment.
+// Delays the response until the controller fences a lost leader, for at most LostLeaders::kMoment.
 void answer_after_news(Duration wait, Services& services, Request request, MetadataRequest message,
                        Responder responder) {
   Executor& loop = *request.connection->loop;

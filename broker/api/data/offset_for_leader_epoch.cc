@@ -1,5 +1,5 @@
-// OffsetForLeaderEpoch (23): where an epoch ends in the leader's log, by which consumers and
-// replicas find out where their own history departs from it.
+// OffsetForLeaderEpoch (23): the end offset of an epoch in the leader's log. Consumers and
+// followers use it to find where they have diverged from the leader.
 
 #include "kafka/messages/offset_for_leader_epoch.h"
 

@@ -1,6 +1,6 @@
-// Produce (0): each partition's batch goes, as a view into the frame, to its replica; the answer
-// goes out when all partitions have answered. One thread does all of it up to parking. The batches
-// of a transaction may first wait for its coordinator, and costly ones for the worker
+// Produce (0): passes each partition's batch to its replica as a view into the frame, and responds
+// when all partitions have completed. One thread does all the work until the request is parked.
+// Transactional batches may first wait for their coordinator, and costly ones for the worker
 // (held_batches.h).
 
 #include "kafka/messages/produce.h"
@@ -38,7 +38,7 @@ using partition::ProduceAnswer;
 
 constexpr int16_t kFirstProduceByTopicId = 13;
 
-// Where a topic's setting gets its value from, for whoever is to change it.
+// Describes where a topic's setting comes from, so that an error can say where to change it.
 std::string place_of(std::string_view key, const metadata::Image& image, std::string_view topic,
                      const Options& options) {
   for (const ConfigView& view : topic_configs(image, topic, options)) {
@@ -105,7 +105,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   // the request gives by id; the name stays empty if the id is unknown.
   std::vector<std::vector<Sought>> look_up(ProduceRequest& message);
   bool by_id() const { return version_ >= kFirstProduceByTopicId; }
-  // What makes a batch unwelcome before its partition looks at it; kNone: nothing does.
+  // Validates a batch before it reaches its partition. kNone: the batch may proceed.
   ProduceAnswer check(const Request& request, const ProduceRequest& message,
                       const ProduceRequest::TopicProduceData& topic,
                       const ProduceRequest::PartitionProduceData& data) const;
@@ -114,7 +114,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   void keep_order(const Request& request, const ProduceRequest::TopicProduceData& topic,
                   const ProduceRequest::PartitionProduceData& data, partition::Partition* replica,
                   ErrorCode error) const;
-  // Says of a limit that a batch is over where it is set.
+  // Adds to a size error where the exceeded limit is configured.
   void name_limit(std::string_view topic, ProduceAnswer& answer) const;
   void answered(size_t topic, size_t partition, ProduceAnswer answer);
   void finish();
@@ -126,7 +126,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   int16_t acks_ = 0;
   bool transactions_finalized_ = false;
   ProduceResponse response_;
-  std::deque<std::string> texts_;  // what the response borrows
+  std::deque<std::string> texts_;  // strings that the response borrows
   std::vector<BrokerId> new_leaders_;
   ErrorCode first_error_ = ErrorCode::kNone;
   size_t pending_ = 1;  // one for run() itself
@@ -164,7 +164,7 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
   if (!data.records.has_value() || data.records->empty()) {
     return refuse(ErrorCode::kInvalidRecord, "the request carries no record batch for a partition");
   }
-  // What is no batch, the partition says.
+  // The partition rejects malformed batches.
   const auto batch = kafka::BatchView::parse(data.records->view());
   if (batch.ok() && batch->codec() == kafka::Codec::kZstd && version_ < 7) {
     return refuse(ErrorCode::kUnsupportedCompressionType,
@@ -174,7 +174,7 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
     return refuse(ErrorCode::kTransactionalIdAuthorizationFailed,
                   "the record batch belongs to a transaction, and the request names none");
   }
-  // acks and reads of what is there go on; only growth stops, before the file system itself does.
+  // Reject appends before the file system is really full. Acks and reads continue.
   if (services_.disk.full.load(std::memory_order_relaxed)) {
     services_.metrics.produce_refused_disk_full.add(1);
     return refuse(ErrorCode::kKafkaStorageError,
@@ -279,7 +279,7 @@ void ProduceCall::keep_order(const Request& request, const ProduceRequest::Topic
                              const ProduceRequest::PartitionProduceData& data,
                              partition::Partition* replica, ErrorCode error) const {
   EarlyRefusals& early = connection_->early_refusals;
-  // Stands for the name while the id is unknown. No topic has a '#' in its name.
+  // The key to use while the topic id is unknown. No topic has a '#' in its name.
   const auto id_as_name = [&] { return "#" + topic.topic_id.text(); };
   if (replica != nullptr) {
     if (!early.empty()) {
@@ -313,7 +313,7 @@ void ProduceCall::name_limit(std::string_view topic, ProduceAnswer& answer) cons
 void ProduceCall::answered(size_t topic, size_t partition, ProduceAnswer answer) {
   ProduceResponse::PartitionProduceResponse& out =
       response_.responses[topic].partition_responses[partition];
-  // The Java client mistakes -1 for an outcome that it may not retry in order (KAFKA-14034).
+  // The Java client does not retry UNKNOWN_SERVER_ERROR (-1) in order (KAFKA-14034).
   if (answer.error == ErrorCode::kUnknownServerError) answer.error = ErrorCode::kKafkaStorageError;
   if (answer.error == ErrorCode::kMessageTooLarge ||
       answer.error == ErrorCode::kRecordListTooLarge) {

@@ -75,8 +75,8 @@ std::vector<MarkersCall::Write> MarkersCall::find_partitions(const WriteTxnMarke
                    marker.transaction_result, marker.coordinator_epoch},
         .transaction_version = marker.transaction_version,
         .stamp = kafka::read_stamp(marker.unknown_tags)};
-    // A coordinator may learn of the level before this broker. Its markers get a retriable error
-    // from the partition.
+    // A coordinator may see the feature level finalized before this broker does. Its markers then
+    // get a retriable error from the partition.
     const bool supported =
         args.stamp.known() || metadata::is_finalized(image, metadata::Level::kTransactions);
     auto& marker_result = response_.markers.emplace_back();
@@ -102,7 +102,7 @@ std::vector<MarkersCall::Write> MarkersCall::find_partitions(const WriteTxnMarke
   return writes;
 }
 
-// Also while the disk is nearly full: a marker is small, and consumers wait for it.
+// Writes even while the disk is nearly full: a marker is small, and consumers wait for it.
 void MarkersCall::write(Write& marker) {
   find_replica(services_, marker.at);
   if (marker.at.error != ErrorCode::kNone) return written(*marker.error_code, marker.at.error);
