@@ -1,5 +1,5 @@
-// ApiVersions (18): what this broker serves, read from the one table of handlers. Always answered,
-// also to versions that we do not know.
+// ApiVersions (18): the APIs that this broker serves, from the table of handlers. Always responds,
+// even to an unknown request version.
 
 #include "kafka/messages/api_versions.h"
 
@@ -34,7 +34,7 @@ void add(kafka::ApiVersionsResponse& response, const Api& api) {
   out.max_version = api.max;
 }
 
-// Each feature supports only the level that it has.
+// A feature's supported range is only its finalized level.
 void add_feature(kafka::ApiVersionsResponse& response, const metadata::Image& image,
                  std::string_view name) {
   const int16_t level = kafka_feature_level(image, name);
@@ -64,8 +64,8 @@ void handle_api_versions(Services& services, Request request, Responder responde
     response.error_code = code(kafka::ErrorCode::kInvalidRequest);
     return responder.send(response, response.error_code);
   }
-  // Whoever looks for another broker has an address that is not true any more, or was led astray on
-  // the way: it asks its bootstrap servers anew (KIP-1242).
+  // A client that expects another cluster or broker has a stale address or was misrouted, so it
+  // must bootstrap again (KIP-1242).
   if (message.cluster_id.has_value() && (*message.cluster_id != services.options.cluster_id ||
                                          message.node_id != services.options.self.value())) {
     response.error_code = code(kafka::ErrorCode::kRebootstrapRequired);
