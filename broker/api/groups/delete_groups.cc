@@ -1,4 +1,4 @@
-// DeleteGroups (42): groups without members, with everything that they have committed.
+// DeleteGroups (42): deletes empty groups and their committed offsets.
 
 #include "kafka/messages/delete_groups.h"
 
@@ -19,7 +19,7 @@ namespace {
 
 using kafka::ErrorCode;
 
-// Why a group is still there, and what helps.
+// The error message: why the group was not deleted, and what to do.
 std::string_view sentence(ErrorCode error) {
   switch (error) {
     case ErrorCode::kNonEmptyGroup:
@@ -43,7 +43,7 @@ std::string_view sentence(ErrorCode error) {
 void handle_delete_groups(Services& services, Request request, Responder responder) {
   kafka::DeleteGroupsRequest message;
   if (!decode(request, message, responder)) return;
-  // Each may lie in another partition.
+  // One command for each group, because groups may be in different __consumer_offsets partitions.
   std::vector<group::Command> commands;
   std::set<std::string_view> named;
   for (std::string_view group : message.groups_names) {

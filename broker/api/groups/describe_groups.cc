@@ -24,7 +24,7 @@ using kafka::DescribeGroupsRequest;
 using kafka::DescribeGroupsResponse;
 using kafka::ErrorCode;
 
-constexpr int16_t kNotFound = 6;  // before, a group that is not there is "Dead", without an error
+constexpr int16_t kNotFound = 6;  // older versions report a missing group as "Dead", with no error
 
 void fill(const DescribeGroupAnswer& answer, int16_t version, std::deque<std::string>& texts,
           DescribeGroupsResponse::DescribedGroup& out) {
@@ -37,7 +37,7 @@ void fill(const DescribeGroupAnswer& answer, int16_t version, std::deque<std::st
         texts.emplace_back(absl::StrCat("Group ", std::string(out.group_id), " not found."));
   }
   out.error_code = code(answer.error);
-  // A state would be a guess where the group could not be looked at.
+  // The state is unknown if the coordinator could not read the group.
   if (answer.error != ErrorCode::kNone && answer.error != ErrorCode::kGroupIdNotFound) {
     out.group_state = "";
     return;
@@ -53,7 +53,7 @@ void fill(const DescribeGroupAnswer& answer, int16_t version, std::deque<std::st
   }
 }
 
-// Only to those who ask: see the extension.
+// Only for clients that request it (kafka/extensions/last_rebalance.h).
 void add_details(const DescribeGroupAnswer& answer, std::deque<std::string>& texts,
                  DescribeGroupsResponse::DescribedGroup& out) {
   if (answer.error != ErrorCode::kNone) return;

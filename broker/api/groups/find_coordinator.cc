@@ -49,7 +49,7 @@ class FindCall : public std::enable_shared_from_this<FindCall> {
   }
   // Why there is no coordinator for this key type; empty if there is one.
   std::string refusal(const metadata::Image& image) const;
-  // The outcome, or that the topic is not there yet.
+  // The key's coordinator, or an error, as while the internal topic is being created.
   Found find(const metadata::Image& image, std::string_view key) const;
   void answer();
 

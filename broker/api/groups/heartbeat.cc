@@ -1,4 +1,4 @@
-// Heartbeat (12): a member says that it lives, and is told if it has to join again.
+// Heartbeat (12): keeps a member's session alive, and tells the member if it must rejoin.
 
 #include "kafka/messages/heartbeat.h"
 
@@ -18,8 +18,8 @@ void send(Responder& responder, kafka::ErrorCode error) {
   responder.send(response, response.error_code, /*expected_size=*/32);
 }
 
-// Clients take a loading coordinator for a broken one where a heartbeat is concerned. All sessions
-// begin anew when the group is loaded, so the heartbeat has done its work.
+// Clients treat COORDINATOR_LOAD_IN_PROGRESS on a heartbeat as a failure. Success is correct,
+// because all session timers restart once the group is loaded.
 kafka::ErrorCode told(kafka::ErrorCode error) {
   const bool loading = error == kafka::ErrorCode::kCoordinatorLoadInProgress;
   return loading ? kafka::ErrorCode::kNone : error;

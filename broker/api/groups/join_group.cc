@@ -1,4 +1,4 @@
-// JoinGroup (11): the answer comes when the rebalance is over that the member has begun or joined.
+// JoinGroup (11): responds when the join phase of the member's rebalance is complete.
 
 #include "kafka/messages/join_group.h"
 

@@ -22,7 +22,7 @@ void handle_list_groups(Services& services, Request request, Responder responder
       [responder = std::move(responder)](const group::ListGroupsAnswer& answer) mutable {
         kafka::ListGroupsResponse response;
         response.error_code = code(answer.error);
-        // Half a list would be taken for the whole.
+        // On an error, list nothing: a client would mistake a partial list for a complete one.
         if (answer.error == kafka::ErrorCode::kNone) {
           for (const group::ListedGroup& group : answer.groups) {
             auto& out = response.groups.emplace_back();

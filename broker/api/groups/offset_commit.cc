@@ -1,5 +1,5 @@
-// OffsetCommit (8): partitions that do not exist are refused here, by the image; the others are the
-// group's to judge, and are answered when they are on disk.
+// OffsetCommit (8): rejects partitions that are not in the image. The group validates the others,
+// and the response is sent once their offsets are committed to __consumer_offsets.
 
 #include "kafka/messages/offset_commit.h"
 
@@ -39,11 +39,11 @@ class CommitCall : public std::enable_shared_from_this<CommitCall> {
   Responder responder_;
   OffsetCommitRequest message_;
   OffsetCommitResponse response_;
-  // Where in the response the n-th offset stands that the group was asked to keep.
+  // The response entry of each offset in the command, in order.
   std::vector<OffsetCommitResponse::OffsetCommitResponsePartition*> asked_;
 };
 
-// Fills the response with what is refused already, and the command with the rest.
+// Lays out the response with errors for unknown partitions, and puts the rest into the command.
 group::CommitOffsetsCommand CommitCall::sort(const metadata::Image& image) {
   group::CommitOffsetsCommand out;
   out.group = message_.group_id;

@@ -1,4 +1,4 @@
-// OffsetDelete (47): forgets what a group has committed for topics that it does not read.
+// OffsetDelete (47): deletes a group's committed offsets for topics that it does not consume.
 
 #include "kafka/messages/offset_delete.h"
 
@@ -26,7 +26,7 @@ void handle_offset_delete(Services& services, Request request, Responder respond
   }
   group::DeleteOffsetsCommand command;
   command.group = message.group_id;
-  OffsetDeleteResponse unknown;  // refused by the image already
+  OffsetDeleteResponse unknown;  // the partitions that are not in the image
   services.session.with_image([&](const metadata::Image& image) {
     for (const OffsetDeleteRequest::OffsetDeleteRequestTopic& topic : message.topics) {
       group::TopicPartitions known{std::string(topic.name), {}};

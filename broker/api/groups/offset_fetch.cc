@@ -1,5 +1,5 @@
-// OffsetFetch (9): what groups have committed. One group before version 8, many from there on, by
-// topic ids from version 10 on.
+// OffsetFetch (9): the committed offsets of one group, or of many from version 8 on. Topics are
+// given by id from version 10 on.
 
 #include "kafka/messages/offset_fetch.h"
 
@@ -26,7 +26,7 @@ using kafka::ErrorCode;
 using kafka::OffsetFetchRequest;
 using kafka::OffsetFetchResponse;
 
-constexpr int16_t kTopErrors = 2;  // before, an error stands at each partition
+constexpr int16_t kTopErrors = 2;  // older versions have only per-partition errors
 constexpr int16_t kManyGroups = 8;
 constexpr int16_t kFetchByTopicId = 10;
 
@@ -59,7 +59,7 @@ class FetchOffsetsCall : public std::enable_shared_from_this<FetchOffsetsCall> {
   ErrorCode first_error_ = ErrorCode::kNone;
 };
 
-// A topic id that nobody knows becomes no name at all: nothing is committed under that.
+// An unknown topic id becomes the empty name, which has no committed offsets.
 group::TopicPartitions FetchOffsetsCall::named(const metadata::Image& image,
                                                const Topics& topic) const {
   group::TopicPartitions out{std::string(topic.name), topic.partition_indexes};
@@ -99,7 +99,7 @@ std::vector<group::Command> FetchOffsetsCall::commands(const metadata::Image& im
 
 using Partitions = absl::btree_set<std::tuple<Uuid, std::string_view, int32_t>>;
 
-// Each partition once, wherever it is named: what was committed with an offset may be long.
+// Removes duplicate partitions, because the metadata committed with an offset may be large.
 template <class Topics>
 void once_each(std::optional<Topics>& topics, Partitions& seen) {
   if (!topics.has_value()) return;
@@ -182,7 +182,7 @@ void FetchOffsetsCall::fill_group(const OffsetFetchRequest::OffsetFetchRequestGr
         known = image.topic(to.topic_id) != nullptr;
       } else {
         const metadata::TopicImage* its = image.topic_by_name(topic.topic);
-        if (its == nullptr) continue;  // deleted: there is no id by which it could be told
+        if (its == nullptr) continue;  // the topic was deleted, so it has no id to report
         to.topic_id = its->id;
       }
       to.name = {};
@@ -199,8 +199,8 @@ void FetchOffsetsCall::fill_group(const OffsetFetchRequest::OffsetFetchRequestGr
   }
 }
 
-// Older clients do not expect "not available" here, but do look for the coordinator again when it
-// has moved.
+// Older clients do not expect COORDINATOR_NOT_AVAILABLE here, but NOT_COORDINATOR makes them look
+// for the coordinator again.
 void tell_as_moved(group::FetchOffsetsAnswer& answer) {
   if (answer.error == ErrorCode::kCoordinatorNotAvailable) {
     answer.error = ErrorCode::kNotCoordinator;

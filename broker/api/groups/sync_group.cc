@@ -1,4 +1,4 @@
-// SyncGroup (14): the leader hands in what each member is to do, and every member gets its part.
+// SyncGroup (14): the group leader submits the assignments, and each member receives its own.
 
 #include "kafka/messages/sync_group.h"
 
@@ -31,8 +31,8 @@ group::SyncCommand command_of(const SyncGroupRequest& message) {
   return out;
 }
 
-// A coordinator that is loading has lost the rebalance under way. Clients do not expect to be told
-// that here; they do know how to join again.
+// A loading coordinator has lost the rebalance in progress. Clients do not expect
+// COORDINATOR_LOAD_IN_PROGRESS here, but they rejoin on REBALANCE_IN_PROGRESS.
 ErrorCode told(ErrorCode error) {
   const bool loading = error == ErrorCode::kCoordinatorLoadInProgress;
   return loading ? ErrorCode::kRebalanceInProgress : error;
@@ -47,7 +47,7 @@ void send(Responder& responder, const group::SyncAnswer& answer) {
   responder.send(response, response.error_code);
 }
 
-// What can be told without asking the group.
+// The checks that need no group state.
 ErrorCode check(const Request& request, const SyncGroupRequest& message) {
   if (message.group_id.empty()) return ErrorCode::kInvalidGroupId;
   const bool named = message.protocol_type.has_value() && message.protocol_name.has_value();
