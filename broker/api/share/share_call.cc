@@ -20,7 +20,7 @@ const char* api_name(const ShareRequest& request) {
 }  // namespace
 
 ErrorCode ShareItem::fetch_error() const {
-  // Acquired records are locked, so they go out. The next fetch meets the error again.
+  // Acquired records are locked, so they must be sent. The next fetch gets the error again.
   if (!fetched || acquisition.count > 0) return ErrorCode::kNone;
   return error != ErrorCode::kNone ? error : load_error;
 }
@@ -123,7 +123,7 @@ bool ShareCall::find_session() {
   return true;
 }
 
-// Applies the request to the session's partitions, and makes an item of each that it concerns.
+// Applies the request to the session, and makes an item of each partition to fetch or acknowledge.
 bool ShareCall::update_session() {
   share::Session& session = *session_;
   MutexLock lock(session.mutex);
@@ -220,7 +220,7 @@ void ShareCall::acknowledge() {
         session_->member, named.acks, loop_, [weak = weak_from_this(), i](ErrorCode late) {
           if (const auto self = weak.lock()) self->acknowledged(i, late);
         });
-    // If it times out. The change may still become durable.
+    // The default is the error to report on a timeout. The change may still become durable then.
     item.ack_error = error.value_or(ErrorCode::kCoordinatorNotAvailable);
     item.ack_pending = !error.has_value();
     pending_acks_ += item.ack_pending ? 1 : 0;
@@ -244,7 +244,7 @@ void ShareCall::finish_or_wait() {
   } else if (!collecting_) {
     responded_ = true;
     waiter_.reset();
-    const auto alive = shared_from_this();  // the connection lets go when it sends
+    const auto alive = shared_from_this();  // sending drops the connection's reference
     return respond(items_);
   }
   if (next >= timer_at_) return;

@@ -37,7 +37,7 @@ struct ShareItem {
   share::Acquisition acquisition{};
   BufferChain records{};
   kafka::ErrorCode load_error = kafka::ErrorCode::kNone;
-  // Of the current pass over the partitions.
+  // State of the current pass over the partitions.
   int reads = 0;
   uint64_t version = 0;                           // of the runner, before the first read
   std::optional<partition::FetchArgs> log_end{};  // the read that found nothing
@@ -47,7 +47,7 @@ struct ShareItem {
 
 class ShareCall : public std::enable_shared_from_this<ShareCall> {
  public:
-  // Reads of one partition before the loop gets a turn.
+  // The most reads of one partition before the call yields to the loop.
   static constexpr int kMaxReadsPerPass = 32;
   // A partition's error ends a long poll early, but at most this often in a session.
   static constexpr Duration kErrorInterval = std::chrono::milliseconds(100);
@@ -123,7 +123,7 @@ class ShareCall : public std::enable_shared_from_this<ShareCall> {
   Instant deadline_{};         // of the collection
   uint64_t fetch_number_ = 0;  // in the session
   size_t max_bytes_ = 0;
-  size_t room_bytes_ = 0;  // of max_bytes_, in this pass
+  size_t room_bytes_ = 0;  // the part of max_bytes_ that this pass may use
   size_t bytes_ = 0;
   int64_t records_ = 0;
   size_t first_ = 0;  // rotates, so that no partition starves the others
@@ -134,7 +134,7 @@ class ShareCall : public std::enable_shared_from_this<ShareCall> {
   std::shared_ptr<partition::Waiter> waiter_;
 
   kafka::ErrorCode first_error_ = kafka::ErrorCode::kNone;
-  std::deque<std::string> texts_;  // that the response borrows
+  std::deque<std::string> texts_;  // strings that the response borrows
 };
 
 // With NOT_LEADER_OR_FOLLOWER as `error`, the entry names the leader.

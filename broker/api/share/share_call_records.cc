@@ -68,7 +68,7 @@ void ShareCall::collect() {
   continue_pass();
 }
 
-// Without room the call waits for its deadline, where it may still get one batch.
+// Without memory for records, the call waits for its deadline, where it may still get one batch.
 bool ShareCall::has_room_to_read() {
   const Instant now = loop_.now();
   const quota::ClientThrottle* throttle = connection_->throttle.get();
@@ -103,7 +103,7 @@ bool ShareCall::has_min_bytes() {
     partition::FetchArgs args = *item.log_end;
     args.count_from = args.offset;
     const partition::FetchAnswer answer = item.runner->replica().fetch(args);
-    if (answer.error != ErrorCode::kNone) return true;  // the pass deals with it
+    if (answer.error != ErrorCode::kNone) return true;  // the read pass handles the error
     bytes += answer.counted_bytes;
     item.log_end->offset = std::max(args.offset, answer.readable_end);
   }
@@ -188,7 +188,7 @@ bool ShareCall::take(ShareItem& item, const partition::FetchArgs& args,
   return true;
 }
 
-// Otherwise a client whose wait is shorter than a write would never get a record.
+// Extended while `held_`, or a client whose wait is shorter than a write would never get a record.
 Instant ShareCall::collection_deadline() const {
   return held_ ? deadline_ + services_.shares->settings().write_timeout : deadline_;
 }

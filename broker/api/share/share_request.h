@@ -16,7 +16,7 @@
 namespace barnabas::api {
 
 struct ShareRequest {
-  // In one request, after adjacent offsets with one type are joined.
+  // The most ranges in one request, after merging adjacent offsets of the same type.
   static constexpr size_t kMaxAcks = 1'000'000;
 
   struct Partition {
@@ -33,7 +33,7 @@ struct ShareRequest {
   size_t ack_count = 0;
   std::string problem;  // not empty: the whole request is invalid
 
-  // Of ShareFetch.
+  // ShareFetch only.
   bool is_fetch = false;
   std::vector<metadata::TopicPartition> forgotten;
   int32_t max_wait_ms = 0;
