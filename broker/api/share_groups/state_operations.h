@@ -1,5 +1,5 @@
-// Carries out the operations that a shard hands out (broker/group/state/share_commands.h). All
-// callbacks run on `loop`.
+// Runs the share state operations that a group shard requests
+// (broker/group/state/share_commands.h). All callbacks run on `loop`.
 
 #pragma once
 
