@@ -1,5 +1,5 @@
-// CreatePartitions (37): a topic gets more partitions. Forwarded; the controller validates and
-// places.
+// CreatePartitions (37): adds partitions to a topic. Forwarded to the controller, which validates
+// the request and places the replicas.
 
 #include "kafka/messages/create_partitions.h"
 
@@ -21,8 +21,8 @@ using kafka::CreatePartitionsRequest;
 using kafka::CreatePartitionsResponse;
 using kafka::ErrorCode;
 
-// An assignment that is there and empty places none of the new partitions, and differs from no
-// assignment; the controller's message cannot say so. What else may be wrong comes first.
+// An empty assignment list is invalid, unlike a null one, but the controller's message cannot tell
+// them apart. An unknown topic or a bad count takes precedence, so the controller reports those.
 bool is_empty_assignment(const metadata::Image& image,
                          const CreatePartitionsRequest::CreatePartitionsTopic& asked) {
   if (!asked.assignments.has_value() || !asked.assignments->empty()) return false;

@@ -1,4 +1,4 @@
-// CreateTopics (19): translated, forwarded, translated back. The controller validates.
+// CreateTopics (19): forwarded to the controller, which validates the request.
 
 #include "kafka/messages/create_topics.h"
 
@@ -44,8 +44,8 @@ proto::AdminRequest translate(const CreateTopicsRequest& message) {
   return out;
 }
 
-// All that holds for the new topic, as in Kafka. With validate_only, and where this broker has not
-// seen it yet, its own settings are those that the controller has taken.
+// Returns all effective configs of the new topic, as in Kafka. Topic-level values come from the
+// controller's response, since the image lacks them with validate_only or while it lags.
 void add_configs(const proto::CreatedTopic& topic, const std::vector<ConfigView>& views,
                  CreateTopicsResponse::CreatableTopicResult& out) {
   std::map<std::string_view, std::string_view> own;
@@ -77,7 +77,7 @@ void add(const proto::CreatedTopic& topic, const metadata::Image& image, const O
   add_configs(topic, views.emplace_back(topic_configs(image, topic.name(), options)), out);
 }
 
-// Topics in the order of the request, under their names, all with the same error.
+// Adds all topics in request order, each with the error of the whole request.
 void refuse_all(const std::vector<std::string>& names, const Forwarded& forwarded,
                 CreateTopicsResponse& response) {
   for (const std::string& name : names) {

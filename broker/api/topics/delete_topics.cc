@@ -1,6 +1,5 @@
 // DeleteTopics (20): by name, and from version 6 by name or id. Forwarded to the controller. A
-// topic that is there twice in one request is not deleted: who wrote that may have meant something
-// else.
+// topic that appears twice in one request is not deleted, because the request may be a mistake.
 
 #include "kafka/messages/delete_topics.h"
 
@@ -22,10 +21,10 @@ using kafka::DeleteTopicsRequest;
 using kafka::DeleteTopicsResponse;
 using kafka::ErrorCode;
 
-constexpr int16_t kKnowsDisabled = 3;  // before, clients do not know the code for it
+constexpr int16_t kKnowsDisabled = 3;  // the first version with TOPIC_DELETION_DISABLED
 
 struct Topic {
-  std::optional<std::string> name;  // or
+  std::optional<std::string> name;  // a valid request sets either `name` or `id`
   Uuid id;
 
   friend auto operator<=>(const Topic&, const Topic&) = default;
@@ -57,7 +56,7 @@ void send(const std::vector<Outcome>& outcomes, int16_t version, Responder& resp
     if (outcome.topic.name.has_value()) {
       out.name = *outcome.topic.name;
     } else if (version < 6) {
-      out.name = std::string_view();  // there was no null yet
+      out.name = std::string_view();  // the name is not nullable before version 6
     }
     out.topic_id = outcome.topic.id;
     out.error_code = code(outcome.error);
@@ -68,7 +67,7 @@ void send(const std::vector<Outcome>& outcomes, int16_t version, Responder& resp
   responder.send(response, first_error);
 }
 
-// Why a topic is not asked of the controller; kNone: it is.
+// Validates a topic entry. kNone: forward it to the controller.
 Outcome judge(const Topic& topic, size_t times) {
   const bool has_id = !topic.id.is_none();
   if (has_id == topic.name.has_value()) {

@@ -1,8 +1,7 @@
-// DescribeTopicPartitions (75): topics in the order of their names, so many partitions at a time,
-// with the replicas that may yet lead (KIP-966). What did not fit is asked for again from the
-// cursor.
+// DescribeTopicPartitions (75): topics in name order, with their eligible leader replicas
+// (KIP-966). A response has a limited number of partitions, and a cursor for the next request.
 //
-// The answer borrows its texts from the image and is written out under the image's reader lock.
+// The response borrows its strings from the image, so it is encoded under the image's reader lock.
 
 #include "kafka/messages/describe_topic_partitions.h"
 
@@ -49,7 +48,7 @@ class Page {
   DescribeTopicPartitionsResponse& response() { return response_; }
   int16_t first_error() const { return first_error_; }
 
-  // These give false when the page is full.
+  // The add functions return false when the page is full.
   bool add(const metadata::Image& image, const metadata::TopicImage& topic) {
     if (is_full(topic.name)) return false;
     DescribedTopic& out = add_topic(topic.name, ErrorCode::kNone);
@@ -122,7 +121,7 @@ class Page {
   int16_t first_error_ = 0;
 };
 
-// There is no place in the answer for an error of the whole request.
+// The response has no top-level error, so each topic gets the error.
 void refuse(const DescribeTopicPartitionsRequest& message, Responder& responder) {
   DescribeTopicPartitionsResponse response;
   for (const auto& topic : message.topics) {

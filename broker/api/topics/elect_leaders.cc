@@ -1,6 +1,5 @@
-// ElectLeaders (43): preferred leaders take over, or, where nothing else is left, unclean ones.
-// Forwarded to the controller. Of "all partitions" only those are answered for which there was
-// something to do.
+// ElectLeaders (43): preferred or unclean leader election. Forwarded to the controller. For a
+// request on all partitions, the response omits those that needed no election.
 
 #include "kafka/messages/elect_leaders.h"
 
@@ -48,7 +47,7 @@ class Results {
       for (int32_t partition : partitions) add(topic, partition, outcome);
     }
   }
-  // `whole`: the error of the whole request, which version 0 cannot say.
+  // `whole`: the top-level error, for which version 0 has no field.
   void send(ErrorCode whole, int16_t version, Responder& responder) {
     if (version >= 1) response_.error_code = code(whole);
     responder.send(response_, whole == ErrorCode::kNone ? first_error_ : code(whole));
