@@ -35,7 +35,7 @@ class AddPartitionsCall : public std::enable_shared_from_this<AddPartitionsCall>
   static constexpr int16_t kProducerFencedVersion = 2;
   static constexpr int16_t kFirstBrokerVersion = 4;
 
-  // `tags`: for the stamp, or null.
+  // `tags` receives the TransactionStamp, and may be null.
   void add(transaction::AddCommand command, const Topics& topics, Results& results,
            kafka::UnknownTags* tags);
   void added(const TransactionVerifier::Result& result, Results& results, kafka::UnknownTags* tags);

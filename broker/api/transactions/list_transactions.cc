@@ -68,7 +68,7 @@ void handle_list_transactions(Services& services, Request request, Responder res
       [frame = request.frame, response = std::move(response), pattern = std::move(pattern),
        responder = std::move(responder)](const std::vector<transaction::Result>& results) mutable {
         for (const transaction::Result& result : results) {
-          // A shard that has just resigned is listed by its new coordinator, so the client retries.
+          // A shard that has just resigned has moved to another coordinator: make the client retry.
           if (result.error != kafka::ErrorCode::kNone) {
             response.error_code = code(kafka::ErrorCode::kCoordinatorLoadInProgress);
           }

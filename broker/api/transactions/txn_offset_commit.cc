@@ -51,7 +51,7 @@ class TxnCommitCall : public std::enable_shared_from_this<TxnCommitCall> {
   bool retried_ = false;
 };
 
-// A partition's errors, as the clients of a group coordinator know them.
+// Maps a partition's errors to those that the clients of a group coordinator expect.
 ErrorCode as_coordinator_error(ErrorCode error) {
   switch (error) {
     case ErrorCode::kNotLeaderOrFollower:
