@@ -28,7 +28,7 @@ class UserChanges {
     const auto [place, is_new] = places_.try_emplace(name, static_cast<int>(names.size()));
     if (is_new) {
       names.push_back(name);
-      // Protocol Buffers cannot carry other bytes. The controller refuses the control character.
+      // Protobuf strings must be UTF-8. Substitute a control character that the controller rejects.
       const bool is_utf8 = readable_utf8(name) == name;
       request.mutable_alter_users()->add_users()->set_name(is_utf8 ? std::string(name) : "\x7f");
     }
