@@ -1,12 +1,11 @@
-// Many deadlines that nearly always move before they are due: sessions, above all, which every
-// heartbeat puts off.
+// A set of deadlines that are nearly always postponed before they expire, such as session timeouts.
 //
-// A binary heap with lazy movement: putting a deadline off only writes the new time into its slot.
-// When the heap's old entry comes up, it goes back in at the time that holds then. So a heartbeat
-// costs one store, and the heap is touched once per session timeout, whatever the heartbeats'
-// number. earliest() may therefore name a moment at which nothing turns out to be due.
+// A binary heap with lazy updates: postponing a deadline only writes the new time into its slot.
+// When the old heap entry reaches the top, take_due() queues it again with the current deadline. So
+// a heartbeat costs one store, and the heap changes once per session timeout, however many
+// heartbeats arrive. earliest() may therefore return a time at which nothing is due.
 //
-// Plain data: no clock. What is due together comes out in the order of (time, when it was queued).
+// Plain data: no clock. Deadlines that are due together are returned by time, then in queue order.
 
 #pragma once
 
@@ -25,7 +24,7 @@ class Deadlines {
  public:
   using Handle = uint32_t;
 
-  // A deadline of its own, not set yet.
+  // Creates a deadline that is not set yet.
   Handle add(Payload payload) {
     Handle handle = 0;
     if (free_.empty()) {
@@ -48,7 +47,7 @@ class Deadlines {
 
   void cancel(Handle handle) { slots_[handle].armed = false; }
 
-  // The handle is free for others from now on.
+  // Frees the handle for reuse by add().
   void remove(Handle handle) {
     Slot& slot = slots_[handle];
     slot.armed = false;
@@ -64,10 +63,10 @@ class Deadlines {
     return heap_.front().at;
   }
 
-  // Entries in the heap, those included that nothing will come of.
+  // The number of heap entries, including stale ones.
   size_t queued() const { return heap_.size(); }
 
-  // One whose deadline is not after `now`; it is not set any more.
+  // Unsets one deadline that is at or before `now`, and returns its payload.
   std::optional<Payload> take_due(Instant now) {
     while (!heap_.empty() && heap_.front().at <= now) {
       std::pop_heap(heap_.begin(), heap_.end(), later);
@@ -97,7 +96,7 @@ class Deadlines {
   struct Slot {
     Instant deadline;
     Instant queued_at;
-    uint32_t stamp = 0;  // of the one heap entry that counts
+    uint32_t stamp = 0;  // heap entries with another stamp are stale
     bool armed = false;
     bool queued = false;
     Payload payload{};

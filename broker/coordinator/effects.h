@@ -1,4 +1,4 @@
-// The output of a coordinator's state machine. The runner appends first, then sends the answers.
+// The output of a coordinator's state machine. The runner appends first, then sends the responses.
 
 #pragma once
 
@@ -13,14 +13,14 @@
 
 namespace barnabas::coordinator {
 
-// By which an answer finds its request; chosen by the caller, opaque here, unique while open.
+// Matches a response to its request. The caller chooses it; opaque, and unique among open requests.
 using Token = uint64_t;
-// Counts the batches that one shard wants appended, upwards from 1. Only the id of a refused
+// Numbers the batches that one shard appends, upwards from 1. Only the id of a refused
 // append (StateMachine::append_refused) is used again.
 using AppendId = uint64_t;
 
-// Both times of one moment: every decision is by `steady`, `wall` only goes into records and is
-// compared with what records say.
+// One moment on both clocks. Decisions use `steady`; `wall` is only written into records and
+// compared with stored timestamps.
 struct Now {
   Instant steady;
   WallTime wall;
@@ -55,7 +55,7 @@ struct Effects {
 
   std::vector<Append> appends;
   std::vector<Answer<Result>> answers;
-  // The shard has dropped its state (an append failed): replay the log anew, then call loaded().
+  // An append failed and the shard has dropped its state: replay the log again, then call loaded().
   bool reload = false;
 };
 

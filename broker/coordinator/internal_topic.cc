@@ -89,7 +89,7 @@ void InternalTopic::create(Executor& loop, Task then) {
   if (first) ask(loop);
 }
 
-// Another broker may create the topic, and this one is then not asked again.
+// The condition expires by itself: if another broker creates the topic, this one never retries.
 void InternalTopic::report(Executor& loop, std::string trouble) {
   const std::shared_ptr<Conditions> conditions = session_.conditions();
   if (conditions == nullptr) return;

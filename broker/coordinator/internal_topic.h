@@ -36,7 +36,7 @@ struct InternalTopicOptions {
   int32_t partitions = 50;
   int32_t replication = 3;
   int64_t segment_bytes = 104'857'600;
-  std::vector<std::pair<std::string, std::string>> configs{};  // over internal_topic_configs()
+  std::vector<std::pair<std::string, std::string>> configs{};  // override internal_topic_configs()
 };
 
 // The partition that stores a key. COORDINATOR_NOT_AVAILABLE: no such topic, or no leader.
@@ -47,7 +47,7 @@ struct Place {
   LeaderEpoch epoch = kNoLeaderEpoch;
   bool topic_exists = false;
 };
-// With the image's reader lock held.
+// Call with the image's reader lock held.
 Place place_of(const metadata::Image& image, std::string_view name, std::string_view key);
 
 class InternalTopic {
@@ -55,18 +55,18 @@ class InternalTopic {
   InternalTopic(Names names, InternalTopicOptions options, broker::ControllerSession& session)
       : names_(names), options_(std::move(options)), session_(session) {}
 
-  // So long after its own registration a broker waits for others.
+  // How long after its own registration a broker waits for other brokers.
   static constexpr Duration kGathering = std::chrono::seconds(3);
-  // This broker is registered, since `now`.
+  // Notes that this broker registered at `now`.
   void registered(Instant now);
 
-  // Those who ask wait this long for the outcome: a client that is told "not available" sleeps. It
-  // happens once in the life of a cluster, and making many partitions takes a slow disk a while.
+  // How long a request waits for the creation, because a client that gets "not available" backs
+  // off. Creation happens once per cluster, and many partitions take a while on a slow disk.
   static constexpr Duration kMoment = std::chrono::seconds(3);
 
-  // Creates it unless it exists. On `loop`; `then` runs there, once, when the topic has been
-  // created and this broker knows it, or the moment is over; at once, and nothing is created, while
-  // other brokers are waited for.
+  // Creates the topic unless it exists. Call on `loop`. `then` runs there once: when the topic is
+  // in this broker's image, the creation has failed, or kMoment has passed. While this broker still
+  // waits for other brokers, `then` runs at once and nothing is created.
   void create(Executor& loop, Task then);
 
  private:

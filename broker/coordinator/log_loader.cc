@@ -64,7 +64,7 @@ absl::Status LogLoader::take(std::string_view batches, Sink sink) {
     RETURN_IF_ERROR(reader.status());
   }
   RETURN_IF_ERROR(stream.status());
-  // A compacted log may end in a gap; an empty answer below its end is no reason to ask for ever.
+  // Treat an empty read below the end offset as the end. Otherwise loading would never finish.
   if (next_ == before) next_ = *end_;
   return absl::OkStatus();
 }

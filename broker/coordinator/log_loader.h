@@ -1,14 +1,14 @@
-// Reads a coordinator's partition from its start to its end, as the leader of one epoch, and says
-// when what was read is committed (S26).
+// Reads a coordinator's partition from start to end, as the leader of one epoch, and reports when
+// all records that it has read are committed (S26).
 //
 //   [not leading yet] -> [reading] -> [awaiting the high watermark] -> [loaded]
 //
-// The end is fixed when reading begins: nobody appends to such a partition but the coordinator that
-// is being loaded, or an earlier one of this broker whose appends have an unknown outcome; those
-// are in the log already, below that end, or will never be (the log is appended to before
-// Partition::produce() returns). What lies below the end and not below the high watermark may
-// still be lost with this leadership; so nothing is served before the high watermark has reached
-// the end.
+// The end offset is fixed when reading begins. That is safe because the only writers are the
+// coordinator that is loading, and an earlier one on this broker whose appends have an unknown
+// outcome. Those appends are either below the end already or never reach the log, because
+// Partition::produce() appends before it returns. Records between the high watermark and the end
+// can still be lost in a leader change, so the coordinator serves nothing until the high watermark
+// has reached the end.
 
 #pragma once
 
@@ -27,7 +27,7 @@ namespace barnabas::coordinator {
 class LogLoader {
  public:
   enum class Progress {
-    kNotLeading,  // ask again later: the replica has not taken up this epoch, or has lost it
+    kNotLeading,  // retry later: the replica does not lead in this epoch yet, or no longer
     kMore,        // call again
     kAwaiting,    // everything was read; the high watermark is below its end
     kLoaded,
@@ -44,9 +44,9 @@ class LogLoader {
   LogLoader(std::shared_ptr<partition::Partition> replica, LeaderEpoch epoch)
       : replica_(std::move(replica)), epoch_(epoch) {}
 
-  // Reads about `bytes` further. DATA_LOSS and the like: the log cannot be read.
+  // Reads about `bytes` more bytes. Fails, for example with DATA_LOSS, if the log cannot be read.
   absl::StatusOr<Progress> step(size_t bytes, Sink sink);
-  // Calls waiter->wake() when a kAwaiting may have become kLoaded. True: look again at once.
+  // Calls waiter->wake() when kAwaiting may have become kLoaded. True: call step() again now.
   bool watch(const std::weak_ptr<partition::Waiter>& waiter) const;
 
   uint64_t records() const { return records_; }

@@ -1,4 +1,4 @@
-// The shards of one I/O loop. Everything on that loop only; the runtime posts to it.
+// The shards of one I/O loop. Use only on that loop; the runtime posts its calls there.
 
 #pragma once
 
@@ -24,17 +24,17 @@ class LoopShards {
 
   explicit LoopShards(Executor& loop) : loop_(loop) {}
 
-  // This broker leads the partition in this epoch: loads it. If it is there already, only
-  // `max_append_bytes` counts.
+  // This broker leads the partition in this epoch: starts a shard and loads it. If the shard exists
+  // already, only updates `max_append_bytes`.
   void lead(int32_t partition, LeaderEpoch epoch, const typename Runner::Options& options,
             size_t max_append_bytes, std::shared_ptr<partition::Partition> replica,
             std::unique_ptr<Random> random);
-  // It does not, or no longer.
+  // This broker does not lead the partition: stops its shard, if there is one.
   void resign(int32_t partition);
   void resign_all();
 
-  // Without a shard the answer is COORDINATOR_LOAD_IN_PROGRESS: whoever asks here has seen that
-  // this broker leads.
+  // Responds COORDINATOR_LOAD_IN_PROGRESS if there is no shard yet: the caller has already seen
+  // that this broker leads the partition.
   void ask(int32_t partition, Command command, typename Runner::Done done);
   // Sends the command to every shard of this loop.
   void ask_each(const Command& command, AllDone done);
@@ -48,7 +48,7 @@ class LoopShards {
  private:
   Executor& loop_;
   std::map<int32_t, std::shared_ptr<Runner>> shards_;
-  Facts past_;  // what shards counted that are gone
+  Facts past_;  // the counters of shards that have resigned
 };
 
 template <class Machine>
@@ -60,7 +60,7 @@ void LoopShards<Machine>::lead(int32_t partition, LeaderEpoch epoch,
   if (known != shards_.end() && known->second->epoch() == epoch) {
     return known->second->limit_appends(max_append_bytes);
   }
-  // The same leader in a new epoch: what was under way in the old one has failed.
+  // If this broker also led the previous epoch, that epoch's open requests fail.
   resign(partition);
   auto shard =
       std::make_shared<Runner>(options, std::move(replica), epoch, loop_, std::move(random));

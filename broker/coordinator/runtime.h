@@ -1,12 +1,11 @@
 // Runs a coordinator on a broker: one state machine (state_machine.h) for each partition of its
 // internal topic that this broker leads, on the I/O loop that the partition's number selects.
 //
-//   handler (a connection's loop) --ask()--> post --> shard's loop --answer--> post --> handler
+//   handler (a connection's loop) --ask()--> post --> shard's loop --response--> post --> handler
 //
-// Commands that one loop asks about one key arrive in the order in which they were asked.
-// Leadership follows the committed image (image_changed); until a shard has loaded, and the high
-// watermark has passed what it loaded (S26), its commands are answered
-// COORDINATOR_LOAD_IN_PROGRESS.
+// Commands that one loop sends for one key arrive in order. Leadership follows the committed image
+// (image_changed). A shard responds COORDINATOR_LOAD_IN_PROGRESS until it has loaded the log and
+// the high watermark has passed the loaded records (S26).
 
 #pragma once
 
@@ -53,36 +52,36 @@ class Runtime {
           Random& random);
 
   // ---- On the metadata loop ----
-  // After the replicas have been told. Images from before this broker's own registration do not
-  // count (`registered`), as for the replicas.
+  // Call after the replicas have seen the image. Like them, the runtime ignores images from before
+  // this broker's own registration (`registered` is false).
   void image_changed(const metadata::Image& image, const metadata::Delta& delta, bool registered);
   // All shards resign.
   void stop();
 
   // ---- Thread-safe ----
   InternalTopic& internal_topic() { return topic_; }
-  // `done` runs on `from`, once: with the shard's answer, or NOT_COORDINATOR where another broker
-  // leads, or COORDINATOR_NOT_AVAILABLE where nobody does.
+  // `done` runs once, on `from`. It gets the shard's response, NOT_COORDINATOR if another broker
+  // leads the partition, or COORDINATOR_NOT_AVAILABLE if the partition has no leader.
   void ask(Command command, Executor& from, Done done);
   // For a command without a key. COORDINATOR_LOAD_IN_PROGRESS unless the shard is active here.
   void ask_partition(int32_t partition, Command command, Executor& from, Done done);
-  // All of them at once; `then` gets the answers in the order of the commands.
+  // Sends all commands at once. `then` gets the responses in the order of the commands.
   void ask_all(std::vector<Command> commands, Executor& from, AllDone then);
   // Sends the command to every shard on this broker. `done` runs on `from`.
   void ask_each_shard(const Command& command, Executor& from, AllDone done);
 
-  // For metrics: what the last look has found. A look is taken at most once a second, behind this
-  // call; so who calls every few seconds sees what was at his last call, or after it.
+  // Returns the last snapshot of the metrics, and starts a new one asynchronously, at most once a
+  // second. So a caller that polls every few seconds sees values no older than its previous call.
   Facts facts();
 
  private:
   using Shards = std::shared_ptr<LoopShards<Machine>>;  // shared with what is posted to its loop
 
-  // Of a batch's own header, and of the record's around key and value.
+  // Room for the batch header, and for the record's framing around its key and value.
   static constexpr size_t kAroundRecords = 1024;
   static constexpr Duration kBetweenLooks = std::chrono::seconds(1);
 
-  // Facts of each loop, as they come in.
+  // The last metrics snapshot of each loop.
   struct Looks {
     Mutex mutex;
     std::vector<Facts> of_loop GUARDED_BY(mutex);
@@ -130,7 +129,7 @@ void Runtime<Machine>::image_changed(const metadata::Image& image, const metadat
   if (!registered) return;
   const bool first = !std::exchange(judged_, true);
   if (first) topic_.registered(loops_.front()->loop().now());
-  // What may be appended follows the settings.
+  // A config change can affect max.message.bytes, which limits the appends of every shard.
   const bool all = delta.whole || first || !delta.configs.empty();
   for (const auto* deleted : {&delta.removed_topics, &delta.missed_topics}) {
     for (const auto& [id, name] : *deleted) topic_deleted(name);

@@ -1,20 +1,19 @@
-// One shard, carried out: its partition of the internal topic as the log, a loop as the only thread
-// and the clock. Lives on that loop, for one leadership (one leader epoch).
+// Runs one shard's state machine for one leader epoch. The shard's partition of the internal topic
+// is its log. One loop is its only thread and its clock.
 //
 //   start() -> [loading] --replayed, high watermark has passed the end--> [serving]
 //                  ^                                                          |
-//                  +------ an append failed: everything is read anew ---------+
-//   resign(): all who wait are answered NOT_COORDINATOR; nothing is done any more.
+//                  +------ an append failed: the log is read again -----------+
+//   resign(): all open requests get NOT_COORDINATOR, and the runner stops.
 //
-// Why it keeps S26: an append goes through Partition::produce() with acks=-1, so "done" means that
-// every in-sync replica has it on disk, and an error means that nobody knows; then the shard drops
-// all state, and what the log really holds is read back up to the end that the log has by then.
+// S26 holds because appends go through Partition::produce() with acks=-1. Success means that every
+// ISR member has the batch on disk. An error means that the outcome is unknown, so the shard drops
+// all state and reloads the log up to its current end.
 //
-// Appends go out in the order in which the shard decided them and several may be under way. A
-// client that commits and asks for its offsets without waiting in between must see what it
-// committed, as it would where requests are handled one by one; so such a read waits for the
-// appends that are under way when it comes, and not for those that follow
-// (StateMachine::waits_for_appends).
+// Appends are issued in the order in which the shard decided them, and several may be in flight. A
+// client that pipelines a commit and a fetch of its offsets must see that commit, as if requests
+// were handled one by one. So such a read waits for the appends that are in flight when it arrives,
+// but not for later ones (StateMachine::waits_for_appends).
 
 #pragma once
 
@@ -43,7 +42,7 @@ template <class MachineOptions>
 struct RunnerOptions {
   MachineOptions shard;
   Duration commit_timeout{std::chrono::seconds(5)};
-  bool skips_bad_records = false;               // that the state machine cannot replay
+  bool skips_bad_records = false;               // skip records that cannot be replayed
   std::shared_ptr<Conditions> conditions = {};  // may be null
 };
 
@@ -67,9 +66,9 @@ class ShardRunner final : public partition::Waiter,
               LeaderEpoch epoch, Executor& loop, std::unique_ptr<Random> random);
 
   void start();
-  // `done` runs on this loop, once, possibly from inside.
+  // `done` runs once, on this loop, possibly before ask() returns.
   void ask(Command command, Done done);
-  // A topic is gone, and with it what was committed for it.
+  // Tells the shard that a topic was deleted, so that it drops its state for the topic.
   void topic_deleted(const std::string& topic);
   void levels_changed();
   void resign();
@@ -86,7 +85,7 @@ class ShardRunner final : public partition::Waiter,
   enum class Phase { kLoading, kServing, kResigned };
 
   static constexpr std::string_view kSubject = Machine::kNames.subject;
-  // Read in one go; then others on this loop have their turn.
+  // Bytes to load before yielding to the loop's other tasks.
   static constexpr size_t kLoadBytes = size_t{1} << 20;
   static constexpr Duration kNotLeadingYet = std::chrono::milliseconds(20);
   static constexpr Duration kUnreadable = std::chrono::seconds(1);
@@ -103,7 +102,7 @@ class ShardRunner final : public partition::Waiter,
   void appended(AppendId id, kafka::ErrorCode error, const std::string& message,
                 Effects& consequences);
   void hand_in(Command command, Done done);
-  // Those who waited for appends whose outcome is known now.
+  // Runs the held-back commands whose appends have completed.
   void let_in();
   void set_timer();
   std::string name() const;
@@ -210,7 +209,7 @@ void ShardRunner<Machine>::load() {
   absl::StatusOr<LogLoader::Progress> progress = loader_->step(kLoadBytes, {record, marker});
   if (progress.ok() && !damage.ok()) progress = damage;
   if (!progress.ok()) {
-    // To serve from half of the state would be to lose the other half.
+    // Serving from a partly loaded state would lose the rest of it.
     LOG_EVERY_N(ERROR, 60) << "the " << kSubject << " of " << name()
                            << " cannot be loaded: " << progress.status().message()
                            << "; trying again. If it stays so, the replica is damaged: move the "
@@ -254,8 +253,8 @@ void ShardRunner<Machine>::loaded() {
   for (const std::string& topic : std::exchange(deleted_meanwhile_, {})) {
     shard_.topic_deleted(topic, now(), effects);
   }
-  // After a failure only once the log has taken something: what it refuses has everything read
-  // anew, again and again, and no read could be served meanwhile.
+  // After a failed append, wait for a successful one. If the log keeps rejecting appends,
+  // reconciling would cause one reload after another, and no read could be served.
   if (failures_ == 0) shard_.reconcile_topics(now(), effects);
   carry_out(std::move(effects));
 }
@@ -283,13 +282,13 @@ void ShardRunner<Machine>::hand_in(Command command, Done done) {
 
 template <class Machine>
 void ShardRunner<Machine>::let_in() {
-  if (letting_in_) return;  // whoever is let in comes by here: there may be thousands
+  if (letting_in_) return;  // each command re-enters here, and there may be thousands
   letting_in_ = true;
   while (!behind_.empty() &&
          (phase_ != Phase::kServing || behind_.front().append <= last_committed_)) {
     Behind next = std::move(behind_.front());
     behind_.pop_front();
-    // What has been appended since it came is not its business: there may always be something.
+    // Do not wait for appends issued after the command arrived: they may never stop coming.
     hand_in(std::move(next.command), std::move(next.done));
   }
   letting_in_ = false;
@@ -412,7 +411,7 @@ template <class Machine>
 void ShardRunner<Machine>::set_timer() {
   const std::optional<Instant> deadline = shard_.next_deadline();
   if (!deadline.has_value()) return;
-  // One that fires too early costs less than setting a new one with each heartbeat.
+  // A timer that fires early costs less than resetting the timer on each heartbeat.
   if (timer_ != 0 && timer_at_ <= *deadline) return;
   loop_.cancel(timer_);
   timer_at_ = *deadline;

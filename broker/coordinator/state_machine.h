@@ -8,8 +8,8 @@
 //       ^                               |
 //       +------- append_failed() -------+
 //
-// The state machine must answer each token exactly once, and only after every append that the
-// answer depends on is committed. Uncommitted (uncommitted.h) does that bookkeeping.
+// The state machine must respond to each token exactly once, and only after every append that the
+// response depends on is committed. Uncommitted (uncommitted.h) does that bookkeeping.
 //
 // Besides the virtual functions, a state machine M declares:
 //

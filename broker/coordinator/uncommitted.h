@@ -1,8 +1,7 @@
-// What a shard has appended and does not yet know to be committed, and the answers that wait for
-// it.
+// A shard's appends that are not yet known to be committed, and the responses that wait for them.
 //
-// Appends commit in their order, so one queue holds all: an answer that was decided on several
-// appends waits for the newest of them.
+// Appends commit in order, so one queue is enough: a response that depends on several appends waits
+// for the newest of them.
 
 #pragma once
 
@@ -21,18 +20,18 @@ template <class Effects>
 class Uncommitted {
  public:
   using Answer = coordinator::Answer<typename Effects::Result>;
-  // Carries over into committed state what the append says.
+  // Applies the append to the committed state. Runs when the append commits.
   using Apply = absl::AnyInvocable<void(Now now, Effects& effects)>;
 
   AppendId append(std::vector<LogRecord> records, WallTime at, Apply apply, Effects& effects);
   // The id that the next append will have.
   AppendId next() const { return next_; }
   bool waits(AppendId id) const { return !queue_.empty() && id >= queue_.front().id; }
-  // Answers at once if `after` is committed.
+  // Responds when `after` commits, or at once if it is committed already.
   void answer_after(AppendId after, Answer answer, Effects& effects);
-  // False: no such append waits (one of an earlier life).
+  // Commits `id` and all earlier appends. False: `id` is unknown, as after a reload.
   bool commit_through(AppendId id, Now now, Effects& effects);
-  // Forgets all appends; gives the answers that waited for them.
+  // Forgets all appends. Returns the responses that waited for them.
   std::vector<Answer> drop();
   // Forgets the newest append, which never reached the log, and frees its id. Returns its answers.
   std::vector<Answer> retract(AppendId id);

@@ -62,7 +62,7 @@ class HandReplica final : public partition::Partition {
   const metadata::TopicPartition& id() const override { return id_; }
   const std::string& topic() const override { return topic_; }
 
-  // Nobody asks it anything else.
+  // Stubs: the coordinator does not call these.
   std::optional<storage::FlushWork> begin_flush(size_t) override { return std::nullopt; }
   void flushed(const storage::FlushTicket&, const absl::Status&) override {}
   void update(const metadata::PartitionImage&, BrokerEpoch,
