@@ -28,9 +28,9 @@ class Coordination {
         groups(table, membership),
         shares(table) {}
 
-  // What commands are answered in this phase; nullopt: they are carried out.
+  // The error that commands get in this phase; nullopt if the shard is active.
   std::optional<kafka::ErrorCode> closed() const;
-  // Forgets everything, and answers all who wait.
+  // Drops all state, and fails all open requests with `error`.
   void drop(kafka::ErrorCode error, Effects& effects);
 
   GroupTable table;

@@ -20,7 +20,7 @@ using CoordinatorOptions = coordinator::RuntimeOptions<Options>;
 
 class Coordinator : public coordinator::Runtime<GroupMachine> {
  public:
-  // `file`: the defaults in this broker's file.
+  // `file`: the defaults from this broker's configuration file.
   Coordinator(const CoordinatorOptions& options, broker::ControllerSession& session,
               const partition::Partitions& partitions, const std::vector<Executor*>& loops,
               Random& random, const metadata::ConfigMap& file = {})

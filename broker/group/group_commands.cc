@@ -73,7 +73,7 @@ void GroupCommands::remove(Token token, const DeleteGroupsCommand& command, Now 
       after = std::max(after, removal.after);
       continue;
     }
-    // What an earlier deletion has appended may be all that there is to wait for.
+    // If an earlier deletion of the group is still uncommitted, the response waits for it.
     const Group* known = table_.lookup(name);
     if (known != nullptr) after = std::max(after, known->last_append);
     answer.groups.push_back({name, remove_one(name, now, effects)});

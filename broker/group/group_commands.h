@@ -1,4 +1,4 @@
-// What administrators ask about groups: ListGroups, DescribeGroups, DeleteGroups.
+// The admin requests for groups: ListGroups, DescribeGroups and DeleteGroups.
 
 #pragma once
 

@@ -53,7 +53,7 @@ void GroupMachine::handle(Token token, Command command, Now now, Effects& effect
 std::optional<Instant> GroupMachine::next_deadline() const {
   const std::optional<Instant> own = shard_.next_deadline();
   const std::optional<Instant> measurement = memory_.next_measurement();
-  if (!own.has_value() || !measurement.has_value()) return own;  // an active shard has one
+  if (!own.has_value() || !measurement.has_value()) return own;  // an active shard always has `own`
   return std::min(own, measurement);
 }
 

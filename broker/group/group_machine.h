@@ -15,7 +15,7 @@
 
 namespace barnabas::group {
 
-// Where one group stands, for metrics.
+// The state and size of one group, for metrics.
 struct GroupFacts {
   std::string group;
   GroupState state = GroupState::kEmpty;
@@ -28,7 +28,7 @@ struct OffsetFacts {
   int64_t offset = -1;
 };
 
-// What metrics show. `groups` and `offsets` are of those that this broker coordinates.
+// The coordinator's metrics. `groups` and `offsets` cover the groups that this broker coordinates.
 struct CoordinatorFacts {
   Statistics sums;
   std::vector<GroupFacts> groups;

@@ -1,5 +1,5 @@
-// Charges the groups of one shard to the memory budget. A group counts for the user who last made
-// it larger, and for nobody in particular after a load.
+// Charges the groups of one shard to the memory budget. A group is charged to the user who last
+// made it larger, and to no user after a load.
 //
 // A command is charged the most that it can add. From time to time all groups are measured, which
 // replaces those estimates.
@@ -25,7 +25,7 @@ class GroupMemory {
   // `budget` may be null.
   explicit GroupMemory(std::shared_ptr<const MemoryBudget> budget) : budget_(std::move(budget)) {}
 
-  // The error of a command that there is no memory for.
+  // Charges the command. Returns the error to respond with if the budget is exhausted.
   kafka::ErrorCode admit(const Shard& shard, const Command& command, Instant now);
   void measure(const Shard& shard, Instant now);
   std::optional<Instant> next_measurement() const;

@@ -17,7 +17,7 @@ inline constexpr size_t kOffsetBytes = 160;
 inline constexpr size_t kAssignedPartitionBytes = 100;
 inline constexpr size_t kNameBytes = 64;
 
-// The name is also a key of the table and of the owners.
+// The name is also stored as a key in GroupTable and in GroupMemory.
 inline size_t group_bytes(std::string_view group) { return 1024 + 3 * group.size(); }
 // Each pending offset has the names of its group and topic, in two indexes.
 inline size_t pending_offset_bytes(std::string_view group, std::string_view topic) {

@@ -14,7 +14,7 @@ namespace barnabas::group {
 
 class ImageCatalog final : public Catalog {
  public:
-  // `file`: the defaults in this broker's file (BrokerConfig::topic_defaults).
+  // `file`: the defaults from this broker's configuration file (BrokerConfig::topic_defaults).
   ImageCatalog(const broker::ControllerSession& session, BrokerId self, metadata::ConfigMap file)
       : session_(session), self_(self), file_(std::move(file)) {}
 

@@ -14,7 +14,7 @@ inline constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
 using OffsetsTopic = coordinator::InternalTopic;
 using GroupPlace = coordinator::Place;
 
-// With the image's reader lock held.
+// Call with the image's reader lock held.
 inline GroupPlace place_of(const metadata::Image& image, std::string_view group) {
   return coordinator::place_of(image, kOffsetsTopic, group);
 }

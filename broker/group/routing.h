@@ -1,5 +1,5 @@
-// A command, whichever it is: whose group it concerns, how a shard is asked it, and how it is
-// refused where there is no shard that could be asked.
+// Operations on a command of any type: finding its group, passing it to a shard, and rejecting it
+// when there is no shard.
 
 #pragma once
 
@@ -18,12 +18,12 @@ using Command =
                  DescribeConsumersCommand, ShareHeartbeatCommand, DescribeShareGroupCommand,
                  BeginShareOperationCommand, EndShareOperationCommand>;
 
-// Of DeleteGroups the first: it is asked for one group at a time. Of ListGroups and markers
-// nothing.
+// The command's group id. DeleteGroups is sent for one group at a time, so its first group is used.
+// Empty for ListGroups and markers.
 std::string_view group_of(const Command& command);
 
-// The answer of that command's kind that says `error`, wherever that kind has it: at the top, or at
-// each partition or group that was asked for.
+// Builds the command's error response. Depending on the response type, `error` is at the top level
+// or on each requested partition or group.
 Result refused(const Command& command, kafka::ErrorCode error);
 
 void hand_over(Shard& shard, Token token, Command command, Now now, Effects& effects);

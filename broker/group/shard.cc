@@ -112,7 +112,7 @@ void Shard::loaded(Now now, Effects& effects) {
 
 namespace {
 
-// True if the shard is not active, which is the answer then.
+// If the shard is not active, responds with the phase's error and returns true.
 template <class Command>
 bool refused(const Coordination& coordination, Token token, const Command& command,
              Effects& effects) {
@@ -298,7 +298,7 @@ void Shard::tick(Now now, Effects& effects) {
 
 void Shard::limit_appends(size_t bytes) { coordination_->table.options.max_append_bytes = bytes; }
 
-// ---- Sight ----
+// ---- Inspection ----
 
 bool Shard::active() const { return coordination_->phase == Coordination::Phase::kActive; }
 

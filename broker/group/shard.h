@@ -12,18 +12,18 @@
 //               first join                    all joined, or time is up
 //   [empty] ----------------> [preparing] --------------------------------> [completing]
 //      ^                       |    ^  ^                                        |
-//      +---- nobody is left ---+    |  +---- join, leave, expiry, no sync ------+
+//      +--- no members left ---+    |  +---- join, leave, expiry, no sync ------+
 //                                   +------------------------- [stable] <-------+
 //                                     join, leave, expiry        leader's assignment is committed
 //
-// The promises (S26, and Kafka's own):
-//   - decisions are made on working state (committed plus appended), answers are given and offsets
-//     read from committed state: an answer waits for the commit of everything it was decided on;
-//   - append failure or loss of leadership drops the state, and answers everybody who waits;
-//   - each token is answered exactly once; a join or sync within the longest session or rebalance
-//     timeout of its group, as long as appends complete;
+// Guarantees (S26, and Kafka's own):
+//   - decisions use the working state (committed plus appended), while responses and offset reads
+//     use the committed state: a response waits until every append that it depends on is committed;
+//   - a failed append or loss of leadership drops the state and fails all open requests;
+//   - each token gets exactly one response; a join or sync gets it within the longest session or
+//     rebalance timeout of its group, as long as appends complete;
 //   - a generation has one leader, and only its members may heartbeat, sync and commit in it;
-//   - what replay() builds from the appended records is what was there when they were appended.
+//   - replay() of the appended records rebuilds the state from the time of the append.
 //
 // Before loaded(): COORDINATOR_LOAD_IN_PROGRESS. After resign(): NOT_COORDINATOR. Not thread-safe.
 
@@ -57,8 +57,8 @@ class Shard {
   Shard& operator=(const Shard&) = delete;
 
   // ---- Loading (S26) ----
-  // Every record of the partition in order, compacted or not; no value: a tombstone. Kinds of
-  // records that this version does not know are passed over. DATA_LOSS: the record is damaged.
+  // Call for every record of the partition in order, compacted or not; a tombstone has no value.
+  // Skips record types that this version does not know. DATA_LOSS: the record is damaged.
   absl::Status replay(std::string_view key, std::optional<std::string_view> value);
   // A replay begins: forgets the pending offsets that a failed replay has left.
   void loading();
@@ -87,17 +87,17 @@ class Shard {
   void handle(Token token, const DescribeShareGroupCommand& command, Now now, Effects& effects);
   void handle(Token token, const BeginShareOperationCommand& command, Now now, Effects& effects);
   void handle(Token token, const EndShareOperationCommand& command, Now now, Effects& effects);
-  // These partitions are no more: what is committed for them goes too. No partitions: all of the
-  // topic. Nobody is answered.
+  // Deletes the committed offsets of deleted partitions. An empty list means the whole topic.
+  // Produces no response.
   void partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects);
-  // Does the same for deletions that the shard has missed, by its catalog.
+  // Does the same for deletions that the shard has missed, by comparing with the catalog.
   void reconcile_topics(Now now, Effects& effects);
 
   // ---- The log ----
-  // The batch, and so every one before it, is committed. Ids of an earlier life are ignored.
+  // This batch and all earlier ones are committed. Ids from before a reload are ignored.
   void committed(AppendId id, Now now, Effects& effects);
-  // It was refused, or nobody knows. NOT_LEADER_OR_FOLLOWER is passed on as NOT_COORDINATOR, all
-  // else as COORDINATOR_NOT_AVAILABLE: the outcome is unknown, and a retry finds it out.
+  // The append was rejected, or its outcome is unknown. Open requests get NOT_COORDINATOR for
+  // NOT_LEADER_OR_FOLLOWER, else COORDINATOR_NOT_AVAILABLE. The client's retry finds the outcome.
   void append_failed(AppendId id, kafka::ErrorCode error, Effects& effects);
   // The newest append, a transactional commit or a marker, is not in the log.
   void append_refused(AppendId id, kafka::ErrorCode error, Effects& effects);
@@ -105,20 +105,20 @@ class Shard {
   void resign(Effects& effects);
 
   // ---- Time ----
-  // When tick() has work at the earliest; may be too early, never too late.
+  // The time of the next tick(). It may be early, but never late.
   std::optional<Instant> next_deadline() const;
   void tick(Now now, Effects& effects);
 
-  // The offsets topic takes other batches from now on (Options::max_append_bytes).
+  // Updates Options::max_append_bytes after the offsets topic's batch size limit has changed.
   void limit_appends(size_t bytes);
 
-  // ---- Sight ----
+  // ---- Inspection ----
   bool active() const;
   Statistics statistics() const;
   // Every group that ListGroups shows, with the number of its members.
   void each_group(absl::FunctionRef<void(std::string_view group, GroupState state, size_t members)>
                       visit) const;
-  // Every committed offset (group, topic, partition, offset): for lag.
+  // Visits every committed offset, for the lag metrics.
   void each_offset(absl::FunctionRef<void(std::string_view group, std::string_view topic,
                                           int32_t partition, int64_t offset)>
                        visit) const;
@@ -126,8 +126,8 @@ class Shard {
   bool has_group(std::string_view group) const;
   size_t growth_by(const CommitOffsetsCommand& command) const;
   void each_size(absl::FunctionRef<void(std::string_view group, size_t bytes)> visit) const;
-  // All that a later replay must give again, as text: one line per offset and group, in order. Of
-  // a group whose rebalance is under way only its offsets: its members are not stored yet.
+  // The state that a replay must reproduce, as text: one line per offset and group, in order. A
+  // group that is rebalancing shows only its offsets, because its members are not stored yet.
   std::string stored_state() const;
 
  private:

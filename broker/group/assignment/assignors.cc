@@ -15,7 +15,7 @@ namespace {
 
 constexpr uint32_t kUnowned = std::numeric_limits<uint32_t>::max();
 
-// An assignment in the making. Partitions are numbered consecutively, topic by topic.
+// An assignment under construction. Partitions are numbered consecutively, topic by topic.
 struct Plan {
   explicit Plan(const AssignorInput& given) : input(given), first(given.topics.size() + 1, 0) {
     for (size_t topic = 0; topic < input.topics.size(); ++topic) {
@@ -37,7 +37,7 @@ struct Plan {
     return all;
   }
 
-  // Gives each member those of its previous partitions that it may still have.
+  // Gives each member its previous partitions, if they still exist and it still subscribes to them.
   void keep_previous() {
     absl::flat_hash_map<Uuid, uint32_t> by_id;
     for (uint32_t topic = 0; topic < input.topics.size(); ++topic) {
@@ -86,7 +86,7 @@ struct Plan {
   std::vector<uint32_t> owner;  // by partition number
 };
 
-// Each member gets P/M partitions, and P%M members one more: first those that already have it.
+// Each member gets P/M partitions. P%M members get one more, preferably members that have it now.
 std::vector<size_t> quotas_of(const std::vector<size_t>& loads, size_t partitions) {
   const size_t base = partitions / loads.size();
   size_t extra = partitions % loads.size();
@@ -101,7 +101,7 @@ std::vector<size_t> quotas_of(const std::vector<size_t>& loads, size_t partition
   return quotas;
 }
 
-// Every member subscribes to every topic.
+// For groups in which every member subscribes to every topic.
 void balance_by_quota(Plan& plan) {
   const std::vector<size_t> before = plan.loads();
   const std::vector<size_t> quotas = quotas_of(before, plan.owner.size());
@@ -127,7 +127,7 @@ void balance_by_quota(Plan& plan) {
   }
 }
 
-// Subscriptions differ.
+// For groups whose members have different subscriptions.
 class TopicBalancer {
  public:
   explicit TopicBalancer(Plan& plan)
@@ -141,7 +141,7 @@ class TopicBalancer {
     for (size_t topic = 0; topic < subscribers_.size(); ++topic) {
       if (!subscribers_[topic].empty()) topics.push_back(topic);
     }
-    // Topics with the least choice go first.
+    // Topics with the fewest subscribers go first.
     std::ranges::stable_sort(topics, {}, [&](size_t topic) { return subscribers_[topic].size(); });
     for (const size_t topic : topics) place_unowned(topic);
     // Each move lowers the sum of the squared loads, so the passes would also end without a limit.

@@ -38,7 +38,7 @@ class Catalog {
   virtual void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const = 0;
   // Whether the finalized level lets committed offsets be stored with their topic's id.
   virtual bool offsets_have_topic_ids() const = 0;
-  // The group's own settings over this broker's defaults. The group need not exist.
+  // The group's own settings, with this broker's defaults for the rest. The group need not exist.
   virtual metadata::ConsumerGroupSettings consumer_settings(std::string_view group) const = 0;
   virtual metadata::ShareGroupSettings share_settings(std::string_view group) const = 0;
 };

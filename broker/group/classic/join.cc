@@ -1,4 +1,4 @@
-// JoinGroup: who may come in, and what its coming means for the group.
+// JoinGroup: admits a member, and starts or continues a rebalance.
 
 #include <absl/container/btree_set.h>
 #include <absl/strings/str_cat.h>
@@ -15,7 +15,7 @@ namespace {
 
 using kafka::ErrorCode;
 
-// Enough to recognise a client by; a record's texts are bounded.
+// A prefix this long identifies the client, and keeps the member id within kMaxStoredText.
 constexpr size_t kClientIdInMemberId = 1'024;
 
 bool too_long(const std::string& text) { return text.size() > kMaxStoredText; }
@@ -32,7 +32,7 @@ ErrorCode check_form(const JoinCommand& command, const Options& options) {
   if (too_long(command.protocol_type)) return ErrorCode::kInconsistentGroupProtocol;
   for (const Protocol& protocol : command.protocols) {
     if (too_long(protocol.name)) return ErrorCode::kInconsistentGroupProtocol;
-    // It could never be stored, whatever the other members bring.
+    // This metadata alone is too large for the group's record.
     if (protocol.metadata.size() > options.max_append_bytes) return ErrorCode::kMessageTooLarge;
   }
   return ErrorCode::kNone;
@@ -43,7 +43,7 @@ void tidy(JoinCommand& command) {
   command.client_id = cut_utf8(command.client_id, kMaxStoredText);
   command.client_host = cut_utf8(command.client_host, kMaxStoredText);
   command.reason = cut_utf8(command.reason, kReasonShown);
-  // Of a protocol that is named twice the first counts.
+  // If a protocol is listed twice, keep the first.
   absl::btree_set<std::string> seen;
   std::erase_if(command.protocols,
                 [&](const Protocol& protocol) { return !seen.insert(protocol.name).second; });
@@ -59,7 +59,7 @@ std::string named(const std::string& member_id, const std::optional<std::string>
                                  : member_id;
 }
 
-// Null: nobody whom the group has. A static member that comes back has no id yet.
+// Null if the sender is not a member. A restarted static member has only its instance id.
 const Member* find_sender(Group& group, const JoinCommand& command) {
   const bool comes_back = command.member_id.empty() && command.instance_id.has_value();
   return comes_back ? group.find_static(*command.instance_id) : group.find(command.member_id);
@@ -91,7 +91,7 @@ void Membership::join(Token token, JoinCommand command, Now now, Effects& effect
   }
   const Member* member = find_sender(*group, command);
   if (!has_room(*group, member)) {
-    // Nobody waits for one who was sent away.
+    // Remove the rejected member, so that the rebalance does not wait for it.
     if (member != nullptr) remove_member(*group, std::string(member->id), effects);
     forget_pending(*group, command.member_id);
     refuse_join(group, token, ErrorCode::kGroupMaxSizeReached, "", effects);
@@ -109,8 +109,8 @@ void Membership::join(Token token, JoinCommand command, Now now, Effects& effect
   }
 }
 
-// While a group gathers, those count who have come to this rebalance: so a limit that was lowered
-// sends away the last to come, and a place in the earlier generation gives no right to one here.
+// During the join phase, only members that have joined this rebalance count. So a lowered limit
+// rejects the last members to join, even if they were in the previous generation.
 bool Membership::has_room(const Group& group, const Member* member) const {
   switch (group.state) {
     case GroupState::kPreparingRebalance:
@@ -171,15 +171,15 @@ void Membership::join_member(Group& group, Member& member, Token token, JoinComm
   const bool unchanged = same_protocols(member, command.protocols);
   switch (group.state) {
     case GroupState::kPreparingRebalance:
-      // No rebalance begins with it: this is its part in the one under way.
+      // The member joins the rebalance in progress, so the kind is not used.
       return update_member(group, member, token, std::move(command), RebalanceKind::kMemberJoined,
                            now, effects);
     case GroupState::kCompletingRebalance:
-      // It may only not have got the answer.
+      // The member may have missed the response: send it again.
       if (unchanged) return table_.reply(&group, token, joined(group, member), effects);
       break;
     case GroupState::kStable:
-      // The leader may know of something that changes the assignment and nobody's metadata.
+      // The leader may know of a change that affects the assignment but no member's metadata.
       if (group.is_leader(member)) {
         return update_member(group, member, token, std::move(command),
                              RebalanceKind::kLeaderRejoined, now, effects);
@@ -216,7 +216,7 @@ void Membership::add_member(Group& group, Token token, JoinCommand command, std:
   Member& member = group.add(std::move(owned), std::move(command.protocols));
   member.session = table_.timers.add({Due::Kind::kSession, &group, &member, nullptr});
   group.park_join(member, token);
-  // Its session does not run yet, but a join whose sender is gone must end some time.
+  // The session has not started yet, but the join must time out in case its sender has died.
   table_.timers.set(member.session, now.steady + table_.options.new_member_join_timeout);
   std::string text = with_reason(
       absl::StrCat("member ", named(member.id, member.instance_id), " joined"), command.reason);

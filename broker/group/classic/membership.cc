@@ -1,4 +1,4 @@
-// Staying and going: heartbeats, leaves, expired sessions.
+// Heartbeat, LeaveGroup and session expiry.
 
 #include "broker/group/classic/membership.h"
 
@@ -17,7 +17,7 @@ namespace {
 
 using kafka::ErrorCode;
 
-// "" if it is none of the members.
+// The member's id, or "" if `leaving` is not a member.
 std::string id_of(Group& group, const LeavingMember& leaving) {
   const Member* member = leaving.member_id.empty() ? group.find_static(*leaving.instance_id)
                                                    : group.find(leaving.member_id);
@@ -40,7 +40,7 @@ void Membership::heartbeat(Token token, const HeartbeatCommand& command, Now now
   if (command.generation != group->generation && !planted("group: skips the generation check")) {
     return answer(ErrorCode::kIllegalGeneration);
   }
-  // One who waits for his id to be told keeps the time of his join.
+  // A new member keeps its join timeout until it gets its JoinGroup response.
   Member& member = *group->find(command.member_id);
   if (!member.is_new) table_.keep_alive(member, now);
   answer(group->state == GroupState::kPreparingRebalance ? ErrorCode::kRebalanceInProgress
@@ -79,11 +79,11 @@ void Membership::leave(Token token, const LeaveCommand& command, Now now, Effect
   table_.reply(known, token, std::move(answer), effects);
   if (group == nullptr) return;
   if (!gone.empty()) return after_removal(*group, kind, std::move(gone), now, effects);
-  // Ids that had only been given out may have been what a rebalance waited for.
+  // A rebalance may have been waiting only for pending ids that have just left.
   pending_gone(*group, now, effects);
 }
 
-// May it leave? One whose id was only given out has left with this.
+// Checks that the member may leave. A pending id is removed right here.
 ErrorCode Membership::leave_one(Group& group, const LeavingMember& leaving) {
   if (leaving.member_id.empty()) {
     const bool known =
@@ -96,7 +96,7 @@ ErrorCode Membership::leave_one(Group& group, const LeavingMember& leaving) {
 
 void Membership::remove_member(Group& group, const std::string& member_id, Effects& effects) {
   Member& member = *group.find(member_id);
-  // If it is still there it comes again as a new one.
+  // A client that is still alive joins again as a new member.
   if (const std::optional<Token> token = group.take_join(member);
       token.has_value() && !planted("group: loses a parked join")) {
     refuse_join(&group, *token, ErrorCode::kUnknownMemberId, "", effects);
@@ -126,8 +126,8 @@ void Membership::after_removal(Group& group, RebalanceKind kind, std::string tex
 }
 
 void Membership::session_due(Group& group, Member& member, Now now, Effects& effects) {
-  // Who waits for the coordinator is alive, and gets a new session with the answer. One that does
-  // not know its id yet cannot be told from one that has gone.
+  // A member with a parked request counts as alive; the response restarts its session. A new member
+  // sends no heartbeats, so it cannot be told from a dead one and does expire.
   const bool waits = member.waits_for_join() || member.sync.has_value();
   if (waits && !member.is_new) return;
   std::string text = absl::StrCat("member ", member.id,

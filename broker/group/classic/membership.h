@@ -1,13 +1,12 @@
-// How members come, stay and go: JoinGroup, SyncGroup, Heartbeat, LeaveGroup and the timeouts, as
-// Kafka's classic protocol has it. The picture of a group's states is in shard.h.
+// Membership in Kafka's classic protocol: JoinGroup, SyncGroup, Heartbeat, LeaveGroup and the
+// timeouts. shard.h has the diagram of a group's states.
 //
 // Why it is safe:
-//   - A generation begins in one place (complete_join), with one leader and with exactly those who
-//     have joined; who is not among them is removed there, or keeps a place only by its instance
-//     id.
+//   - Only complete_join() starts a generation, with one leader and the members that have joined.
+//     It removes all other members, except static ones.
 //   - A group is stable only when the leader's assignment is committed; until then followers wait.
-//   - A member's request is parked in its member, once; every path that moves or removes the member
-//     takes the request out and answers it.
+//   - A waiting request is parked in its Member, once. Every path that moves or removes the member
+//     takes the request out and responds to it.
 
 #pragma once
 
@@ -32,22 +31,22 @@ class Membership {
   void heartbeat(Token token, const HeartbeatCommand& command, Now now, Effects& effects);
   void leave(Token token, const LeaveCommand& command, Now now, Effects& effects);
 
-  // A group that has been loaded comes into service.
+  // Starts the session timers of a loaded group, and a rebalance if the group needs one.
   void begin(Group& group, Now now, Effects& effects);
   void due(const Due& due, Now now, Effects& effects);
-  // Ids that were given out for the group are forgotten.
+  // Forgets the group's pending member ids.
   void drop_pending(Group& group);
 
   // ---- For the consumer protocol ----
   // Checks the limits that hold for any JoinGroup, and normalizes a valid one.
   kafka::ErrorCode check_join(JoinCommand& command) const;
   std::string new_member_id(const JoinCommand& command);
-  // Forgets the members without a record. Parked requests get REBALANCE_IN_PROGRESS.
+  // Removes all members and writes no record. Parked requests get REBALANCE_IN_PROGRESS.
   void dissolve(Group& group, Effects& effects);
 
  private:
   // ---- Joining (join.cc) ----
-  // `member`: the one who asks, if the group has it.
+  // `member`: the sender, or null if it is not a member yet.
   bool has_room(const Group& group, const Member* member) const;
   void join_new(Group& group, Token token, JoinCommand command, Now now, Effects& effects);
   void join_known(Group& group, Token token, JoinCommand command, Now now, Effects& effects);
@@ -60,8 +59,8 @@ class Membership {
   void update_member(Group& group, Member& member, Token token, JoinCommand command,
                      RebalanceKind kind, Now now, Effects& effects);
 
-  // ---- Static members that come back (static_members.cc) ----
-  // What it was, and what it meant to the group, until it came back.
+  // ---- Static members that rejoin (static_members.cc) ----
+  // The member's id and topics, and the group's leader, from before the member rejoined.
   struct Before {
     std::string member_id;
     std::string leader;
@@ -95,11 +94,11 @@ class Membership {
 
   // ---- Leaving ----
   kafka::ErrorCode leave_one(Group& group, const LeavingMember& leaving);
-  // The member's parked requests are answered UNKNOWN_MEMBER_ID.
+  // The member's parked requests get UNKNOWN_MEMBER_ID.
   void remove_member(Group& group, const std::string& member_id, Effects& effects);
   void after_removal(Group& group, RebalanceKind kind, std::string text, Now now, Effects& effects);
   void session_due(Group& group, Member& member, Now now, Effects& effects);
-  // False: that id was not given out, or has been used.
+  // False if the id is not pending.
   bool forget_pending(Group& group, const std::string& member_id);
   void pending_gone(Group& group, Now now, Effects& effects);
   void pending_due(Group& group, const std::string& member_id, Now now, Effects& effects);

@@ -1,4 +1,4 @@
-// From the wish for a new generation to the moment when it begins.
+// The phases of a rebalance: from its trigger to the new generation, and the SyncGroup timeout.
 
 #include <glog/logging.h>
 
@@ -16,8 +16,8 @@ using kafka::ErrorCode;
 
 namespace {
 
-// Named limit: from being given a member id to joining with it, where a group begins without an
-// initial delay.
+// How long the first rebalance of an empty group waits for pending member ids to join, if there is
+// no initial rebalance delay.
 constexpr Duration kNewcomersTime = std::chrono::seconds(1);
 
 }  // namespace
@@ -54,8 +54,8 @@ void Membership::prepare(Group& group, RebalanceKind kind, std::string text, Now
     return;
   }
   const bool fresh = std::exchange(group.initial_rebalance, false);
-  // Fixed now: a member that comes later cannot put it off for those who wait. Nor can one that was
-  // given an id and died, where nobody else is to be waited for.
+  // The deadline is fixed now, so a late member cannot delay the waiting ones. A group that was
+  // empty gets a short deadline, so that a client that got an id and died cannot delay it either.
   set_phase(group.join_phase, Due::Kind::kJoinPhase, group,
             now.steady + (fresh ? std::min(kNewcomersTime, group.rebalance_timeout())
                                 : group.rebalance_timeout()));
@@ -89,7 +89,7 @@ void Membership::complete_join(Group& group, Now now, Effects& effects) {
   for (const std::string& id : missing) remove_member(group, id, effects);
 
   if (group.size() > 0 && !group.elect_joined_leader()) {
-    // Only static members are left, and none has come: their sessions decide.
+    // Only static members are left, and none has joined. Wait until one joins or they all expire.
     set_phase(group.join_phase, Due::Kind::kJoinPhase, group,
               now.steady + group.rebalance_timeout());
     return;
@@ -126,8 +126,8 @@ void Membership::became_empty(Group& group, Now now, Effects& effects) {
   group.decided_on = id;
 }
 
-// Who has joined a generation and never asks for its assignment is gone, whatever its heartbeats
-// say: the others would wait for work that nobody does.
+// Removes members that joined the generation but never sent SyncGroup, even if they send
+// heartbeats. Otherwise their partitions would never be consumed.
 void Membership::sync_phase_due(Group& group, Now now, Effects& effects) {
   if (group.state != GroupState::kCompletingRebalance && group.state != GroupState::kStable) return;
   std::vector<std::string> missing;

@@ -1,8 +1,8 @@
-// A static member (one with an instance id) that comes back under a new member id.
+// A static member (one with an instance id) that rejoins under a new member id.
 //
-// If the group is stable and nothing changes for the others, it takes its old place: same
-// assignment, no rebalance. Its old id is fenced from then on, and the new one is stored first, so
-// that a coordinator elsewhere knows it too.
+// If the group is stable and nothing changes for the other members, the member keeps its assignment
+// without a rebalance. Its old id is fenced from then on. The new id is stored before the response,
+// so that the next coordinator knows it too.
 
 #include <absl/strings/str_cat.h>
 
@@ -27,12 +27,12 @@ void Membership::replace_static(Group& group, Member& member, Token token, JoinC
   member.session_timeout_ms = command.session_timeout_ms;
   member.rebalance_timeout_ms = command.rebalance_timeout_ms;
   group.set_protocols(member, std::move(command.protocols));
-  // Who has an instance id has had an id before.
+  // The instance has had a member id before, so it is not a new member.
   member.is_new = false;
   table_.keep_alive(member, now);
   group.park_join(member, token);
   come_back(group, member, token, before, command.can_skip_assignment, now, effects);
-  // Last, so that it waits for the new id to be stored, if that is on its way.
+  // Fence the old requests last, so that their responses wait for any append of the new id.
   if (parked_join.has_value()) {
     refuse_join(&group, *parked_join, ErrorCode::kFencedInstanceId, before.member_id, effects);
   }
@@ -50,8 +50,8 @@ void Membership::come_back(Group& group, Member& member, Token token, const Befo
     return rebalance_or_complete(group, RebalanceKind::kStaticReplaced, std::move(text), now,
                                  effects);
   }
-  // What else the metadata says (the partitions that it owned before, say) differs on every start
-  // and changes nothing for the others; the topics do.
+  // Compare only the topics. The rest of the metadata, such as the previously owned partitions,
+  // differs on every restart and does not affect the other members.
   const bool same_topics =
       !group.is_consumer_group() || subscribed_topics(group.metadata_of(member)) == before.topics;
   if (!same_topics) {
@@ -66,7 +66,7 @@ void Membership::come_back(Group& group, Member& member, Token token, const Befo
   prepare(group, RebalanceKind::kStaticReplaced, std::move(text), now, effects);
 }
 
-// False if the group cannot be stored.
+// False if the group's record is too large to store.
 bool Membership::take_over(Group& group, Member& member, Token token, bool can_skip_assignment,
                            const std::string& leader_before, Now now, Effects& effects) {
   reached("group: a static member took over from itself");
@@ -76,7 +76,7 @@ bool Membership::take_over(Group& group, Member& member, Token token, bool can_s
   if (can_skip_assignment) {
     answer.skip_assignment = group.is_leader(member);
   } else {
-    // Before v9 there is no other way to say "do not assign" than to name the leader that was.
+    // Before v9, the only way to make the member skip the assignment is to name the old leader id.
     answer.leader = leader_before;
     answer.members.clear();
   }
@@ -84,7 +84,7 @@ bool Membership::take_over(Group& group, Member& member, Token token, bool can_s
       {std::move(record)}, now.wall,
       [this, &group, token, answer = std::move(answer)](Now at, Effects& out) mutable {
         group.record_committed = true;
-        // A rebalance that began meanwhile answers its join, or has done so.
+        // If a rebalance has begun meanwhile, that rebalance responds to the join.
         Member* waiting = group.find(answer.member_id);
         if (group.state != GroupState::kStable || group.generation != answer.generation ||
             waiting == nullptr || waiting->join() != token) {

@@ -1,4 +1,4 @@
-// SyncGroup: the leader's assignment is stored, then everybody gets his part of it.
+// SyncGroup: stores the leader's assignment, then sends each member its part.
 
 #include <utility>
 
@@ -72,7 +72,7 @@ void Membership::store_assignment(Group& group, const SyncCommand& command, Now 
   }
   LogRecord record = group_record(group.id(), group.to_store(&assignments));
   if (size_in_batch(record) > table_.options.max_append_bytes) {
-    // The same again would follow: members stop on this error and say so.
+    // A retry would fail the same way, so use an error that makes clients stop and report it.
     refuse_assignment(group, ErrorCode::kUnknownServerError, now, effects);
     return prepare(group, RebalanceKind::kAssignmentTooLarge,
                    "the leader's assignment is too large for a record of the offsets topic "
@@ -87,7 +87,7 @@ void Membership::store_assignment(Group& group, const SyncCommand& command, Now 
       {std::move(record)}, now.wall,
       [this, &group, id, assignments = std::move(assignments)](Now at, Effects& out) mutable {
         group.record_committed = true;
-        // Unless a rebalance has ended this generation meanwhile.
+        // `storing` has changed if a rebalance has ended this generation meanwhile.
         if (group.storing == id) became_stable(group, std::move(assignments), at, out);
       },
       effects);
@@ -104,7 +104,7 @@ void Membership::became_stable(Group& group, std::map<std::string, std::string> 
         token.has_value()) {
       table_.reply(&group, *token, assigned(group, *member), effects);
     }
-    // A session that ended while the assignment was on its way to the log has not been acted upon.
+    // Restart the session: session_due() ignored any expiry while the SyncGroup was parked.
     table_.keep_alive(*member, now);
   }
 }

@@ -1,4 +1,4 @@
-// Texts that clients send and that are kept or shown.
+// Limits on text that clients send and the coordinator keeps or shows.
 
 #pragma once
 
@@ -6,7 +6,7 @@
 
 namespace barnabas::group {
 
-// What is shown of a client's own words.
+// The most bytes of a client's reason or id that are shown.
 inline constexpr size_t kReasonShown = 255;
 
 }  // namespace barnabas::group

@@ -91,7 +91,7 @@ void ConsumerProtocol::join(ConsumerGroup& group, Token token, JoinCommand comma
   }
   group.set_classic(*member, ClassicDetails{command.session_timeout_ms, command.protocols});
   subscribe(group, *member, {std::move(embedded->topics), ""}, now, effects);
-  // Unless a downgrade follows: its generation should be the epoch that the other members have.
+  // Keep the target if a downgrade follows: its generation should be the other members' epoch.
   const bool all_classic = group.classic_members() == group.size();
   if (!all_classic || !group.settings.may_downgrade) update_target(group, now, effects);
   group.reconcile(*member, &embedded->owned, /*force=*/true);

@@ -1,5 +1,5 @@
 // One group of the consumer protocol: its members, their assignments and who owns each partition.
-// Plain data: no clock and no log. It notes what has changed, and ConsumerProtocol appends that.
+// Plain data: no clock and no log. It tracks its changes, and ConsumerProtocol appends them.
 //
 // Invariant: a partition is in `assigned` or `revoking` of at most one member, its owner.
 
@@ -28,20 +28,20 @@ namespace barnabas::group {
 // Numbered as in the log.
 enum class ConsumerState : int8_t {
   kStable = 0,
-  kUnrevoked = 1,   // it must give up `revoking` before it moves to a newer epoch
-  kUnreleased = 2,  // another member still owns a part of its target
+  kUnrevoked = 1,   // the member must give up `revoking` before it moves to a newer epoch
+  kUnreleased = 2,  // another member still owns a part of this member's target
 };
 
-// Of a member that uses JoinGroup and SyncGroup.
+// The extra state of a member that uses JoinGroup and SyncGroup.
 struct ClassicDetails {
   int32_t session_timeout_ms = 0;
   std::vector<Protocol> protocols;  // never empty
   friend bool operator==(const ClassicDetails&, const ClassicDetails&) = default;
 };
 
-// The fields that are not marked "free" change only through ConsumerGroup.
+// Only ConsumerGroup changes the fields, except those marked "set directly".
 struct Consumer {
-  // Its three records in the log.
+  // The member's three records in the log.
   enum Record : uint8_t { kMetadata = 1, kTarget = 2, kCurrent = 4 };
 
   std::string id;
@@ -49,7 +49,7 @@ struct Consumer {
   const Subscription* subscription = nullptr;
   std::unique_ptr<ClassicDetails> classic;
 
-  // Free; call ConsumerGroup::touch(kMetadata) after a change.
+  // Set directly; call ConsumerGroup::touch(kMetadata) after a change.
   std::optional<std::string> rack;
   std::optional<std::string> assignor;
   std::string client_id;
@@ -58,7 +58,7 @@ struct Consumer {
 
   int32_t epoch = kJoinEpoch;
   int32_t previous_epoch = -1;
-  // After a load its true epoch may be up to this one, until its next heartbeat tells.
+  // After a load, the member's real epoch may be as high as this, until its next heartbeat.
   int32_t max_epoch = 0;
   ConsumerState state = ConsumerState::kStable;
   bool reconciled = false;  // stable in the group's assignment epoch
@@ -67,7 +67,7 @@ struct Consumer {
   PartitionSet assigned;
   PartitionSet revoking;
 
-  // Free.
+  // Set directly.
   uint32_t session_timer = 0;
   uint32_t rebalance_timer = 0;
 
@@ -99,7 +99,7 @@ class ConsumerGroup final : public ConsumerMembers {
     return group == nullptr ? nullptr : static_cast<ConsumerGroup*>(group->consumer.get());
   }
 
-  Group& base;  // the id, the offsets and the state that others see
+  Group& base;  // the id, the offsets and the externally visible state
 
   // ---- Stored ----
   // Both start at 1, because a member's epoch 0 means that it is joining.
@@ -107,7 +107,7 @@ class ConsumerGroup final : public ConsumerMembers {
   int32_t assignment_epoch = 1;
   int64_t assignment_ms = 0;  // wall time of the target assignment, or of the last member's leave
   int64_t metadata_hash = 0;  // of the topics that the target assignment covers
-  std::map<std::string, ResolvedRegex> regexes;  // those that members subscribe to
+  std::map<std::string, ResolvedRegex> regexes;  // the patterns that members subscribe to
 
   // ---- Not stored ----
   Changes changes;
@@ -136,28 +136,28 @@ class ConsumerGroup final : public ConsumerMembers {
   void clear_changes();
 
   // ---- Subscriptions ----
-  // True if it differs from the member's previous one. Its regex must be in `regexes`.
+  // True if the member's subscription has changed. The new regex must be in `regexes`.
   bool subscribe(Consumer& member, Subscription subscription);
   bool subscribes(const Consumer& member, const std::string& topic) const;
   const Subscriptions& subscriptions() const { return subscriptions_; }
   // The names and the regex's matches, sorted.
   std::vector<std::string> topics_of(const Subscription& subscription) const;
   Topics topics() const override;
-  // The one that most members ask for, else the default.
+  // The assignor that most members ask for, else the default.
   std::string assignor() const;
 
   // ---- Assignments ----
   void set_target(Consumer& member, PartitionSet target);
-  // The targets now belong to the group's epoch.
+  // Marks the targets as computed for the current group epoch.
   void complete_assignment(int64_t wall_ms);
-  // Moves the member as far toward its target as is safe. `owned` is what it reports to have; null:
-  // unknown. `force`: its target may have changed within the epoch. True if `assigned` changed.
+  // Moves the member as far toward its target as is safe. `owned`: the partitions that it reports,
+  // or null. `force`: its target may have changed within the epoch. True if `assigned` changed.
   bool reconcile(Consumer& member, const PartitionSet* owned, bool force);
-  // Takes over an epoch that the member may have.
+  // Sets the member's epoch to `claimed`, which must pass may_have_epoch().
   void confirm_epoch(Consumer& member, int32_t claimed);
-  // True if every partition of its target is its own or has no owner.
+  // True if no other member owns a partition of the member's target.
   bool target_is_free(const Consumer& member) const;
-  // A static member has stopped, and keeps `assigned` for its successor, who calls resume().
+  // A static member has stopped. It keeps `assigned` until its instance rejoins through resume().
   void suspend(Consumer& member);
   void resume(Consumer& member);
   GroupState state() const;

@@ -57,7 +57,7 @@ const char* why_invalid(const ConsumerHeartbeatCommand& command, size_t max_byte
   return nullptr;
 }
 
-// The error of a sender that claims to be a member already.
+// Checks the ids of a sender that claims to be a member already.
 ConsumerHeartbeatAnswer check_identity(const ConsumerGroup& group, const Consumer* member,
                                        const ConsumerHeartbeatCommand& command) {
   if (command.instance_id.has_value() &&
@@ -120,7 +120,7 @@ ConsumerHeartbeatAnswer ConsumerProtocol::respond(ConsumerHeartbeatCommand& comm
       return {ErrorCode::kGroupIdNotFound,
               absl::StrCat("Consumer group ", shown_id(command.group), " not found.")};
     }
-    // Its own removal may have downgraded the group. This error makes it join again.
+    // Removing this member may have downgraded the group. This error makes the member join again.
     return {ErrorCode::kUnknownMemberId,
             absl::StrCat("Group ", shown_id(command.group), " uses the classic protocol now.")};
   }

@@ -46,7 +46,7 @@ class ConsumerProtocol {
   absl::Status replay(std::string_view key, std::optional<std::string_view> value) {
     return replayed_.replay(key, value);
   }
-  // Call before classic groups begin.
+  // Call before Membership::begin() starts the classic groups.
   void loaded(Now now);
   // Call when the table is cleared.
   void drop();
@@ -59,7 +59,7 @@ class ConsumerProtocol {
   void describe(Token token, const DescribeConsumersCommand& command, Effects& effects);
 
   // ---- Classic members (classic_members.cc) ----
-  // The group of this id if it uses the consumer protocol. Its classic requests come here.
+  // The group with this id, if it uses the consumer protocol. Its classic requests go here too.
   ConsumerGroup* find(std::string_view group) const {
     return ConsumerGroup::of(table_.find(group));
   }

@@ -1,5 +1,5 @@
 // Converts a group between the classic and the consumer protocol. Its offsets are not touched,
-// and generations and epochs continue each other.
+// and the new epoch or generation continues from the old one.
 
 #include <absl/strings/str_cat.h>
 
@@ -80,7 +80,7 @@ std::optional<StoredGroup> as_classic_group(const ConsumerGroup& group, const Ca
   for (const auto& [id, member] : group.members()) {
     const std::string& metadata =
         std::ranges::find(member->classic->protocols, *stored.protocol, &Protocol::name)->metadata;
-    // With the partitions that it is revoking, in case the group is upgraded again meanwhile.
+    // Include the partitions being revoked, in case the group is upgraded again meanwhile.
     PartitionSet owned = member->assigned;
     owned.insert(owned.end(), member->revoking.begin(), member->revoking.end());
     normalize(owned);
@@ -110,7 +110,7 @@ absl::StatusOr<ConsumerGroup*> ConsumerProtocol::upgrade(
     if (!settings.may_upgrade) return refuse("group.consumer.migration.policy does not allow it");
     if (!base.is_consumer_group()) return refuse("its members are not consumers");
     if (const char* why = copy_classic_members(*group, catalog())) return refuse(why);
-    // Ahead of the copied targets, which may be incomplete.
+    // Force a new target assignment, because the copied targets may be incomplete.
     ++group->epoch;
   }
   std::vector<LogRecord> records = all_records(*group);

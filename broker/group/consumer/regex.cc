@@ -13,7 +13,7 @@ namespace {
 
 constexpr int64_t kMaxRegexMemory = int64_t{1} << 20;
 constexpr size_t kRegexErrorShown = 200;
-// Between two evaluations of one pattern: a millisecond per topic of the cluster, within these.
+// Bounds of the gap between two evaluations of one pattern, which is 1 ms per topic in the cluster.
 constexpr size_t kMinRefreshGapMs = 1000;
 constexpr size_t kMaxRefreshGapMs = 10'000;
 

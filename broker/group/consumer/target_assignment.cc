@@ -1,4 +1,4 @@
-// When and from what the target assignment is computed.
+// Decides when to compute the target assignment, and collects the assignor's input.
 
 #include <absl/container/flat_hash_map.h>
 #include <absl/strings/str_cat.h>

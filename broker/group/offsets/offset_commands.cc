@@ -14,7 +14,7 @@ namespace {
 
 using kafka::ErrorCode;
 
-// Kafka's own limit; whether there is such a topic, the handler has checked.
+// Kafka's limit. The handler has already checked that the topic exists.
 constexpr size_t kMaxTopicName = 249;
 
 // Looks up each topic name in the catalog once. Without a catalog, every offset is current.
@@ -70,7 +70,7 @@ ErrorCode OffsetCommands::check_commit(const CommitOffsetsCommand& command, Grou
   if (command.generation < 0 && command.member_id.empty() && !command.instance_id.has_value()) {
     // Before KIP-447, the producer's epoch alone fenced a transactional commit.
     if (command.transaction.has_value()) return ErrorCode::kNone;
-    // Not a member: only where no member's work can be overwritten.
+    // A non-member may only commit to an empty group, where it cannot overwrite a member's offsets.
     return ErrorCode::kUnknownMemberId;
   }
   if (group->consumer != nullptr) {
@@ -82,8 +82,8 @@ ErrorCode OffsetCommands::check_commit(const CommitOffsetsCommand& command, Grou
     reached("group: a commit of another generation was refused");
     return ErrorCode::kIllegalGeneration;
   }
-  // It has heard of the new generation, so what it commits may be another's by now.
-  // Producers do not expect this error, and their pending offsets hold the new owner back.
+  // The member knows the new generation, so its partitions may have a new owner. Transactions are
+  // exempt: producers do not expect this error, and their pending offsets hold the new owner back.
   if (group->state == GroupState::kCompletingRebalance && !command.transaction.has_value()) {
     return ErrorCode::kRebalanceInProgress;
   }
@@ -103,7 +103,7 @@ void OffsetCommands::commit(Token token, CommitOffsetsCommand command, Now now, 
 
   const int64_t wall = now.wall.time_since_epoch().count();
   const int64_t longest = std::numeric_limits<int64_t>::max() - wall;
-  // 0 is what sarama 1.41 says for "as the broker keeps them", and would be gone at once.
+  // Sarama 1.41 sends 0 for the broker's default. Taken literally, 0 would expire offsets at once.
   const int64_t expiry =
       command.retention_ms <= 0 ? -1 : wall + std::min(command.retention_ms, longest);
   std::vector<OffsetChange> changes;
@@ -209,7 +209,7 @@ void OffsetCommands::remove(Token token, const DeleteOffsetsCommand& command, No
   if (group == nullptr) {
     answer.error = ErrorCode::kGroupIdNotFound;
   } else if (group->state != GroupState::kEmpty && !group->is_consumer_group()) {
-    // Nobody can tell which topics its members use.
+    // The members are not consumers, so their topics are unknown.
     answer.error = ErrorCode::kNonEmptyGroup;
   }
   if (answer.error != ErrorCode::kNone) {
@@ -232,7 +232,7 @@ void OffsetCommands::remove(Token token, const DeleteOffsetsCommand& command, No
     }
   }
   table_.append_changes(*group, std::move(deleted), false, now, effects);
-  // Also for what others have deleted and is not committed yet.
+  // Also waits for uncommitted deletions by other requests.
   table_.uncommitted.answer_after(group->last_append, {token, std::move(answer)}, effects);
 }
 
@@ -318,8 +318,8 @@ void OffsetCommands::expire(Now now, Effects& effects) {
 }
 
 // A group with a protocol keeps its offsets while it has members, and for the retention time after
-// they left; a stable consumer group drops those of topics that nobody subscribes to any more.
-// Where no group protocol is used, each offset has the time from its own commit on (KIP-211).
+// they left. A stable consumer group also expires the offsets of topics that no member subscribes
+// to. In a group without a protocol, each offset's retention starts at its commit (KIP-211).
 void OffsetCommands::expire_group(Group& group, Now now, Effects& effects) {
   const bool empty = group.state == GroupState::kEmpty;
   const bool simple = !group.protocol_type.has_value();

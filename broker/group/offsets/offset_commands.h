@@ -1,8 +1,8 @@
-// Committed offsets: OffsetCommit, OffsetFetch, OffsetDelete, and their end by retention or with
-// their topic.
+// Committed offsets: OffsetCommit, OffsetFetch, OffsetDelete, and the removal of offsets that have
+// expired or whose topic was deleted.
 //
-// An offset is acknowledged when its record is committed, and read from what is committed (S26): so
-// what a client has read or was told is never taken back, whoever coordinates next.
+// An offset is acknowledged only when its record is committed, and reads see only committed records
+// (S26). So an offset that a client has read or had acknowledged survives a coordinator change.
 //
 // An offset belongs to a topic id. One without an id belongs to the topic that has its name, and is
 // stored again with that topic's id as soon as the finalized level allows it.
@@ -33,7 +33,7 @@ class OffsetCommands {
   void partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects);
   // Catches up on deletions that this shard has missed, and gives ids to offsets without one.
   void reconcile(Now now, Effects& effects);
-  // Forgets what is older than the retention and, with their last offset, groups without members.
+  // Deletes offsets older than the retention time, and empty groups that have no offset left.
   void expire(Now now, Effects& effects);
 
  private:

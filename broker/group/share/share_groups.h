@@ -2,7 +2,7 @@
 //
 // Partitions are not exclusive, so a member gets its new assignment with its next heartbeat and
 // revokes nothing. A change only marks the group; the next heartbeat raises the group epoch and
-// assigns. Every answer waits for the commit of the group's last append.
+// assigns. Every response waits for the commit of the group's last append.
 
 #pragma once
 
@@ -74,7 +74,7 @@ class ShareGroups final : public GroupKind {
   Check check_new_group(const std::string& id);
   Entry& create(const std::string& id, Now now, Effects& effects);
   void append(ShareGroup& group, std::vector<LogRecord> records, Now now, Effects& effects);
-  // Whether a group with these topics, or none, can also track `more`.
+  // Checks that `group` (null: a new group) can also track the partitions in `more`.
   Check check_room(const ShareGroup* group, const std::vector<TopicInfo>& more) const;
   bool forget_deleted_topics(ShareGroup& group) const;
   void reply(const std::string& id, Token token, Result result, Effects& effects);
@@ -110,7 +110,7 @@ class ShareGroups final : public GroupKind {
   GroupTable& table_;
   ShareGroupMap groups_;
   coordinator::Deadlines<Session> sessions_;
-  AppendId last_deletion_ = 0;  // "not found" waits for it
+  AppendId last_deletion_ = 0;  // a "not found" response waits for this append
   uint64_t last_operation_ = 0;
 };
 

@@ -1,8 +1,8 @@
-// What a coordinator shard is asked, and what it answers: plain values, without wire versions.
+// The commands of a coordinator shard and their responses: plain values, without wire versions.
 //
-// The handlers map requests of every version to these commands and the answers back; what a version
-// means beyond its fields is a flag here (`require_member_id`, `can_skip_assignment`). Texts are
-// owned: commands outlive the request's frame.
+// The handlers convert requests of every version to these commands, and convert the responses back.
+// Behavior that depends on the version is a flag here (`require_member_id`, `can_skip_assignment`).
+// Commands own their strings, because they outlive the request's frame.
 
 #pragma once
 
@@ -29,7 +29,7 @@ using coordinator::Token;
 
 // ---- Membership ----
 
-// One assignment protocol that a member supports, with what it has to say under it.
+// One assignment protocol that a member supports, with the member's metadata for it.
 struct Protocol {
   std::string name;
   std::string metadata;
@@ -45,13 +45,13 @@ struct JoinCommand {
   int32_t session_timeout_ms = 0;
   int32_t rebalance_timeout_ms = -1;  // -1 (JoinGroup v0): the session timeout
   std::string protocol_type;
-  std::vector<Protocol> protocols;  // most wanted first
-  std::string reason;               // the client's own words (v8+)
-  // v4+: a new dynamic member is sent away with its id first.
+  std::vector<Protocol> protocols;  // in order of preference
+  std::string reason;               // free text from the client (v8+)
+  // v4+: a new dynamic member first gets MEMBER_ID_REQUIRED with its id, and must join again.
   bool require_member_id = false;
-  // v9+: a static leader that comes back is told that there is nothing to assign.
+  // v9+: a static leader that rejoins can be told to skip the assignment.
   bool can_skip_assignment = false;
-  std::string user{};  // whose memory it takes
+  std::string user{};  // is charged for the memory
 };
 
 struct JoinedMember {
@@ -84,7 +84,7 @@ struct SyncCommand {
   std::optional<std::string> protocol_type;  // v5+
   std::optional<std::string> protocol;       // v5+
   std::vector<MemberAssignment> assignments;
-  std::string user{};  // whose memory it takes
+  std::string user{};  // is charged for the memory
 };
 
 struct SyncAnswer {
@@ -122,10 +122,10 @@ struct LeftMember {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
 };
 
-// Before v3 there is one member and its error is the answer's, unless `error` is set.
+// Before v3 a request has one member, whose error becomes the response's unless `error` is set.
 struct LeaveAnswer {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
-  std::vector<LeftMember> members;  // in the order asked
+  std::vector<LeftMember> members;  // in request order
 };
 
 // ---- Offsets ----
@@ -148,15 +148,15 @@ struct CommitOffsetsCommand {
   int32_t generation = -1;  // -1 with an empty member id: not a member
   std::string member_id;
   std::optional<std::string> instance_id;
-  // v2-4: how long to keep them; -1: as the broker is configured.
+  // v2-4: the retention time of these offsets; -1: the broker's setting.
   int64_t retention_ms = -1;
-  // An unknown generation of an unknown group is GROUP_ID_NOT_FOUND from v9, before
+  // True from v9: a commit with a generation to an unknown group gets GROUP_ID_NOT_FOUND instead of
   // ILLEGAL_GENERATION. Members of the consumer protocol must use v9 or later.
   bool knows_group_id_not_found = false;
   std::vector<TopicOffsetsToCommit> topics;
   // TxnOffsetCommit: the offsets are pending until the producer's marker arrives.
   std::optional<partition::TransactionGuard> transaction{};
-  std::string user{};  // whose memory it takes
+  std::string user{};  // is charged for the memory
 };
 
 // A transaction marker for the shard's partition of __consumer_offsets.
@@ -178,9 +178,9 @@ struct TopicErrors {
   std::vector<PartitionError> partitions;
 };
 
-// An error of the whole command stands at each partition, as Kafka does it.
+// An error of the whole command is repeated on each partition, as in Apache Kafka.
 struct CommitOffsetsAnswer {
-  std::vector<TopicErrors> topics;  // in the order asked
+  std::vector<TopicErrors> topics;  // in request order
 };
 
 struct TopicPartitions {
@@ -192,7 +192,7 @@ struct FetchOffsetsCommand {
   std::string group;
   std::optional<std::vector<TopicPartitions>> topics;  // nullopt: all that are committed
   bool require_stable = false;
-  // v9+: a member of the consumer protocol names itself.
+  // v9+: set by members of the consumer protocol.
   std::string member_id = {};
   int32_t member_epoch = -1;
 };
@@ -237,12 +237,12 @@ struct DeletedGroup {
 };
 
 struct DeleteGroupsAnswer {
-  std::vector<DeletedGroup> groups;  // in the order asked
+  std::vector<DeletedGroup> groups;  // in request order
 };
 
 struct ListGroupsCommand {
-  std::vector<std::string> states;  // any case; empty: all
-  std::vector<std::string> types;   // any case; empty: all
+  std::vector<std::string> states;  // case-insensitive; empty: all
+  std::vector<std::string> types;   // case-insensitive; empty: all
 };
 
 struct ListedGroup {
@@ -270,19 +270,19 @@ struct DescribedMember {
   std::string assignment;
 };
 
-// A group that is not there is GROUP_ID_NOT_FOUND and kDead; before DescribeGroups v6 that is no
-// error on the wire.
+// An unknown group gets GROUP_ID_NOT_FOUND and kDead. Before DescribeGroups v6, that error is not
+// sent on the wire.
 struct DescribeGroupAnswer {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   GroupState state = GroupState::kDead;
   std::string protocol_type;
   std::string protocol;  // "" unless the group is stable
   std::vector<DescribedMember> members;
-  // Beyond what Kafka shows.
+  // Not in Kafka's response.
   int32_t generation = 0;
   std::string leader;
   std::optional<RebalanceReason> last_rebalance;
-  // When the first of its offsets expires if it stays as it is, ms since 1970; -1: none does.
+  // When the first offset expires if the group does not change, in ms since 1970; -1: never.
   int64_t offsets_expire_ms = -1;
 };
 

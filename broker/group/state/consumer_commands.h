@@ -1,4 +1,4 @@
-// The commands of the consumer protocol (KIP-848), and their answers.
+// The commands of the consumer protocol (KIP-848), and their responses.
 
 #pragma once
 
@@ -15,7 +15,7 @@
 
 namespace barnabas::group {
 
-// Member epochs with a meaning of their own.
+// Special member epochs.
 inline constexpr int32_t kJoinEpoch = 0;
 inline constexpr int32_t kLeaveEpoch = -1;
 inline constexpr int32_t kStaticLeaveEpoch = -2;  // keeps its partitions until its session ends
@@ -49,7 +49,7 @@ struct ConsumerHeartbeatCommand {
   std::string client_id;
   std::string client_host;
   TopicFilter may_describe;
-  std::string user{};  // whose memory it takes
+  std::string user{};  // is charged for the memory
 };
 
 struct DescribedConsumer {
@@ -74,7 +74,7 @@ struct DescribeConsumersAnswer {
   int32_t assignment_epoch = 0;
   std::string assignor = {};
   std::vector<DescribedConsumer> members = {};
-  // Beyond what Kafka shows; see DescribeGroupAnswer.
+  // Not in Kafka's response; see DescribeGroupAnswer.
   std::optional<RebalanceReason> last_rebalance = {};
   int64_t offsets_expire_ms = -1;
 };

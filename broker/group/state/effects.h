@@ -1,4 +1,4 @@
-// What a shard wants done. The shell carries effects out in their order, appends before answers.
+// The output of a shard. The shell carries effects out in order, appends before responses.
 
 #pragma once
 

@@ -134,7 +134,7 @@ void Group::set_pending_timer(const std::string& member_id, Timers::Handle timer
 int64_t Group::expiry_of(const StoredOffset& offset, std::chrono::milliseconds retention) const {
   if (offset.expire_timestamp_ms >= 0) return offset.expire_timestamp_ms;
   int64_t since = offset.commit_timestamp_ms;
-  // What an administrator commits to a group that is long empty has its time, too.
+  // Take the later time, so that a commit to a long-empty group also gets the full retention.
   if (protocol_type.has_value() && state == GroupState::kEmpty) {
     since = std::max(since, state_timestamp_ms);
   }
@@ -142,7 +142,7 @@ int64_t Group::expiry_of(const StoredOffset& offset, std::chrono::milliseconds r
 }
 
 int64_t Group::first_expiry(std::chrono::milliseconds retention) const {
-  // What a group with members reads stays for as long as it has them.
+  // Offsets of subscribed topics do not expire while the group has members.
   if (state != GroupState::kEmpty && protocol_type.has_value()) return -1;
   int64_t first = -1;
   offsets.each_working([&](const std::string&, int32_t, const StoredOffset& offset) {
@@ -194,7 +194,7 @@ std::string Group::select_protocol() const {
     const auto wanted = votes.find(protocol.name);
     if (wanted != votes.end() && wanted->second == most) return protocol.name;
   }
-  // What all know, the leader knows.
+  // Unreachable: the leader supports every protocol that got a vote.
   return votes.begin()->first;
 }
 
@@ -265,7 +265,7 @@ void Group::load(StoredGroup stored) {
   record_appended = true;
   record_committed = true;
   for (StoredMember& from : stored.members) {
-    // No coordinator writes such; what cannot be told apart cannot be coordinated.
+    // No coordinator writes empty or duplicate ids. Skip such members: they cannot be told apart.
     const bool twice = find(from.member_id) != nullptr ||
                        (from.instance_id.has_value() && find_static(*from.instance_id) != nullptr);
     if (from.member_id.empty() || twice) continue;

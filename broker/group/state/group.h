@@ -1,8 +1,8 @@
-// One group of the classic protocol: its members, what they support, and which of them wait for an
-// answer. What follows from a change (timers, answers, records) is decided by Membership.
+// One group of the classic protocol: its members, their protocols and their parked requests.
+// Membership decides the consequences of a change (timers, responses, records).
 //
-// Counts that are asked for on every join (who supports a protocol, who has not come yet) are kept,
-// not recomputed: joining costs no walk over the members, however many there are.
+// The counts that every join needs (members that support a protocol, members that have joined) are
+// kept up to date, so a join does not iterate over the members.
 //
 // Plain data: no clock, no log.
 
@@ -32,7 +32,7 @@ namespace barnabas::group {
 class Group;
 struct Member;
 
-// What a deadline is about.
+// The payload of a timer.
 struct Due {
   enum class Kind : uint8_t { kSession, kPendingJoin, kJoinPhase, kSyncPhase, kRetention };
   Kind kind = Kind::kSession;
@@ -50,7 +50,7 @@ struct Member {
   int32_t session_timeout_ms = 0;
   int32_t rebalance_timeout_ms = 0;
   std::string assignment;
-  // It has not been told its id yet, so it cannot send heartbeats.
+  // The member has not had a JoinGroup response yet, so it cannot send heartbeats.
   bool is_new = false;
   std::optional<Token> sync;  // a parked SyncGroup
   Timers::Handle session = 0;
@@ -64,7 +64,7 @@ struct Member {
   friend class Group;
   std::vector<Protocol> protocols_;
   std::optional<Token> join_;  // a parked JoinGroup
-  bool must_sync_ = false;     // has joined this generation, not asked for its assignment yet
+  bool must_sync_ = false;     // has joined this generation, but has not sent SyncGroup yet
 };
 
 class Group {
@@ -77,13 +77,13 @@ class Group {
 
   const std::string& id() const { return id_; }
 
-  // ---- State that Membership moves ----
+  // ---- State that Membership changes ----
   GroupState state = GroupState::kEmpty;
   int32_t generation = 0;
   std::optional<std::string> protocol_type;
   std::optional<std::string> protocol;
-  int64_t state_timestamp_ms = -1;  // when it became what the log says; -1: not said
-  // The first rebalance of an empty group waits for more members to come.
+  int64_t state_timestamp_ms = -1;  // wall time of the stored state change; -1: unknown
+  // The first rebalance of an empty group waits for more members to join.
   bool initial_rebalance = false;
   bool member_added = false;  // since the initial delay was last extended
   Duration initial_delay{};
@@ -91,20 +91,20 @@ class Group {
   std::optional<Timers::Handle> join_phase;
   std::optional<Timers::Handle> sync_phase;
   std::unique_ptr<RebalanceReason> last_rebalance;
-  // Its record is that of a downgrade, whose assignment may be incomplete.
+  // The group was loaded from a downgrade's record, whose assignment may be incomplete.
   bool loaded_without_leader = false;
 
-  // ---- What stands in the log (S26) ----
+  // ---- State in the log (S26) ----
   GroupOffsets offsets;
-  // The newest append that changed the group apart from its offsets: answers that are decided on
-  // the group wait for it. 0: none.
+  // The newest append that changed the group, apart from its offsets. Responses that depend on the
+  // group's state wait for it. 0: none.
   AppendId decided_on = 0;
   AppendId last_append = 0;
   // The assignment of this generation is appended; the group is stable when that is committed.
   std::optional<AppendId> storing;
   bool record_appended = false;   // a record of the group is in the log, committed or not
   bool record_committed = false;  // and it is committed
-  // Deleted, and the tombstone is not committed: for decisions the group is not there.
+  // The group is deleted, but its tombstone is not committed. Decisions treat the group as absent.
   bool deleted = false;
 
   // Set while the group uses the consumer protocol. It then has no classic members, and `state` is
@@ -121,25 +121,25 @@ class Group {
   Member* find(std::string_view member_id);
   // Null if no member has this instance id.
   Member* find_static(std::string_view instance_id);
-  // The error of one who is not, or not any more, this member; or NONE.
+  // UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID unless the ids belong to a current member.
   kafka::ErrorCode check(const std::string& member_id,
                          const std::optional<std::string>& instance_id);
 
   Member& add(std::unique_ptr<Member> member, std::vector<Protocol> protocols);
-  // Its parked requests must have been taken and answered.
+  // The caller must first take the member's parked requests and respond to them.
   std::unique_ptr<Member> remove(const std::string& member_id);
-  // The same member goes on under a new id.
+  // Changes the member's id.
   void rename(Member& member, std::string new_id);
   void set_protocols(Member& member, std::vector<Protocol> protocols);
 
-  // Returns the request that was parked before, which is now to be answered otherwise.
+  // Returns the previously parked request, if any. The caller must respond to it.
   std::optional<Token> park_join(Member& member, Token token);
   std::optional<Token> take_join(Member& member);
   size_t waiting_for_join() const { return waiting_for_join_; }
   void set_must_sync(Member& member, bool must);
   bool all_have_synced() const { return must_sync_ == 0; }
 
-  // Ids that were given out and have not joined with them.
+  // Member ids that were handed out with MEMBER_ID_REQUIRED and have not been used to join yet.
   const std::map<std::string, Timers::Handle>& pending() const { return pending_; }
   const std::string& add_pending(std::string member_id);
   void set_pending_timer(const std::string& member_id, Timers::Handle timer);
@@ -152,27 +152,27 @@ class Group {
   const std::string& leader() const { return leader_; }  // "": none
   bool is_leader(const Member& member) const { return leader_ == member.id; }
   void set_leader(std::string member_id) { leader_ = std::move(member_id); }
-  // Makes one that has come to this rebalance the leader, if the leader has not. False: none has.
+  // Keeps the leader if it has joined this rebalance, else elects a member that has. False: none.
   bool elect_joined_leader();
-  // May somebody with these protocols be a member beside those who are?
+  // True if a member with this protocol type and these protocols is compatible with the group.
   bool supports(const std::string& type, const std::vector<Protocol>& protocols) const;
-  // By votes: each member votes for the first of its protocols that all support. A tie goes to what
-  // the leader wants more.
+  // Each member votes for the first of its protocols that all members support. The leader's
+  // preference breaks a tie.
   std::string select_protocol() const;
-  // "" if the member does not know the group's protocol.
+  // "" if the member does not support the group's protocol.
   const std::string& metadata_of(const Member& member) const;
   Duration rebalance_timeout() const;  // the longest of the members'
 
-  // The topics of all members under the group's protocol; nullopt: not a consumer group, or not to
-  // be read.
+  // The topics that the members subscribe to under the group's protocol. nullopt: not a consumer
+  // group, or a subscription cannot be parsed.
   std::optional<Topics> topics() const;
-  // As Kafka says it: a consumer group whose topics cannot be read may subscribe to any.
+  // As in Kafka, a consumer group whose topics are unknown is assumed to subscribe to every topic.
   static bool may_subscribe(const Group& group, const std::optional<Topics>& topics,
                             const std::string& topic);
 
-  // When one of its offsets has had its time if the group stays as it is, ms since 1970 (KIP-211).
+  // When the offset expires if the group does not change, in ms since 1970 (KIP-211).
   int64_t expiry_of(const StoredOffset& offset, std::chrono::milliseconds retention) const;
-  // The earliest of those; -1: no offset expires while the group stays as it is.
+  // The earliest expiry of any offset; -1: no offset expires unless the group changes.
   int64_t first_expiry(std::chrono::milliseconds retention) const;
 
   // ---- The log ----
@@ -189,7 +189,7 @@ class Group {
   Members members_;
   absl::btree_map<std::string, std::string> static_members_;  // instance id -> member id
   std::map<std::string, Timers::Handle> pending_;
-  absl::btree_map<std::string, int32_t> support_;  // protocol -> how many know it
+  absl::btree_map<std::string, int32_t> support_;  // protocol -> how many members support it
   std::string leader_;
   size_t waiting_for_join_ = 0;
   size_t must_sync_ = 0;

@@ -53,7 +53,7 @@ class GroupKind {
   virtual Removal remove(const std::string& group, Now now, Effects& effects) = 0;
 
   virtual void topic_deleted(const std::string& /*topic*/, Now, Effects&) {}
-  // Appends what a replay must reproduce (Shard::stored_state).
+  // Appends to `out` the state that a replay must reproduce (Shard::stored_state).
   virtual void add_stored_state(std::string& /*out*/) const {}
 };
 

@@ -1,8 +1,8 @@
-// The offsets of one group: what is committed, and what is appended on top of it and is not yet
-// committed (S26).
+// The offsets of one group: the committed ones, and the changes that are appended to the log but
+// not yet committed (S26).
 //
-// Reads see the committed ones only. Decisions (is there anything to delete, is the group without
-// offsets) see the working ones: for each partition the newest appended, else the committed.
+// Reads see only committed offsets. Decisions, such as whether there is anything to delete, see the
+// working offsets: for each partition the newest appended change, else the committed offset.
 //
 // Plain data: no clock, no log.
 
@@ -35,7 +35,7 @@ struct StoredOffset {
   friend bool operator==(const StoredOffset&, const StoredOffset&) = default;
 };
 
-// One partition's offset as a record says it; no value: deleted.
+// One partition's offset, as stored in a record; no value: deleted.
 struct OffsetChange {
   std::string topic;
   int32_t partition = 0;
@@ -70,7 +70,7 @@ class GroupOffsets {
   using Uncommitted = absl::btree_map<std::pair<std::string, int32_t>, Appended>;
 
   Topics committed_;
-  // Nearly always none: a group costs no memory for it.
+  // Nearly always null, so that most groups spend no memory on it.
   std::unique_ptr<Uncommitted> uncommitted_;
 };
 

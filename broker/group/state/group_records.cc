@@ -50,7 +50,7 @@ StoredGroup stored(const kafka::GroupMetadataValue& value) {
     group.members.push_back(
         {std::string(member.member_id), owned_text(member.group_instance_id),
          std::string(member.client_id), std::string(member.client_host),
-         // Version 0 has none: the session's.
+         // Version 0 has no rebalance timeout: use the session timeout.
          member.rebalance_timeout < 0 ? member.session_timeout : member.rebalance_timeout,
          member.session_timeout, std::string(member.subscription), std::string(member.assignment)});
   }

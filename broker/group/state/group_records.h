@@ -1,7 +1,7 @@
-// The coordinator's records in Kafka's own formats, as they stand in __consumer_offsets: offset
-// commits (key version 1; value version 4 with a topic id, else 3, or 1 with an expiry of their
-// own) and group metadata (key version 2, value version 3). Lag tools read these;
-// docs/reference/formats.md says more.
+// The coordinator's records in __consumer_offsets, in Kafka's formats. Offset commits have key
+// version 1, and value version 4 with a topic id, else 3, or 1 with their own expiry. Group
+// metadata has key version 2 and value version 3. Lag tools read these records; see
+// docs/reference/formats.md.
 
 #pragma once
 
@@ -40,13 +40,13 @@ struct StoredGroup {
   std::vector<StoredMember> members;
 };
 
-// No text that goes into a record may be longer.
+// The longest string that a record can hold, in bytes.
 inline constexpr size_t kMaxStoredText = 32'767;
 
 LogRecord offset_record(std::string_view group, const OffsetChange& change);
 // No value: the group is deleted.
 LogRecord group_record(std::string_view group, const std::optional<StoredGroup>& value);
-// What a record takes in a batch, at most.
+// An upper bound of the record's size in a batch.
 size_t size_in_batch(const LogRecord& record);
 
 struct OffsetRecord {
@@ -59,7 +59,7 @@ struct GroupRecord {
 };
 // monostate: a kind of record that this version does not know.
 using DecodedRecord = std::variant<std::monostate, OffsetRecord, GroupRecord>;
-// DATA_LOSS if the bytes are not what they claim to be.
+// DATA_LOSS if the record is damaged.
 absl::StatusOr<DecodedRecord> decode_record(std::string_view key,
                                             std::optional<std::string_view> value);
 

@@ -1,7 +1,7 @@
-// All groups of a shard with what their commands share: timers, the uncommitted appends, counters.
+// All groups of a shard, and the state that they share: timers, uncommitted appends and counters.
 //
-// A group stays in the table as long as anything of it is in the log, on its way there, or waiting;
-// so whoever holds an append of a group may hold a pointer to it.
+// A group stays in the table while it has a record in the log, an uncommitted append or a waiting
+// member. So the callback of a group's append may keep a pointer to the group.
 
 #pragma once
 
@@ -28,7 +28,7 @@ namespace barnabas::group {
 
 class GroupTable {
  public:
-  // In the order of names, so that whatever walks over them does it the same way each time.
+  // Sorted by name, so that iteration is deterministic.
   using Groups = absl::btree_map<std::string, std::unique_ptr<Group>, std::less<>>;
 
   explicit GroupTable(Options given) : options(given) {}
@@ -37,19 +37,19 @@ class GroupTable {
   Timers timers;
   coordinator::Uncommitted<Effects> uncommitted;
   PendingOffsets pending_offsets;
-  Statistics counted;             // only what is counted, not the sizes
+  Statistics counted;             // only the counters, not the sizes
   std::vector<GroupKind*> kinds;  // besides classic and consumer groups, which are in groups()
 
   const Groups& groups() const { return groups_; }
-  // Null: no such group, not even one that is being deleted.
+  // Also returns a group whose deletion is not committed yet. Null: no such group.
   Group* lookup(std::string_view name);
-  // For decisions: one whose deletion is appended is not there.
+  // For decisions: treats a group as absent once its deletion is appended.
   Group* find(std::string_view name);
   Group& find_or_create(const std::string& name);
   // Unlike find_or_create(), leaves a group deleted if its deletion is appended.
   Group& lookup_or_create(const std::string& name);
   void erase_if_unused(Group& group);
-  // Is there anything of it for others to see?
+  // True if ListGroups, DescribeGroups and metrics show the group.
   static bool visible(const Group& group);
   void clear();
   // The other kind that has a group with this id, or null.
@@ -59,9 +59,9 @@ class GroupTable {
     return find(name) != nullptr || pending_offsets.contains(name);
   }
 
-  // Answers once everything is committed that `group` was changed by. Null: nothing to wait for.
+  // Responds once `group->decided_on` is committed, or at once if `group` is null.
   void reply(const Group* group, Token token, Result result, Effects& effects);
-  // A heartbeat, or what counts as one.
+  // Restarts the member's session timeout, as a heartbeat does.
   void keep_alive(Member& member, Now now);
 
   // Appends at least one batch, and more if the records exceed max_append_bytes. A crash may keep
@@ -69,8 +69,8 @@ class GroupTable {
   AppendId append_records(
       std::vector<LogRecord> records, Now now, Effects& effects,
       coordinator::Uncommitted<Effects>::Apply apply = [](Now, Effects&) {});
-  // Changes of a group's offsets and, last, the group's own tombstone, in as many batches as
-  // needed.
+  // Appends changes of a group's offsets, in as many batches as needed. With `whole_group`, the
+  // group's own tombstone comes last.
   void append_changes(Group& group, std::vector<OffsetChange> all, bool whole_group, Now now,
                       Effects& effects);
   AppendId append_offsets(Group& group, std::vector<OffsetChange> changes,

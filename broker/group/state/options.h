@@ -1,4 +1,4 @@
-// What an operator can set about groups, with Kafka's defaults. The names are those of the broker's
+// The group coordinator's settings, with Kafka's defaults. The comments name the broker's
 // configuration keys.
 
 #pragma once
@@ -23,12 +23,11 @@ struct Options {
   std::chrono::milliseconds offsets_retention{std::chrono::hours(24 * 7)};  // ...retention.minutes
   Duration retention_check_interval{
       std::chrono::minutes(10)};  // offsets.retention.check.interval.ms
-  // The largest batch that the offsets topic takes (its max.message.bytes), with the batch's own
-  // header left off. What cannot fit is refused before it is appended, so that no group's size can
-  // fail the whole shard.
+  // The offsets topic's max.message.bytes, less the batch header. A request whose records do not
+  // fit is rejected before the append, so that one large group cannot fail the whole shard.
   size_t max_append_bytes = 1'000'000;
-  // A member that joins does not know its id yet and cannot send heartbeats; its request is given
-  // up after this long.
+  // A new member cannot send heartbeats until it has its JoinGroup response. Its join is abandoned
+  // after this long.
   Duration new_member_join_timeout{std::chrono::minutes(5)};
   // Set by the Coordinator. A shard that serves only classic groups needs none.
   std::shared_ptr<const Catalog> catalog{};

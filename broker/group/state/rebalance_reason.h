@@ -1,4 +1,4 @@
-// Why a group rebalanced: a kind that can be counted, and a sentence for people.
+// Why a group rebalanced: a kind for metrics, and a sentence for operators.
 
 #pragma once
 
@@ -11,14 +11,14 @@
 namespace barnabas::group {
 
 enum class RebalanceKind : uint8_t {
-  kMemberJoined,         // a member that was not there before
-  kLeaderRejoined,       // the leader asks for a new assignment (its topics have changed, say)
-  kSubscriptionChanged,  // a member came with other protocols or another subscription
-  kStaticReplaced,       // a static member came back under a new id and could not just take over
-  kMemberLeft,           // it said so
+  kMemberJoined,         // a new member joined
+  kLeaderRejoined,       // the leader asked for a new assignment, as when its topics change
+  kSubscriptionChanged,  // a member rejoined with other protocols or another subscription
+  kStaticReplaced,       // a static member rejoined under a new id and needed a rebalance
+  kMemberLeft,           // a member left voluntarily
   kMemberRemoved,        // an administrator removed it by its instance id
   kSessionExpired,       // no heartbeat within the session timeout
-  kSyncTimedOut,         // did not ask for its assignment within the rebalance timeout
+  kSyncTimedOut,         // no SyncGroup within the rebalance timeout
   kAssignmentTooLarge,   // the leader's assignment could not be stored
   kOverCapacity,         // loaded with more members than group.max.size allows
   kTopicsChanged,        // a subscribed topic was created, deleted or got more partitions
@@ -32,10 +32,10 @@ const char* name_of(RebalanceKind kind);
 
 struct RebalanceReason {
   RebalanceKind kind = RebalanceKind::kMemberJoined;
-  std::string text;  // which member, and its own words if it gave any
+  std::string text;  // names the member, and the client's reason if it sent one
   WallTime at;
-  int32_t generation = 0;  // the one that it ended
-  int64_t number = 1;      // of the group's rebalances since this broker coordinates it
+  int32_t generation = 0;  // the generation that the rebalance ended
+  int64_t number = 1;      // counts the group's rebalances since this broker loaded it
 };
 
 }  // namespace barnabas::group

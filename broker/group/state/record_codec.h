@@ -17,7 +17,7 @@
 
 namespace barnabas::group {
 
-// All texts have been bounded when the command was checked, so that nothing can fail here.
+// Cannot fail: string lengths were checked when the command was validated.
 template <class Message>
 std::string encode_message(const Message& message, int16_t version) {
   kafka::MessageWriter out;

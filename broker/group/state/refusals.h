@@ -1,4 +1,4 @@
-// Answers that only say an error, in the shape that each command's answer has.
+// Builds the error response of each command.
 
 #pragma once
 
@@ -26,7 +26,7 @@ typename Command::Answer refusal(const Command& /*command*/, kafka::ErrorCode er
   return answer;
 }
 
-// What a command is answered whose outcome is not known: of `decided` only the shape remains.
+// Turns `decided` into an error response with the same shape, for a command whose append failed.
 Result failure(const Result& decided, kafka::ErrorCode error);
 
 }  // namespace barnabas::group

@@ -1,4 +1,4 @@
-// The commands of share groups (KIP-932), and their answers.
+// The commands of share groups (KIP-932), and their responses.
 //
 // The delivery state of a share group is stored by other coordinators (broker/share). To change it,
 // the shard hands a ShareOperation to the caller, which carries it out and reports back with an
@@ -47,7 +47,7 @@ struct ShareHeartbeatCommand {
   std::optional<std::vector<std::string>> topics = {};  // nullopt: unchanged
   std::string client_id = {};
   std::string client_host = {};
-  std::string user{};  // whose memory it takes
+  std::string user{};  // is charged for the memory
 };
 
 struct DescribedShareMember {
@@ -78,7 +78,7 @@ struct DescribeShareGroupCommand {
 struct ShareOperationAnswer {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   std::string message = {};
-  ShareOperation operation = {};  // that has begun. A deletion has only the topics with state
+  ShareOperation operation = {};  // the started operation; a deletion lists only topics with state
 };
 
 // Refused unless the group is empty. No member joins until the operation ends.

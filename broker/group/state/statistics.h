@@ -11,7 +11,7 @@
 
 namespace barnabas::group {
 
-// Counted since this shard was made, apart from the sizes, which are of this moment.
+// Counters run from the shard's creation. Sizes are current values.
 struct Statistics {
   std::array<size_t, kGroupStates> groups_by_state{};
   std::array<size_t, kGroupTypes> groups_by_type{};

@@ -1,5 +1,5 @@
 // Which topics the members of a consumer group subscribe to. Other protocol types ("connect", ...)
-// are opaque; only "consumer" says its topics in a form that a broker may read.
+// are opaque; only "consumer" has metadata that a broker can parse.
 
 #pragma once
 
@@ -15,7 +15,7 @@ inline constexpr std::string_view kConsumerProtocolType = "consumer";
 
 using Topics = absl::btree_set<std::string>;
 
-// The topics in a consumer's metadata. nullopt: it is not what consumers send.
+// The topics in a consumer's metadata. nullopt: the metadata is not a consumer subscription.
 std::optional<Topics> subscribed_topics(std::string_view metadata);
 
 }  // namespace barnabas::group

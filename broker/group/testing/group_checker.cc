@@ -113,7 +113,7 @@ void GroupChecker::on_answer(Token token, const Result& result) {
 
 void GroupChecker::check_join(const Sent& sent, const JoinAnswer& answer) {
   if (answer.error != ErrorCode::kNone) return;
-  // A group that somebody joins is not deleted: the answer is of the one that was asked.
+  // A group cannot be deleted while a member is joining, so `sent.life` is still current.
   Generations& generations = generations_[sent.life];
   if (answer.generation < generations.newest) {
     violated(absl::StrCat("generation ", answer.generation, " of ", sent.group, " is told after ",
@@ -207,7 +207,7 @@ void GroupChecker::look_at_rest() {
     if (!contains(replayed, line)) violated("a load would not give: " + line);
   }
   for (const std::string& line : replayed) {
-    // A group that is in a rebalance here stands there as it was before.
+    // Compare only offsets: a group that is rebalancing is replayed as its previous generation.
     if (absl::StartsWith(line, "offset ") && !contains(here, line)) {
       violated("a load would also give: " + line);
     }

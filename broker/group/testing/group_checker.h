@@ -1,14 +1,13 @@
-// What must hold in every history of a shard, checked while it happens, from the outside: from the
-// commands, the answers, and the records as they are appended and committed.
+// Checks a shard's invariants while a test runs, using only the commands, the responses, and the
+// records as they are appended and committed:
 //
-//   - an answer that says "committed" (an offset, an assignment, a deletion) comes after the record
-//     that says so (S26);
-//   - an offset that is read is the last one committed, so it goes back only if it was committed
-//   so;
+//   - a response that acknowledges an offset, an assignment or a deletion comes after the commit of
+//     its record (S26);
+//   - a read returns the last committed offset, so an offset goes back only by a commit;
 //   - a generation has one leader, and generations only go up;
-//   - who was told a newer generation exists has ended the older ones: nothing of theirs succeeds;
-//   - each request is answered once, and in time;
-//   - a shard loaded from the appended records is what this one is.
+//   - once a member has learned of a generation, requests sent for older generations fail;
+//   - each request gets one response, in time;
+//   - a shard loaded from the appended records has the same state as this one.
 
 #pragma once
 
@@ -30,7 +29,7 @@ class GroupChecker {
   // take, delays of the log included.
   GroupChecker(GroupWorld& world, Duration patience);
 
-  // Commands are told before they are given to the world, under the token that they will get.
+  // Call before sending a command to the world, with the token that the command will get.
   void sent(Token token, const JoinCommand& command);
   void sent(Token token, const SyncCommand& command);
   void sent(Token token, const HeartbeatCommand& command);
@@ -39,11 +38,11 @@ class GroupChecker {
   void sent(Token token, const DeleteOffsetsCommand& command);
   void sent(Token token, const DeleteGroupsCommand& command);
 
-  // A new coordinator: what was not stored of generations is forgotten.
+  // The coordinator has changed, so generations that were not stored are lost.
   void restarted() { ++life_; }
-  // After each step.
+  // Call after each step. Checks that no join or sync is overdue.
   void look();
-  // Everything appended is committed: who waits now waits for others, not for the log.
+  // Call when all appends are committed, so that requests can only be waiting for other members.
   void look_at_rest();
 
   const std::vector<std::string>& violations() const { return violations_; }
@@ -55,10 +54,10 @@ class GroupChecker {
   };
   struct Sent {
     Instant at;
-    bool may_wait = false;  // for other members
+    bool may_wait = false;  // the request may wait for other members
     std::string group;
     int32_t generation = -1;
-    int32_t newest_known = 0;  // generation, when it was sent
+    int32_t newest_known = 0;  // the newest known generation when the request was sent
     std::string life;
     std::string member_id;
     std::optional<CommitOffsetsCommand> commit;
@@ -76,7 +75,7 @@ class GroupChecker {
   void check_commit(const Sent& sent, const CommitOffsetsAnswer& answer);
   void check_fetch(const Sent& sent, const FetchOffsetsAnswer& answer);
   void check_deletion(const Sent& sent, const DeleteOffsetsAnswer& answer);
-  // A group's generations count anew after each of these.
+  // A key that changes on each restart or deletion of the group, when generations may repeat.
   std::string life_of(const std::string& group) const;
 
   using Place = std::tuple<std::string, std::string, int32_t>;

@@ -224,7 +224,7 @@ std::string GroupWorld::replayed_state() const {
   return shard.stored_state();
 }
 
-// ---- Short ways ----
+// ---- Shortcuts ----
 
 JoinCommand GroupWorld::consumer(std::string client, std::string group) {
   JoinCommand command;
@@ -250,7 +250,7 @@ Token GroupWorld::enter(JoinCommand command) {
 
 bool GroupWorld::sync_all(const std::vector<Token>& joins, const std::string& group) {
   bool led = false;
-  // The leader comes last: so that there are followers who wait.
+  // The leader syncs last, so that the followers have to wait.
   for (const bool leaders : {false, true}) {
     for (const Token token : joins) {
       const auto joined = get<JoinAnswer>(token);

@@ -1,8 +1,8 @@
-// A shard with everything around it that a test wants to hold in its hand: virtual time, a log that
-// commits or fails when it is told, and the answers by token.
+// A test harness for one shard: virtual time, a log whose appends commit or fail on command, and
+// the responses by token.
 //
-// Violations that hold in every history are noted at once: an answer to a token that is not open,
-// or to one that has been answered.
+// It records a violation at once if the shard responds to a token that is not open, or responds
+// twice.
 
 #pragma once
 
@@ -23,7 +23,7 @@
 
 namespace barnabas::group {
 
-// What consumers send as metadata.
+// Encodes a consumer's subscription metadata.
 std::string subscription(const std::vector<std::string>& topics, std::string_view user_data = "");
 
 class GroupWorld {
@@ -32,10 +32,10 @@ class GroupWorld {
 
   // ---- Time ----
   Now now() const;
-  // Runs everything that is due on the way, each at its time.
+  // Advances the clock, and fires each timer at its own deadline.
   void advance(Duration by);
 
-  // ---- Commands: each gives its token ----
+  // ---- Commands: each returns its token ----
   Token join(JoinCommand command);
   Token sync(SyncCommand command);
   Token heartbeat(HeartbeatCommand command);
@@ -49,14 +49,14 @@ class GroupWorld {
   Token send(Command command);
   void partitions_deleted(const TopicPartitions& deleted);
 
-  // What the shard wants done; or what a test says that it wants.
+  // Carries out the shard's effects, or effects that a test has made up.
   void carry_out(Effects effects);
 
-  // ---- Answers ----
+  // ---- Responses ----
   bool answered(Token token) const { return answers_.count(token) != 0; }
   const std::map<Token, Result>& answers() const { return answers_; }
   const std::set<Token>& open() const { return open_; }
-  // Fails the test and gives an empty answer if there is none, or of another kind.
+  // Records a violation and returns an empty response if the token has no response of this type.
   template <class Answer>
   Answer get(Token token) {
     const auto found = answers_.find(token);
@@ -67,28 +67,28 @@ class GroupWorld {
     return std::get<Answer>(found->second);
   }
 
-  // Called for each answer when it is given, and for each record when it is in the log for good,
-  // which comes before the answers that waited for it.
+  // Called for each response, and for each record once it is permanently in the log. A record comes
+  // before the responses that waited for it.
   std::function<void(Token, const Result&)> on_answer;
   std::function<void(const LogRecord&)> on_logged;
   // Called for each record when it is appended.
   std::function<void(const LogRecord&)> on_appended;
 
   // ---- The log ----
-  // Whether appends commit at once (they do, unless a test takes this over).
+  // False: the test commits or fails the appends itself.
   bool commits_at_once = true;
   const std::deque<Append>& uncommitted() const { return uncommitted_; }
   void commit_next();
   void commit_all();
-  // The oldest append fails. `kept`: it and those behind it are in the log all the same.
+  // Fails the oldest append. `kept`: it and all later appends reach the log anyway.
   void fail_next(kafka::ErrorCode error, bool kept = false);
   void resign();
-  // A new shard from the log: what another broker, or this one after a restart, would know.
+  // Loads a new shard from the log, as after a failover or a restart.
   void restart();
-  // As a compacted log gives it: the last record of each key, in order.
+  // Compacts the log to the last record of each key, then restarts.
   void restart_compacted();
   std::string stored_state() const { return shard_->stored_state(); }
-  // What a fresh shard has after all records that were ever appended, committed or not.
+  // The state of a new shard that replays all appended records, committed or not.
   std::string replayed_state() const;
   const std::vector<LogRecord>& log() const { return log_; }
 
@@ -96,20 +96,20 @@ class GroupWorld {
   const std::vector<RebalanceBegun>& rebalances() const { return rebalances_; }
   std::vector<std::string>& violations() { return violations_; }
 
-  // ---- Short ways ----
+  // ---- Shortcuts ----
   // A consumer's join: group "g", session 10 s, rebalance timeout 60 s, topic "t".
   static JoinCommand consumer(std::string client, std::string group = "g");
-  // Asks for an id if need be, and joins with it. The answer may be parked.
+  // Gets a member id if one is required, and joins with it. The join may stay parked.
   Token enter(JoinCommand command);
-  // Brings these consumers to a stable generation; gives their ids in order. The leader assigns
+  // Brings these consumers to a stable generation. Returns their ids in order. The leader assigns
   // each member its own id as bytes.
   std::vector<std::string> stable(const std::vector<JoinCommand>& members);
-  // All these joins are answered: everybody syncs, the leader as above. False if nobody leads.
+  // Syncs the members of these completed joins, assigning as stable() does. False: no leader.
   bool sync_all(const std::vector<Token>& joins, const std::string& group = "g");
   kafka::ErrorCode beat(const std::string& member_id, int32_t generation,
                         const std::string& group = "g");
   DescribeGroupAnswer describe(const std::string& group = "g");
-  // Commits t-0 for a member, or with generation -1 for nobody.
+  // Commits t-0 as a member or, with generation -1, as a non-member.
   Token commit_one(int64_t offset, int32_t generation = -1, const std::string& member_id = "",
                    const std::string& group = "g", const std::string& topic = "t");
   kafka::ErrorCode commit_error(Token token);
@@ -118,7 +118,7 @@ class GroupWorld {
                            int32_t partition = 0);
 
  private:
-  // Hands a new token and a place for effects to `command`, and carries the effects out.
+  // Calls `command` with a new token and empty effects, then carries the effects out.
   Token ask(const std::function<void(Token, Effects&)>& command);
   void reload();
   void log(Append append);

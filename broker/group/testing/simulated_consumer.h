@@ -31,7 +31,7 @@ class SimulatedConsumer {
   int32_t epoch() const { return epoch_; }
   const std::vector<std::string>& topics() const { return topics_; }
   const PartitionSet& owned() const { return owned_; }
-  // Until then no coordinator can have removed it.
+  // No coordinator can remove the member before this time.
   Instant lease() const { return lease_; }
   // Empty unless it got an error that a correct client must not get.
   const std::string& trouble() const { return trouble_; }
