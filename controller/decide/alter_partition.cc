@@ -21,7 +21,7 @@ namespace {
 
 Failure check_epochs(const PartitionImage& now, BrokerId broker,
                      const proto::AlterPartition& asked) {
-  // A leader that has seen more than this controller talks to a deposed one (P28).
+  // A leader that knows a newer epoch than this controller is talking to a stale controller (P28).
   if (asked.leader_epoch() > now.leader_epoch.value() ||
       asked.partition_epoch() > now.partition_epoch.value()) {
     return {

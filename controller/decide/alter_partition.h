@@ -1,5 +1,5 @@
-// A leader proposes a new in-sync set; the controller checks, in Kafka's order, and decides.
-// Partitions that fail a check answer with its code and change nothing; the others change together.
+// Decides on the ISR changes that a leader proposes, with the checks in Kafka's order. A partition
+// that fails a check gets its error code and is unchanged; the others change in one decision.
 
 #pragma once
 

@@ -32,7 +32,7 @@ void BestCopyElections::report(const metadata::Image& image, Incarnation who,
   }
 }
 
-// Several brokers if their logs are equal.
+// Returns the broker with the best log, or several if their logs are equal.
 std::vector<BrokerId> BestCopyElections::best_of(const std::vector<Copy>& copies) {
   // Only committed records are deleted, so a log that ends before another one's start lacks some.
   // Epochs cannot show this: a log whose records were all deleted has none.

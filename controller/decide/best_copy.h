@@ -25,7 +25,7 @@
 
 namespace barnabas::controller {
 
-// How long a partition waits for a second log unless requires_comparison().
+// How long a partition waits for a second log. With requires_comparison() there is no limit.
 inline constexpr Duration kSecondLogWait = std::chrono::seconds(5);
 
 class BestCopyElections {
@@ -33,8 +33,8 @@ class BestCopyElections {
   // Ignores reports that no election waits for, which bounds the memory by the replica count.
   void report(const metadata::Image& image, Incarnation who,
               const google::protobuf::RepeatedPtrField<proto::LogReport>& logs);
-  // The elections that are due, up to the limit of one decision. They stay due until the image
-  // shows them. Cheap if nothing has changed since the last call.
+  // Returns the elections that are due, up to the limit of one decision. They stay due until the
+  // image shows them. Cheap if nothing has changed since the last call.
   proto::Decision decide(const metadata::Image& image, Instant now, const Limits& limits);
 
  private:
@@ -49,7 +49,7 @@ class BestCopyElections {
   struct Election {
     LeaderEpoch epoch;
     std::vector<Copy> copies;
-    std::optional<Instant> deadline;  // of a bounded wait
+    std::optional<Instant> deadline;  // set if the wait for a second log has a time limit
   };
 
   static std::vector<BrokerId> best_of(const std::vector<Copy>& copies);
@@ -59,7 +59,7 @@ class BestCopyElections {
                                        Election& election);
 
   absl::btree_map<metadata::TopicPartition, Election> elections_;
-  // The last call found nothing due in the image at this index, nor before this time.
+  // Nothing is due while the image is at index `idle_at_` and `next_deadline_` has not passed.
   std::optional<LogIndex> idle_at_;
   std::optional<Instant> next_deadline_;
 };

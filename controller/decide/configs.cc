@@ -59,14 +59,14 @@ Failure check(const Resource& resource, const std::string& key, const std::strin
       : !is_one_broker(resource)               ? metadata::check_broker_config(key, value)
                                                : metadata::check_one_broker_config(key, value);
   if (status.ok()) return {};
-  // A key that exists and is not for this place is another mistake than one that does not exist.
+  // A known key that is not allowed here gets a different error code than an unknown key.
   return {
       absl::IsFailedPrecondition(status) ? ErrorCode::kInvalidRequest : ErrorCode::kInvalidConfig,
       std::string(status.message())};
 }
 
-// What clients are told of a broker must fit the listeners that it has. Is stored as all brokers
-// read it.
+// Checks advertised listeners against the broker's registered listeners, and rewrites `value` in
+// the normalized form that all brokers read.
 Failure settle_advertised(const Image& image, const std::string& broker, std::string& value) {
   int32_t id = -1;
   static_cast<void>(absl::SimpleAtoi(broker, &id));
@@ -78,7 +78,7 @@ Failure settle_advertised(const Image& image, const std::string& broker, std::st
 
 Failure check_broker_name(const Image& image, const std::string& name) {
   int32_t id = -1;
-  if (name.empty()) return {};  // the default of all
+  if (name.empty()) return {};  // the cluster-wide default
   if (!absl::SimpleAtoi(name, &id) || id < 0 || std::to_string(id) != name) {
     return {ErrorCode::kInvalidRequest,
             absl::StrCat("A broker is named by its number, not by '", name.substr(0, 80), "'.")};
@@ -108,7 +108,7 @@ std::vector<std::string> list_of(const ConfigKey& key, const std::string& value)
   return absl::StrSplit(metadata::tidied(key, value), ',', absl::SkipEmpty());
 }
 
-// Of a list: what it holds with the change, where nothing is set starting from the default.
+// Applies an APPEND or SUBTRACT to a list setting. An unset list starts from its default.
 Failure change_list(const ConfigKey& key, const proto::ConfigChange& change, ConfigMap& values) {
   if (key.type != KeyType::kList) {
     return {ErrorCode::kInvalidConfig,
@@ -117,7 +117,7 @@ Failure change_list(const ConfigKey& key, const proto::ConfigChange& change, Con
                          "subtracted from it.")};
   }
   const auto found = values.find(change.key());
-  // What a file says is not known here, so it cannot be built upon.
+  // The value in the broker's file is unknown here, so such a list starts empty.
   const bool of_file = metadata::find_static_broker_key(key.name) != nullptr;
   const std::string initial(of_file ? std::string_view() : key.default_value);
   std::vector<std::string> list = list_of(key, found == values.end() ? initial : found->second);
@@ -204,7 +204,7 @@ absl::Status check_inherited_by_dead_letters(const Image& image, const ConfigMap
   return absl::OkStatus();
 }
 
-// What topics would have by these settings of theirs, or of all brokers.
+// Checks the combination of topic settings that results from the resource's new `values`.
 Failure check_together(const Image& image, const Resource& resource, const ConfigMap& values) {
   const bool of_topic = resource.first == ResourceType::kTopic;
   const ConfigMap defaults = metadata::cluster_defaults(image.all_configs());
@@ -251,14 +251,14 @@ class Consequences {
         defaults_after_(defaults_after(image, after)),
         room_(limits.max_changes) {}
 
-  // False: more than one decision may hold would have to change in one. What need not is left to
-  // repair(), which sees for itself who may lead, and which durability is wanted (S1).
+  // Returns false if changes that must be atomic with the new settings do not fit in one decision.
+  // Elections and durability changes that do not fit are left to Repair (S1).
   bool add_to(proto::Decision& decision) {
     if (defaults_before_ != defaults_after_) {
       for (const auto& [name, id] : image_.topics_by_name()) add_topic(name, id, decision);
     } else {
       for (const auto& [resource, values] : after_) {
-        if (resource.first != ResourceType::kTopic) continue;  // concerns that broker only
+        if (resource.first != ResourceType::kTopic) continue;  // affects no partition
         add_topic(resource.second, image_.topic_by_name(resource.second)->id, decision);
       }
     }
@@ -290,7 +290,7 @@ class Consequences {
                                            rules_of(is, now.replication_factor(), standing), wish);
       if (!change) continue;
       if (room_ == 0) {
-        // S19: the eligible sets are cleared in the decision that changes what they rest on.
+        // S19: the ELRs must be cleared in the same decision that changes min ISR.
         (wish.min_in_sync_changed ? overflow_ : unfinished_) = true;
         return;
       }

@@ -1,7 +1,6 @@
-// Configuration of topics, defaults of all brokers, and settings of one. A change that alters what
-// a partition's state is judged by takes the partitions along in the same decision:
-// min.insync.replicas clears eligible sets (S19), acks.durability withdraws trust (S11),
-// unclean.leader.election.enable elects.
+// Changes the settings of topics, groups, one broker or all brokers. The same decision updates the
+// partitions that a setting affects: min.insync.replicas clears ELRs (S19), acks.durability changes
+// the durability mode (S11), and unclean.leader.election.enable elects leaders.
 
 #pragma once
 

@@ -123,7 +123,7 @@ Decided<proto::CreatePartitionsAnswer> decide_create_partitions(
   Growth growth(image, command, random, limits);
   std::set<std::string> answered;
   for (const proto::MorePartitions& asked : command.topics()) {
-    // A name that stands there twice is answered once.
+    // A name that appears twice gets one entry in the response.
     if (!answered.insert(asked.name()).second) continue;
     proto::CreatedPartitions* answer = out.answer.add_topics();
     answer->set_name(asked.name());

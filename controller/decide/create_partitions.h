@@ -1,5 +1,5 @@
-// Topics grow. Partitions are only added, at the end: records are never moved to them, so that a
-// key may belong to another partition afterwards; that is Kafka's bargain too.
+// Adds partitions at the end of a topic. As in Kafka, existing records are not moved, so a key may
+// map to another partition afterwards.
 
 #pragma once
 
@@ -9,7 +9,7 @@
 
 namespace barnabas::controller {
 
-// Every topic of a request stands or falls by itself. `answer.index` is for the caller to set.
+// Each topic of the request succeeds or fails independently. The caller sets `answer.index`.
 Decided<proto::CreatePartitionsAnswer> decide_create_partitions(
     const metadata::Image& image, const proto::CreatePartitionsRequest& command, Random& random,
     const Limits& limits);

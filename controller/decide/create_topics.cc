@@ -107,7 +107,7 @@ Failure check_configs(const Image& image, const proto::NewTopic& asked, ConfigMa
   return {};
 }
 
-// As in Kafka, the whole request is refused. Topics that are refused anyway do not count.
+// As in Kafka, too many partitions fail the whole request. Skips oversized and existing topics.
 Failure check_total(const Image& image, const proto::CreateTopicsRequest& command,
                     const Limits& limits) {
   const int32_t by_default = metadata::default_partitions(image);
@@ -125,7 +125,7 @@ Failure check_total(const Image& image, const proto::CreateTopicsRequest& comman
                                                     limits.max_request_partitions, " partitions.")};
 }
 
-// Names that exist, and those that would be confused with them.
+// Checks new topic names for duplicates and for collisions of '.' with '_'.
 class Names {
  public:
   explicit Names(const Image& image, const proto::CreateTopicsRequest& command) : image_(image) {
@@ -148,7 +148,7 @@ class Names {
             absl::StrCat("Topic '", name, "' collides with existing topics: ", taken->second,
                          " ('.' and '_' count as one).")};
   }
-  // It will be created, or could be.
+  // Reserves the name of a topic that passed all checks, also with validate_only.
   void take(const std::string& name) { taken_.emplace(collision_key(name), name); }
 
  private:
@@ -168,7 +168,7 @@ class Names {
   bool filled_ = false;
 };
 
-// Returns their size in bytes.
+// Adds the records of one topic, and returns their size in bytes.
 size_t add_records(const Image& image, const std::string& name, const Uuid& id,
                    const Assignment& assignment, const ConfigMap& configs,
                    proto::Decision& decision) {
@@ -203,7 +203,7 @@ Decided<proto::CreateTopicsAnswer> decide_create_topics(const Image& image,
   size_t bytes = 0;
   std::set<std::string> answered;
   for (const proto::NewTopic& asked : command.topics()) {
-    // A name that stands there twice is answered once.
+    // A name that appears twice gets one entry in the response.
     if (!answered.insert(asked.name()).second) continue;
     if (bytes >= limits.max_bytes) break;
     Assignment assignment;

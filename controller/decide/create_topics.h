@@ -1,6 +1,6 @@
-// New topics. Every topic of a request stands or falls by itself. Those that stand are created in
-// one decision, as many as it holds: the answer ends before the first topic that does not fit, and
-// the rest is for the next decision (S1: each topic is whole).
+// Creates topics. Each topic of a request succeeds or fails independently. One decision creates as
+// many as fit: the response ends before the first topic that does not, and the rest is left for the
+// next decision. A topic is never split across decisions (S1).
 
 #pragma once
 
@@ -10,7 +10,7 @@
 
 namespace barnabas::controller {
 
-// `answer.index` is for the caller to set, who knows where the decision goes.
+// The caller sets `answer.index`, because only the caller knows the decision's Raft index.
 Decided<proto::CreateTopicsAnswer> decide_create_topics(const metadata::Image& image,
                                                         const proto::CreateTopicsRequest& command,
                                                         Random& random, const Limits& limits);

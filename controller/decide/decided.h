@@ -1,7 +1,7 @@
-// What every decision is made of: records to commit, and the answer that holds once they are.
+// The result of a decide function: records to commit, and the response to send after the commit.
 //
-// A decision is a pure function of the working image and a command. It changes nothing. No records:
-// the answer stands on the image alone, and waits until that image has committed (S3).
+// A decide function is a pure function of the working image and a command. If it returns no
+// records, the response depends only on the image, and waits until that image has committed (S3).
 
 #pragma once
 
@@ -24,11 +24,11 @@ struct Decided {
 };
 
 struct Limits {
-  // Of one decision: a Raft entry stays far below its byte limit. What does not fit is left for
-  // repair(), safe part first (S1).
+  // Per decision, to keep a Raft entry far below its byte limit. The changes that safety needs come
+  // first, and those that do not fit are left to Repair (S1).
   size_t max_changes = 10'000;
-  size_t max_bytes = size_t{2} << 20;       // of new topics; their answer is remembered beside them
-  size_t max_request_partitions = 100'000;  // of all new topics of one request
+  size_t max_bytes = size_t{2} << 20;       // of new topics; the entry also holds the response
+  size_t max_request_partitions = 100'000;  // over all new topics of one request
   size_t max_preferred_elections = 1'000;
   int64_t producer_id_block = 1'000;
 };
@@ -39,7 +39,7 @@ struct Failure {
   bool failed() const { return code != ErrorCode::kNone; }
 };
 
-// Of requests that are granted or refused as a whole.
+// For requests that succeed or fail as a whole.
 template <class Answer>
 struct DecidedOrRefused : Decided<Answer> {
   Failure failure;
@@ -47,7 +47,7 @@ struct DecidedOrRefused : Decided<Answer> {
 
 inline void set_error(proto::Error* error, ErrorCode code, std::string_view message) {
   error->set_code(static_cast<int32_t>(code));
-  error->set_message(readable_utf8(message));  // it may quote a client
+  error->set_message(readable_utf8(message));  // the message may quote client input
 }
 inline void set_error(proto::Error* error, const Failure& failure) {
   set_error(error, failure.code, failure.message);

@@ -33,7 +33,7 @@ Decided<proto::DeleteTopicsAnswer> decide_delete_topics(const Image& image,
                                                         const proto::DeleteTopicsRequest& command,
                                                         const Limits& limits) {
   Decided<proto::DeleteTopicsAnswer> out;
-  // By name, by id, or by both: what is named twice is a mistake, and stays.
+  // A topic that is named twice, whether by name or by id, gets an error and is not deleted.
   std::map<Uuid, int> named;
   for (const proto::TopicName& asked : command.topics()) {
     const TopicImage* topic = nullptr;

@@ -1,4 +1,4 @@
-// Topics go, by name or by id, each by itself.
+// Deletes topics by name or by id. Each topic of a request succeeds or fails independently.
 
 #pragma once
 

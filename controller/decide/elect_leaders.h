@@ -1,5 +1,5 @@
-// Elections that an operator asks for: back to the preferred leaders, or, at the price of records
-// that were acknowledged, of anybody who is alive (S13).
+// Elections that an operator requests: of the preferred leader, or an unclean election of any live
+// replica, which can lose acknowledged records (S13).
 
 #pragma once
 
@@ -8,7 +8,7 @@
 
 namespace barnabas::controller {
 
-// With `all`, partitions that need no election are left out of the answer, as in Kafka.
+// With `all`, partitions that need no election are left out of the response, as in Kafka.
 Decided<proto::ElectLeadersAnswer> decide_elect_leaders(const metadata::Image& image,
                                                         const proto::ElectLeadersRequest& command,
                                                         const Limits& limits);

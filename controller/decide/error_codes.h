@@ -1,4 +1,4 @@
-// The numbers of Kafka's error codes that a controller gives.
+// The Kafka error codes that a controller returns.
 
 #pragma once
 

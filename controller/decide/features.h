@@ -17,12 +17,12 @@ using metadata::kMetadataVersion;
 using metadata::kNewestMetadataVersion;
 using metadata::kOldestMetadataVersion;
 
-// A broker must understand every finalized level. A feature that it does not name it knows up to
-// level 1, the first.
+// A broker must support every finalized level. If it does not list a feature, it is assumed to
+// support that feature up to level 1.
 Failure check_features(const metadata::Image& image, const proto::Register& command);
 
 // The first decision of a new cluster: the feature level, and the topic defaults in this
-// controller's file. Empty in a cluster that has it.
+// controller's file. Empty if the cluster already has a `metadata.version`.
 proto::Decision decide_bootstrap(const metadata::Image& image,
                                  const std::map<std::string, std::string>& broker_defaults,
                                  int32_t initial = kNewestMetadataVersion);

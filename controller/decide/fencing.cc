@@ -17,7 +17,7 @@ namespace {
 
 const BrokerImage* find(const Image& image, Incarnation who) {
   const BrokerImage* broker = image.broker(who.broker);
-  // Whoever asks has looked, too; but a fence that had to wait for the quorum is asked for again.
+  // Callers check the epoch too, but a fence that the quorum refused is retried later.
   if (planted("controller: fences whatever incarnation")) return broker;
   if (broker == nullptr || broker->epoch != who.epoch) {
     reached("controller: an incarnation that is over is not fenced");
@@ -33,8 +33,8 @@ proto::BrokerChange* change_of(const BrokerImage& broker, proto::Decision& decis
   return change;
 }
 
-// The brokers' own changes come first, then the partitions that they lead: if what follows does not
-// fit, the safe part stands, and what is left is not what clients wait for.
+// The broker records come first, then the partitions that need a leader. So if not everything fits,
+// the decision is still safe, and clients do not wait for the remaining changes.
 void sweep_partitions_of(const Image& image, const std::vector<const BrokerImage*>& changed,
                          Standing after, const Limits& limits, proto::Decision& decision) {
   if (planted("controller: elects in another decision than it fences")) return;
@@ -58,7 +58,7 @@ void sweep_partitions_of(const Image& image, const std::vector<const BrokerImage
   };
   PartitionSweep sweep(image, standing, limits.max_changes, decision);
   for (std::vector<TopicPartition>* held : {&led, &rest}) {
-    // More than one of them may hold a partition.
+    // Several of the brokers may hold the same partition.
     if (ids.size() > 1) {
       std::sort(held->begin(), held->end());
       held->erase(std::unique(held->begin(), held->end()), held->end());

@@ -1,10 +1,10 @@
-// Brokers leave and come back: each decision concerns one incarnation (broker id, broker epoch) and
-// is empty when that incarnation is not, or already, what is asked for (S12).
+// Fences, unfences and shuts down brokers. Each decision names an incarnation (broker id, broker
+// epoch), and is empty if that incarnation is not current or already in the requested state (S12).
 //
 //   registered (fenced) --ready, caught up--> unfenced --want shutdown--> shutting down
 //      |      ^                                  |                              |
 //      |      '--------- fence: gone, silent ----'------------------------------'
-//      '--gone, silent, not ready in time--> fenced, and out of every in-sync set
+//      '--gone, silent, not ready in time--> fenced, and out of every ISR
 
 #pragma once
 
@@ -16,17 +16,17 @@
 
 namespace barnabas::controller {
 
-// Out of every in-sync set, out of every leadership, with the elections that follow.
+// Removes the broker from every ISR, and elects new leaders for the partitions that it led.
 proto::Decision decide_fence(const metadata::Image& image, Incarnation who, const Limits& limits);
-// Several in one decision: one after the other, the last of a set would be elected in its grave,
-// and what it might have done there would count against those who come back (decision 0004).
+// Fences several brokers in one decision, so that all join the ELR. Fenced one by one, the last
+// could be elected while dead, and the others could lose their eligibility (decision 0004).
 proto::Decision decide_fences(const metadata::Image& image, const std::vector<Incarnation>& gone,
                               const Limits& limits);
 
-// May lead again, and does so where a leader is missing and it is the one.
+// Lets the broker lead again, and elects it in leaderless partitions where the rules allow that.
 proto::Decision decide_unfence(const metadata::Image& image, Incarnation who, const Limits& limits);
 
-// Keeps serving until its leaderships have moved; takes on none.
+// The broker keeps serving until its leaderships have moved, and gets no new ones.
 proto::Decision decide_controlled_shutdown(const metadata::Image& image, Incarnation who,
                                            const Limits& limits);
 

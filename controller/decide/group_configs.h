@@ -12,7 +12,7 @@ namespace barnabas::controller {
 
 Failure check_group_resource(const metadata::Image& image, const std::string& group);
 
-// For the groups of one request.
+// Checks the groups of one request.
 class GroupConfigChecker {
  public:
   explicit GroupConfigChecker(const metadata::Image& image) : image_(image) {}

@@ -1,4 +1,4 @@
-// One life of a broker: what is true of it says nothing of the next (S9, S12).
+// One run of a broker process. Facts about one incarnation do not apply to the next (S9, S12).
 
 #pragma once
 

@@ -35,7 +35,7 @@ void finish_move(PartitionImage& partition) {
   partition.move_throttle = 0;
 }
 
-// Replicas that an earlier target added, and that no committed record depends on.
+// Drops replicas that an earlier target added, and that no committed record depends on.
 void drop_abandoned_replicas(PartitionImage& partition) {
   std::vector<BrokerId> kept = partition.replicas;
   const size_t dropped = std::erase_if(kept, [&](BrokerId id) {

@@ -31,8 +31,8 @@ void set_move_target(metadata::PartitionImage& partition, const MoveRequest& req
 size_t in_sync_needed(const metadata::PartitionImage& partition, int32_t min_in_sync_setting);
 
 // Removes the replicas that a running move no longer needs, and ends the move if it is complete.
-// If that removes the leader, the caller must elect one from the ISR; a member that may lead is
-// there.
+// If that removes the leader, the caller must elect a new one. The ISR then has a member that may
+// lead.
 void advance_move(metadata::PartitionImage& partition, int32_t min_in_sync_setting,
                   absl::FunctionRef<bool(BrokerId)> may_lead);
 

@@ -1,4 +1,4 @@
-// What a partition is born with: for topics that are created and for topics that grow.
+// The initial state of partitions, for CreateTopics and CreatePartitions.
 
 #pragma once
 
@@ -17,18 +17,18 @@ namespace barnabas::controller {
 // Replicas of each partition, in order of preference.
 using Assignment = std::vector<std::vector<BrokerId>>;
 
-// One partition of an assignment by hand: brokers that exist, each once, one of them able to lead;
-// as many as `wanted`, unless that is 0. Appended to `out`.
+// Checks one partition of a manual assignment and appends it to `out`. The brokers must be
+// registered and distinct, one must be able to lead, and there must be `wanted` (0: any number).
 Failure check_by_hand(const metadata::Image& image, int32_t partition,
                       const google::protobuf::RepeatedField<int32_t>& brokers, size_t wanted,
                       Assignment& out);
 
-// Who can hold so many replicas; why not, if nobody can.
+// Lists the brokers that can take new replicas. Fails if there are too few, or none can lead.
 Failure brokers_for(const metadata::Image& image, int32_t replication_factor,
                     std::vector<PlacementBroker>& out);
 
-// Everybody who is alive is in sync from the start, as there is nothing to copy yet. If they are
-// fewer than min ISR, nothing can be committed without the others, so those are eligible.
+// All live replicas start in the ISR, as there is nothing to copy yet. If they are fewer than min
+// ISR, nothing can be committed without the other replicas, so those start in the ELR.
 // Partitions are numbered from `first`.
 void add_partitions(const metadata::Image& image, const Uuid& topic, size_t first,
                     const Assignment& assignment, const metadata::TopicSettings& settings,

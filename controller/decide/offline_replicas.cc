@@ -44,8 +44,8 @@ proto::Decision decide_offline_replicas(
     const TopicPartition id{*topic, PartitionIndex{replica.index()}};
     const PartitionImage* now = image.partition(id);
     if (now == nullptr || is_only_copy(*now, who.broker) || !counts(*now, who.broker)) continue;
-    // It was chosen uncleanly, cannot serve, and would be chosen again: whoever has accepted a loss
-    // gets the next one, if another one runs.
+    // An uncleanly elected leader cannot serve. Data loss was already accepted, so elect another
+    // running replica uncleanly: a new request would choose the same broken one again.
     wish.unclean = now->recovering && now->leader == who.broker;
     if (seen.insert(id).second && !sweep.add(id, wish)) break;
   }

@@ -1,7 +1,7 @@
-// Replicas that serve no more although their broker does: damaged, or fenced by a broken invariant
-// (S13). They leave both sets and every leadership; never does anybody uncleanly elected follow
-// unless the topic allows it. The only replica of a partition keeps its place: nobody else could
-// serve it, and its broker's next start may mend it.
+// Handles offline replicas of a running broker: damaged, or fenced by a broken invariant (S13).
+// They leave the ISR and ELR and stop leading. An unclean election follows only if the topic allows
+// it or the replica was itself just elected uncleanly. The only replica of a partition keeps its
+// place: no other broker could serve it, and its broker's next start may repair it.
 
 #pragma once
 
@@ -12,8 +12,8 @@
 
 namespace barnabas::controller {
 
-// Empty: nothing of what is named is news. Repeated in every heartbeat, so what does not fit the
-// limit of one decision is decided by the next.
+// Empty if the image already reflects the report. Brokers repeat the report in every heartbeat, so
+// the next decision handles replicas that do not fit in this one.
 proto::Decision decide_offline_replicas(
     const metadata::Image& image, Incarnation who,
     const google::protobuf::RepeatedPtrField<proto::OfflineReplica>& replicas,

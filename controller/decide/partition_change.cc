@@ -124,7 +124,7 @@ class Builder {
     }
   }
 
-  // Trust is withdrawn at once and given only after the leader has seen everything on disk (S11).
+  // A switch to replicated mode is immediate. Durable mode waits for the whole ISR to sync (S11).
   void trust() {
     const bool asked_before = now_.durability_wanted == Durability::kDurable;
     next_.durability_wanted = rules_.durability_wanted;
@@ -154,13 +154,13 @@ class Builder {
   }
 
   // Ends the wait for a second log if there can be none, or if the wish says so. Runs only when no
-  // confirmed member can lead. False: the wait goes on.
+  // confirmed member can lead. Returns false if the wait continues.
   bool accept_uncompared(BrokerId member) {
     const bool alone = members().size() == 1;
     if (!alone && !wish_.stop_waiting && !wish_.unclean) return false;
     std::erase(next_.unconfirmed, member);
-    // With min ISR 2 a member is alone only after the other one has lost its copy, and the promise
-    // covers the damage of one broker.
+    // With min ISR 2 a member is alone only after the other one has lost its copy. The guarantee
+    // assumes at most one damaged broker, so this copy counts as intact.
     uncompared_ = !alone || !requires_comparison(rules_);
     return true;
   }
@@ -183,7 +183,7 @@ class Builder {
     return kNoBroker;
   }
 
-  // Members that are still fenced hold what the heir holds, up to the high watermark.
+  // Members that are still fenced stay in the ISR: they match `heir` up to the high watermark.
   void lead_with_in_sync(BrokerId heir) {
     next_.leader = heir;
     next_.in_sync = in_preference(
@@ -220,7 +220,7 @@ class Builder {
       const bool outside = planted("controller: elects outside the in-sync set");
       next_.leader = outside ? first_that_may_lead(next_.replicas) : kNoBroker;
       if (next_.leader != kNoBroker) next_.in_sync = {next_.leader};
-      // Otherwise one of them will be unfenced in a moment, or fenced for good
+      // The remaining ISR members will soon be unfenced, or else fenced and removed from the ISR.
     } else {
       elect_uncleanly();
     }
@@ -244,8 +244,8 @@ class Builder {
     // While an election waits, every member that leaves the ISR may have the second log.
     const bool enough = static_cast<int32_t>(next_.in_sync.size()) >= rules_.min_in_sync &&
                         !next_.awaits_comparison();
-    // The leader vouches for the in-sync set only; without a leader the watermark stands still, so
-    // a new min ISR makes no eligible replica worse (decision 0004).
+    // The leader confirms durable mode only for the ISR. Without a leader the high watermark cannot
+    // advance, so the ELR stays valid under a new min ISR (decision 0004).
     const bool doubtful =
         vouched_ || (wish_.min_in_sync_changed && next_.leader != kNoBroker &&
                      !planted("controller: keeps the eligible when min in sync changes"));
@@ -267,7 +267,7 @@ class Builder {
     } else if (!now_.eligible.empty()) {
       next_.last_known_eligible = now_.eligible;
     } else if (!now_.in_sync.empty()) {
-      // They waited to be unfenced, and one more crash came first.
+      // The ISR members were waiting to be unfenced, and crashed again first.
       next_.last_known_eligible = now_.in_sync;
     }
     if (wish_.new_directory) std::erase(next_.last_known_eligible, *wish_.distrusted);
@@ -282,7 +282,7 @@ class Builder {
   bool uncompared_ = false;
 };
 
-// What it may ask for, a member less, is so already.
+// True if the wish is empty, or only distrusts a broker that is not in the ISR.
 bool asks_nothing_of(const PartitionImage& now, const PartitionWish& wish) {
   PartitionWish nothing;
   nothing.distrusted = wish.distrusted;
@@ -297,8 +297,8 @@ PartitionRules rules_of(const metadata::TopicSettings& settings, size_t replicas
           settings.durability, standing, settings.min_in_sync_replicas};
 }
 
-// Led by a member that leads gladly, every member may be one, in order of preference, and the set
-// is large enough: then the rules above leave everything as it is.
+// Builder changes nothing if the leader may lead and is not draining, the ELR is empty, and the ISR
+// is in replica order and has only brokers that may be in it.
 bool is_settled(const PartitionImage& now, const PartitionRules& rules) {
   if (now.is_moving() || now.durability_wanted != rules.durability_wanted) return false;
   if (now.durability_wanted == Durability::kReplicated &&

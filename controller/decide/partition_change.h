@@ -1,22 +1,21 @@
-// The one place where leader, in-sync set and eligible set of a partition are worked out.
+// The one place that computes a partition's leader, ISR and ELR (eligible leader replicas).
 //
-// Safe because of four rules, each kept here and nowhere else:
-//   - only members of the in-sync set lead; where it is empty, a member of the eligible set becomes
-//     the whole in-sync set: both hold everything up to the high watermark, which stands still
-//     while the in-sync set is smaller than min ISR (KIP-966, S19);
-//   - anybody else leads only by an unclean election, which bumps the lineage (S13);
-//   - the leader epoch grows whenever the leader changes, also to nobody (S9);
-//   - a member that restarted uncleanly is unconfirmed, and leads only once a leader or a
-//   comparison
-//     of logs has confirmed it (S30, best_copy.h), or when no other member is left.
+// It enforces four safety rules:
+//   - Only ISR members lead. If none can, an ELR member joins the ISR and leads. Both sets hold
+//     every record up to the high watermark, which does not advance while the ISR is smaller than
+//     min ISR (KIP-966, S19).
+//   - Any other replica leads only by an unclean election, which bumps the lineage (S13).
+//   - The leader epoch increases whenever the leader changes, also to no leader (S9).
+//   - A member that restarted uncleanly is unconfirmed. It leads only after a leader or a log
+//     comparison has confirmed it (S30, best_copy.h), or when no other member is left.
 //
-//   in sync --leaves, set stays >= min ISR--> plain replica
-//           --leaves, set falls < min ISR---> eligible --set is >= min ISR again--> plain replica
-//           --unclean start-----------------> plain replica, neither of the two (S10)
+//   in ISR --leaves, ISR stays >= min ISR--> plain replica
+//          --leaves, ISR falls < min ISR---> in ELR --ISR is >= min ISR again--> plain replica
+//          --restarts, log not trusted-----> plain replica, in neither set (S10)
 //
-// Pure. An in-sync set is made of brokers that may lead, and of those that have just come back
-// with everything they promised and will be unfenced in a moment: they hold the high watermark
-// where it is, and so whatever was acknowledged stays within reach (S10, decision 0004).
+// Pure. The ISR consists of brokers that may lead, and of brokers that have just restarted with a
+// trusted log and will be unfenced soon. The latter hold back the high watermark, so they keep
+// having every acknowledged record (S10, decision 0004).
 
 #pragma once
 
@@ -35,13 +34,13 @@ namespace barnabas::controller {
 
 struct Standing {
   bool may_lead = false;
-  bool may_be_in_sync = false;  // whoever may lead may; so may one that is about to be unfenced
-  bool draining = false;        // leads only where nobody else can
+  bool may_be_in_sync = false;  // true with may_lead, and for a broker about to be unfenced
+  bool draining = false;        // leads only if no other replica can
 };
 using Standings = absl::FunctionRef<Standing(BrokerId)>;
 
 struct PartitionRules {
-  int32_t min_in_sync = 1;  // not more than there are replicas
+  int32_t min_in_sync = 1;  // capped at the number of replicas
   bool unclean_election = false;
   metadata::Durability durability_wanted = metadata::Durability::kDurable;
   Standings standing;
@@ -50,7 +49,7 @@ struct PartitionRules {
 PartitionRules rules_of(const metadata::TopicSettings& settings, size_t replicas,
                         Standings standing);
 
-// The wait for a second log has no time limit. Otherwise the topic prefers availability.
+// True if the wait for a second log has no time limit. Otherwise the topic prefers availability.
 inline bool requires_comparison(const PartitionRules& rules) {
   return rules.min_in_sync > 1 && !rules.unclean_election;
 }
@@ -58,15 +57,15 @@ inline bool requires_comparison(const PartitionRules& rules) {
 struct PartitionWish {
   std::optional<std::vector<BrokerId>> in_sync;  // the leader's proposal
   bool prefer = false;                           // elect the preferred leader if it may lead
-  bool unclean = false;                          // elect anybody, if that is what it takes
-  // What this broker holds is not what it promised: it started uncleanly (S10), or says that its
-  // replica is damaged.
+  bool unclean = false;                          // allow an unclean election
+  // This broker may lack records that it acknowledged: its log is not trusted after a restart
+  // (S10), or it reports the replica as damaged.
   std::optional<BrokerId> distrusted;
-  // Its directory of this partition is another one now, so it holds nothing.
+  // The distrusted broker now has another directory for this partition, so its replica is empty.
   std::optional<Uuid> new_directory;
-  // The directory that it had, to be remembered if this change leaves no leader.
+  // The distrusted broker's previous directory, to be remembered if this change leaves no leader.
   std::optional<AbsentReplica> absent;
-  // A remembered directory is back; `intact`: with everything that it promised.
+  // A remembered directory is back. `intact`: it has every record that it acknowledged.
   struct Returned {
     BrokerId broker;
     Uuid directory;
@@ -78,24 +77,24 @@ struct PartitionWish {
   std::vector<BrokerId> confirmed;      // hold every committed record
   bool stop_waiting = false;            // elect an unconfirmed member without a comparison
   bool min_in_sync_changed = false;     // S19
-  bool recovered = false;               // the leader has finished after an unclean election
-  bool durable = false;                 // S11
+  bool recovered = false;               // the leader has recovered after an unclean election
+  bool durable = false;                 // the ISR has synced past the switch to durable mode (S11)
   std::optional<MoveRequest> move;
 
   friend bool operator==(const PartitionWish&, const PartitionWish&) = default;
 };
 
-// Nothing: the partition is as it should be.
+// Returns nullopt if the partition needs no change.
 std::optional<proto::PartitionChange> partition_change(const metadata::TopicPartition& id,
                                                        const metadata::PartitionImage& now,
                                                        const PartitionRules& rules,
                                                        const PartitionWish& wish);
 
-// A short look that finds most partitions to be as they should be, where nothing is wished. False
-// says nothing.
+// A fast check that covers most partitions. True: an empty wish would change nothing. False is
+// inconclusive.
 bool is_settled(const metadata::PartitionImage& now, const PartitionRules& rules);
 
-// What `now` becomes by the change; for answers.
+// Returns `now` with the change applied, for use in responses.
 metadata::PartitionImage changed(const metadata::PartitionImage& now,
                                  const proto::PartitionChange& change);
 

@@ -31,12 +31,12 @@ bool PartitionSweep::add(const TopicPartition& id, const PartitionWish& wish) {
   return true;
 }
 
-// False: the decision is full; at_ says where to go on.
+// Returns false if the decision is full; `at_` then says where to resume.
 bool Repair::walk(const metadata::Image& image, PartitionSweep& sweep) {
   const auto may_lead = may_lead_in(image);
   const auto& topics = image.topics_by_name();
   for (auto topic = topics.lower_bound(at_.topic); topic != topics.end(); ++topic) {
-    // It was this very topic that was begun.
+    // The saved partition index applies only to the saved topic, which may have been deleted.
     size_t i = topic->first == at_.topic ? at_.partition : 0;
     const metadata::PartitionList& partitions = image.topic(topic->second)->partitions;
     for (; i < partitions.size(); ++i) {
@@ -56,7 +56,7 @@ proto::Decision Repair::next(const metadata::Image& image, const Limits& limits)
   PartitionSweep sweep(image, standing, limits.max_changes, decision);
   while (at_.pass != Pass::kIdle && walk(image, sweep)) {
     at_ = {at_.pass == Pass::kLeaders ? Pass::kEverything : Pass::kIdle, {}, 0};
-    // The passes must not meet in one decision: each changes a partition on the image before it.
+    // The passes must not share a decision: both could change one partition from the same image.
     if (!decision.records().empty()) break;
   }
   return decision;

@@ -20,8 +20,8 @@ class PartitionSweep {
                  proto::Decision& decision)
       : image_(image), standing_(standing), room_(max_changes), decision_(decision) {}
 
-  // Adds the change that the wish asks for, if there is one. False: it did not fit, and is left
-  // for repair().
+  // Adds the change that the wish asks for, if there is one. Returns false if it does not fit; it
+  // is then left to Repair.
   bool add(const metadata::TopicPartition& id, const PartitionWish& wish);
 
   PartitionRules rules(const metadata::TopicPartition& id);
@@ -34,7 +34,7 @@ class PartitionSweep {
   Standings standing_;
   size_t room_;
   proto::Decision& decision_;
-  // Of the partition before: a sweep goes topic by topic, mostly.
+  // Cached from the previous partition, because a sweep mostly goes topic by topic.
   const metadata::TopicImage* topic_ = nullptr;
   metadata::TopicSettings settings_;
   bool complete_ = true;
@@ -44,7 +44,7 @@ inline Standing standing_of(const metadata::BrokerImage& broker) {
   return {broker.may_lead(), broker.may_be_in_sync(), broker.draining};
 }
 
-// By the image alone.
+// The brokers' standings as the image has them, without the changes of a pending decision.
 inline auto standings_in(const metadata::Image& image) {
   return [&image](BrokerId id) {
     const metadata::BrokerImage* broker = image.broker(id);
@@ -58,27 +58,27 @@ inline auto may_lead_in(const metadata::Image& image) {
   };
 }
 
-// Completes whatever an earlier decision left unfinished, of this or an earlier active controller
-// (S1): partitions led by, or in sync on, brokers that may not be; leaderless partitions that need
-// not be; partitions that do not know yet which durability is wanted. First those that lack a
-// leader who may lead: clients wait for them.
+// Completes changes that did not fit in an earlier decision of any active controller (S1):
+// partitions with a fenced or stopping broker as leader or in the ISR, leaderless partitions that
+// could elect, and partitions with an outdated durability setting. Partitions without a usable
+// leader come first, because clients wait for them.
 //
 //   idle --begin()--> leaders --all seen--> everything --all seen--> idle
 //
-// One look at each partition is enough, however many decisions it takes: each decision leaves what
-// it touches as it should be, or says that it is unfinished, and then it is begun again.
+// One visit to each partition is enough, however many decisions that takes. Any other decision
+// either leaves its partitions correct or is marked unfinished, which restarts the repair.
 class Repair {
  public:
   void begin() { at_ = {Pass::kLeaders, {}, 0}; }
   bool is_idle() const { return at_.pass == Pass::kIdle; }
-  // The next piece. Nothing left to do: an empty decision. When it is not committed: begin().
+  // Returns the next decision, empty if nothing is left. If it does not commit, call begin() again.
   proto::Decision next(const metadata::Image& image, const Limits& limits);
 
  private:
   enum class Pass { kIdle, kLeaders, kEverything };
   struct Place {
     Pass pass = Pass::kIdle;
-    std::string topic;  // this one and those behind it, in order of their names
+    std::string topic;  // the topic at which to resume, in name order
     size_t partition = 0;
   };
 
@@ -87,7 +87,7 @@ class Repair {
   Place at_;
 };
 
-// The first piece of a repair from the beginning.
+// Returns the first decision of a new Repair.
 proto::Decision repair(const metadata::Image& image, const Limits& limits);
 
 }  // namespace barnabas::controller

@@ -41,15 +41,15 @@ size_t count_racks(const std::vector<PlacementBroker>& brokers) {
 // The ring of brokers, and where on it the stripes of a topic begin.
 struct Stripes {
   std::vector<PlacementBroker> ring;
-  size_t start = 0;  // of partition 0's leader
-  size_t shift = 0;  // of its first follower, behind it
+  size_t start = 0;  // ring position of partition 0's leader
+  size_t shift = 0;  // brokers skipped between that leader and its first follower
 };
 
 std::vector<PlacementBroker> ring_of(std::vector<PlacementBroker> brokers, size_t wanted) {
   const auto live = static_cast<size_t>(
       std::count_if(brokers.begin(), brokers.end(), [](const auto& b) { return b.live; }));
   if (live < wanted) return interleave(brokers);
-  std::set<std::string> racks;  // that have a live one
+  std::set<std::string> racks;  // those with a live broker
   for (const PlacementBroker& broker : brokers) {
     if (broker.live) racks.insert(broker.rack);
   }
@@ -64,25 +64,25 @@ std::vector<PlacementBroker> choose(const Stripes& stripes, size_t partition, si
   const std::vector<PlacementBroker>& ring = stripes.ring;
   const size_t size = ring.size();
   const size_t first = (stripes.start + partition) % size;
-  // With each time round, followers stand differently to their leader, so that the load of a
-  // broker that dies falls on all the others.
+  // Each lap of the ring shifts the followers relative to their leader, so that the load of a
+  // failed broker spreads over all the others.
   const size_t shift = stripes.shift + partition / size;
   std::vector<PlacementBroker> chosen{ring[first]};
   for (size_t step = 0; chosen.size() < wanted; ++step) {
-    // The followers' own ring leaves the leader out: places first+1 .. first+size-1.
+    // Followers skip the leader: they take the positions first+1 .. first+size-1.
     const size_t place = size == 1 ? 0 : 1 + (shift + step) % (size - 1);
     const PlacementBroker& candidate = ring[(first + place) % size];
     const bool rack_free = !has_rack(chosen, candidate.rack);
     const bool racks_left = chosen.size() < racks && step < size - 1;
-    // Where each rack has one, those that live go first.
+    // In a rack that already has a replica, prefer live brokers.
     const bool may_be_fenced = rack_free || step >= 2 * (size - 1);
     if (!has_broker(chosen, candidate.id) && (rack_free || !racks_left) &&
         (candidate.live || may_be_fenced)) {
       chosen.push_back(candidate);
     }
   }
-  // With more replicas wanted than brokers are live, all of them may have been passed over; and a
-  // partition without a live replica would be born without a leader.
+  // With more replicas wanted than there are live brokers, every live broker may have been skipped.
+  // A partition without a live replica would start without a leader.
   if (std::none_of(chosen.begin(), chosen.end(), [](const auto& b) { return b.live; })) {
     for (size_t step = 0; step < size; ++step) {
       const PlacementBroker& candidate = ring[(first + step) % size];

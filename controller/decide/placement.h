@@ -1,6 +1,6 @@
-// Where the replicas of new partitions go: striped over the racks, then over the brokers of each,
-// from a random start, so that leaders and followers spread evenly. One replica per broker; the
-// first (the preferred leader) on a live one.
+// Places the replicas of new partitions: striped over the racks, then over each rack's brokers,
+// from a random start, so that leaders and followers spread evenly. A broker gets at most one
+// replica of a partition, and the first replica (the preferred leader) is on a live broker.
 
 #pragma once
 
@@ -19,14 +19,14 @@ struct PlacementBroker {
   bool live = true;
 };
 
-// Replicas of each partition, in order of preference. There must be at least
-// `replication_factor` brokers, one of them live. Fenced brokers are used only where the live ones
-// are too few, or their racks: two replicas in one rack would stay there for good.
+// Returns each partition's replicas in order of preference. Needs at least `replication_factor`
+// brokers, one of them live. Fenced brokers are used only if there are too few live brokers or
+// racks with one, because two replicas in one rack would stay there permanently.
 std::vector<std::vector<BrokerId>> place(std::vector<PlacementBroker> brokers, int32_t partitions,
                                          int32_t replication_factor, Random& random);
 
-// The same for partitions that a topic gets later: the stripes go on where those of `existing` (of
-// which there is at least one) stopped, as far as the brokers are still the same.
+// The same for partitions that are added to a topic. Continues the stripes of `existing`, which
+// must not be empty, as far as the brokers are still the same.
 std::vector<std::vector<BrokerId>> place_more(std::vector<PlacementBroker> brokers,
                                               const std::vector<std::vector<BrokerId>>& existing,
                                               int32_t partitions, Random& random);

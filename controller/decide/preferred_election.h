@@ -1,4 +1,4 @@
-// Leadership goes back to the preferred replica, the first, once that is in sync again.
+// Returns leadership to the preferred (first) replica once that replica is in sync again.
 
 #pragma once
 
@@ -14,7 +14,7 @@ bool prefers_another_leader(const metadata::Image& image, const metadata::TopicP
 bool prefers_another_leader(const metadata::Image& image,
                             const metadata::PartitionImage& partition);
 
-// Of those among `candidates` for which that holds, as many as one round allows.
+// Elects the preferred leaders of `candidates` where possible, up to `max_preferred_elections`.
 proto::Decision decide_preferred_election(const metadata::Image& image,
                                           const std::set<metadata::TopicPartition>& candidates,
                                           const Limits& limits);

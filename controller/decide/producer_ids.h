@@ -1,4 +1,4 @@
-// Blocks of producer ids: a broker hands out a block's ids by itself. No id is given twice (I30).
+// Allocates a block of producer ids for a broker to hand out. No id is allocated twice (I30).
 
 #pragma once
 

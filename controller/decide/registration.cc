@@ -65,7 +65,7 @@ const Uuid& directory_entry(const PartitionImage& partition, BrokerId broker) {
   return partition.directories[static_cast<size_t>(at - partition.replicas.begin())];
 }
 
-// How the new incarnation stands to what the old one promised.
+// Decides whether the new incarnation still has the records that the previous one acknowledged.
 class Trust {
  public:
   Trust(const Image& image, const BrokerImage* before, const proto::Register& command)
@@ -127,8 +127,8 @@ class Trust {
   }
 
  private:
-  // An epoch in which the broker never served promised nothing, so that a start which was killed
-  // before it wrote its epoch down does no harm.
+  // A broker acknowledges nothing in an epoch in which it never served. So a start that was killed
+  // before it persisted its epoch does no harm.
   bool is_intact(const PartitionImage& partition, BrokerEpoch served) const {
     return command_.last_epoch() >= served.value() &&
            command_.last_epoch() <= before_->epoch.value() &&
@@ -142,8 +142,8 @@ class Trust {
   std::vector<Uuid> directories_;
 };
 
-// Controllers that lost their data found a new cluster, and with a configured cluster id it has the
-// id of the old one. A broker of the old cluster would treat all its replicas as strays.
+// Controllers that lost their data bootstrap a new cluster, which has the old id if the cluster id
+// is configured. A broker of the old cluster would treat all its replicas as strays.
 Failure check_history(const Image& image, const proto::Register& command) {
   if (command.cluster_id().empty() || command.last_epoch() <= 0 ||
       image.broker(BrokerId{command.broker()}) != nullptr) {
@@ -168,7 +168,7 @@ proto::Decision take_back_replicas(const Image& image, const Trust& trust, Broke
     const PartitionImage& state = *image.partition(partition);
     wish.returned = trust.returned(state, id);
     if (!wish.returned) continue;
-    // Also after a clean stop: it may have been unconfirmed when its directory went missing.
+    // Also after a clean stop: the replica may have been unconfirmed when its directory vanished.
     wish.unconfirmed = trust.unconfirmed(state, id);
     if (!sweep.add(partition, wish)) break;
   }
@@ -249,9 +249,9 @@ Registration decide_registration(const Image& image, const proto::Register& comm
     if (!sweep.add(partition, trust.wish(state, id))) break;
   }
   if (!sweep.complete()) {
-    // Too much for one batch. What fits is committed by itself: it is right with or without the
-    // registration, which comes last and fences. A fence now would cost the broker its place in
-    // every in-sync set, and with two that come back at once, partitions their last leader.
+    // Too many changes for one decision. Commit those that fit: they are valid with or without the
+    // registration, which comes last and fences. Fencing now would remove the broker from every
+    // ISR, and if two brokers returned at once, partitions could lose their last possible leader.
     out.again = true;
     return out;
   }

@@ -1,15 +1,14 @@
-// A new incarnation of a broker. Its registration is the fencing of the one before it, in the same
-// batch (S9): that one loses every leadership, with new leader epochs. Whether what it holds may
-// still be trusted is decided here as well, from what the broker says of its last stop and its
-// directories (S10):
+// Registers a new incarnation of a broker. The same decision fences the previous incarnation, which
+// loses every leadership, with new leader epochs (S9). It also decides whether each replica is
+// still trusted, from the broker's report of its last stop and its directories (S10):
 //
-//   directory known, last epoch as recent as the last that served,
-//     and acknowledged = on disk, or stopped cleanly   -> keeps its place (in sync or eligible);
+//   known directory, stored epoch >= the last epoch in which the broker served,
+//     and durable mode or a clean stop                 -> stays in the ISR or ELR;
 //                                                         leads again only once it is unfenced
-//   otherwise                                          -> leaves both sets
-//   directory of a partition gone (wiped)              -> leaves both, and gets a new directory
+//   otherwise                                          -> leaves the ISR and ELR
+//   the partition's directory is gone (wiped)          -> leaves both, and gets a new directory
 //   that directory is back, and no replica has led
-//     since it went (absent_replica.h)                 -> judged as above, and eligible again
+//     in between (absent_replica.h)                    -> judged as above, and rejoins the ELR
 
 #pragma once
 
@@ -22,23 +21,23 @@ namespace barnabas::controller {
 struct Registration {
   proto::Decision decision;
   Failure failure;
-  // The same incarnation is registered already; its epoch.
+  // Set to the broker epoch if this incarnation is already registered.
   std::optional<BrokerEpoch> known;
-  // More is to be done before the broker gets its epoch: commit this, and decide again.
+  // More changes are needed before the broker gets its epoch: commit this one, and decide again.
   bool again = false;
   // The decision contains the registration itself.
   bool registers = false;
 };
 
-// The caller has made sure that the incarnation before it is gone (S12).
+// The caller has made sure that the previous incarnation is gone (S12).
 Registration decide_registration(const metadata::Image& image, const proto::Register& command,
                                  const std::string& cluster_id, const Limits& limits);
 
-// What is wrong with the command itself, if anything is.
+// Validates the command: cluster id, broker and incarnation ids, listeners, directories, features.
 Failure check_registration(const metadata::Image& image, const proto::Register& command,
                            const std::string& cluster_id);
 
-// Only the record of the new incarnation, without the changes to its partitions.
+// Adds only the record of the new incarnation, without the changes to its partitions.
 proto::RegisterBroker& add_registration_record(const proto::Register& command,
                                                proto::Decision& decision);
 

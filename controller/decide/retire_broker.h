@@ -1,8 +1,8 @@
-// An operator takes a broker out: drained, it keeps its replicas, stays in sync, and leads only
-// what nobody else can; unregistered, the cluster knows it no more.
+// Drains or unregisters a broker. A drained broker keeps its replicas, stays in sync, and leads
+// only where no other replica can. An unregistered broker is removed from the metadata.
 //
-//   running --drain--> drained --undo--> running        (over restarts: the wish is of the id)
-//   fenced  --unregister--> unknown                     (what it held is not trusted if it returns)
+//   running --drain--> drained --undo--> running        (per broker id, so it survives restarts)
+//   fenced  --unregister--> unknown                     (its logs are not trusted if it returns)
 
 #pragma once
 
@@ -11,7 +11,7 @@
 
 namespace barnabas::controller {
 
-// Repeating it is no mistake: what can be moved meanwhile, moves.
+// May be repeated: each call moves the leaderships that can be moved at that time.
 DecidedOrRefused<proto::DrainBrokerAnswer> decide_drain_broker(
     const metadata::Image& image, const proto::DrainBrokerRequest& command, const Limits& limits);
 

@@ -1,5 +1,5 @@
-// Which names a topic may have. Kafka's rules: files are named after it, and metric names replace
-// "." by "_", so that "a.b" and "a_b" cannot both exist.
+// Kafka's rules for topic names. Files are named after the topic, and metric names replace "." by
+// "_", so "a.b" and "a_b" cannot both exist.
 
 #pragma once
 
@@ -13,9 +13,9 @@ namespace barnabas::controller {
 inline constexpr size_t kMaxTopicNameLength = 249;
 
 Failure check_topic_name(std::string_view name);
-// Of the cluster itself: coordinators keep their state there.
+// True for the topics in which coordinators keep their state.
 bool is_internal_topic(std::string_view name);
-// "." and "_" are one.
+// Names that differ only in "." and "_" have the same key.
 std::string collision_key(std::string_view name);
 
 }  // namespace barnabas::controller

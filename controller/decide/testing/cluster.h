@@ -1,6 +1,6 @@
-// A cluster that exists only as decisions and their images, for tests: what is decided is committed
-// at once, applied here and, from its bytes, on a replica; after each commit both must be equal and
-// every invariant must hold.
+// A test cluster that consists only of decisions and images. Each decision commits at once, and is
+// applied to the image and, in serialized form, to a replica. After each commit both must be equal
+// and every invariant must hold.
 
 #pragma once
 
@@ -25,14 +25,14 @@ class Cluster {
   Random& random() { return *random_; }
   Limits limits;
 
-  // The first thing that went wrong, if anything did. Tests end by asking for it.
+  // The first violation, or empty. Tests check this at their end.
   const std::string& broken() const { return broken_; }
 
-  // An operator asks for them: no invariant is broken by one where the topic forbids it.
+  // For an operator's unclean elections, which are no violation even if the topic forbids them.
   void allow_unclean_elections() { unclean_allowed_ = true; }
 
-  // To be called where nothing is left unfinished; where decisions are never split, every commit
-  // is such a place.
+  // Call this when no decision is unfinished. If the limits never split a decision, commit()
+  // already runs these checks.
   void check_at_rest();
 
   // Commits the decision, unless it is empty, and returns its index.
@@ -41,16 +41,16 @@ class Cluster {
   struct Start {
     bool clean = false;
     bool wiped = false;         // comes with a new directory
-    bool forgot_epoch = false;  // its directory has never held an epoch
+    bool forgot_epoch = false;  // its directory holds no broker epoch
     std::string rack = {};
-    std::string listener = {};  // the name of one, at any address
+    std::string listener = {};  // if set, registers a listener with this name
   };
   proto::Register command(int32_t broker, const Start& how);
   void register_broker(int32_t broker, const Start& how);
   void unfence(int32_t broker);
   void fence(int32_t broker);
   void shut_down(int32_t broker);
-  // Registered and unfenced.
+  // Registers and unfences the broker.
   void start(int32_t broker, const Start& how);
   void start(int32_t broker) { start(broker, Start{}); }
   // Every replica reports the same log, and the election that waited for it takes place.
@@ -73,7 +73,7 @@ class Cluster {
   metadata::Image replica_;
   std::set<Uuid> topic_ids_;
   std::map<int32_t, Uuid> directories_;
-  std::map<int32_t, int64_t> last_epochs_;  // that each broker's directory holds
+  std::map<int32_t, int64_t> last_epochs_;  // the epoch stored in each broker's directory
   int64_t last_index_ = 0;
   std::string broken_;
   bool unclean_allowed_ = false;

@@ -38,7 +38,7 @@ std::string broken_step(const Image& image, const std::string& topic, const Part
   }
   if (unclean) {
     if (after.lineage != before.lineage.next()) return "I34: lineage must count by one";
-    // Whoever was chosen uncleanly a moment ago may turn out to be damaged.
+    // A leader that was just elected uncleanly may turn out to be damaged, and be replaced.
     if (!metadata::topic_settings(image, topic).unclean_leader_election &&
         before.replication_factor() > 1 && !before.recovering) {
       return "I34: an unclean election where none is allowed";

@@ -1,8 +1,8 @@
-// What must hold of the committed metadata, whoever looks at it: tests of decisions after each
-// commit, the simulators after each event (I29-I34, S11, S19).
+// Invariants of the committed metadata (I29-I34, S11, S19). Tests of decisions check them after
+// each commit, and the simulators after each event.
 //
-// Each function says what is broken; empty: nothing. "At rest" is an image behind which no decision
-// is left unfinished (S1).
+// Each function describes a violation, or returns an empty string. An image is "at rest" if no
+// decision is left unfinished (S1).
 
 #pragma once
 
@@ -12,14 +12,14 @@
 
 namespace barnabas::controller {
 
-// One partition of `topic`, as it stands in `image`.
+// Checks one partition of `topic` in `image`.
 std::string broken_partition(const metadata::Image& image, const std::string& topic,
                              const metadata::PartitionImage& now, bool at_rest);
 
-// Of two images, however far apart: what never goes back.
+// Checks that broker epochs and producer ids never decrease. The images may be far apart.
 std::string broken_progress(const metadata::Image& before, const metadata::Image& after);
 
-// All of `after`, and each change, as the successor of `before`.
+// Checks all of `after`, and each change from `before`, its direct predecessor.
 std::string broken_invariant(const metadata::Image& before, const metadata::Image& after,
                              bool at_rest);
 
