@@ -16,12 +16,12 @@ namespace barnabas::controller {
 
 namespace {
 
-// One write for what is applied in this time.
+// Entries that are applied within this time share one write to the store.
 constexpr Duration kStoreDelay = std::chrono::milliseconds(10);
-// A store without space is tried again after this.
+// The retry interval while the store's disk is full.
 constexpr Duration kStoreAgain = std::chrono::milliseconds(1000);
 
-// The quorum may refuse from inside the call; the caller hears of it afterwards all the same.
+// Raft may refuse a request synchronously. This defers the callback until the call has returned.
 class Settlement {
  public:
   Settlement(Ledger::Settled settled, Executor& loop) : settled_(std::move(settled)), loop_(loop) {}
@@ -78,7 +78,7 @@ void Ledger::commit(const proto::Decision& decision, Settled settled) {
     once->settle(fate_of(result.status()));
   });
   once->left();
-  if (node_->last_index() < index) {  // the answer says so
+  if (node_->last_index() < index) {  // `settled` reports the refusal
     reached("controller: a decision was refused by the quorum");
     return;
   }
@@ -128,7 +128,7 @@ void Ledger::apply(LogIndex index, Term term, std::string_view payload) {
   watcher_.committed(index, term, payload, delta);
 }
 
-// Whoever waits comes first; the store can wait: what it lacks, the Raft log still has (S4).
+// Waiting requests come first. The store may lag, because the Raft log still has the entries (S4).
 void Ledger::applied_batch() {
   if (is_active()) release_waiting();
   watcher_.batch_committed();
@@ -141,7 +141,7 @@ void Ledger::store_after(Duration delay) {
   loop_.after(delay, [this, alive = std::weak_ptr(alive_)] {
     if (alive.expired()) return;
     storing_ = false;
-    store_what_is_applied().IgnoreError();  // it waits, or has ended this node
+    store_what_is_applied().IgnoreError();  // on error it has scheduled a retry or called fatal_
   });
 }
 

@@ -1,14 +1,14 @@
-// How a decision becomes committed: the images, and the door to the quorum.
+// Holds the metadata images, and commits decisions through Raft.
 //
-//   committed image: what the quorum has agreed on and this node has on disk. On every node.
-//   working image:   committed, and what this active controller has appended since. Decisions are
-//                    made on it, one after the other. Dropped when leadership ends, made anew when
-//                    it begins.
+//   committed image: the entries that are committed and on this node's disk. Exists on every node.
+//   working image:   the committed image plus this active controller's later appends. Decisions are
+//                    made on it, one at a time. It is copied from the committed image when
+//                    leadership begins, and dropped when leadership ends.
 //
-// Why nobody is ever told what did not happen: an answer leaves only after its decision has
-// committed. One that appends nothing was decided on an image that may hold uncommitted entries; it
-// waits until all of these have committed, and then for a read-index round (S3). When leadership
-// ends before that, nothing is answered but "not active" or "unknown".
+// No response reveals uncommitted state, because it is sent only after its decision has committed.
+// A decision that appends nothing was made on an image that may hold uncommitted entries, so it
+// waits until those have committed, and then for a read-index round (S3). If leadership ends first,
+// the only outcomes are "not active" and "unknown".
 //
 // Single-threaded, on the controller's loop.
 
@@ -35,20 +35,20 @@ enum class Fate {
   kCommitted,  // and applied here
   kNotActive,  // nothing was appended
   kBusy,       // nothing was appended: the limit of uncommitted bytes is reached
-  kTooLarge,   // nothing was appended, and never can be: the quorum takes no entry of that size
+  kTooLarge,   // nothing was appended, and a retry cannot help: the entry is too large for Raft
   kUnknown,    // it may or may not have been committed
 };
 
 class Ledger final : public raft::StateMachine {
  public:
-  // Who wants to know. Called on the loop.
+  // Observes commits and leadership changes. Called on the loop.
   class Watcher {
    public:
     // `payload` is the serialized decision; empty: an entry of the Raft layer.
     virtual void committed(LogIndex index, Term term, std::string_view payload,
                            const metadata::Delta& delta) = 0;
     virtual void batch_committed() = 0;
-    // The committed image is another one altogether.
+    // A snapshot has replaced the committed image.
     virtual void replaced() = 0;
     virtual void active(Term term) = 0;
     virtual void passive() = 0;
@@ -60,29 +60,29 @@ class Ledger final : public raft::StateMachine {
   Ledger(storage::MetadataStore& store, Watcher& watcher, Executor& loop)
       : store_(store), watcher_(watcher), loop_(loop) {}
 
-  // Reads what the store holds. Before the node starts.
+  // Loads the image from the store. Call this before the Raft node starts.
   absl::Status load();
-  // The node calls this ledger from its start on; it must be attached before the loop runs.
+  // The Raft node calls this ledger as soon as it starts, so attach it before the loop runs.
   void attach(raft::Node& node) { node_ = &node; }
-  // When the store cannot be written, and not for lack of space, nothing more can be applied.
+  // The handler runs on a store error other than a full disk, or an entry of a newer release.
   void on_fatal(absl::AnyInvocable<void(absl::Status)> handler) { fatal_ = std::move(handler); }
 
-  // Why what is applied does not reach the store; empty while it does.
+  // Why applied entries cannot be written to the store; empty if they can.
   const std::string& trouble() const { return trouble_; }
 
   const metadata::Image& committed() const { return committed_; }
   Term committed_term() const { return committed_term_; }
   bool is_active() const { return working_.has_value(); }
   const metadata::Image& working() const { return *working_; }  // while active only
-  // Where a decision that is committed now will stand.
+  // The Raft index that the next decision will get.
   LogIndex next_index() const { return node_->last_index().next(); }
 
-  // Has a decision since the last call left something to repair()?
+  // True if a decision since the last call has left work for Repair.
   bool take_unfinished() { return std::exchange(unfinished_, false); }
   void suspect_unfinished() { unfinished_ = true; }
 
   using Settled = absl::AnyInvocable<void(Fate)>;
-  // An empty decision appends nothing (S3). `settled` is never called from inside.
+  // An empty decision appends nothing (S3). `settled` never runs before this call returns.
   void commit(const proto::Decision& decision, Settled settled);
   // When `settled` says kCommitted, committed() holds everything that was committed when read()
   // was called.
@@ -120,9 +120,9 @@ class Ledger final : public raft::StateMachine {
   Term committed_term_{0};
   std::optional<metadata::Image> working_;
   bool unfinished_ = false;
-  bool met_newer_ = false;  // an entry of a newer release: nothing is applied from there on
-  StoreRows rows_;          // of what is applied and not in the store yet
-  bool storing_ = false;    // soon
+  bool met_newer_ = false;  // found an entry of a newer release; nothing more is applied
+  StoreRows rows_;          // applied, but not in the store yet
+  bool storing_ = false;    // a write to the store is scheduled
   std::string trouble_;
   std::deque<Waiting> waiting_;  // by index, ascending
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

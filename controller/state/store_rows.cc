@@ -45,7 +45,7 @@ std::string acl_key(const acl::Acl& acl) {
   return "a" + metadata::serialize(record);
 }
 
-// Makes values, each a piece of a serialized Image. Its memory is used again and again.
+// Encodes row values, each a piece of a serialized Image. Reuses its messages to save allocations.
 class Pieces {
  public:
   explicit Pieces(std::vector<storage::StoreWrite>& out) : out_(out) {}
@@ -136,7 +136,7 @@ class Pieces {
 
 }  // namespace
 
-// Of a topic that goes, the partitions are known only now.
+// The partitions of a deleted topic can only be listed before the decision is applied.
 void StoreRows::before(const Image& image, const proto::Decision& decision) {
   for (const proto::Record& record : decision.records()) {
     if (!record.has_remove_topic()) continue;

@@ -1,6 +1,6 @@
 // The image as rows of the metadata store: one row per broker, topic, partition, configured
-// resource, feature and remembered request. A row's value is a piece of a serialized Image, so that
-// all values behind each other, in key order, are the whole of it.
+// resource, feature and remembered request. A row's value is a piece of a serialized Image, so the
+// values concatenated in key order form the whole Image.
 //
 //   "b" id(4)                 a broker                 "t" topic id(16)           a topic
 //   "u" topic id(16) index(4) a partition              "v" type(1) name           configuration
@@ -26,7 +26,7 @@
 
 namespace barnabas::controller {
 
-// Gathers which rows a run of decisions changes; each is made once, as it is at the end.
+// Collects the rows that a series of decisions changes. Each is encoded once, in its final state.
 class StoreRows {
  public:
   // Before and after the decision is applied to `image`.
@@ -34,7 +34,7 @@ class StoreRows {
   void after(const metadata::Image& image, const proto::Decision& decision,
              const metadata::Delta& delta);
   bool empty() const;
-  // What has gathered, as `image` has it now.
+  // Encodes the collected rows from the current state of `image`.
   std::vector<storage::StoreWrite> made(const metadata::Image& image) const;
   void clear() { *this = {}; }
 
