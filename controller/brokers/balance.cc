@@ -31,7 +31,7 @@ void Balance::passive() {
 void Balance::committed(const metadata::Delta& delta) {
   const metadata::Image& image = ledger_.committed();
   for (const TopicPartition& id : delta.partitions) consider(id, *image.partition(id));
-  // One that kept its place in sync leads again once it is unfenced, without any further change.
+  // A broker that stayed in the ISR can lead once it is unfenced, without any partition change.
   for (BrokerId broker : delta.brokers) {
     image.for_each_partition_of(
         broker, [this](const TopicPartition& id, const metadata::PartitionImage& partition) {
@@ -41,7 +41,7 @@ void Balance::committed(const metadata::Delta& delta) {
   arm();
 }
 
-// Any change of the partition starts its time again.
+// Any change of the partition restarts its delay.
 void Balance::consider(const TopicPartition& id, const metadata::PartitionImage& partition) {
   if (prefers_another_leader(ledger_.committed(), partition)) {
     due_[id] = loop_.now() + delay_;
@@ -65,7 +65,7 @@ void Balance::elect() {
     if (when <= loop_.now()) ripe.insert(id);
   }
   const proto::Decision decision = decide_preferred_election(ledger_.working(), ripe, limits_);
-  // What is left over by the limit of one round takes part in the next.
+  // Partitions beyond the limit of one round are tried again in the next.
   for (const TopicPartition& id : ripe) due_[id] = loop_.now() + delay_;
   if (!decision.records().empty()) {
     LOG(INFO) << decision.records_size() << " partition(s) go back to their preferred leaders";

@@ -1,5 +1,5 @@
-// Brings leadership back to preferred replicas: some time after one is in sync again, so that a
-// replica which comes and goes does not take its partitions with it each time.
+// Returns leadership to a preferred replica some time after it is in sync again. The delay keeps a
+// flapping replica from moving the leadership each time.
 
 #pragma once
 

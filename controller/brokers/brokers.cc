@@ -16,7 +16,7 @@ using metadata::BrokerImage;
 
 namespace {
 
-// A timer that fires so late means that this process was stopped.
+// A timer that fires this late means that this process was paused.
 constexpr Duration kStall = std::chrono::milliseconds(300);
 
 Incarnation incarnation_of(const BrokerImage& broker) { return {broker.id, broker.epoch}; }
@@ -63,7 +63,7 @@ void Brokers::register_broker(const proto::Register& command, Registered done) {
       command, std::move(done),
       now(),   now() + options_.liveness.session_timeout + std::chrono::milliseconds(500),
       now(),   false};
-  // One that asks again on another link has waited since it first asked.
+  // A retry on another link keeps the start time and deadline of the first attempt.
   if (const auto before = waiting_.find(broker);
       before != waiting_.end() && before->second.command.incarnation() == command.incarnation()) {
     waiting.since = before->second.since;
@@ -114,10 +114,10 @@ void Brokers::commit_registration(BrokerId broker, const Registration& decided) 
   const auto found = waiting_.find(broker);
   const LogIndex index = ledger_.next_index();
   if (decided.again) {
-    // One decision for each turn of the loop: a broker may come back to very many partitions.
+    // One decision per loop turn, because a returning broker may have very many partitions.
     found->second.probe_at = now() + options_.probe_again;
     ledger_.commit(decided.decision, [](Fate) {});
-    // Refused, because too much is in flight: again with the next commit.
+    // If Raft refused the decision because too much is in flight, retry after the next commit.
     if (!ledger_.is_active() || ledger_.working().index() < index) return;
     if (decided.registers) {
       LOG(INFO) << "broker " << broker << " registers with epoch " << index
@@ -138,7 +138,7 @@ void Brokers::commit_registration(BrokerId broker, const Registration& decided) 
     Outcome outcome;
     outcome.epoch = BrokerEpoch{index.value()};
     if (fate != Fate::kCommitted) return done(std::nullopt);
-    // Its link may have closed meanwhile: it is in sync all the same.
+    // Track the broker even if its link has closed meanwhile, because it is still in ISRs.
     if (!alive.expired()) {
       liveness_.registered({broker, outcome.epoch}, now());
       arm();
@@ -182,7 +182,7 @@ void Brokers::attached(Incarnation who) {
   liveness_.attached(who, now());
   const BrokerImage* broker = ledger_.committed().broker(who.broker);
   if (broker != nullptr && broker->epoch == who.epoch && broker->fenced && !broker->returning) {
-    // Nothing to fence: a fenced broker's silence concerns nobody.
+    // The broker is already fenced, so it needs no session deadline.
     liveness_.fenced(who);
   }
   arm();
@@ -235,8 +235,7 @@ proto::HeartbeatAnswer Brokers::heartbeat(Incarnation who, const proto::Heartbea
   if (heartbeat.ready() && !heartbeat.want_shutdown()) test_listeners(*broker);
   change(who, heartbeat);
   elect_best_copies();
-  // What was proposed may have failed, and this node lead no more, or it has been committed at
-  // once.
+  // Read again: a proposal may have committed at once, or failed and ended this node's leadership.
   broker = ledger_.committed().broker(who.broker);
   if (!ledger_.is_active() || broker == nullptr) return answer;
   answer.set_fenced(broker->fenced);
@@ -272,7 +271,7 @@ void Brokers::change(Incarnation who, const proto::Heartbeat& heartbeat) {
   }
 }
 
-// Before the broker is unfenced: a replica that it has lost must not be elected on its return.
+// Runs before the broker is unfenced, so that a replica that it has lost is not elected.
 void Brokers::take_out_of_service(Incarnation who, const proto::Heartbeat& heartbeat) {
   const proto::Decision decision =
       decide_offline_replicas(ledger_.working(), who, heartbeat.offline_replicas(), limits_);
@@ -283,8 +282,8 @@ void Brokers::take_out_of_service(Incarnation who, const proto::Heartbeat& heart
   ledger_.commit(decision, [](Fate) {});
 }
 
-// Runs after every heartbeat, which also ends the bounded waits: the broker to be elected sends
-// them.
+// Runs after every heartbeat. The bounded waits need no timer, because the broker to be elected
+// sends heartbeats.
 void Brokers::elect_best_copies() {
   if (!ledger_.is_active()) return;
   const proto::Decision decision = elections_.decide(ledger_.working(), now(), limits_);
@@ -293,7 +292,7 @@ void Brokers::elect_best_copies() {
             << " partition(s) after unclean restarts";
   const LogIndex index = ledger_.next_index();
   ledger_.commit(decision, [](Fate) {});
-  // Refused, because too much is in flight: again with the next heartbeat.
+  // If Raft refused the decision because too much is in flight, retry at the next heartbeat.
   if (!ledger_.is_active() || ledger_.working().index() < index) return;
   loop_.post([this, alive = std::weak_ptr(alive_)] {
     if (!alive.expired()) elect_best_copies();
@@ -349,8 +348,8 @@ void Brokers::fence(const std::vector<Incarnation>& gone, const char* why) {
   for (const Incarnation& who : gone) {
     LOG(WARNING) << "broker " << who.broker << " (epoch " << who.epoch << ") is fenced: " << why;
   }
-  // Nothing is appended, either, while leadership is being handed over; and when that is given up,
-  // this controller is the active one as before.
+  // Also retry on kNotActive: Raft appends nothing during a leadership transfer, and this
+  // controller stays active if the transfer is abandoned.
   ledger_.commit(
       decision, [this, gone, why, since = now(), alive = std::weak_ptr(alive_)](Fate fate) mutable {
         const bool refused = fate == Fate::kBusy || fate == Fate::kNotActive;
@@ -358,7 +357,7 @@ void Brokers::fence(const std::vector<Incarnation>& gone, const char* why) {
         loop_.after(std::chrono::milliseconds(100), [this, gone = std::move(gone), why, since,
                                                      alive]() mutable {
           if (alive.expired() || !ledger_.is_active()) return;
-          // Whoever was heard since is back, and missed anew if need be.
+          // Skip brokers that were heard from since. They have a new session deadline.
           std::erase_if(gone, [&](Incarnation who) { return liveness_.last_heard(who) > since; });
           if (!gone.empty()) fence(gone, why);
         });
@@ -373,7 +372,7 @@ void Brokers::probe(Incarnation who, absl::AnyInvocable<void(Probe)> done) {
   struct Round {
     size_t pending;
     absl::AnyInvocable<void(Probe)> done;
-    Probe result = Probe::kRefused;  // unless one address does something else
+    Probe result = Probe::kRefused;  // only if every address refuses
   };
   const auto round = std::make_shared<Round>(Round{addresses.size(), std::move(done)});
   for (const Endpoint& at : addresses) {
@@ -390,7 +389,7 @@ void Brokers::test_listeners(const BrokerImage& broker) {
   const Incarnation who = incarnation_of(broker);
   for (const Endpoint& at : probe_addresses_.to_test(broker, now())) {
     transport_.probe(at, loop_, [this, alive = std::weak_ptr(alive_), who, at](Probe result) {
-      // A broker that has died since its heartbeat says nothing about the address.
+      // If the broker has died since its heartbeat, the result says nothing about the address.
       if (alive.expired() || !liveness_.is_attached(who)) return;
       probe_addresses_.tested(who, at, result);
     });
@@ -403,11 +402,11 @@ void Brokers::arm() {
     const Instant next = std::min(waiting.probe_at, waiting.deadline);
     if (!when || next < *when) when = next;
   }
-  // Deadlines mostly move away: a timer that is too early finds nothing due and is set again.
+  // Deadlines mostly move later. A timer that fires early finds nothing due and is set again.
   if (!when || (timer_ != 0 && timer_when_ <= *when)) return;
   loop_.cancel(timer_);
-  // What was due before it was asked for is not late: a fence that was put off is due at once when
-  // the one that it waited for is heard, and that must not pass for a process that stood still.
+  // A postponed fence has a deadline in the past once the overdue broker is heard from. Clamp it,
+  // so that on_timer() does not mistake the lateness for a pause of this process.
   timer_when_ = std::max(*when, now());
   timer_ = loop_.at(timer_when_, [this] { on_timer(); });
 }

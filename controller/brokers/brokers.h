@@ -1,10 +1,10 @@
-// The active controller's dealings with brokers as such: registration, heartbeats, fencing,
-// controlled shutdown. What to commit is decided in decide/, when to fence in liveness.h; this is
-// the shell around both, with the timer and the probes.
+// Broker lifecycle on the active controller: registration, heartbeats, fencing and controlled
+// shutdown. decide/ computes the records and liveness.h decides when to fence. This class is the
+// shell around both, with the timer and the probes.
 //
-// A new incarnation waits while the one before it may still live (S12): until a probe of the old
+// A new incarnation waits while the previous one may still be alive (S12): until a probe of the old
 // one's address is refused, its fence is committed, or it has been silent for a session timeout. If
-// instead the old one keeps talking, the new one is the duplicate and is told to exit.
+// the old one keeps sending heartbeats, the new one is a duplicate and is told to exit.
 //
 // Single-threaded, on the controller's loop.
 
@@ -36,7 +36,7 @@ class Brokers {
   struct Options {
     Liveness::Options liveness;
     Duration probe_again = std::chrono::milliseconds(100);
-    // So long may one that has come back hold up the watermarks of its partitions before it serves.
+    // How long a restarted broker may hold back its partitions' high watermarks before it is ready.
     Duration return_limit = std::chrono::seconds(10);
   };
   Brokers(Ledger& ledger, Executor& loop, Transport& transport, const Limits& limits,
@@ -52,19 +52,19 @@ class Brokers {
     bool final = false;  // the broker must exit
     BrokerEpoch epoch = kNoBrokerEpoch;
   };
-  // Nothing: not decided here; ask again, perhaps another controller.
+  // nullopt: no outcome. The broker must retry, perhaps at another controller.
   using Registered = absl::AnyInvocable<void(std::optional<Outcome>)>;
   void register_broker(const proto::Register& command, Registered done);
 
   void attached(Incarnation who);
   void closed(Incarnation who);
   proto::HeartbeatAnswer heartbeat(Incarnation who, const proto::Heartbeat& heartbeat);
-  // It leads nothing any more, and every live broker knows.
+  // True once the broker leads nothing, and every live broker has applied that change.
   bool may_stop(Incarnation who) const;
-  // After a run of commits.
+  // Called after each batch of commits.
   void committed();
 
-  // What a broker says of itself and of its clients, for people who look.
+  // A broker's report on itself and its clients, shown to operators.
   struct About {
     int64_t uptime_ms = 0;
     int64_t disk_free_bytes = 0;
@@ -123,9 +123,9 @@ class Brokers {
   StorageUsage usage_;
   BestCopyElections elections_;
   std::map<BrokerId, Waiting> waiting_;
-  std::map<Incarnation, LogIndex> applied_;     // by their heartbeats
-  std::map<Incarnation, About> about_;          // likewise
-  std::map<Incarnation, LogIndex> stop_after_;  // what others must have applied before it stops
+  std::map<Incarnation, LogIndex> applied_;     // from heartbeats
+  std::map<Incarnation, About> about_;          // from heartbeats
+  std::map<Incarnation, LogIndex> stop_after_;  // index that the other brokers must apply first
   std::map<Incarnation, Instant> returning_since_;
   TimerId timer_ = 0;
   Instant timer_when_;

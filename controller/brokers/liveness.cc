@@ -104,7 +104,7 @@ bool Liveness::probed(Incarnation who, Probe result, Instant now) {
     return false;
   }
   if (!missed_until(now)) return true;
-  entry->deadline = now;  // it is over, and waits only for the one that is missed
+  entry->deadline = now;  // the broker is dead; its fence waits only for the overdue broker
   return false;
 }
 

@@ -1,21 +1,21 @@
-// Which brokers are alive, by their heartbeats and by what their links say. Decides when to fence
-// an incarnation; does not fence.
+// Tracks which brokers are alive, from their heartbeats and link events. Decides when to fence an
+// incarnation; the caller commits the fence.
 //
 //   alive --link closed by the peer--> doubtful --refused--> fence now
 //     |                                    |  '--accepted--> probed again; alive until the deadline
 //     '----- silent for the session timeout'------------------------> fence
 //
-// When one is fenced for its silence, all that are detached and have been refused, or have hardly
-// any time left, are fenced with it (see decide_fences). And nobody is fenced while another one is
-// overdue, that is, should have been heard by now: it is waited until that one is heard, or both
-// are fenced together, but not longer than a session timeout. Otherwise what the first has led
-// could go to one that is dead already, and that nobody has missed yet.
+// When a broker times out, detached brokers that refused a probe or are close to their deadline are
+// fenced with it (see decide_fences). No broker is fenced while another one's heartbeat is overdue.
+// The fence waits until that heartbeat arrives or both can be fenced together, but at most one
+// session timeout. Otherwise leadership could move to a broker that is dead but has not timed out
+// yet.
 //
-// Several brokers refused within a short window look like one broken path between them and this
-// controller (a firewall rule, a closed port range), not like so many deaths: from the second on
-// only the deadline counts (S12). A new active controller knows nobody's last word: everybody gets
-// a full session timeout, and those who do not attach promptly are probed. While two of them are
-// missing, no refusal fences either.
+// Refusals by several brokers within a short window suggest a network fault (a firewall rule, a
+// closed port range) rather than several crashes. So from the second refusal on, only the deadline
+// counts (S12). A new active controller has seen no heartbeats: it gives every broker a full
+// session timeout, and probes those that do not attach promptly. While two of them are missing, a
+// refusal does not fence either.
 //
 // Pure: no timer, no link; time and events are passed in.
 
@@ -38,42 +38,42 @@ class Liveness {
     Duration session_timeout = std::chrono::seconds(2);
     Duration attach_grace = std::chrono::milliseconds(200);
     Duration refusal_window = std::chrono::milliseconds(500);
-    // Something still listens where a link has closed: a process that is being ended closes its
-    // links and its port one after the other. The pause doubles from the first value to the second.
+    // Delay before the next probe if the port still accepts after the link has closed: a dying
+    // process closes its links and its port in turn. Doubles from the first value to the second.
     Duration probe_soon = std::chrono::milliseconds(1);
     Duration probe_again = std::chrono::milliseconds(50);
-    // Silence that is more than the pause between two heartbeats.
+    // A broker is overdue after this much silence, which exceeds the heartbeat interval.
     Duration overdue = std::chrono::milliseconds(500);
   };
   explicit Liveness(Options options) : options_(options) {}
 
-  // This controller has become active; these may be in sync.
+  // This controller has become active. `counted` are the brokers that may be in an ISR.
   void reset(const std::vector<Incarnation>& counted, Instant now);
-  // A new incarnation, which keeps the place of the one before: it has to attach.
+  // A new incarnation has replaced the previous one, and must attach within the session timeout.
   void registered(Incarnation who, Instant now);
-  // A link of this incarnation is there; a newer one replaces an older one.
+  // The incarnation has opened a link. A newer incarnation replaces an older one.
   void attached(Incarnation who, Instant now);
   void heard(Incarnation who, Instant now);
-  // Its last link was closed from the other side.
+  // The peer closed the incarnation's last link.
   void closed(Incarnation who, Instant now);
-  // It is about to stop and says so: its end is no sign of a broken path.
+  // The broker has announced its shutdown, so its refusal does not suggest a network fault.
   void stopping(Incarnation who);
-  // It has been fenced.
+  // The broker has been fenced, and needs no deadline.
   void fenced(Incarnation who);
-  // The answer to a probe that due() asked for. True: fence it now.
+  // Takes the result of a probe that due() asked for. Returns true to fence the broker now.
   bool probed(Incarnation who, Probe result, Instant now);
-  // This process itself stood still: nobody is to pay for that.
+  // This process was paused for `time`. Extends every deadline by that much.
   void stalled(Duration time);
 
   struct Due {
     std::vector<Incarnation> probe;
-    std::vector<Incarnation> fence;  // once each, until it is heard again
+    std::vector<Incarnation> fence;  // each is listed once, until it is heard from again
   };
   Due due(Instant now);
-  // When due() has something to say next.
+  // When to call due() next.
   std::optional<Instant> next() const;
 
-  // When it was heard last; nothing: not since this controller is active, or not this incarnation.
+  // nullopt if this incarnation has not been heard from since this controller became active.
   std::optional<Instant> last_heard(Incarnation who) const;
   bool is_attached(Incarnation who) const;
 
@@ -82,15 +82,15 @@ class Liveness {
     BrokerEpoch epoch;
     bool attached = false;
     bool stopping = false;
-    Instant since;  // when this controller began to expect it
+    Instant since;  // when this controller began to track the incarnation
     std::optional<Instant> heard;
-    std::optional<Instant> deadline;  // nothing: fenced already
+    std::optional<Instant> deadline;  // nullopt: already fenced
     std::optional<Instant> probe_at;
     Instant closed_at;
   };
 
   bool is_as_good_as_over(BrokerId broker, const Entry& entry, Instant now) const;
-  // Of those that are overdue and not about to be fenced, the earliest end of patience.
+  // The earliest deadline among the brokers that are overdue and not about to be fenced.
   std::optional<Instant> missed_until(Instant now) const;
   Entry* find(Incarnation who);
   const Entry* find(Incarnation who) const;
@@ -98,7 +98,7 @@ class Liveness {
   const Options options_;
   std::map<BrokerId, Entry> entries_;
   std::map<BrokerId, Instant> refused_;
-  std::optional<Instant> postponed_;  // fences wait until then, or until somebody is heard
+  std::optional<Instant> postponed_;  // fences wait until then, or until any broker is heard from
 };
 
 }  // namespace barnabas::controller

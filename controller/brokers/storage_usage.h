@@ -22,7 +22,7 @@ class StorageUsage {
     int64_t free_bytes = 0;
     int64_t total_bytes = 0;  // 0: unknown
     bool full = false;
-    int64_t reserve_bytes = 0;    // that moves leave free
+    int64_t reserve_bytes = 0;    // space that moves must leave free
     bool sizes_complete = false;  // the broker has reported every replica
   };
 
