@@ -11,7 +11,7 @@ namespace barnabas::controller {
 
 inline constexpr size_t kMaxForwardedAnswerBytes = size_t{15} << 20;
 
-// Drops the texts of its errors, or else replaces it with one error.
+// If the response is too large, drops its error messages, or else replaces it with one error.
 void fit_answer(proto::AdminAnswer& answer, size_t max_bytes = kMaxForwardedAnswerBytes);
 
 }  // namespace barnabas::controller

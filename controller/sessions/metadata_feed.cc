@@ -92,14 +92,14 @@ void FeedCursor::push(const MetadataFeed& feed, Link& link, MakeSnapshot make_sn
       continue;
     }
     const LogIndex next = sent_.next();
-    // Who starts from nothing gets the state, and not all that ever led to it.
+    // A broker without any metadata gets a snapshot instead of the whole history.
     const bool new_here = sent_ == LogIndex{0} && feed.end() > LogIndex{1};
     if (next < feed.first() || new_here) {
       snapshot_ = make_snapshot();
       snapshot_sent_ = 0;
       continue;
     }
-    // A broker that knows more than is committed here waits (S8).
+    // A broker that is ahead of this controller's committed index waits (S8).
     if (next >= feed.end()) return;
     full_ = !link.send({feed.entry(next)});
     sent_ = next;

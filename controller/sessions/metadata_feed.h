@@ -1,9 +1,9 @@
-// What brokers are told: a snapshot to start from, then every committed entry, in order, without
-// gaps and never backwards (S8).
+// The metadata stream to brokers: a snapshot to start from, then every committed entry, in order,
+// without gaps and never backwards (S8).
 //
 // The newest entries are kept in memory, encoded once and shared by all links. Each broker has a
-// cursor of its own; there is no queue per broker, so that a slow one costs nothing. One that falls
-// behind what is kept starts again from a snapshot.
+// cursor instead of a queue, so a slow broker costs no memory. A broker that falls behind the
+// oldest kept entry starts again from a snapshot.
 
 #pragma once
 
@@ -24,7 +24,7 @@ class MetadataFeed {
 
   // `payload` is a serialized decision; empty: an entry without one.
   void add(LogIndex index, Term term, std::string_view payload);
-  // The committed image was replaced, or read at start: what comes next follows on `base`.
+  // The committed image was replaced or loaded at startup; the next entry follows `base`.
   void restart(LogIndex base);
 
   // The first and one past the last index kept.
@@ -41,10 +41,10 @@ class MetadataFeed {
   size_t bytes_ = 0;
 };
 
-// How far one broker has been told.
+// One broker's position in the feed.
 class FeedCursor {
  public:
-  // Makes the snapshot of now; asked for only when one is needed.
+  // MakeSnapshot returns the current state. It is called only when a snapshot is needed.
   struct Snapshot {
     LogIndex index;
     Term term;

@@ -20,7 +20,7 @@ using proto::ControllerMessage;
 
 namespace {
 
-// Longer than two links that were dialled together are apart.
+// Two links that a broker dialled at the same time arrive less than this far apart.
 constexpr Duration kOneMoment = std::chrono::milliseconds(300);
 
 }  // namespace
@@ -48,7 +48,7 @@ struct Sessions::Session final : public LinkSink {
   bool closing = false;
   bool stopping = false;
   uint64_t heartbeat_sequence = 0;
-  uint64_t controllers_version = 0;  // that it has been told of
+  uint64_t controllers_version = 0;  // of the voter list that the broker last received
 };
 
 Sessions::Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Admin& admin,
@@ -111,7 +111,7 @@ void Sessions::refuse(Session& session, const Failure& failure, bool final) {
 void Sessions::closed(SessionId id, Close why) {
   const auto found = sessions_.find(id);
   if (found == sessions_.end()) return;
-  // Lives until the end of this function: the link is inside.
+  // The session owns the link that is calling, so keep it alive until this function returns.
   const std::unique_ptr<Session> session = std::move(found->second);
   sessions_.erase(found);
   if (!session->who) return;
@@ -198,7 +198,7 @@ void Sessions::receive(Session& session, const Buffer& frame) {
 void Sessions::register_broker(Session& session, proto::Register command) {
   session.waiting = true;
   command.set_peer_host(session.link->peer().host);
-  // A broker that had no network yet when it started did not know how others reach it.
+  // A broker that started before its network was up does not know its own address.
   for (proto::Listener& listener : *command.mutable_listeners()) {
     if (listener.host().empty()) listener.set_host(command.peer_host());
   }
@@ -268,8 +268,8 @@ void Sessions::join(Session& session, Incarnation who) {
                 absl::StrCat("Another process has registered as broker ", who.broker.value(), ".")},
                /*final=*/true);
       } else if (loop_.now() - old->joined < kOneMoment) {
-        // Brokers try all addresses of controllers at once, and two of them may be ours. Were the
-        // older link given up, so would the broker give up the newer one, and begin anew.
+        // Brokers dial all controller addresses at once, and two may lead here. Keep the older
+        // link: the broker drops the newer one, and would start again if both were closed.
         session.closing = true;
         return session.link->close();
       } else {
@@ -323,7 +323,7 @@ void Sessions::heartbeat(Session& session, const proto::Heartbeat& command) {
   tell_who_may_stop();
 }
 
-// A broker that waits for its leave need not wait for its next heartbeat.
+// Tells brokers in controlled shutdown that they may stop, ahead of their next heartbeat.
 void Sessions::tell_who_may_stop() {
   for (const auto& [id, session] : sessions_) {
     if (!session->stopping || session->closing || !brokers_.may_stop(*session->who)) continue;
@@ -375,8 +375,8 @@ void Sessions::forward_admin(Session& session, const proto::ForwardedAdmin& comm
                                    correlation = command.correlation()](proto::AdminAnswer answer) {
     Session* found = find(id);
     if (found == nullptr) return;
-    // An unknown outcome is no answer (P32): the broker asks the next active controller, under the
-    // same client and sequence. A new voter that times out has a known outcome: it was not added.
+    // An unknown outcome gets no response (P32): the broker retries at the next active controller,
+    // with the same client and sequence. An AddVoter timeout is a known outcome: it was not added.
     const auto code = static_cast<ErrorCode>(answer.error().code());
     if ((code == ErrorCode::kRequestTimedOut && !adds_voter) || code == ErrorCode::kNotController) {
       return turn_away(*found);

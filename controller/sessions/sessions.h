@@ -4,8 +4,8 @@
 //    |                                         ^
 //    '-- Attach (same incarnation) ------------'          any --not active--> told so, closed
 //
-// Nothing is sent that is not committed. A session that breaks takes nothing with it: the broker
-// attaches again, here or elsewhere, and goes on where it stopped.
+// Only committed state is sent. A broken session loses nothing: the broker attaches again, to this
+// or another controller, and resumes where it stopped.
 
 #pragma once
 
@@ -35,7 +35,7 @@ class Sessions {
 
   void accept(LinkPtr link);
   void passive();
-  // After a run of commits: tells everybody.
+  // Called after each batch of commits. Pushes the new entries to all brokers.
   void committed();
   size_t size() const { return sessions_.size(); }
 
@@ -56,7 +56,7 @@ class Sessions {
   void allocate_producer_ids(Session& session, const proto::AllocateProducerIds& command);
   void forward_admin(Session& session, const proto::ForwardedAdmin& command);
   void tell_who_may_stop();
-  // Where the controllers are; looked up now and then, because they hardly ever change.
+  // The voters' addresses. Cached for a short time, because they rarely change.
   const std::vector<std::string>& controllers();
   void push(Session& session);
   FeedCursor::Snapshot snapshot();
@@ -79,7 +79,7 @@ class Sessions {
   std::vector<std::string> controllers_;
   uint64_t controllers_version_ = 0;
   std::optional<Instant> controllers_looked_at_;
-  // The last snapshot made, as long as somebody still sends it.
+  // The latest snapshot, shared for as long as any session is still sending it.
   LogIndex snapshot_index_;
   Term snapshot_term_;
   std::weak_ptr<const std::string> snapshot_bytes_;
