@@ -21,7 +21,7 @@ using proto::AdminRequest;
 
 namespace {
 
-// Decides and sets the answer's own part; `index` is where the decision will stand.
+// Runs the request's change handler, which fills `answer`. `next` is the decision's Raft index.
 proto::Decision decide(const metadata::Image& image, const AdminRequest& request, Random& random,
                        const Limits& limits, LogIndex next, const raft::Node& quorum,
                        const AdminState& state, const Brokers& brokers, AdminAnswer& answer) {
@@ -30,7 +30,7 @@ proto::Decision decide(const metadata::Image& image, const AdminRequest& request
   return operation->change({image, random, limits, next, quorum, state, brokers}, request, answer);
 }
 
-// What is left of a request to create topics.
+// Returns the CreateTopics request without the topics that `answer` already covers.
 AdminRequest without_answered(const AdminRequest& request, const AdminAnswer& answer) {
   std::set<std::string> answered;
   for (const proto::CreatedTopic& topic : answer.create_topics().topics()) {
@@ -71,7 +71,7 @@ bool is_quorum_change(const AdminRequest& request) {
 
 }  // namespace
 
-// What the quorum itself knows is newer than the configuration file.
+// Prefers the address that Raft knows, which is newer than the configuration file.
 std::string Admin::endpoint_of(ControllerId id) const {
   const std::optional<Endpoint> known = node_->endpoint_of(id);
   return known.has_value() ? to_string(*known) : endpoint_of_(id);
@@ -138,7 +138,7 @@ void Admin::call(AdminRequest request, Answered answered) {
 
 void Admin::authorize(const AdminRequest& request, Answered answered) {
   if (!guard_.can_decide(request, ledger_.is_active())) return answered(without(Fate::kNotActive));
-  // The image that a change will see: the guard lets an id pass that it does not know.
+  // Authorize on the image that a change will see, because the guard lets unknown topic ids pass.
   guard_.call(
       request, ledger_.is_active() ? ledger_.working() : ledger_.committed(), std::move(answered),
       [this](const AdminRequest& allowed, Answered done) { execute(allowed, std::move(done)); });
@@ -188,7 +188,7 @@ void Admin::change_quorum(const AdminRequest& request, Answered answered) {
     if (answer.error().code() == static_cast<int32_t>(ErrorCode::kNotController)) {
       answer = without(Fate::kNotActive);
     }
-    // Whoever was handed the leadership, or takes it from a leader that is removed, is named.
+    // Name the new leader after a transfer, or after the removal of the old leader.
     *answer.mutable_leader() = leader_hint();
     answered(std::move(answer));
   });
@@ -237,8 +237,8 @@ Failure Admin::repeated(const AdminRequest& request, const std::string** outcome
   return {};
 }
 
-// One decision after the other, each with as many topics as it holds. Each remembers the request
-// with everything answered so far, so that whoever is asked again goes on behind that (S3).
+// Commits one decision after another, each with as many topics as fit. Each records the request and
+// its results so far, so that a retry continues from there on any controller (S3).
 void Admin::create_topics(AdminRequest request, AdminAnswer answer, Answered answered) {
   AdminAnswer next;
   proto::Decision decision = decide(ledger_.working(), without_answered(request, answer), random_,
@@ -252,7 +252,7 @@ void Admin::create_topics(AdminRequest request, AdminAnswer answer, Answered ans
                    if (fate != Fate::kCommitted) return answered(without(fate));
                    if (complete) return answered(std::move(answer));
                    if (!ledger_.is_active()) return answered(without(Fate::kNotActive));
-                   // The same request may have gone on meanwhile, asked again by another way.
+                   // A retry over another connection may have advanced the request meanwhile.
                    if (!request.client().empty()) return change(request, std::move(answered));
                    create_topics(std::move(request), std::move(answer), std::move(answered));
                  });

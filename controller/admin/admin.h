@@ -1,13 +1,12 @@
-// One path for everything that operators and programs ask, over gRPC or forwarded by a broker.
+// Handles all admin requests, whether they come over gRPC or are forwarded by a broker.
 //
-// A request that carries a client and a sequence is answered once: its outcome is committed with
-// its records, and a retry, also at a later active controller, gets the same answer (S3, P32).
-// An answer that changed nothing, errors only, is not remembered: whoever did not get it and asks
-// again is answered by the state of then, which may do what was asked for the first time. So
-// nothing is ever done twice; but a client must not take an error for a promise that a copy of its
-// request that is still under way will not be done, until a later request of it has been.
-// Questions are answered from committed state after a read-index round. Changes of the quorum
-// itself go their own way (quorum_changes.h).
+// A request with a client id and a sequence takes effect at most once. Its outcome is committed
+// with its records, so a retry gets the same response, also from a later controller (S3, P32).
+// A response that changed nothing, such as an error, is not remembered: a retry is decided on the
+// state at that time, and may succeed. So after an error, a copy of the request that is still in
+// flight can take effect, until a later request of the same client has committed.
+// Queries are served from committed state after a read-index round. Changes of the quorum itself
+// are in quorum_changes.h.
 
 #pragma once
 
@@ -33,7 +32,7 @@ namespace barnabas::controller {
 
 class Admin {
  public:
-  // Where a controller is reached by the configuration file; empty: it is not in there.
+  // A controller's address in the configuration file; empty if the file does not list it.
   using EndpointOf = absl::AnyInvocable<std::string(ControllerId) const>;
   Admin(Ledger& ledger, Brokers& brokers, Executor& loop, Random& random, const Limits& limits,
         ControllerId self, EndpointOf endpoint_of, AdminGuard guard)
@@ -59,7 +58,7 @@ class Admin {
   AdminState& state() { return state_; }
   const AdminState& state() const { return state_; }
   proto::LeaderHint leader_hint() const;
-  // Where the voters are, as far as that is known.
+  // The addresses of the voters. Leaves out voters whose address is unknown.
   std::vector<std::string> voter_endpoints() const;
 
  private:
@@ -71,7 +70,7 @@ class Admin {
   void question(const proto::AdminRequest& request, Answered answered);
   proto::AdminAnswer look_up(const proto::AdminRequest& request);
   void change(const proto::AdminRequest& request, Answered answered);
-  // `answer`: what has been done of it so far, in earlier decisions.
+  // `answer` holds the results of the request's earlier decisions.
   void create_topics(proto::AdminRequest request, proto::AdminAnswer answer, Answered answered);
   Failure repeated(const proto::AdminRequest& request, const std::string** outcome) const;
   proto::AdminAnswer without(Fate fate) const;

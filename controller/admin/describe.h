@@ -1,4 +1,4 @@
-// What is told about the cluster, from a committed image. Pure.
+// Builds the responses to Describe requests from a committed image. Pure.
 
 #pragma once
 

@@ -22,7 +22,7 @@ constexpr int64_t kMaxVoterLagEntries = 1000;
 void check_broker_restart(const metadata::Image& image, BrokerId broker,
                           absl::FunctionRef<bool(BrokerId)> is_responsive,
                           proto::MayRestartAnswer& answer) {
-  if (!image.broker(broker)->may_lead()) return;  // it serves nothing
+  if (!image.broker(broker)->may_lead()) return;  // the broker serves nothing
   std::set<BrokerId> others;
   for (const auto& [id, other] : image.brokers()) {
     if (id != broker && other.may_lead() && is_responsive(id)) others.insert(id);

@@ -16,8 +16,8 @@ using raft::ProgressView;
 
 namespace {
 
-// A voter that has not said anything for so long after it was looked for does not run: many
-// heartbeats have been sent meanwhile.
+// A voter that stays silent this long after a removal was requested counts as down: the leader has
+// sent it many heartbeats by then.
 constexpr Duration kSilent = std::chrono::seconds(2);
 constexpr Duration kLookAgain = std::chrono::milliseconds(25);
 
@@ -99,7 +99,7 @@ Failure check_directory(const proto::AddVoterRequest& request, const raft::Statu
   return {};
 }
 
-// Not failed: after this removal a majority would be there that has been heard from within `since`.
+// Fails unless a majority of the remaining voters has been heard from within `since`.
 Failure check_majority(const QuorumChange& change, const raft::Status& status, ControllerId self,
                        Duration since) {
   const std::vector<const ProgressView*> rest = rest_after(change, status);
@@ -163,7 +163,7 @@ void QuorumChanges::call(const proto::AdminRequest& request, Answered answered) 
                   absl::StrCat("One change at a time: ", doing(), "."));
   }
   if (change->kind == QuorumChange::Kind::kTransfer && change->id == self_) {
-    return answered(answer_of(*change, absl::OkStatus()));  // it leads already
+    return answered(answer_of(*change, absl::OkStatus()));  // this node is already the leader
   }
   if (change->kind == QuorumChange::Kind::kRemove) {
     const Failure failure = check_removal(*change, node_->status());
@@ -181,8 +181,8 @@ void QuorumChanges::call(const proto::AdminRequest& request, Answered answered) 
   consider();
 }
 
-// A removal holds from the moment in which it is appended: then it is too late to find out that
-// those who are left cannot commit it. So they have to be heard from first, after this was asked.
+// A removal takes effect as soon as it is appended, even if the remaining voters cannot commit it.
+// So wait until a majority of them has been heard from since the request arrived.
 void QuorumChanges::consider() {
   const QuorumChange change = under_way_->change;
   if (change.kind != QuorumChange::Kind::kRemove) return begin(change);
@@ -198,7 +198,7 @@ void QuorumChanges::consider() {
 }
 
 void QuorumChanges::begin(const QuorumChange& change) {
-  // The node may answer before the call returns, and after this object is gone.
+  // Raft may run the callback before the call returns, or after this object is destroyed.
   auto done = [this, alive = std::weak_ptr<char>(alive_)](const absl::Status& outcome) {
     if (alive.lock() != nullptr) ended(outcome);
   };
@@ -239,7 +239,7 @@ int64_t QuorumChanges::left() const {
   const std::optional<ControllerId> subject =
       under_way_->change.id.has_value() ? under_way_->change.id : status.transfer_to;
   if (!subject.has_value()) return -1;
-  // Of a wiped node that comes back two members have the id: the learner is the one to wait for.
+  // A wiped node that rejoins shares its id with its old entry. Report the learner's progress.
   int64_t left = -1;
   for (const ProgressView& member : status.members) {
     if (member.id != *subject || member.kind == MemberKind::kObserver) continue;

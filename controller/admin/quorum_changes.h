@@ -1,13 +1,13 @@
-// Changes of the controllers' quorum, as operators ask for them: a voter more, a voter less,
-// another leader. They are Raft's own and no records, so the state machine remembers no outcome:
+// Operator changes to the quorum: add a voter, remove a voter, transfer leadership. These are Raft
+// operations and not metadata records, so the state machine remembers no outcome:
 //
-//   asked --refused, or done at once---------------------------------> answered
-//     '---> under way --done or refused within kPatience-------------> answered
-//                '----- longer: GOING_ON, ask again in the same words -> under way
+//   request --refused, or done at once--------------------------------> response
+//     '---> under way --done or refused within kPatience--------------> response
+//                '----- longer: GOING_ON, the client repeats the request -> under way
 //
-// Asking again joins what is under way and never begins a second change, so whoever waits may be
-// killed and started anew. Where leadership ends meanwhile the answer is UNKNOWN: the configuration
-// tells. What would leave a quorum that cannot decide is refused here, before Raft is asked.
+// A repeated request joins the running change and never starts a second one, so a waiting client
+// may be restarted. If leadership ends meanwhile, the response is UNKNOWN and the client must check
+// the voter set. A change that would leave no live majority is refused before it reaches Raft.
 
 #pragma once
 
@@ -32,12 +32,12 @@ namespace barnabas::controller {
 struct QuorumChange {
   enum class Kind { kAdd, kRemove, kTransfer };
   Kind kind = Kind::kAdd;
-  std::optional<ControllerId> id;  // of a transfer: nobody in particular
+  std::optional<ControllerId> id;  // nullopt in a transfer: to any voter
   std::optional<Uuid> directory;
   bool operator==(const QuorumChange&) const = default;
 };
 
-// "controller 4 is being added"
+// For example, "controller 4 is being added".
 std::string to_string(const QuorumChange& change);
 
 class QuorumChanges {
@@ -53,7 +53,7 @@ class QuorumChanges {
   using Answered = absl::AnyInvocable<void(proto::AdminAnswer)>;
   // On the active controller only.
   void call(const proto::AdminRequest& request, Answered answered);
-  // What goes on, in words; empty: nothing.
+  // Describes the running change; empty if there is none.
   std::string doing() const;
 
  private:
@@ -87,7 +87,7 @@ class QuorumChanges {
   raft::Node* node_ = nullptr;
   std::shared_ptr<char> alive_ = std::make_shared<char>();
   std::optional<UnderWay> under_way_;
-  std::optional<Ended> ended_;  // with nobody waiting: told to whoever had asked, once
+  std::optional<Ended> ended_;  // an outcome that no request waited for; its client gets it once
   uint64_t last_waiter_ = 0;
 };
 
