@@ -68,7 +68,7 @@ class EventLog {
   Term term_{0};
   std::deque<Entry> entries_;
   size_t bytes_ = 0;
-  std::map<Uuid, std::string> removed_names_;  // of topics that `entries_` remove
+  std::map<Uuid, std::string> removed_names_;  // names of the topics deleted in `entries_`
   std::map<uint64_t, Waiter> waiters_;
   uint64_t last_waiter_ = 0;
 };
