@@ -28,7 +28,7 @@ struct ClusterLayout {
   int32_t moves_in_progress = 0;
 };
 
-// `leaving`: the brokers to empty. For a balance, so are brokers that are no longer registered.
+// `leaving`: the brokers to empty. A balance also empties brokers that are no longer registered.
 ClusterLayout cluster_layout(const metadata::Image& image, const StorageUsage& usage,
                              const std::set<BrokerId>& leaving, Purpose purpose);
 

@@ -1,4 +1,4 @@
-// Decides which queued moves start, and what continuous balancing queues.
+// Decides which queued moves start, and which moves continuous balancing queues.
 
 #pragma once
 
@@ -12,9 +12,9 @@
 
 namespace barnabas::controller {
 
-// `moves`: the partitions that have a move; others in it are ignored. Starts those whose new
-// brokers are running, have room, and copy fewer than `max_per_broker` replicas. Cancels those with
-// a new broker that is leaving or has left.
+// Starts the queued moves whose new brokers are running, have room, and copy fewer than
+// `max_per_broker` replicas. Cancels those with a new broker that is leaving or has left.
+// Partitions in `moves` that have no move are ignored.
 proto::Decision decide_move_starts(const metadata::Image& image, const StorageUsage& usage,
                                    const absl::btree_set<metadata::TopicPartition>& moves,
                                    int64_t max_per_broker, const Limits& limits);

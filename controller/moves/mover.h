@@ -1,5 +1,5 @@
 // Drives moves on the active controller: starts queued ones, empties and removes decommissioning
-// brokers, and balances continuously if that is enabled. All that it must do is in the metadata, so
+// brokers, and balances continuously if that is enabled. All pending work is in the metadata, so
 // the next active controller continues where this one stops. Without such work it sets no timer.
 
 #pragma once

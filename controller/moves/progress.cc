@@ -140,7 +140,7 @@ std::string why_blocked(const Image& image, const StorageUsage& usage, const Top
     }
   }
   if (copying) return "";
-  // The move waits for replicas that it keeps.
+  // All new replicas are in sync, so the move waits for existing replicas in its target.
   for (const BrokerId replica : partition.target) {
     if (partition.is_in_sync(replica) || is_running(replica)) continue;
     return absl::StrCat("too few replicas would be in sync while broker ", replica.value(),

@@ -1,4 +1,4 @@
-// How far moves and decommissions are, and what blocks them.
+// Reports the progress of moves and decommissions, and why they are blocked.
 
 #pragma once
 
@@ -23,7 +23,7 @@ std::string why_blocked(const metadata::Image& image, const StorageUsage& usage,
 std::string why_stranded(const metadata::Image& image, const StorageUsage& usage,
                          const metadata::TopicPartition& id, const std::set<BrokerId>& leaving);
 
-// TOPIC-INDEX
+// Returns "TOPIC-INDEX".
 std::string partition_name(const metadata::Image& image, const metadata::TopicPartition& id);
 
 proto::ListReassignmentsAnswer list_reassignments(const metadata::Image& image,
