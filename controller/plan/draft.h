@@ -52,7 +52,7 @@ class Draft {
   bool uses_rack(ItemIndex item, uint32_t rack, NodeIndex except) const;
   // Whether the partition spans as many racks with the replica of `from` in `rack`.
   bool keeps_racks(ItemIndex item, NodeIndex from, uint32_t rack) const;
-  // Everything but free space.
+  // Checks every rule except free space.
   bool may_move(ItemIndex item, NodeIndex from, NodeIndex to) const;
   // Replicas of the partition's topic on that node.
   int32_t topic_count(ItemIndex item, NodeIndex node) const;

@@ -1,5 +1,5 @@
-// One function for each goal in planner.h. Those that return a bool say whether they changed the
-// draft. That depends only on the assignment, not on the order in which it came about.
+// One function for each goal in planner.h. A bool result says whether the draft changed. It depends
+// only on the current assignment, not on the order of the steps that produced it.
 
 #pragma once
 
