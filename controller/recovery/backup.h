@@ -28,7 +28,7 @@ struct Backup {
 
 std::string encode_backup(const std::string& cluster_id, WallTime time, Term term,
                           const metadata::Image& image);
-// kDataLoss: the bytes are no backup, or a damaged one. kFailedPrecondition: a newer release's.
+// kDataLoss: not a backup, or a damaged one. kFailedPrecondition: written by a newer release.
 absl::StatusOr<Backup> decode_backup(std::string_view bytes);
 // Parses a serialized proto::Image, with the same errors.
 absl::StatusOr<proto::Image> parse_image(std::string_view bytes);

@@ -17,7 +17,7 @@ class Catalogs {
   // Both outlive this object.
   Catalogs(const metadata::Image& image, const Inventories& inventories);
 
-  // The most that any catalog has; 0: none lists the topic.
+  // The highest partition count in any catalog; 0 if none lists the topic.
   int32_t partitions(const Uuid& topic) const;
   // The valid settings of an internal topic; nullopt: no catalog has any.
   std::optional<metadata::ConfigMap> configs(const Uuid& topic) const;

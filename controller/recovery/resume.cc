@@ -245,7 +245,7 @@ class ResumePlanner {
     if (is_uncertain(id, reported)) note(reported.name, "uncertain", reported.partitions.size());
   }
 
-  // The brokers for a new partition: its holders, else those of the next or the last one with logs.
+  // Returns the brokers with this partition's logs, else those of the next or last one with logs.
   std::vector<BrokerId> place_partition(const Uuid& topic, const ReportedTopic& reported,
                                         int32_t index) const {
     std::vector<BrokerId> out;
