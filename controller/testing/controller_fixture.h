@@ -1,4 +1,4 @@
-// An active controller on a quorum of one and brokers that are protocol only, in one thread.
+// An active controller on a quorum of one, with fake brokers, in one thread.
 
 #pragma once
 
@@ -99,7 +99,7 @@ class ControllerTest : public ::testing::Test {
     topic->set_replication_factor(factor);
     return request;
   }
-  // The request number `sequence` of the one client that these tests know.
+  // Gives the request the fixture's one client id, and this sequence number.
   proto::AdminRequest numbered(uint64_t sequence, proto::AdminRequest request) {
     request.set_client(std::string(16, 'c'));
     request.set_sequence(sequence);
@@ -109,14 +109,14 @@ class ControllerTest : public ::testing::Test {
     node_->lead();
     start_brokers();
   }
-  // The answer to a request that nothing holds up.
+  // Sends the request and waits for its response. The request must not block.
   proto::AdminAnswer ask(const proto::AdminRequest& request) {
     const size_t before = answers_.size();
     call(request);
     EXPECT_TRUE(run_until([&] { return answers_.size() > before; }));
     return answers_.back();
   }
-  // The answers in the order in which they came.
+  // Sends the request. Responses are appended to `answers_` in the order of their arrival.
   void call(const proto::AdminRequest& request) {
     on_loop([&] {
       controller_->call(

@@ -113,7 +113,7 @@ void FakeBroker::frame(Buffer bytes) {
       return;
     case proto::ControllerMessage::kAdmin: {
       const int32_t code = message.admin().answer().error().code();
-      if (code == kNotController || code == kRequestTimedOut) return;  // asked again
+      if (code == kNotController || code == kRequestTimedOut) return;  // retried on the next link
       if (auto found = questions_.extract(message.admin().correlation())) {
         found.mapped().answered(message.admin().answer());
       }
@@ -124,7 +124,7 @@ void FakeBroker::frame(Buffer bytes) {
   }
 }
 
-// What it was started with stays, as in a configuration file.
+// Adds new addresses. The initial ones stay, like those in a configuration file.
 void FakeBroker::learn(const google::protobuf::RepeatedPtrField<std::string>& endpoints) {
   if (endpoints.empty()) return;
   told_.assign(endpoints.begin(), endpoints.end());

@@ -21,7 +21,7 @@ namespace barnabas::controller {
 
 class FakeBroker final : private LinkSink {
  public:
-  struct Identity {  // what survives the process
+  struct Identity {  // survives a restart of the process
     int32_t id = 0;
     Uuid directory;
     std::string cluster_id;
@@ -40,25 +40,25 @@ class FakeBroker final : private LinkSink {
   }
   bool may_shut_down() const { return may_shut_down_; }
   bool unfenced() const { return unfenced_; }
-  // Refused with `final`; the code.
+  // The error code, if a controller refused the broker with `final`.
   std::optional<int32_t> refused() const { return refused_; }
   int64_t epoch() const { return epoch_; }
   const metadata::Image& image() const { return image_; }
   int snapshots() const { return snapshots_; }
   int links() const { return links_; }
   bool joined() const { return joined_; }
-  // Where the voters are, as it was told last.
+  // The voters' addresses that a controller last sent.
   const std::vector<std::string>& controllers() const { return told_; }
   void stop_heartbeats() { silent_ = true; }
   void stay_unready() { ready_ = false; }
-  // A replica serves no more.
+  // Reports the replica as offline.
   void lose(const metadata::TopicPartition& id) {
     lost_.push_back(id);
     heartbeat();
   }
 
-  // The answer to it comes by its correlation, on this or a later link: unanswered requests are
-  // sent again, as they were.
+  // The response is matched by correlation id, on this or a later link. Requests without a response
+  // are sent again unchanged.
   void ask(proto::AdminRequest request, std::function<void(const proto::AdminAnswer&)> answered);
   // Sent once; lost with the link.
   void alter(proto::AlterPartitions request,

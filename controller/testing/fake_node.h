@@ -20,9 +20,9 @@ class FakeNode final : public raft::Node {
     last_ = committed_ = machine.applied();
   }
 
-  // Entries commit by themselves, soon; otherwise with commit().
+  // True: entries commit on the next loop turn. False: they wait for commit().
   bool commits_by_itself = true;
-  // Read-index rounds end by themselves; otherwise with end_reads().
+  // True: read-index rounds end on the next loop turn. False: they wait for end_reads().
   bool reads_by_itself = true;
 
   void lead() {
@@ -34,7 +34,7 @@ class FakeNode final : public raft::Node {
     leading_ = true;
     machine_.leading(term_);
   }
-  // Entries that were not committed are gone, as if another leader had never had them.
+  // Ends leadership and discards uncommitted entries, as if the next leader had never seen them.
   void lose() {
     leading_ = false;
     for (auto& [payload, done] : std::exchange(in_flight_, {})) {
@@ -80,7 +80,7 @@ class FakeNode final : public raft::Node {
     reads_.push_back(std::move(done));
     if (reads_by_itself) loop_.post([this] { end_reads(); });
   }
-  // Changes of the quorum wait for end_change(); `members` are what the status shows.
+  // Quorum changes wait for end_change(). status() reports `members`.
   void add_voter(ControllerId id, Changed done) override { begin_change("add", id, done); }
   void remove_voter(ControllerId id, std::optional<Uuid>, Changed done) override {
     begin_change("remove", id, done);
@@ -118,7 +118,7 @@ class FakeNode final : public raft::Node {
 
   size_t max_entry_bytes = size_t{8} << 20;
   bool busy = false;
-  bool hands_over = false;  // to one that may never take over
+  bool hands_over = false;  // a leadership transfer is in progress, and may never finish
 
  private:
   void begin_change(const char* what, ControllerId id, Changed& done) {

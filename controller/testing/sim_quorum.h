@@ -1,5 +1,5 @@
-// Three controllers with everything they have (Raft nodes, logs, vote files, stores, sessions) and
-// brokers that speak their protocol, in one simulated thread. More controllers may join.
+// Three complete controllers (Raft nodes, logs, vote files, stores, sessions) and fake brokers, in
+// one simulated thread. More controllers may join.
 
 #pragma once
 
@@ -48,7 +48,7 @@ class Quorum {
     for (auto& [id, broker] : brokers_) broker.process.reset();
   }
 
-  // With an empty disk.
+  // Gives the controller an empty disk.
   void prepare_controller(int id) {
     network_.assign(endpoint(id), endpoint(id).host);
     members_.erase(id);
@@ -58,7 +58,7 @@ class Quorum {
     EXPECT_TRUE(member.disk.sync_and_wait({{}, {"/"}}).ok());
     member.disk.set_sync_latency(milliseconds(1));
   }
-  // One more, whose file names the founders and itself.
+  // Starts another controller, whose configuration lists the first three and itself.
   void join_controller(int id) {
     prepare_controller(id);
     start_controller(id);
@@ -164,7 +164,7 @@ class Quorum {
     }
     return true;
   }
-  // All nodes at the same index, with the same image.
+  // True if all nodes are at the same index. Also expects their images to be equal.
   bool everybody_agrees() {
     if (active() == nullptr) return false;
     const metadata::Image& image = active()->committed_image();
@@ -184,7 +184,7 @@ class Quorum {
     return true;
   }
 
-  // By way of the broker, with a request id of its own: repeated until it is answered.
+  // Creates a topic through the broker, with a new request id. Retries until there is a response.
   void create(int broker, const std::string& name) {
     FakeBroker* process = brokers_[broker].process.get();
     if (process == nullptr) return;
@@ -201,7 +201,7 @@ class Quorum {
       if (code == 36) exists_.insert(name);
     });
   }
-  // Asks whoever is active until it is done, as the command does. The code of a refusal, or 0.
+  // Retries at the active controller, as the CLI does. Returns 0, an error code, or -1 on timeout.
   int32_t change(const proto::AdminRequest& request, Duration limit = seconds(30)) {
     struct Asking {
       std::optional<proto::AdminAnswer> answer;
@@ -288,8 +288,8 @@ class Quorum {
   }
   static Endpoint endpoint(int id) { return {absl::StrCat("controller", id), 9640}; }
 
-  Limits limits_;                                         // of controllers that start from now on
-  int32_t max_level_ = metadata::kNewestMetadataVersion;  // that those controllers register
+  Limits limits_;                                         // for controllers started from now on
+  int32_t max_level_ = metadata::kNewestMetadataVersion;  // likewise
   Simulation simulation_;
   SimNetwork network_;
   std::unique_ptr<Random> random_;
