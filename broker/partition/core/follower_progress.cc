@@ -34,7 +34,7 @@ void FollowerProgress::reported(Offset durable_end, Instant now) {
 
 void FollowerProgress::renew_flush_watch(Instant now) {
   if (awaited_.has_value() && reported_.has_value() && *reported_ >= *awaited_) {
-    // An answer that came too late is the end of a fit, and health is counted from it.
+    // A report that exceeded the limit ends a stall, so the healthy period starts now.
     if (!well_since_.has_value() || now - awaited_since_ > flush_lag_max_) well_since_ = now;
     awaited_.reset();
   }

@@ -1,15 +1,15 @@
-// What a leader knows about one follower, within one leader epoch (a new leader knows nothing,
-// S15).
+// A leader's record of one follower's progress in one leader epoch. A new leader starts with no
+// such record (S15).
 //
 //   fetched end    proved by the follower's fetches: everything below is in its log and equals ours
-//   durable end    min(what it has reported as on its disk, the fetched end)
-//   caught up at   the latest moment t at which it is known to have had on disk all that the
-//                  leader's log held at t (S20): "how far behind" is measured in time, so that a
-//                  steady stream of records does not make a healthy follower look slow
+//   durable end    min(the end that it has reported as synced, the fetched end)
+//   caught up at   the latest time t such that its durable end has reached the leader's log end
+//                  at t (S20). Lag is measured in time, so that a steady stream of records does
+//                  not make a healthy follower look slow
 //
-// A follower whose disk no longer follows what it fetches is `stuck` after the flush-lag limit, a
-// good deal before the replica-lag limit would notice, and must then be well for as long again
-// before it may return.
+// If a follower's fsync falls behind its fetches, the follower is `stuck` after the flush-lag
+// limit, long before the replica-lag limit applies. It must then be healthy for the same time
+// before it may rejoin the ISR.
 //
 // Pure: time is passed in.
 
@@ -24,10 +24,10 @@
 
 namespace barnabas::partition {
 
-// A few (time, log end) pairs of the leader: "at this moment the log ended here".
+// A short history of the leader's log end offset, as (time, offset) samples.
 class LogEndSamples {
  public:
-  // Keeps at most one sample per `spacing`, and no more than reach back `window`.
+  // Keeps at most one sample per `spacing`, and drops samples older than `window`.
   LogEndSamples(Duration window, Duration spacing) : window_(window), spacing_(spacing) {}
   void note(Instant now, Offset end);
   // The newest moment at which the log ended at or below `end`; nullopt: before all samples.
@@ -45,7 +45,7 @@ class LogEndSamples {
 
 class FollowerProgress {
  public:
-  // `now` counts as caught up: a new leader gives everybody the whole replica-lag limit.
+  // `now` counts as caught up: a new leader gives every follower the whole replica-lag limit.
   FollowerProgress(BrokerId broker, BrokerEpoch epoch, Duration flush_lag_max, Instant now)
       : broker_(broker), epoch_(epoch), flush_lag_max_(flush_lag_max), caught_up_at_(now) {}
 
@@ -57,22 +57,22 @@ class FollowerProgress {
   // A report that has passed the checks of S15.
   void reported(Offset durable_end, Instant now);
 
-  // It has asked for something at `asked`, and may have been parked since.
+  // The follower sent a request at `asked`. The request may have been parked since.
   void asks(Instant asked) {
     heard_ |= asked >= left_at_;
     heard_since_ |= asked >= refused_at_;
   }
-  // It is no longer in the set. What it has proved still holds, but whoever took it out may know
-  // better whether it is still there: a damaged replica, say, never asks again. Until it does it
-  // is not heard, and not proposed.
+  // The follower has left the ISR. Its progress stays valid, but the controller may have removed it
+  // for a reason unknown here: a damaged replica, for example, never fetches again. heard() is
+  // false, and the follower is not proposed, until it sends another request.
   void left(Instant now) {
     heard_ = false;
     copy_end_.reset();
     left_at_ = now;
   }
   bool heard() const { return heard_; }
-  // The controllers would not have it in the set: it may be fenced, or dead. Until something else
-  // is committed it is proposed again only from `until` on, and only if it has been heard since.
+  // The controller rejected the follower for the ISR: it may be fenced or dead. Until the next
+  // committed state, it is proposed again only from `until` on, and only after a new request.
   void refused(Instant now, Instant until) {
     refused_until_ = until;
     heard_since_ = false;
@@ -83,42 +83,42 @@ class FollowerProgress {
     return refused_until_.has_value() && (!heard_since_ || now < *refused_until_);
   }
 
-  // S28: where its log ended when it first caught up. Its copy is on disk once that much is.
+  // S28: records the log end at the first catch-up. The copy is on disk once that offset is.
   void caught_up_with(Offset end) { copy_end_ = copy_end_.value_or(end); }
   bool has_copy_on_disk() const { return copy_end_.has_value() && durable_end() >= copy_end_; }
 
-  // Where its log starts; kNoOffset: says nothing.
+  // Records the follower's log start offset. kNoOffset is ignored.
   void starts_at(Offset log_start) { log_start_ = std::max(log_start_, log_start); }
   Offset log_start() const { return log_start_; }
 
-  // How far it has compacted its log; 0 until it says so.
+  // How far the follower has compacted its log; 0 until it reports that.
   void set_compacted_to(Offset offset) { compacted_to_ = offset; }
   Offset compacted_to() const { return compacted_to_; }
 
   std::optional<Offset> fetched_end() const { return fetched_; }
   std::optional<Offset> durable_end() const;
-  // What counts: the durable end, or in `replicated` mode the fetched end.
+  // The durable end, or in `replicated` mode the fetched end.
   std::optional<Offset> end(bool durable) const { return durable ? durable_end() : fetched_; }
 
   // Renews the caught-up time from the leader's log end and its history.
   void observe(Offset leader_end, const LogEndSamples& samples, bool durable, Instant now);
   Instant caught_up_at() const { return caught_up_at_; }
 
-  // While memory was enough it said nothing of its disk, and need not have.
+  // Restarts the flush-lag timer: in `replicated` mode the follower sent no durable reports.
   void disk_counts_from(Instant now) { awaited_since_ = std::max(awaited_since_, now); }
-  // For so long nobody here could have noticed what it did.
+  // The leader was paused for `time`, which must not count as follower lag.
   void excuse(Duration time, Instant now) {
     awaited_since_ = std::min(awaited_since_ + time, now);
     caught_up_at_ = std::min(caught_up_at_ + time, now);
   }
-  // Has fetched what its disk has not followed for longer than the limit?
+  // True if fetched records have waited for the follower's fsync beyond the flush-lag limit.
   bool flush_is_stuck(Instant now) const;
-  // It left the set for that reason.
+  // The follower is being removed from the ISR because its flush is stuck.
   void bar() {
     barred_ = true;
     well_since_.reset();
   }
-  // May it be admitted again, as far as its disk is concerned?
+  // Whether the follower's disk is healthy enough to rejoin the ISR.
   bool is_well(Instant now) const;
 
  private:
@@ -130,7 +130,7 @@ class FollowerProgress {
   std::optional<Offset> fetched_;
   std::optional<Offset> reported_;
   std::optional<Offset> copy_end_;
-  bool heard_ = false;  // since it left the set, or since this leader began
+  bool heard_ = false;  // sent a request since it left the ISR, or in this leader epoch
   Instant left_at_ = Instant::min();
   std::optional<Instant> refused_until_;
   bool heard_since_ = false;
@@ -138,7 +138,7 @@ class FollowerProgress {
   Offset log_start_ = kNoOffset;
   Offset compacted_to_{0};
   Instant caught_up_at_;
-  // The oldest fetched end that its disk has not reached, and since when.
+  // The fetched end that the follower's fsync must reach next, and when the wait began.
   std::optional<Offset> awaited_;
   Instant awaited_since_;
   std::optional<Instant> well_since_;

@@ -16,7 +16,7 @@ bool counts(const InSyncView& in_sync, BrokerId replica) {
          (in_sync.proposed.has_value() && contains(*in_sync.proposed, replica));
 }
 
-// Each member of the union must have spoken, or the minimum would be taken over too few.
+// The progress of every member must be known, or the minimum would cover too few replicas.
 bool all_have_spoken(absl::Span<const BrokerId> set, absl::Span<const ReplicaProgress> progress) {
   return std::all_of(set.begin(), set.end(), [&](BrokerId member) {
     return std::any_of(progress.begin(), progress.end(),

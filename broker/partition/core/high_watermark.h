@@ -1,12 +1,12 @@
 // The high watermark of one partition: the end of the prefix that is committed. Consumers never
-// read past it, and acks=all answers wait for it.
+// read past it, and acks=all responses wait for it.
 //
 // On the leader it is computed: a record is committed once every replica that counts has it (on
 // disk, unless the partition is in `replicated` mode).
 //
-//   which replicas count:  the committed in-sync set, and, while a change of that set is on its way
-//                          to the controller, the proposed one as well. Counting too many is only
-//                          slow; counting too few loses acknowledged records.
+//   which replicas count:  the committed ISR, and also the proposed ISR while a change is in
+//                          flight. Counting too many is only slow; counting too few loses
+//                          acknowledged records.
 //
 // On a follower it is learned, and only as far as the follower's log is known to agree with the
 // leader's: beyond that, equal offsets may be different records.
@@ -23,13 +23,13 @@
 
 namespace barnabas::partition {
 
-// How far one replica has come, in what counts (exclusive: it has everything below).
+// One replica's durable end, or its log end in `replicated` mode. Exclusive.
 struct ReplicaProgress {
   BrokerId replica;
   Offset end;
 };
 
-// The in-sync set that the controller has committed, and the one that this leader has proposed.
+// The ISR that the controller has committed, and the one that this leader has proposed.
 struct InSyncView {
   absl::Span<const BrokerId> committed;
   std::optional<absl::Span<const BrokerId>> proposed;
@@ -37,18 +37,18 @@ struct InSyncView {
 
 class HighWatermark {
  public:
-  // `start` is what this replica knows from before: a lower bound of what is committed.
+  // `start` is a known lower bound of the committed offset.
   explicit HighWatermark(Offset start) : value_(start) {}
 
-  // Leader: recomputes from the progress of all replicas that have spoken, its own included. True
-  // if it moved. A counted replica that has not spoken yet holds the watermark where it is.
+  // Leader: recomputes from the known progress of all replicas, its own included. True if the
+  // watermark moved. A counted replica that is missing from `progress` blocks any advance.
   bool advance(const InSyncView& in_sync, absl::Span<const ReplicaProgress> progress);
 
-  // Follower: the leader says that everything below `told` is committed; up to `agreed_end` this
-  // log is known to equal the leader's. True if it moved.
+  // Follower: `told` is the leader's high watermark; up to `agreed_end` this log is known to equal
+  // the leader's. True if the watermark moved.
   bool learn(Offset told, Offset agreed_end);
 
-  // The lineage has moved (S13): what was committed before binds no longer.
+  // Lowers the watermark to `to` after a lineage change (S13), which voids earlier commits.
   void cut(Offset to);
 
   Offset value() const { return value_; }

@@ -12,8 +12,8 @@ bool contains(const std::vector<BrokerId>& set, BrokerId broker) {
   return std::find(set.begin(), set.end(), broker) != set.end();
 }
 
-// Refusals that are decided on the very partition epoch of the proposal. Every other error says
-// that something newer exists, which may be the proposal itself, sent twice.
+// The controller returns these errors at the proposal's own partition epoch. Any other error means
+// that a newer state exists, which may be an earlier copy of this proposal.
 bool proves_nothing_committed(kafka::ErrorCode error) {
   switch (error) {
     case kafka::ErrorCode::kIneligibleReplica:

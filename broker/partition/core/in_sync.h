@@ -1,15 +1,15 @@
-// The in-sync set of one partition as its leader handles it: what the controller has committed, and
-// at most one change that is on its way there.
+// The leader's view of one partition's ISR: the set that the controller has committed, and at most
+// one proposed change in flight.
 //
 //   [settled] --propose()--> [in flight] --newer partition epoch committed--> [settled]
-//       ^                        |  ^  \ unknown outcome, or "done": stay, ask again after a while
+//       ^                        |  ^  \ unknown outcome, or "done": stay, resend after a while
 //       |                        |   `--/
 //       +------------------------+
 //        refused in a way that proves nothing was committed
 //
-// S14: the maximal set (committed and proposed together) counts from the step that proposes, and
-// as long as it cannot be excluded that the proposal is committed. The answer to a proposal never
-// changes the committed set: only a committed record does.
+// S14: the maximal ISR (committed and proposed members) counts from the step that proposes, for as
+// long as the proposal may have been committed. The response to a proposal never changes the
+// committed ISR: only a committed record does.
 //
 // Pure: no clock, no lock, no I/O.
 
@@ -29,15 +29,15 @@ class InSync {
  public:
   // A committed state. Settles the proposal if `epoch` is newer than the one it was made at.
   void commit(std::vector<BrokerId> members, PartitionEpoch epoch);
-  // A new leadership: nothing of this leader's is in flight.
+  // Call when leadership ends, so that the next one starts with no proposal in flight.
   void forget_proposal() { proposal_.reset(); }
 
   // Only when settled. `proposal.partition_epoch` is the committed one.
   void propose(InSyncProposal proposal, Instant now);
-  // nullopt: the outcome is unknown. True if the proposal was freed.
+  // `error` is nullopt if the outcome is unknown. True if the proposal was dropped.
   bool answered(const InSyncProposal& proposal, std::optional<kafka::ErrorCode> error);
-  // The proposal in flight if it has been for longer than `patience`: to be sent once more, as it
-  // was. The same partition epoch makes that safe: it can be committed only once.
+  // Returns the proposal to resend unchanged, once it has been in flight for `patience`. Resending
+  // is safe: with the same partition epoch, the proposal can be committed only once.
   std::optional<InSyncProposal> due_again(Instant now, Duration patience);
 
   bool settled() const { return !proposal_.has_value(); }
@@ -47,7 +47,7 @@ class InSync {
   bool is_committed(BrokerId broker) const;
   bool is_proposed(BrokerId broker) const;
   bool in_maximal(BrokerId broker) const { return is_committed(broker) || is_proposed(broker); }
-  // Both sets, as the high watermark wants them. Valid until the next change.
+  // Both sets, for HighWatermark::advance(). Valid until the next change.
   InSyncView view() const;
 
  private:

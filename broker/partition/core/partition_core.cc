@@ -29,7 +29,7 @@ void PartitionCore::commit(const metadata::PartitionImage& state, BrokerEpoch ow
   for (const BrokerId replica : state.replicas) {
     if (const auto known = epochs.find(replica); known != epochs.end()) epochs_.push_back(*known);
   }
-  // What was refused may be granted now: somebody was unfenced, or came back.
+  // A rejected proposal may succeed now: a broker may have been unfenced or have returned.
   hold_proposals_until_ = now;
 
   const bool newer = state.leader_epoch > leader_epoch_ || state.leader != leader_;
@@ -76,7 +76,7 @@ void PartitionCore::commit(const metadata::PartitionImage& state, BrokerEpoch ow
 }
 
 void PartitionCore::lead(const LogView& log, Effects& effects) {
-  // S9: the same epoch over a log that was written in it before would be a silent fork. The
+  // S9: leading again in an epoch that the log already holds would silently fork the log. The
   // registration of this incarnation has bumped, or will bump, the epoch.
   if (log.last_epoch >= leader_epoch_ &&
       !planted("partition: leads on in an epoch that its log holds")) {
@@ -89,8 +89,8 @@ void PartitionCore::lead(const LogView& log, Effects& effects) {
   high_watermark_lineage_ = state_.lineage;
   high_watermark_.cut(log.end);
   followers_.clear();
-  // What it saw of the switch as a follower was the end of a log that lagged behind the leader's:
-  // more may have been acknowledged from memory by then, and is here now.
+  // A switch point recorded as a follower may be too low: this log lagged behind the leader's,
+  // which may have acknowledged more records without fsync. This log has them now.
   switch_end_.reset();
   samples_ = LogEndSamples(limits_.replica_lag_max * 2, limits_.replica_lag_max / 32);
   effects.begin_epoch = leader_epoch_;
@@ -105,7 +105,7 @@ void PartitionCore::stop_leading(Effects& effects) {
   switch_end_.reset();
 }
 
-// A follower that came back as another incarnation has to prove everything anew.
+// Resets the progress of each follower that has a new broker epoch.
 void PartitionCore::renew_followers(Instant now) {
   std::vector<FollowerProgress> renewed;
   for (BrokerId replica : state_.replicas) {
@@ -175,8 +175,8 @@ void PartitionCore::answered(const InSyncProposal& proposal, std::optional<kafka
   if (role_ != Role::kLeading) return;
   if (!in_sync_.answered(proposal, error)) return;
   reached("partition: a proposal was refused");
-  // Nothing has changed, so asking for the same at once would be refused again. But if it was for
-  // who was to join, another one may.
+  // Nothing has changed, so an immediate retry would be rejected again. If the proposal added a
+  // follower, hold back only that follower: another one may still join.
   const Instant later = now + limits_.proposal_patience;
   bool joined = false;
   for (const InSyncProposal::Member& member : proposal.in_sync) {
@@ -288,7 +288,7 @@ BrokerId PartitionCore::best_follower(absl::Span<const BrokerId> candidates, Off
     const bool asked =
         std::find(candidates.begin(), candidates.end(), follower.broker()) != candidates.end();
     if (!asked || !in_sync_.is_committed(follower.broker())) continue;
-    // One that has not said where its log starts has not fetched in this epoch either.
+    // A follower with an unknown log start offset has not fetched in this epoch.
     if (follower.log_start() == kNoOffset || follower.log_start() > offset) continue;
     if (!follower.fetched_end().has_value() || *follower.fetched_end() < offset) continue;
     if (best == nullptr || *follower.fetched_end() > *best->fetched_end()) best = &follower;
@@ -303,7 +303,7 @@ size_t PartitionCore::min_in_sync() const {
 
 bool PartitionCore::enough_in_sync() const { return in_sync_.committed().size() >= min_in_sync(); }
 
-// While a switch to durable is under way the stricter of the two holds: it costs only time.
+// During a switch to durable mode the stricter mode applies: that costs only time.
 bool PartitionCore::durable() const {
   return !planted("partition: counts what is not on disk") &&
          (state_.durability == Durability::kDurable ||
@@ -314,9 +314,9 @@ Offset PartitionCore::counted_end(const LogView& log) const {
   return durable() ? log.durable_end : log.end;
 }
 
-// This process, or the whole machine, may have stood still (SIGSTOP, a paused virtual machine).
-// What followers have sent meanwhile is still to be read, and they must not be blamed for it.
-// Between two ticks passes a second, or some more where there are many thousands of partitions.
+// This process or the whole machine may have been paused (SIGSTOP, a suspended virtual machine).
+// Requests that followers sent meanwhile are still unread, so the pause must not count as lag.
+// Ticks are normally a second apart, or a little more with many thousands of partitions.
 void PartitionCore::look(Instant now) {
   const Duration usual = std::max<Duration>(limits_.flush_lag_max / 2, std::chrono::seconds(2));
   const Duration unseen = now - std::exchange(looked_at_, now) - usual;
@@ -332,8 +332,8 @@ void PartitionCore::consequences(const LogView& log, Instant now, Effects& effec
 }
 
 void PartitionCore::advance_high_watermark(const LogView& log, Effects& effects) {
-  // After an unclean election nothing is acknowledged before the controllers know that this leader
-  // serves: until then they may choose another one.
+  // After an unclean election, acknowledge nothing until the controller knows that this leader
+  // serves: until then it may elect another one.
   if (state_.recovering) return;
   if (!enough_in_sync() && !planted("partition: the high watermark moves below min in sync")) {
     return;  // S19
@@ -358,7 +358,7 @@ bool PartitionCore::may_join(const FollowerProgress& follower, const LogView& lo
   return !in_sync_.in_maximal(follower.broker()) && has_caught_up(follower, log, now);
 }
 
-// S30: a member that restarted uncleanly proves the same as a replica that joins.
+// S30: a member that restarted uncleanly must meet the same conditions as a joining replica.
 bool PartitionCore::may_confirm(const FollowerProgress& follower, const LogView& log,
                                 Instant now) const {
   return state_.is_unconfirmed(follower.broker()) &&
@@ -371,9 +371,9 @@ bool PartitionCore::has_caught_up(const FollowerProgress& follower, const LogVie
   if (follower.epoch() == kNoBrokerEpoch || !follower.heard() || follower.is_refused(now)) {
     return false;
   }
-  // Else what is said to be deleted would be back when it leads.
+  // Otherwise deleted records would reappear if this follower became the leader.
   if (std::max(follower.log_start(), Offset{0}) < log.start) return false;
-  // S28: old replicas are deleted once it has joined, so its page cache is not enough.
+  // S28: the old replicas are deleted once a new one joins, so its page cache is not enough.
   if (!durable() && state_.is_adding(follower.broker()) && !follower.has_copy_on_disk() &&
       !planted("partition: a new replica joins before its copy is on disk")) {
     return false;
@@ -387,7 +387,7 @@ bool PartitionCore::has_caught_up(const FollowerProgress& follower, const LogVie
 bool PartitionCore::must_leave(const FollowerProgress& follower, const LogView& log,
                                Instant now) const {
   if (!in_sync_.is_committed(follower.broker())) return false;
-  // Its own broker gives up such a disk a moment later, unless it hangs as a whole.
+  // A broker with a stuck disk exits shortly afterwards, unless the whole broker hangs.
   if (durable() && follower.flush_is_stuck(now) &&
       !planted("partition: a stuck disk stays in sync")) {
     return true;
@@ -397,7 +397,7 @@ bool PartitionCore::must_leave(const FollowerProgress& follower, const LogView& 
   return now - follower.caught_up_at() > limits_.replica_lag_max;
 }
 
-// S11: the whole in-sync set has on disk what was written while memory was enough.
+// S11: true once the whole ISR has synced the records written in `replicated` mode.
 bool PartitionCore::switch_has_passed(const LogView& log) const {
   if (state_.durability != Durability::kReplicated ||
       state_.durability_wanted != Durability::kDurable || !switch_end_.has_value()) {
@@ -414,8 +414,8 @@ bool PartitionCore::switch_has_passed(const LogView& log) const {
 
 void PartitionCore::wish_for_changes(const LogView& log, Instant now, Effects& effects) {
   if (!in_sync_.settled() || now < hold_proposals_until_) return;
-  // Those that stay or come, in the replicas' order of preference. One comes at a time: who is
-  // fenced is refused, and must not keep another one out.
+  // The new ISR, in replica preference order. Only one replica joins per proposal: the controller
+  // rejects a fenced broker, and that must not block another replica.
   std::vector<BrokerId> members;
   bool changed = false;
   bool joins = false;
@@ -487,8 +487,8 @@ void PartitionCore::told_high_watermark(LeaderEpoch epoch, Offset told, Effects&
 bool PartitionCore::may_truncate(Offset to) {
   if (to >= high_watermark_.value()) return true;
   if (planted("partition: truncates below the high watermark")) return true;
-  // After a restart the lineage of the checkpoint may not be known; then only a partition that
-  // never had an unclean election proves that nothing committed may go.
+  // After a restart the checkpoint's lineage may be unknown. Committed records are then protected
+  // only if the partition never had an unclean election.
   const bool moved = high_watermark_lineage_.has_value() ? *high_watermark_lineage_ < state_.lineage
                                                          : state_.lineage > Lineage{0};
   return moved && !planted("partition: a new lineage allows no truncation");

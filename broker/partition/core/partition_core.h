@@ -1,6 +1,6 @@
-// What a replica of a partition decides, as a pure state machine: no lock, clock, log or message of
-// its own. The shell (partition_shell.h) tells it what has happened and how the log stands, and
-// carries out the effects.
+// The replication logic of one replica, as a pure state machine: no lock, clock, log or messages.
+// The shell (partition_shell.h) passes in each event and the log's current offsets, and executes
+// the effects.
 //
 //                       leader is another                    leader is this broker
 //   [idle] --------------------------------> [following] <----------------------------> [leading]
@@ -8,13 +8,13 @@
 //     +---- no leader, or S9 forbids to lead -----+            hold this epoch yet (S9)    |
 //     any state --- broken invariant, failed log ---> [fenced]: neither leads nor follows <+
 //
-// The promises, each with its rule in the tests:
+// Guarantees, each tested under its safety rule:
 //   - a leader never leads in an epoch that its log already holds from before (S9);
-//   - the high watermark is the minimum over the maximal in-sync set of what counts, moves only
-//     while the set has min ISR members (S19), and never back within a lineage (S13);
-//   - a replica joins the set by what is on its disk, in the very step that proposes it (S14), once
-//     it has let go of what is deleted here, and not while it is silent after it was taken out;
-//   - a durable report counts only in this epoch, of this incarnation, and checked (S15).
+//   - the high watermark is the minimum progress over the maximal ISR, advances only with at least
+//     min ISR members (S19), and never moves back within a lineage (S13);
+//   - a replica joins the ISR by its durable end, checked in the step that proposes it (S14). It
+//     must have reached the leader's log start offset, and sent a request since its removal;
+//   - a durable report counts only with the current epochs and after the divergence check (S15).
 //
 // The caller holds the partition's lock for every call.
 
@@ -40,7 +40,7 @@ namespace barnabas::partition {
 
 enum class Role { kIdle, kFollowing, kLeading, kFenced };
 
-// How the log stands in the moment of the step. The durable end is the log's own word (S17).
+// The log's offsets at the time of the step. The durable end comes from the log itself (S17).
 struct LogView {
   Offset start;
   Offset end;
@@ -55,7 +55,7 @@ struct Effects {
   // Leadership has ended: parked requests of its epoch fail (S21).
   bool leadership_ended = false;
   bool high_watermark_moved = false;
-  // Role, leader or epoch changed: waiters look again, fetchers are pointed elsewhere.
+  // Role, leader or epoch changed: waiters are woken and fetchers are redirected.
   bool role_changed = false;
 };
 
@@ -67,13 +67,13 @@ class PartitionCore {
     Duration proposal_patience{std::chrono::seconds(1)};  // before it is sent again
   };
 
-  // `high_watermark`: from the checkpoint, a lower bound of what is committed; `lineage`: the one
-  // that it was learned in, if that is known.
+  // `high_watermark` comes from the checkpoint and is a lower bound of the committed offset.
+  // `lineage` is the lineage that it belongs to, if known.
   PartitionCore(BrokerId self, metadata::TopicPartition id, Offset high_watermark,
                 std::optional<Lineage> lineage, Limits limits);
 
   // ---- Metadata ----
-  // The committed state. An older one than what is known is ignored (S8).
+  // Applies the committed state. A state older than the current one is ignored (S8).
   void commit(const metadata::PartitionImage& state, BrokerEpoch own_epoch,
               const std::map<BrokerId, BrokerEpoch>& epochs, const LogView& log, Instant now,
               Effects& effects);
@@ -85,16 +85,16 @@ class PartitionCore {
                 const LogView& log, Instant now, Effects& effects);
 
   // ---- The log ----
-  // Before an append: remembers that the log ended here until now.
+  // Samples the current log end, for measuring follower lag.
   void before_append(Offset end, Instant now);
   void appended(const LogView& log, Instant now, Effects& effects);
   void flushed(const LogView& log, Instant now, Effects& effects);
 
   // ---- Leader ----
-  // A replica's request: may it speak, and about this epoch? kNone, or what it is answered.
+  // Validates a follower's identity and leader epoch. Returns kNone, or the error for the response.
   kafka::ErrorCode check_replica(const ReplicaIdentity& from, LeaderEpoch epoch) const;
   // `agrees`: the log up to `offset` has been found equal to ours, by epoch and end offset.
-  // `asked`: when the request came, if it was parked since.
+  // `asked`: when the request arrived, if it has been parked since.
   void follower_fetched(BrokerId from, Offset offset, bool agrees, const LogView& log, Instant now,
                         Effects& effects, Instant asked = Instant::max());
   // `agrees`: our record before the durable end has the epoch that the report names. Call only
@@ -102,11 +102,11 @@ class PartitionCore {
   void follower_reported(BrokerId from, const DurableReport& report, bool agrees,
                          const LogView& log, Instant now, Effects& effects,
                          Instant asked = Instant::max());
-  // Where a replica's log starts, as it says in a request that check_replica() has passed.
+  // Records the log start offset from a follower's request that passed check_replica().
   void follower_starts_at(BrokerId from, Offset log_start);
-  // A replica outside the ISR is told to discard its log, so what it has proved no longer holds.
+  // Call when a replica outside the ISR is told to discard its log, which voids its progress.
   void forget_progress(BrokerId from, Instant now);
-  // The lowest log start of the in-sync replicas, `own` included; kNoOffset: somebody has not said.
+  // The lowest log start offset in the maximal ISR, `own` included; kNoOffset if one is unknown.
   Offset lowest_start(Offset own) const;
   void follower_compacted_to(BrokerId from, Offset offset);
   // Over all replicas, in sync or not: any of them may come back.
@@ -122,10 +122,10 @@ class PartitionCore {
   // ---- Follower ----
   // The log has been found equal to the leader's up to its end, in the present epoch.
   void agreed(const LogView& log, Offset leader_high_watermark, Effects& effects);
-  // The leader of `epoch` says how far the high watermark is, apart from any fetch.
+  // The leader of `epoch` has sent its high watermark outside a fetch response.
   void told_high_watermark(LeaderEpoch epoch, Offset told, Effects& effects);
-  // The log must drop what lies at and above `to`. S13: below the high watermark that is legal
-  // exactly when the lineage has moved; else the replica fences itself and this returns false.
+  // Whether the log may be truncated to `to`. S13: below the high watermark that is legal only if
+  // the lineage has changed. On false, the caller fences the replica.
   bool may_truncate(Offset to);
   void truncated(Offset to);
   bool has_agreed() const { return agreed_end_.has_value(); }
@@ -141,9 +141,9 @@ class PartitionCore {
   Offset high_watermark() const { return high_watermark_.value(); }
   // The lineage that the high watermark belongs to.
   std::optional<Lineage> lineage() const { return high_watermark_lineage_; }
-  // Does only what is on disk count here (acks.durability)?
+  // True if only records on disk count as replicated (acks.durability).
   bool durable() const;
-  // A replica that a move adds must report its disk in either mode (S28).
+  // A replica that a move adds must report its durable end in either mode (S28).
   bool reports_durable_end() const { return durable() || state_.is_adding(self_); }
   const std::string& trouble() const { return trouble_; }
   BrokerEpoch own_epoch() const { return own_epoch_; }
@@ -158,9 +158,9 @@ class PartitionCore {
   std::optional<BrokerEpoch> epoch_of(BrokerId replica) const;
   FollowerProgress* progress_of(BrokerId broker);
   Offset counted_end(const LogView& log) const;
-  // Before anything is concluded from the time that has passed.
+  // Discounts pauses of this process. Call before judging followers by elapsed time.
   void look(Instant now);
-  // Everything that may follow from any change, in this order.
+  // Runs after any change: proposes ISR changes, then advances the high watermark.
   void consequences(const LogView& log, Instant now, Effects& effects);
   void advance_high_watermark(const LogView& log, Effects& effects);
   void wish_for_changes(const LogView& log, Instant now, Effects& effects);

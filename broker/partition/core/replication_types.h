@@ -11,7 +11,7 @@
 
 namespace barnabas::partition {
 
-// The replica that fetches or reports; its epoch proves which incarnation speaks.
+// The replica that fetches or reports. The broker epoch identifies its incarnation.
 struct ReplicaIdentity {
   BrokerId broker;
   BrokerEpoch epoch;
@@ -21,7 +21,7 @@ struct ReplicaIdentity {
 using replication::DurableReport;
 using replication::DurableReportAnswer;
 
-// An ISR change that the leader wishes for. Answered by Partition::proposal_answered().
+// An ISR change that the leader proposes. The result arrives in Partition::proposal_answered().
 struct InSyncProposal {
   metadata::TopicPartition partition;
   LeaderEpoch leader_epoch;
@@ -29,7 +29,7 @@ struct InSyncProposal {
   struct Member {
     BrokerId broker;
     BrokerEpoch epoch;
-    bool confirmed = false;  // it is unconfirmed in the committed state, and has caught up (S30)
+    bool confirmed = false;  // unconfirmed in the committed state, but now caught up (S30)
     friend bool operator==(const Member&, const Member&) = default;
   };
   std::vector<Member> in_sync;
