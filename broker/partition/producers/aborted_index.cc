@@ -111,7 +111,7 @@ AbortedIndex::FileState AbortedIndex::check_file(const storage::Log& log, Offset
   return FileState::kRestorable;
 }
 
-// The oldest go first: most consumers read near the end of the log.
+// Evicts the oldest parts first: most consumers read near the end of the log.
 void AbortedIndex::evict(const Part* in_use) {
   size_t cached = 0;
   for (auto part = parts_.rbegin(); part != parts_.rend(); ++part) {

@@ -21,11 +21,11 @@ namespace barnabas::partition {
 
 class AbortedIndex {
  public:
-  // Named limit: entries in memory, apart from the newest part, the one in use and unstored ones.
+  // Named limit: cached entries, not counting the newest part, the part in use and unstored parts.
   static constexpr size_t kMaxCached = 65'536;
 
   struct Summary {
-    Offset base;  // of the segment
+    Offset base;  // the segment's base offset
     Offset last;  // the newest marker
     uint32_t count = 0;
     uint32_t crc = 0;
@@ -35,12 +35,12 @@ class AbortedIndex {
 
   bool has_segment(Offset base) const;
   bool empty() const { return parts_.empty(); }
-  // `base`: of the marker's segment. Markers come in log order.
+  // `base`: the base offset of the marker's segment. Markers come in log order.
   void add(Offset base, const storage::AbortedTransaction& aborted);
   // The transactions that overlap [from, to). kDataLoss: a file is damaged or missing.
   absl::StatusOr<std::vector<storage::AbortedTransaction>> overlapping(const storage::Log& log,
                                                                        Offset from, Offset to);
-  // How many the segment at `base` holds, if it has the newest part.
+  // The number of entries for the segment at `base` if it has the newest part, otherwise 0.
   size_t newest_count(Offset base) const;
 
   void clear() { parts_.clear(); }
@@ -49,7 +49,7 @@ class AbortedIndex {
   bool drop_segment(Offset base);
 
   std::vector<Summary> summaries() const;
-  // Replaces everything, and checks every file. kDataLoss: one is damaged or missing.
+  // Replaces the whole index and checks every file. kDataLoss: a file is damaged or missing.
   absl::Status restore(const storage::Log& log, const std::vector<Summary>& summaries);
   // kRestorable: the file is damaged, and the next store() rewrites it from memory.
   enum class FileState { kSound, kRestorable, kLost };

@@ -76,7 +76,7 @@ absl::Status DerivedState::recover(storage::Log& log, WallTime now, bool transac
   if (planted("partition: forgets its producers at a restart")) return absl::OkStatus();
   RETURN_IF_ERROR(replay(log, log.end(), now, transactions));
   RETURN_IF_ERROR(read_repaired(log, now));
-  // The files may name what a truncation or a crash has taken. The next snapshot tries again.
+  // The files may list entries lost to truncation or a crash. The next snapshot retries on error.
   aborted_.store(log).IgnoreError();
   return absl::OkStatus();
 }
@@ -117,7 +117,7 @@ Offset DerivedState::restore_newest(const storage::Log& log, Offset not_after, W
       break;
     }
     const auto& [at, bytes] = **found;
-    // What came between the two is deleted: of its producers nothing may be believed that is older.
+    // The records between this snapshot and the log start are deleted, so its state may be stale.
     if (at < log.start()) break;
     const absl::Status status = restore(log, bytes, now);
     if (status.ok()) return at;
@@ -181,7 +181,7 @@ absl::Status DerivedState::write_snapshot(storage::Log& log, Offset at, Offset c
   return log.write_snapshot(at, producers_.snapshot(trailer()), committed);
 }
 
-// What Kafka's snapshot format has no place for. Kafka's reader ignores it.
+// The state that Kafka's snapshot format has no field for. Kafka's reader ignores the trailer.
 std::string DerivedState::trailer() const {
   const std::vector<AbortedIndex::Summary> parts = aborted_.summaries();
   const std::vector<OpenTransactions::Ended>& ended = producers_.transactions().ended();

@@ -1,5 +1,5 @@
 // Everything that a partition derives from its log's batches: producers, open transactions and
-// aborted transactions. It is recovered from the newest sound snapshot and the batches behind it.
+// aborted transactions. It is recovered from the newest valid snapshot and the batches after it.
 //
 // A damaged range of the log (storage/log/gap.h) may hide markers, first batches and sequences.
 // Recovery skips it and remembers that, also in snapshots. Until the range can be read, the last
@@ -34,32 +34,32 @@ class DerivedState {
   AbortedIndex& aborted() { return aborted_; }
   const AbortedIndex& aborted() const { return aborted_; }
 
-  // A batch is in the log, its first record at `base`.
+  // Applies an appended batch whose first record is at `base`.
   void apply(const storage::Log& log, const kafka::BatchView& batch, Offset base, WallTime now,
              std::optional<LeaderEpoch> stamped = std::nullopt);
   void log_start_moved(Offset start);
   void clear();
-  // Below it, every readable transactional batch has a marker below `committed`.
+  // Below the result, every readable transactional batch has a marker below `committed`.
   Offset last_stable(const storage::Log& log, Offset committed) const;
 
-  // Replaces everything. A damaged snapshot is passed over for an older one, and without any the
-  // whole log is read. `transactions`: the log may hold some. Errors are the log's.
+  // Replaces the whole state. Falls back from a damaged snapshot to an older one, and finally reads
+  // the whole log. `transactions`: the log may hold transactions. Errors come from the log.
   absl::Status recover(storage::Log& log, WallTime now, bool transactions);
   bool has_skipped_damage() const { return !skipped_.empty(); }
   // Whether a skipped range has a gap that another replica may still supply.
   bool expects_repair(const storage::Log& log) const;
-  // The number of offsets behind `offset` that were skipped, and are still unread or were given up.
+  // The number of skipped offsets after `offset` that are still unread or were given up.
   int64_t lost_offsets_after(Offset offset) const;
-  // Takes in the skipped ranges that have been repaired or deleted since.
+  // Processes the skipped ranges that have since been repaired or deleted.
   absl::Status read_repaired(const storage::Log& log, WallTime now);
-  // `at`: the offset behind the last applied batch. `committed` is as in Log::write_snapshot().
+  // `at`: the offset after the last applied batch. `committed` is as in Log::write_snapshot().
   absl::Status write_snapshot(storage::Log& log, Offset at, Offset committed);
 
  private:
   struct Skipped {
     Offset begin;
     Offset end;
-    Offset first_open;  // of the transactions that were open at `begin`; -1: none was
+    Offset first_open;  // first offset of the oldest transaction open at `begin`, or -1
   };
 
   absl::Status replay(const storage::Log& log, Offset not_after, WallTime now, bool transactions);
@@ -67,8 +67,8 @@ class DerivedState {
   Offset restore_newest(const storage::Log& log, Offset not_after, WallTime now);
   absl::Status restore(const storage::Log& log, std::string_view bytes, WallTime now);
   std::string trailer() const;
-  // What a skipped range holds by now. Readable batches of producers count before damage.
-  // kGivenUp: some of it was discarded or deleted unread.
+  // The current content of a skipped range. kProducers takes precedence over kDamage.
+  // kGivenUp: part of the range was discarded or deleted unread.
   enum class Found { kDamage, kProducers, kGivenUp, kNothing };
   static absl::StatusOr<Found> look_into(const storage::Log& log, const Skipped& range);
 

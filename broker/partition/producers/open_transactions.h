@@ -18,8 +18,8 @@ namespace barnabas::partition {
 
 class OpenTransactions {
  public:
-  // Named limit. Beyond it neighbours are merged, which holds the last stable offset a little
-  // longer.
+  // Named limit. Beyond it the newest entries are merged, which holds back the last stable offset a
+  // little longer.
   static constexpr size_t kMaxEnded = 4096;
 
   struct Open {
@@ -43,14 +43,14 @@ class OpenTransactions {
   const Open& at(Offset first) const { return open_.at(first); }
   std::optional<Offset> first_open() const;
   const std::vector<Ended>& ended() const { return ended_; }
-  // Below it, every transaction has a marker below `committed`.
+  // Below the result, every transaction has a marker below `committed`.
   Offset last_stable(Offset committed) const;
 
  private:
   std::vector<Ended>::const_iterator first_uncommitted(Offset committed) const;
 
   std::map<Offset, Open> open_;
-  // Ascending in both offsets. One that lies inside a later one would never decide anything.
+  // Ascending in both offsets. A transaction nested in a later one has no effect and is dropped.
   std::vector<Ended> ended_;
 };
 

@@ -16,14 +16,14 @@
 namespace barnabas::partition {
 namespace {
 
-// In front of the entries: version i16 and CRC u32; the checksum covers what follows it.
+// The header is version (i16) and CRC (u32). The CRC covers all bytes after it.
 constexpr int16_t kSnapshotVersion = 1;
 constexpr size_t kCoveredFrom = 6;
 
 // Sequences run from 0 to the largest int32 and then from 0 again.
 int32_t sequence_after(int32_t sequence) { return sequence == INT32_MAX ? 0 : sequence + 1; }
 
-// The first of `count` sequences that end with `last`.
+// The sequence `steps` before `last`, with wraparound.
 int32_t sequence_before(int32_t last, int32_t steps) {
   const int64_t first = int64_t{last} - steps;
   return static_cast<int32_t>(first < 0 ? first + INT32_MAX + int64_t{1} : first);
@@ -40,7 +40,7 @@ SequenceCheck ProducerState::check(const kafka::BatchView& batch) const {
   SequenceCheck out;
   if (!batch.has_producer()) return out;
   auto found = producers_.find(batch.producer_id().value());
-  // Forgotten or new: there is nothing to compare with, any sequence may begin.
+  // An expired or new producer may start at any sequence.
   if (found == producers_.end()) return out;
   const Producer& producer = found->second;
 

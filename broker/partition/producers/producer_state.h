@@ -1,14 +1,14 @@
-// What a partition remembers of idempotent producers: for each producer id its epoch and the last
-// five batches, so that a batch sent twice is recognised and a gap is refused. Of a transactional
-// producer also where its open transaction begins, and the newest coordinator epoch.
+// A partition's state of idempotent producers: for each producer id, its epoch and its last five
+// batches, to detect duplicates and sequence gaps. For a transactional producer it also holds the
+// first offset of the open transaction and the newest coordinator epoch.
 //
 // The state is a function of the log alone: leader and follower apply the same batches and have the
-// same state, recovery builds it from a snapshot and the batches behind it, truncation builds it
-// anew. (Expiry forgets by the time of this process; that only widens what is accepted.)
+// same state. Recovery and truncation rebuild it from a snapshot and the batches after it. (Expiry
+// uses this process's clock, but expiring a producer only makes more batches acceptable.)
 //
-// Snapshot bytes are Kafka's (docs/reference/formats.md). Kafka keeps one entry per producer in
-// them; here a producer has one per remembered batch, oldest first. Its own reader lets the last
-// entry of an id win, so either side can read the other's.
+// Snapshots use Kafka's format (docs/reference/formats.md). Kafka writes one entry per producer;
+// this class writes one per remembered batch, oldest first. Kafka's reader keeps the last entry of
+// each id, so either side can read the other's snapshots.
 //
 // Plain data: no lock, no clock.
 
@@ -49,12 +49,12 @@ struct ProducedBatch {
 struct SequenceCheck {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   std::string message;
-  // The batch is one of those remembered; nothing is to be appended.
+  // Set if the batch duplicates a remembered one, and so must not be appended.
   std::optional<ProducedBatch> duplicate;
   // If the batch skips sequences: the offset of its producer's last record.
   std::optional<Offset> gap_after;
-  // The number of sequences that it skips, and an offset before any record that had one of them.
-  // 0 if that offset is unknown.
+  // The number of skipped sequences, and an offset before any record that had one of them.
+  // `skipped` is 0 if that offset is unknown.
   int32_t skipped = 0;
   Offset skipped_after = kNoOffset;
 };
@@ -64,39 +64,39 @@ class ProducerState {
   static constexpr size_t kHistory = 5;
   static constexpr size_t kMaxOfEarlierLeaders = 4 * kHistory;
 
-  // `max_producers`: beyond it those that were silent longest are forgotten, some at a time. A
-  // producer with an open transaction is never forgotten, and at most half may have one.
+  // Beyond `max_producers`, the longest-idle producers are evicted, several at a time. A producer
+  // with an open transaction is never evicted, and at most half may have one.
   explicit ProducerState(size_t max_producers) : max_producers_(max_producers) {}
 
   // May a client's batch be appended now?
   SequenceCheck check(const kafka::BatchView& batch) const;
-  // The sequence that the next batch of this one's producer and epoch should begin with; nothing if
-  // any may.
+  // The next expected base sequence for the producer and epoch of `batch`; nullopt if any sequence
+  // is accepted.
   std::optional<int32_t> next_sequence(const kafka::BatchView& batch) const;
-  // Whether appending this batch makes the state forget some producers.
+  // Whether appending this batch would evict some producers.
   bool evicts(const kafka::BatchView& batch) const;
-  // Whether all of those have been idle since `since`. A producer that was read from the log at
-  // `loaded` is judged by the timestamp of its last batch.
+  // Whether all producers to be evicted have been idle since `since`. A producer that was read from
+  // the log at `loaded` is judged by the timestamp of its last batch.
   bool evicts_only_idle(WallTime since, WallTime loaded) const;
-  // A batch is in the log, its first record at `base`. `now` is for expiry and ages only. Returns
-  // the transaction that the batch aborts.
-  // `stamped` is its leader epoch in the log, if that is not the one in `batch`.
+  // Applies an appended batch whose first record is at `base`. Returns the transaction that the
+  // batch aborts. `now` is for expiry and ages only. `stamped` is the batch's leader epoch in the
+  // log, if that differs from the one in `batch`.
   std::optional<storage::AbortedTransaction> apply(
       const kafka::BatchView& batch, Offset base, WallTime now,
       std::optional<LeaderEpoch> stamped = std::nullopt);
-  // Forgets producers that have been silent for `expiry`.
+  // Forgets producers that have been idle for `expiry`.
   void expire(WallTime now, std::chrono::milliseconds expiry);
   // Forgets open transactions whose batches are all below `log_start`. A replica that copies the
   // log cannot know of them either. The producer's next batch opens the transaction again.
   void forget_deleted_transactions(Offset log_start);
   void clear();
-  // This state was read from a log that may lack some producers' last batches. Takes their
-  // sequences from `earlier`, and with `open_transactions` also the transactions that are open only
-  // there.
+  // For a state read from a log that may lack some producers' last batches. Copies their sequences
+  // from `earlier`, and with `open_transactions` also the transactions that are open only in
+  // `earlier`.
   void keep_from(const ProducerState& earlier, bool open_transactions);
 
   // ---- Transactions (transaction_checks.cc) ----
-  // Without the guard's position in the log, which the caller adds.
+  // The caller must add the guard's leader epoch and log end.
   TransactionGuard guard(ProducerId id, ProducerEpoch epoch) const;
   // May a transactional batch be appended under this guard, or this marker, now?
   SequenceCheck check(const TransactionGuard& guard) const;
@@ -111,7 +111,7 @@ class ProducerState {
   bool has_transactional_producer() const;
 
   size_t size() const { return producers_.size(); }
-  // By producer id, where its last batch ends.
+  // The last offset of each producer's last batch, by producer id.
   absl::flat_hash_map<int64_t, Offset> ends() const;
 
   // `trailer` follows Kafka's fields, under the checksum.
@@ -119,7 +119,7 @@ class ProducerState {
   // Replaces everything. DATA_LOSS if the bytes are damaged; the state is empty then.
   absl::Status restore(std::string_view bytes, WallTime now, std::string_view* trailer = nullptr);
 
-  // Equal in everything that has to do with the log.
+  // Compares only the fields that derive from the log.
   friend bool operator==(const ProducerState& a, const ProducerState& b);
 
  private:
@@ -133,7 +133,7 @@ class ProducerState {
     LeaderEpoch leader_epoch{-1};  // of the last batch
     int32_t coordinator_epoch = -1;
     Offset transaction_start = kNoOffset;  // -1: none is open
-    // Of its newest batch or marker.
+    // The last offset and the timestamp of the producer's newest batch or marker.
     Offset newest = kNoOffset;
     int64_t timestamp_ms = -1;
     // The newest marker that may have ended a transaction of its present epoch. Not in snapshots.

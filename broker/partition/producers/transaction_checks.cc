@@ -1,4 +1,4 @@
-// How a leader's ProducerState judges transactional batches and markers (decision 0023).
+// The leader's checks of transactional batches and markers (decision 0023).
 
 #include <absl/strings/str_cat.h>
 

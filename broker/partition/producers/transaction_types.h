@@ -1,4 +1,4 @@
-// The values by which transactions reach a partition.
+// The types that carry transaction requests to a partition.
 //
 // The first batch of a transaction in a partition is appended only if the transaction coordinator
 // knows the partition, so that a marker will follow:
@@ -18,8 +18,8 @@
 
 namespace barnabas::partition {
 
-// What a partition knew of a producer when its request arrived. A plain value: the partition keeps
-// nothing for it, so it may be dropped at any time.
+// A partition's state of one producer when its request arrived. A plain value: the partition keeps
+// nothing for the guard, so it may be dropped at any time.
 struct TransactionGuard {
   // NOT_LEADER_OR_FOLLOWER, INVALID_PRODUCER_EPOCH, ...: do not verify, and do not append.
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
@@ -31,7 +31,7 @@ struct TransactionGuard {
   Offset log_end = kNoOffset;
 
   // ---- Set by the caller ----
-  kafka::TransactionStamp stamp{};  // of the verification
+  kafka::TransactionStamp stamp{};  // from the verification
   // Transaction version 2: every transaction has its own epoch, and so starts at sequence 0.
   bool version_2 = false;
   // False for a coordinator's batches, which all have base sequence 0.
@@ -53,7 +53,7 @@ struct ActiveProducer {
   int32_t last_sequence = -1;
   int64_t last_timestamp_ms = -1;
   int32_t coordinator_epoch = -1;
-  Offset transaction_start = kNoOffset;  // of its open transaction
+  Offset transaction_start = kNoOffset;  // first offset of its open transaction
 };
 struct ActiveProducers {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
