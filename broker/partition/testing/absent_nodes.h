@@ -13,7 +13,7 @@ namespace barnabas::partition {
 
 class AbsentNodes : public TransactionalNodes {
  protected:
-  // What the data directory's checkpoints say of one replica.
+  // One replica's entries in the checkpoint files.
   struct Checkpoint final : RecoveryPoints, LogStarts {
     absl::Status lower(const std::string&, PartitionIndex, Offset to) override {
       written.recovery_point = std::min(written.recovery_point, to);
@@ -43,7 +43,7 @@ class AbsentNodes : public TransactionalNodes {
   Checkpoint& checkpoint_of(const Node& node) { return checkpoints_[node.id_]; }
   static PartitionView view_of(const Node& node) { return node.partition->view(); }
 
-  // ---- The controller. A follower that is away hears nothing. ----
+  // ---- The controller. An absent follower receives no metadata. ----
   void publish() {
     image.partition_epoch = image.partition_epoch.next();
     leader().commit(image);
@@ -179,7 +179,7 @@ class AbsentNodes : public TransactionalNodes {
                                  [](const std::string& name) { return name.ends_with(".log"); });
   }
 
-  bool away = false;    // the follower
+  bool away = false;    // the follower is absent
   bool forced = false;  // unclean elections end a wait for a comparison of logs (S31)
 
  private:

@@ -1,4 +1,4 @@
-// A partition's core together with the log that it is told about, for tests of what it decides.
+// A PartitionCore with a fake log, for tests of its decisions.
 
 #pragma once
 
@@ -13,7 +13,6 @@ namespace barnabas::partition {
 
 inline constexpr BrokerId kB{2}, kC{3};
 
-// A core together with the log that it is told about.
 struct CoreReplica {
   explicit CoreReplica(Offset high_watermark = Offset{0},
                        std::optional<Lineage> lineage = std::nullopt)
@@ -69,7 +68,7 @@ struct CoreReplica {
     fetch(follower, end);
     return report(follower, end);
   }
-  // As time passes for a process that runs: a tick in every second.
+  // Advances time as in a running process, with one tick per second.
   Effects tick(Duration later) {
     Effects effects;
     do {

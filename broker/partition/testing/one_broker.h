@@ -1,5 +1,5 @@
-// All replicas of one broker, as the committed image moves them: on a disk in memory that survives
-// restarts. The controller is the test.
+// A fixture with all replicas of one broker, on an in-memory disk that survives restarts. The test
+// plays the controller and drives them with committed images.
 
 #pragma once
 
@@ -138,7 +138,7 @@ class OneBroker : public ::testing::Test {
     decision.add_records()->mutable_remove_topic()->set_id(id.topic.bytes());
     apply(decision);
   }
-  // A newer epoch, as the registration after a restart gives.
+  // Bumps the leader epoch, as the registration after a restart does.
   void bump(const metadata::TopicPartition& id) {
     proto::Decision decision;
     proto::PartitionChange* record = decision.add_records()->mutable_partition_change();
@@ -188,8 +188,8 @@ class OneBroker : public ::testing::Test {
   std::unique_ptr<SimTransport> transport;
   std::unique_ptr<storage::DataDirectory> directory;
   std::unique_ptr<storage::FlushScheduler> flusher;
-  size_t quiet_rechecks = replication::kQuietRechecks;  // from the next start on
-  bool use_threads = false;                             // the next two, from the next start on
+  size_t quiet_rechecks = replication::kQuietRechecks;  // applies from the next start
+  bool use_threads = false;                             // use the next two, from the next start
   std::optional<storage::DiskThread> files;
   std::optional<storage::DiskThread> upkeep;
   std::unique_ptr<Partitions> partitions;

@@ -1,5 +1,5 @@
-// The port of a leader, as far as replicas need it: Fetch with long poll and DurableReport, on real
-// frames. For simulations that want replication without the rest of a broker.
+// A leader's listener that serves only replicas: Fetch with long poll and DurableReport, on real
+// frames. For simulations that need replication without the rest of a broker.
 
 #pragma once
 

@@ -55,7 +55,7 @@ void ReplicationChecker::shows(BrokerId broker, const PartitionView& view, Leade
     return fail(absl::StrCat("epoch ", view.leader_epoch.value(),
                              " has two leaders: ", leader.value(), " and ", broker.value()));
   }
-  // Late news may make somebody lead an epoch that is over; it can commit nothing.
+  // With stale metadata a broker may lead an old epoch, in which it can commit nothing.
   if (view.leader_epoch != before.led && view.leader_epoch == newest) {
     before.led = view.leader_epoch;
     check_complete(broker, view, read);
@@ -98,7 +98,7 @@ void ReplicationChecker::compare(BrokerId broker, const PartitionView& view, Rea
   }
 }
 
-// With the first batch of an epoch in the log, the producer's earlier epochs are over (I44).
+// Once a batch of a producer epoch is in the log, no batch of an earlier epoch may follow (I44).
 void ReplicationChecker::check_producer_epoch(const std::string& record) {
   const size_t producer = record.find(' ') + 1;
   const size_t slash = record.find('/', producer);
@@ -153,7 +153,7 @@ void ReplicationChecker::judge(BrokerId leader, const PartitionView& view, Read 
     const size_t colon = batch.find(':');
     const std::string producer = batch.substr(0, colon);
     const int32_t sequence = std::stoi(batch.substr(colon + 1));
-    // What came before the first one may have been deleted.
+    // Earlier sequences may have been deleted.
     const int32_t before = view.log_start > Offset{0} ? sequence - 1 : -1;
     int32_t& known = last.emplace(producer, before).first->second;
     if (sequence != known + 1) {

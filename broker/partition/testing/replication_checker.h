@@ -1,7 +1,7 @@
-// Judges a history of one partition from outside: by what its replicas show and hold, and by what
-// its producers are told. What must be true is listed in replication_world.h.
+// Checks the history of one partition from outside, using its replicas' views and logs and its
+// producers' responses. replication_world.h lists the invariants.
 //
-// The first violation stands; everything after it is noise.
+// Only the first violation is kept; later ones are noise.
 
 #pragma once
 
@@ -28,40 +28,40 @@ struct BatchNumber {
   int16_t epoch = 0;
   int32_t sequence = 0;
   friend auto operator<=>(const BatchNumber&, const BatchNumber&) = default;
-  // What its record says, and by what it is known again.
+  // The value of the batch's record, which identifies the batch in a log.
   std::string text() const;
 };
 
 class ReplicationChecker {
  public:
-  // What a log holds from one offset up to another: a line for each record, with the leader epoch
-  // and the text of its batch.
+  // Reads a range of a log: one line for each record, with the leader epoch and the text of its
+  // batch.
   using Read =
       absl::FunctionRef<absl::StatusOr<std::vector<std::string>>(Offset from, Offset below)>;
 
-  // A broker starts; its log start was written down.
+  // A broker starts, with this checkpointed log start offset.
   void starts(BrokerId broker, Offset log_start);
   // Before shows(), for a replica outside the ISR: it may start again at a lower log start (S32).
   void may_start_again(BrokerId broker, Offset log_start);
-  // Its replica at one moment. `newest`: the leader epoch that is committed.
+  // Checks the current view of a broker's replica. `newest`: the committed leader epoch.
   void shows(BrokerId broker, const PartitionView& view, LeaderEpoch newest, Read read);
 
-  // What producers are told. False: it is reported.
+  // The responses that producers receive. False: a violation was recorded.
   bool acknowledged(const BatchNumber& batch, Offset offset);
   void out_of_order(const BatchNumber& batch, const std::string& words);
 
-  // After the calm somebody leads, and all replicas are in sync. False: it is reported.
+  // After the calm phase there must be a leader and a full ISR. False: a violation was recorded.
   bool recovered(const metadata::PartitionImage& state);
-  // Then the leader has everything, and each sequence once.
+  // The leader must then have every acknowledged record, and each sequence once.
   void judge(BrokerId leader, const PartitionView& view, Read read);
-  // And every producer has got on.
+  // Every producer must have made progress.
   void got_on(int64_t producer);
 
   const std::string& violation() const { return violation_; }
   uint64_t acknowledged_count() const { return acknowledged_.size(); }
 
  private:
-  // What one process of a broker has shown.
+  // The state last seen from one incarnation of a broker.
   struct Shown {
     Offset high_watermark{0};
     Offset log_start{0};
@@ -78,9 +78,9 @@ class ReplicationChecker {
   std::string violation_;
   std::map<BrokerId, Shown> shown_;
   std::map<LeaderEpoch, BrokerId> leaders_;
-  // By offset; nothing: trimmed before anybody looked.
+  // By offset; nullopt: deleted before the checker saw it.
   std::vector<std::optional<std::string>> committed_;
-  std::map<std::string, int> producer_epochs_;  // by producer, the newest that is committed
+  std::map<std::string, int> producer_epochs_;  // the newest committed epoch, by producer
   std::map<BatchNumber, Offset> acknowledged_;
 };
 

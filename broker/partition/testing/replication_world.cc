@@ -1,4 +1,4 @@
-// The run as a whole: faults for a while, then calm, then judgement.
+// One run: a phase with faults, a calm phase, then the final checks.
 
 #include <absl/strings/str_cat.h>
 

@@ -2,17 +2,17 @@
 // producers and every fault that a seed draws, in one simulation.
 //
 // Real: the partition shell, the log, the flush scheduler, fetcher and reporter with their frames.
-// Simulated: clock, network, disks (with loss of what was not synced). A stand-in: the controller
-// (elections from the in-sync set only, S9, S10, the checks of AlterPartition; its messages are
-// late and its answers are lost at times). Log starts are written down and survive every crash.
+// Simulated: clock, network, disks (which lose unsynced data). A stand-in: the controller
+// (elections from the ISR only, S9, S10, the checks of AlterPartition; its messages are delayed and
+// some responses are lost). Log start offsets are checkpointed and survive every crash.
 //
-// Checked while it runs; the first violation ends the run and is told:
+// Invariants checked during the run; the first violation ends it and is reported:
 //   - the high watermark of an incarnation never goes back, nor does any replica's log start;
-//   - what lies below any high watermark is the same on all replicas, for ever;
+//   - the records below any high watermark are the same on all replicas, forever;
 //   - one leader per epoch;
 //   - a new leader has every record that was acknowledged, at its offset;
 //   - each acknowledged sequence is there exactly once, in order;
-//   - nothing of a producer's older epoch follows what a newer one has written.
+//   - no batch of a producer's older epoch follows a batch of a newer one.
 
 #pragma once
 
@@ -37,7 +37,7 @@ struct WorldResult {
   uint64_t acknowledged = 0;
   uint64_t crashes = 0;
   uint64_t elections = 0;
-  uint64_t trims = 0;  // deletions of records that were answered
+  uint64_t trims = 0;  // successful DeleteRecords requests
 };
 
 WorldResult run_world(const WorldOptions& options);

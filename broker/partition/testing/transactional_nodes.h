@@ -1,4 +1,4 @@
-// TwoNodes with what tests of transactions need: a producer's steps, and a read_committed consumer.
+// TwoNodes with helpers for transaction tests: a producer's steps, and a read_committed consumer.
 
 #pragma once
 

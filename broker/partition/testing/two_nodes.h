@@ -156,8 +156,8 @@ class TwoNodes : public ::testing::Test {
     b.commit(image);
   }
 
-  // One round of what fetcher and reporter do, without a network. `reports`: the fetch tells what
-  // is on disk.
+  // One fetch round, without a network. `reports`: the fetch also reports whether the follower's
+  // log is on disk.
   AfterFetch copy(Node& leader, Node& follower, bool reports = false) {
     std::optional<FetchPosition> at = follower.partition->fetch_position(leader.id_);
     if (!at.has_value()) return AfterFetch::kWait;
@@ -183,7 +183,7 @@ class TwoNodes : public ::testing::Test {
     follower.partition->report_answered(leader.id_, *due, answer);
     return answer;
   }
-  // Everything there is: copied, flushed, reported.
+  // Copies, flushes and reports the leader's whole log.
   void replicate(Node& leader, Node& follower) {
     for (int i = 0; i < 20 && copy(leader, follower) != AfterFetch::kWait; ++i) run();
     report(leader, follower);

@@ -1,5 +1,5 @@
-// What stands behind replication_world.h: the nodes, the controller's stand-in, producers and a
-// client that deletes, faults, and checks. One file for each of them.
+// The implementation of replication_world.h: the nodes, the stand-in controller, producers and a
+// DeleteRecords client, faults, and checks. Each has its own file.
 
 #pragma once
 
@@ -21,8 +21,8 @@ namespace barnabas::partition::testing {
 inline constexpr int kReplicas = 3;
 
 struct Producer {
-  BatchNumber next;      // to send
-  uint64_t attempt = 0;  // answers to earlier ones are late
+  BatchNumber next;      // the next batch to send
+  uint64_t attempt = 0;  // responses to earlier attempts are stale
 };
 
 class World {

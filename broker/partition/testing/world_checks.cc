@@ -1,4 +1,4 @@
-// What the checker is shown, while the world runs and after the calm.
+// Feeds the replicas' state to the checker, during the run and after the calm phase.
 
 #include <absl/status/statusor.h>
 #include <absl/strings/str_cat.h>
@@ -15,7 +15,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// As ReplicationChecker::Read wants it.
+// Returns a ReplicationChecker::Read for the node's log.
 auto log_of(Node& node) {
   return [&node](Offset from, Offset below) -> absl::StatusOr<std::vector<std::string>> {
     std::vector<std::string> out;

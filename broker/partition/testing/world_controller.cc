@@ -1,5 +1,5 @@
-// A stand-in for the controller, after the decision rules: elections from the in-sync set only, S9,
-// S10, the checks of AlterPartition. Its messages are late and its answers are lost at times.
+// A stand-in controller that follows the decision rules: elections from the ISR only, S9, S10, the
+// checks of AlterPartition. Its messages are delayed, and some responses are lost.
 
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
@@ -14,7 +14,7 @@ using kafka::ErrorCode;
 using std::chrono::microseconds;
 using std::chrono::milliseconds;
 
-// A new incarnation: the old one loses all it led in the same step (S9).
+// Registers a new incarnation. The old one loses its leadership in the same step (S9).
 void World::registered(Node& node) {
   const uint64_t incarnation = node.incarnation;
   simulation.after(delay(), [this, &node, incarnation] {

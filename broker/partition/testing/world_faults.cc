@@ -1,4 +1,4 @@
-// What goes wrong, and how it is undone.
+// Injects faults and undoes them.
 
 #include <glog/logging.h>
 
@@ -30,7 +30,7 @@ void World::fault() {
       return down(victim, /*power=*/true);
     case 2:
       return down(victim, /*power=*/false);
-    case 3:  // a power cut of all
+    case 3:  // a power cut on all nodes
       if (faults_->chance(40)) {
         for (auto& node : nodes) down(*node, true);
       }
@@ -81,7 +81,7 @@ void World::fault() {
       return network.break_links(victim.name, other.name);
     case 15:
       return stale_follower();
-    default:  // leadership is moved about among the in-sync set, at times there and back
+    default:  // move leadership within the ISR, sometimes there and back
       move_leadership(faults_->chance(60) ? 2 : 1);
   }
 }
@@ -94,8 +94,8 @@ void World::move_to(BrokerId leader) {
   publish();
 }
 
-// One follower hears nothing of the controller and its disk hangs, while the leadership goes to
-// the other one, which lacks the newest records, and back, and at last to itself.
+// One follower gets no metadata and its disk hangs. Meanwhile leadership moves to the other
+// follower, which lacks the newest records, then back, and finally to the stale follower.
 void World::stale_follower() {
   if (state_.leader == kNoBroker || state_.in_sync.size() != kReplicas || !fenced_.empty()) return;
   const BrokerId first = state_.leader;
@@ -140,7 +140,7 @@ void World::move_leadership(int times) {
   simulation.after(milliseconds(1 + faults_->below(60)), [this, before] { move_to(before); });
 }
 
-// A silence longer than the session timeout fences.
+// Also fences `silent` if the fault outlasts the session timeout.
 void World::undo_later(uint64_t below_ms, std::function<void()> undo, Node* silent) {
   const Duration lasts = milliseconds(20 + faults_->below(below_ms));
   constexpr Duration kSession = milliseconds(300);
@@ -185,8 +185,8 @@ void World::heal() {
     node->disk.hold_syncs(false);
     node->disk.set_sync_latency(microseconds(200));
     node->disk.fail_syncs(0);
-    // A broker whose disk has failed exits; and one that was fenced while it was only paused
-    // or cut off registers anew, as its session tells it.
+    // Restart every broker: one with a failed disk would exit, and one that was fenced while paused
+    // or cut off would register again.
     if (node->up) down(*node, false);
   }
 }
@@ -198,7 +198,7 @@ void World::upkeep() {
         node->loop->post([n = node.get(), i = node->incarnation] {
           if (n->up && n->incarnation == i) n->tick();
         });
-      // The stream is watched: whoever missed something is sent it again (S8).
+      // Resend the metadata to a node that has missed an update (S8).
       if (node->up && node->applied < version_) push(*node);
     }
     upkeep();

@@ -98,7 +98,7 @@ void Node::metadata(uint64_t version, const metadata::PartitionImage& state,
 
 void Node::propose(InSyncProposal proposal) { world_.alter(*this, std::move(proposal)); }
 
-// Written down a little later, and then carried out.
+// Checkpoints the log start offset after a short delay, and then moves it.
 void Node::wanted(const metadata::TopicPartition&) {
   loop->after(milliseconds(1), [this, i = incarnation] {
     if (!up || incarnation != i) return;

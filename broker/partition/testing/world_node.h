@@ -1,5 +1,5 @@
-// One broker of the replication world: its disk, which survives it, and a replica with all that
-// copies and serves it, which do not.
+// One broker of the replication world. Its disk survives a crash; its replica, fetchers and
+// listener do not.
 
 #pragma once
 
@@ -17,7 +17,7 @@
 
 namespace barnabas::partition::testing {
 
-// The partition that the world is about.
+// The simulated partition.
 metadata::TopicPartition world_partition();
 
 class World;
@@ -38,7 +38,7 @@ class Node final : public Proposer, public LogStarts, public RecoveryPoints {
   const BrokerId id;
   const std::string name;
   storage::MemoryDisk disk;
-  std::optional<Offset> written_start;  // a checkpoint, that every crash leaves as it is
+  std::optional<Offset> written_start;  // the checkpointed log start; survives every crash
   bool up = false;
   uint64_t incarnation = 0;
   uint64_t applied = 0;  // metadata version
@@ -50,7 +50,7 @@ class Node final : public Proposer, public LogStarts, public RecoveryPoints {
   BrokerId following = kNoBroker;
   LeaderEpoch following_epoch = kNoLeaderEpoch;
   std::unique_ptr<ReplicaPort> port;
-  // What was logged of it last.
+  // The high watermark and the leader epoch that were last logged.
   Offset mark{0};
   LeaderEpoch seen = kNoLeaderEpoch;
 };

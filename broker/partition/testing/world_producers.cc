@@ -19,7 +19,7 @@ void World::send(size_t which) {
   const uint64_t attempt = ++producer.attempt;
   simulation.after(microseconds(100 + delays_->below(2000)),
                    [this, which, batch, attempt] { deliver_batch(which, batch, attempt); });
-  // No answer: the same batch again, perhaps while the first is still under way.
+  // Without a response, resend the batch, possibly while the first copy is still in flight.
   simulation.after(milliseconds(50 + delays_->below(200)), [this, which, attempt] {
     if (producers_[which].attempt != attempt) return;
     if (giving_up_->chance(20)) next_epoch(which);
@@ -27,8 +27,8 @@ void World::send(size_t which) {
   });
 }
 
-// As clients do that have waited long enough: the batch is given up, and its producer goes on in a
-// new epoch, while a copy of it is still under way on an earlier connection.
+// Like a client after its delivery timeout: abandons the batch and continues in a new producer
+// epoch, while a copy of the batch is still in flight on an earlier connection.
 void World::next_epoch(size_t which) {
   Producer& producer = producers_[which];
   simulation.after(milliseconds(giving_up_->below(100)),
@@ -40,7 +40,7 @@ void World::next_epoch(size_t which) {
 }
 
 void World::deliver_batch(size_t which, BatchNumber batch, uint64_t attempt) {
-  // As clients do: what the controller says, or somebody who thinks that he leads.
+  // Like a client, use the committed leader, or sometimes a broker that believes it leads.
   BrokerId target = state_.leader;
   for (auto& node : nodes) {
     if (node->up && delays_->chance(20) && node->shell->view().leading) target = node->id;
@@ -54,7 +54,7 @@ void World::deliver_batch(size_t which, BatchNumber batch, uint64_t attempt) {
     options.base_sequence = batch.sequence;
     kafka::BatchBuilder builder(options);
     builder.append(to.loop->clock().wall().time_since_epoch().count(), "k", batch.text());
-    // One that leads no more, and does not know it, may well miss what came before.
+    // A stale leader may lack the earlier batches, so its sequence errors are no violation.
     const bool current = to.shell->view().leader_epoch == state_.leader_epoch;
     auto answered = [this, which, batch, attempt, current](ProduceAnswer answer) {
       if (answer.error == ErrorCode::kOutOfOrderSequenceNumber && !current) {
@@ -96,7 +96,7 @@ void World::on_answer(size_t which, BatchNumber batch, uint64_t attempt,
   retry(which, attempt);
 }
 
-// A client that deletes records up to somewhere, and does not care for the answer.
+// A client that deletes records up to a random offset, and only counts the successes.
 void World::trim_now_and_then() {
   simulation.after(milliseconds(100 + trimming_->below(900)), [this] {
     const BrokerId leader = state_.leader;
