@@ -36,7 +36,7 @@ absl::Status name_aborted(ProducerTracker& producers, FetchAnswer& answer) {
           aborted.find(batch->producer_id(), batch->base_offset());
       const auto current = dropping.find(producer);
       if (current != dropping.end() && current->second != own) {
-        // An operator has discarded the damaged marker. The next fetch begins behind it.
+        // An operator has discarded the damaged marker. The next fetch starts after it.
         answer.records = answer.records.slice(0, size);
         break;
       }

@@ -1,8 +1,8 @@
 // The aborted transactions in a read_committed Fetch response.
 //
-// A consumer drops a producer's transactional batches from the named first offset up to the next
-// ABORT marker. Naming a transaction whose marker is gone would make it drop committed records. So
-// the response names only those that have a batch in it: compaction removes the batches first.
+// A consumer drops a producer's transactional batches from the listed first offset up to the next
+// ABORT marker. Listing a transaction whose marker is gone would make it drop committed records. So
+// a response lists only transactions with a batch in it: compaction removes the batches first.
 
 #pragma once
 

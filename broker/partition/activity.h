@@ -2,7 +2,7 @@
 //
 // A replica is quiet once it has had no pending work and no change for kTicksUntilQuiet ticks. It
 // becomes active again in the step that changes it. The broker still ticks quiet replicas, a
-// bounded number per second, for the work that only time brings: rolling by age, producer expiry.
+// bounded number per second, for time-driven work: rolling segments by age, producer expiry.
 //
 // Not thread-safe: the caller holds the partition lock.
 

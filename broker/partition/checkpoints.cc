@@ -187,7 +187,7 @@ absl::Status Checkpoints::lower(const std::string& topic, PartitionIndex index, 
   MutexLock lock(mutex_);
   auto lowered = lowered_.try_emplace(name, to).first;
   lowered->second = std::min(lowered->second, to);
-  // The recovery point first: between the two, recovery expects to find segments.
+  // Lower the recovery point first: recovery expects segments between the log start and that point.
   if (auto point = recovery_points_.find(name);
       point != recovery_points_.end() && point->second > to) {
     storage::OffsetCheckpoint points = recovery_points_;
@@ -195,7 +195,7 @@ absl::Status Checkpoints::lower(const std::string& topic, PartitionIndex index, 
     RETURN_IF_ERROR(directory_.write_recovery_points(points));
     recovery_points_ = std::move(points);
   }
-  // A start above the new end would make a new log of what is left.
+  // With a log start above the new end, recovery would replace the remaining log with a new one.
   if (auto start = log_starts_.find(name); start != log_starts_.end() && start->second > to) {
     storage::OffsetCheckpoint starts = log_starts_;
     starts[name] = to;

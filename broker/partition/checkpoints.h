@@ -1,15 +1,15 @@
-// What this broker writes down of its partitions from time to time, so that the next start knows
-// more: high watermarks (with the lineage they belong to), recovery points, log starts.
+// The checkpoint files that this broker writes periodically for its next start: high watermarks
+// (with the lineage they belong to), recovery points and log start offsets.
 //
-// Files beside the partitions: Kafka's three, and one of ours for partitions that ever had an
-// unclean election:
+// The files lie beside the partition directories: Kafka's three, and one of ours for partitions
+// that ever had an unclean election:
 //
 //   lineage-checkpoint      0                                     version
 //                           <number of lines>
 //                           <topic> <partition> <lineage> <high watermark>
 //
-// A high watermark without a line there belongs to lineage 0. The file is written before Kafka's,
-// and carries the mark itself, so that a stop between the two leaves a true pair.
+// A high watermark without a line there belongs to lineage 0. The file is written before Kafka's
+// and repeats the high watermark, so that a crash between the two leaves a consistent pair.
 
 #pragma once
 
@@ -36,7 +36,7 @@ class Checkpoints final : public RecoveryPoints {
 
   explicit Checkpoints(storage::DataDirectory& directory) : directory_(directory) {}
 
-  // What the last run wrote.
+  // Reads the checkpoints of the previous run.
   absl::Status load();
   struct Known {
     Offset high_watermark{0};
@@ -46,18 +46,18 @@ class Checkpoints final : public RecoveryPoints {
   };
   Known known(const Name& name) const;
 
-  // Waits for the disk; writes nothing that has not changed. Of `silent` ones, whose logs are not
-  // open, all stays as it is written: without its recovery point damage would look like the torn
-  // end of an unclean stop.
+  // Waits for the disk, and skips unchanged files. Keeps the existing entries of the `silent`
+  // partitions, whose logs are not open: without a recovery point, damage would look like a torn
+  // write from an unclean stop.
   absl::Status write(const std::vector<std::shared_ptr<PartitionShell>>& partitions,
                      const std::set<Name>& silent);
-  // Log starts that are about to move (LogStarts): on disk when this returns.
+  // Checkpoints log start offsets before they move (LogStarts). They are on disk on return.
   absl::Status write_starts(const std::map<Name, Offset>& starts);
-  // Where records were committed, as the last run wrote it.
+  // The partitions that had committed records, according to the previous run's checkpoint.
   std::set<Name> with_records() const;
-  // Partitions are gone: a namesake must not inherit what was known of them. Waits, no longer for
-  // many than for one. After an error, of a full disk above all, something may still be written
-  // down: to be asked again.
+  // Removes the entries of deleted partitions, so that a new topic of the same name does not
+  // inherit them. Waits for the disk, once for all `names`. After an error (usually a full disk)
+  // some entries may remain, and the caller must retry.
   absl::Status forget(const std::set<Name>& names);
 
   absl::Status lower(const std::string& topic, PartitionIndex index, Offset to) override;
@@ -77,11 +77,11 @@ class Checkpoints final : public RecoveryPoints {
   storage::OffsetCheckpoint high_watermarks_;
   LineageMarks lineages_;
 
-  // Taken under a partition's lock by lower(), so never held while a partition is asked.
+  // lower() takes this under a partition's lock, so never call a partition while holding it.
   mutable Mutex mutex_;
   storage::OffsetCheckpoint recovery_points_ GUARDED_BY(mutex_);
   storage::OffsetCheckpoint log_starts_ GUARDED_BY(mutex_);
-  // Lowered while a round was being collected: the round must not raise them again.
+  // Offsets lowered while write() was collecting its values. That write must not raise them again.
   std::map<Name, Offset> lowered_ GUARDED_BY(mutex_);
 };
 

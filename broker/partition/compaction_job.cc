@@ -25,8 +25,8 @@ std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTrack
   }
   job.rules_.merge_only_emptied =
       settings.deletes && (settings.retention_ms >= 0 || settings.retention_bytes >= 0);
-  // What is not committed may be cut off, and must have replaced nothing. Nor must what may yet be
-  // aborted.
+  // A record must not replace older values while it may still be truncated (uncommitted) or aborted
+  // (in an open transaction).
   Offset limit = replica.committed_end();
   if (!planted("transactions: compaction passes the last stable offset")) {
     limit = producers.last_stable(limit);
@@ -50,8 +50,8 @@ std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTrack
     segment.has_aborts = producers.has_aborts_in(segment.base);
   }
   job.all_compacted_to_ = all_compacted_to;
-  // A replica that misses a tombstone would keep the deleted value. Followers report their progress
-  // from the level of transactions on.
+  // A replica that misses a tombstone would keep the deleted value. Followers report their
+  // compaction progress only from the feature level that enables transactions.
   if (replica.transactions_enabled() &&
       !planted("partition: compaction removes a tombstone that a replica needs")) {
     job.tombstones_go_below_ = all_compacted_to;
@@ -97,7 +97,7 @@ void CompactionJob::succeeded(Replica& replica, ProducerTracker& producers,
 }
 
 bool CompactionJob::failed(Replica& replica, const absl::Status& status, Outcome& outcome) const {
-  // Retention, truncation and deletion take files away, or cut them, while they are read.
+  // Retention, truncation and topic deletion may remove or shorten files during the job.
   if (replica.in_trouble() || !replica.log().is_valid(plan_) || absl::IsNotFound(status)) {
     return false;
   }

@@ -18,7 +18,7 @@ namespace barnabas::partition {
 
 class CompactionJob {
  public:
-  // Returns nullopt if the log needs no compaction now. `all_compacted_to`: by every replica.
+  // Returns nullopt if no compaction is due. Every replica has compacted to `all_compacted_to`.
   static std::optional<CompactionJob> plan(Replica& replica, ProducerTracker& producers,
                                            Offset all_compacted_to, Outcome& outcome);
 

@@ -18,7 +18,7 @@ class FetchWaiters {
  public:
   void add(const std::weak_ptr<Waiter>& waiter, bool replica) {
     List& waiters = replica ? replicas_ : consumers_;
-    // Requests that ended otherwise leave dead pointers; they are swept before the list grows.
+    // Requests that ended without a wake leave expired pointers. Sweep them before the list grows.
     if (waiters.size() == waiters.capacity()) {
       std::erase_if(waiters, [](const std::weak_ptr<Waiter>& dead) { return dead.expired(); });
     }

@@ -8,10 +8,10 @@ namespace barnabas::partition {
 
 void FlushProgress::appended(uint64_t bytes, Outcome& outcome) {
   appended_bytes_ += bytes;
-  // Where memory is enough, the disk follows in larger steps (and with every tick).
+  // In `replicated` mode, flush only in large steps (and on every tick).
   constexpr uint64_t kLazyBytes = uint64_t{64} << 20;
   if (replica_.core().durable() || unflushed_bytes() > kLazyBytes) outcome.dirty = true;
-  // The tick comes in time for a longer flush.ms.
+  // The regular tick is frequent enough for a longer flush.ms.
   constexpr int64_t kTickMs = 1000;
   if (overdue() || replica_.settings().flush_ms < kTickMs) outcome.dirty = true;
 }
@@ -28,11 +28,11 @@ void FlushProgress::log_restarted(Outcome& outcome) {
 }
 
 std::optional<storage::FlushWork> FlushProgress::begin_flush(size_t journal_room) {
-  // One that is fenced may have acknowledged what only the journal has.
+  // A fenced replica still flushes: it may have acknowledged records that only the journal holds.
   if (!replica_.has_log()) return std::nullopt;
   flushing_bytes_ = appended_bytes_;
-  // Named limit: what is more is written once only. And where memory is enough nobody waits for the
-  // disk, so the detour would be for nothing.
+  // Named limit: larger flushes bypass the journal, so their data is written only once. So do
+  // flushes in `replicated` mode, where no request waits for the disk.
   constexpr size_t kJournaled = size_t{32} << 10;
   if (!replica_.core().durable() || unflushed_bytes() > kJournaled) journal_room = 0;
   std::optional<storage::FlushWork> work =

@@ -26,7 +26,7 @@ class FlushProgress {
   std::optional<storage::FlushWork> begin_flush(size_t journal_room);
   void flushed(const storage::FlushTicket& ticket, const absl::Status& status, Outcome& outcome);
 
-  // Since the replica was opened.
+  // Counted since the replica was opened.
   uint64_t appended_bytes() const { return appended_bytes_; }
   uint64_t unflushed_bytes() const { return appended_bytes_ - flushed_bytes_; }
   // True while flush.messages or more records are not synced.
@@ -41,8 +41,8 @@ class FlushProgress {
   uint64_t flushing_bytes_ = 0;
   uint64_t flushed_bytes_ = 0;
 
-  // The log was started anew, and its new name is not known to be on disk: a crash might bring
-  // back one that ends lower. Has the round that is out taken it along?
+  // After a log restart, the new segment name may not be on disk yet, and a crash could restore a
+  // log that ends lower. kMade: no flush covers the restart yet. kInFlight: the running one does.
   enum class NewStart { kNone, kMade, kInFlight };
   NewStart new_start_ = NewStart::kNone;
 };

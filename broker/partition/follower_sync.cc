@@ -14,11 +14,11 @@ using kafka::ErrorCode;
 
 namespace {
 
-// A fetch from here always diverges: the leader says where the epoch ends, and counts nothing.
+// A fetch from here always diverges: the leader returns the epoch's end and records no progress.
 constexpr Offset kBeyondEveryLog{INT64_MAX / 2};
 constexpr char kMayDiffer[] = "it cannot be continued after an unclean election or a move";
 
-// One small batch: whoever sent it probably waits for it.
+// True for a single small batch, whose producer is probably waiting for the acknowledgement.
 bool came_alone(std::string_view records) {
   constexpr size_t kSmall = 16 * 1024;
   if (records.empty() || records.size() > kSmall) return false;
@@ -97,7 +97,7 @@ bool FollowerSync::must_discard() const {
   return lost_history || may_hang || (compacted && (compaction_in_doubt_ || maybe_added_again_));
 }
 
-// Of a log that is discarded, only the records that the leader lacks are kept (S31).
+// When a log is discarded, only the records that the leader lacks are kept (S31).
 bool FollowerSync::must_find_divergence() const {
   return (discard_pending_ || must_discard()) && kept_tail_.is_due() &&
          log().epoch_before(log().end()) != kNoLeaderEpoch;
@@ -105,7 +105,7 @@ bool FollowerSync::must_find_divergence() const {
 
 std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const {
   if (!follows(leader)) return std::nullopt;
-  // S20: a write to a full page cache would block the loop; the flush brings news.
+  // S20: a write to a full page cache would block the loop. The flush wakes the fetcher again.
   if (flush_.unflushed_bytes() > replica_.surroundings().unflushed_bytes_max) return std::nullopt;
   FetchPosition position{
       core_.leader_epoch(),   log().end(),       log().epoch_before(log().end()), log().start(),
@@ -153,8 +153,8 @@ std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosi
   return append_fetched(asked, data, outcome);
 }
 
-// KIP-101 and KIP-279: the leader has said where the last epoch that it shares with us ends in its
-// log. Ours is cut there, or where our own largest epoch not above that one ends.
+// KIP-101 and KIP-279: `leader_end` is where the last shared epoch ends in the leader's log.
+// Truncate there, or at the end of our largest epoch that is not above that one.
 Offset FollowerSync::agreement_end(const storage::EpochEnd& leader_end) const {
   const storage::EpochEnd own = log().epoch_end(leader_end.epoch);
   if (own.epoch == leader_end.epoch) return std::min(leader_end.end, own.end);
@@ -206,7 +206,7 @@ absl::Status FollowerSync::check_truncation(Offset to, Outcome& outcome) {
 
 absl::Status FollowerSync::truncate(Offset to, Outcome& outcome) {
   RETURN_IF_ERROR(check_truncation(to, outcome));
-  // What recovery was promised to find whole is about to change.
+  // Recovery trusts the log below the recovery point, so lower the point first.
   RETURN_IF_ERROR(recovery_point_.lower_for_truncation(to));
   LOG(INFO) << replica_.context() << ": truncating from " << log().end() << " to " << to
             << ", where the leader of epoch " << core_.leader_epoch() << " has other records";
@@ -236,12 +236,12 @@ bool FollowerSync::take_room(std::string_view records) {
 
 AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const FetchedData& data,
                                         Outcome& outcome) {
-  // First, as it can make the room that what comes next may lack.
+  // Do this first: advancing the log start may free the space that the append needs.
   log_start_.want(data.log_start);
   // A follower without room keeps fetching, to learn the high watermark and the log start.
   const bool no_room = !data.records.empty() && !take_room(data.records);
   if (!data.records.empty() && !no_room) {
-    // The leader may learn first that the level is finalized.
+    // The leader may learn before this broker that the feature level is finalized.
     if (!replica_.transactions_enabled() && has_transactional_batch(data.records)) {
       return AfterFetch::kWait;
     }
@@ -256,7 +256,7 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
     absl::StatusOr<storage::Appended> appended =
         log().append_as_follower(data.records, replica_.clock().wall());
     if (!appended.ok()) {
-      // What came was damaged on its way or is not what was asked for: nothing was appended.
+      // The batches were corrupted in transit or do not continue this log. Nothing was appended.
       const bool bad_bytes = appended.status().code() == absl::StatusCode::kDataLoss ||
                              appended.status().code() == absl::StatusCode::kInvalidArgument;
       if (bad_bytes) {
@@ -275,8 +275,8 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
     reported_ = DurableReport{asked.leader_epoch, asked.offset, asked.last_epoch, asked.log_start};
   }
   core_.agreed(replica_.log_view(), data.high_watermark, outcome.effects);
-  // A new leader knows nothing: the first agreement in an epoch makes a report due even if nothing
-  // is left to flush.
+  // A new leader knows no durable ends, so the first agreement in an epoch makes a report due even
+  // if nothing is left to flush.
   if (!reported_.has_value() && core_.reports_durable_end()) outcome.follower_news = true;
   if (no_room) return AfterFetch::kWait;
   return core_.durable() && came_alone(data.records) ? AfterFetch::kGoOnWhenFlushed
@@ -360,7 +360,7 @@ void FollowerSync::tick(Outcome& outcome) const {
 
 std::optional<DurableReport> FollowerSync::report_due(BrokerId leader) const {
   if (!follows(leader) || !core_.has_agreed() || flush_.restart_pending()) return std::nullopt;
-  // Where memory is enough nobody waits for the disk, but perhaps for where the log starts.
+  // In `replicated` mode the leader needs no durable end, but may wait for the log start offset.
   const Offset told_start = reported_.has_value() ? reported_->log_start : Offset{0};
   if (!core_.reports_durable_end() && log().start() == told_start && !has_compaction_news())
     return std::nullopt;
@@ -378,7 +378,7 @@ bool FollowerSync::report_answered(BrokerId leader, const DurableReport& sent,
       answer.error != ErrorCode::kNone) {
     return false;
   }
-  // A truncation since then has made it void.
+  // A truncation since the report was sent invalidates it.
   if (sent.durable_end <= log().durable_end()) {
     reported_ = sent;
     reported_->compacted_to = kNoOffset;

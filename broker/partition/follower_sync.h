@@ -54,7 +54,7 @@ class FollowerSync {
   absl::Status truncate(Offset to, Outcome& outcome);
   // Makes a report due if compaction has advanced.
   void tick(Outcome& outcome) const;
-  // As the leader has said: every replica has compacted its log up to here.
+  // According to the leader, every replica has compacted its log up to this offset.
   Offset all_compacted_to() const { return all_compacted_to_; }
   // After every step: handles a role change, and puts the listener into `outcome` if it has news.
   void settle(Outcome& outcome);
@@ -88,7 +88,7 @@ class FollowerSync {
   LogStartMover& log_start_;
   KeptTail kept_tail_{replica_};
 
-  // What the leader of this epoch has acknowledged.
+  // The last report that the leader of this epoch has acknowledged.
   std::optional<DurableReport> reported_;
   Offset reported_compacted_to_{0};
   Offset all_compacted_to_{0};

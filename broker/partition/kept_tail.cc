@@ -27,7 +27,7 @@ Offset KeptTail::next_cut(Offset from) const {
   const storage::Log& log = replica_.log();
   if (!is_due()) return from;
   const absl::StatusOr<storage::Space> space = replica_.surroundings().disk->space(log.directory());
-  // Errors are left to the copy, which meets them too.
+  // Ignore errors here: the copy hits and reports the same ones.
   const auto fits = [&](Offset first) {
     return !space.ok() || log.bytes_between(std::max(first, log.start()), log.end()).value_or(0) <=
                               space->free_bytes / 2;

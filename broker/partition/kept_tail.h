@@ -43,7 +43,7 @@ class KeptTail {
   absl::Status copy_step();
 
   Replica& replica_;
-  Copy copy_;  // under way
+  Copy copy_;  // the copy in progress
   Offset next_;
 };
 

@@ -32,7 +32,7 @@ std::optional<ProduceAnswer> LeaderAppender::reject_early(const Buffer& records,
   return failed_produce(error, std::move(message));
 }
 
-// Why nothing may be appended now; kNone: it may.
+// Returns the error that prevents any append now, or kNone.
 ErrorCode LeaderAppender::refusal(int16_t acks, std::string& message) const {
   if (replica_.in_trouble()) {
     if (!replica_.has_log()) return ErrorCode::kUnknownTopicOrPartition;
@@ -163,9 +163,9 @@ std::optional<ProduceAnswer> LeaderAppender::reject_batch(const kafka::BatchView
   return failed_produce(sequence.error, std::move(sequence.message));
 }
 
-// An error would end a librdkafka producer whose batch a sole replica has lost. But a gap must have
-// no other explanation: an earlier batch that another leader lost, or that failed validation here.
-// The client sends that one again, and it would then be out of order.
+// A sequence error is fatal to a librdkafka producer, so accept a gap if a sole replica lost the
+// batch. The gap must have no other explanation, such as a batch that another leader lost or that
+// failed validation here: the client resends that batch, which would then be out of order.
 bool LeaderAppender::skips_only_lost_batches(ProducerId producer,
                                              const SequenceCheck& sequence) const {
   if (replica_.clock().now() < any_invalid_batch_until_ || sent_invalid_batch_.contains(producer)) {
@@ -184,9 +184,9 @@ void LeaderAppender::remember_invalid_batch(ProducerId producer, bool is_corrupt
   }
 }
 
-// Damage that recovery skipped may hide this batch, or the one before it. The wait ends when
-// the other replicas have no good copy either. That verdict may be from before they were in sync,
-// so each leader epoch gives them time again.
+// Damage that recovery skipped may hide this batch, or the one before it. The wait ends when the
+// other replicas have no good copy either. That result may date from before they were in sync, so
+// each leader epoch waits again.
 bool LeaderAppender::awaits_repair(const kafka::BatchView& batch) {
   constexpr Duration kRepairWaitMin = std::chrono::seconds(15);
   if (!producers_.has_skipped_damage() || !batch.has_producer() ||
@@ -207,7 +207,7 @@ ProduceAnswer LeaderAppender::write(std::string_view batch, Offset& end, Outcome
   log().expect_reads(core_.high_watermark());
   absl::StatusOr<storage::Appended> appended =
       log().append_as_leader(batch, core_.leader_epoch(), replica_.clock().wall());
-  // Nothing that a client sends takes a replica out of service.
+  // Client input must never take a replica out of service.
   if (absl::IsInvalidArgument(appended.status())) {
     return failed_produce(ErrorCode::kInvalidRecord, std::string(appended.status().message()));
   }
@@ -241,7 +241,7 @@ std::optional<ProduceAnswer> LeaderAppender::acknowledge(ProduceAnswer answer, O
 // ---- Parked requests ----
 
 // A producer's first batch at a new leader can overtake one that another broker refused or lost.
-// Reporting that gap ends librdkafka before 2.3, so it is retriable while the leader is new.
+// That gap is fatal to librdkafka before 2.3, so the error is retriable while the leader is new.
 bool LeaderAppender::may_have_overtaken(const SequenceCheck& sequence) const {
   return sequence.gap_after.has_value() && *sequence.gap_after < core_.epoch_start() &&
          replica_.clock().now() - led_since_ < RefusedSequences::kNewLog;

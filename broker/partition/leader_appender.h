@@ -35,7 +35,7 @@ class LeaderAppender {
   // As Partition::was_refused().
   void remember_refused(const kafka::BatchView& batch, kafka::ErrorCode error);
   void remember_refused(const RefusedBatch& batch) { refused_.note(batch); }
-  // A batch has failed validation. If it is corrupt, it may be of another producer than it says.
+  // A batch has failed validation. If it is corrupt, its producer id may be wrong.
   void remember_invalid_batch(ProducerId producer, bool is_corrupt);
 
   // ---- Transactions (leader_transactions.cc); as in Partition ----
@@ -47,7 +47,7 @@ class LeaderAppender {
                                              Executor& loop, ProduceDone& done, Outcome& outcome);
 
   // ---- Parked requests ----
-  // Completes those that the effects in `outcome` decide: committed, or no longer led here.
+  // Completes the parked requests whose records are committed, or whose leadership has ended.
   void settle(Outcome& outcome);
   void fail_due(Instant now, Outcome& outcome);
   // The timer that an Outcome requested for `at` has fired on `loop`.
@@ -72,7 +72,7 @@ class LeaderAppender {
   bool awaits_repair(const kafka::BatchView& batch);
   bool may_have_overtaken(const SequenceCheck& sequence) const;
   ProduceAnswer timed_out() const;
-  // The part below `end` that flush.messages allows to be acknowledged.
+  // Caps `end` at the offset that flush.messages allows to be acknowledged.
   Offset flush_limited(Offset end) const;
   void park(ParkedProduces& queue, ParkedProduces::Parked parked, Outcome& outcome);
 
@@ -89,13 +89,13 @@ class LeaderAppender {
   // The earliest end of the wait for a repair, and the leader epoch in which it began.
   Instant repair_awaited_until_{};
   LeaderEpoch repair_awaited_in_ = kNoLeaderEpoch;
-  // An invalid batch explains a gap of its producer until that one appends again, however long a
-  // quota delays its next batch. For a short time, a corrupt one explains a gap of any.
+  // An invalid batch explains a sequence gap until its producer appends again, however long a quota
+  // delays that. For a short time, a corrupt batch explains a gap of any producer.
   std::set<ProducerId> sent_invalid_batch_;
   Instant any_invalid_batch_until_{};
   ParkedProduces parked_;
   ParkedProduces unflushed_;         // acks=1 requests that flush.messages holds back
-  std::optional<Instant> timer_at_;  // of the earliest timer that is set
+  std::optional<Instant> timer_at_;  // when the earliest pending timer fires
 };
 
 }  // namespace barnabas::partition

@@ -42,7 +42,7 @@ std::optional<ProduceAnswer> LeaderAppender::reject(const TransactionGuard& guar
 
 std::optional<ProduceAnswer> LeaderAppender::reject(const MarkerArgs& args) const {
   if (auto error = reject_transactions(/*acks=*/-1)) return error;
-  // Only the leader that had a transaction verified knows its stamp.
+  // Only the leader that requested a transaction's verification knows its stamp.
   if (args.leader_epoch != kNoLeaderEpoch && args.leader_epoch != core_.leader_epoch()) {
     return failed_produce(ErrorCode::kNotLeaderOrFollower,
                           "the marker is for another leader epoch");

@@ -13,7 +13,7 @@ std::optional<Endpoint> endpoint_of(const metadata::BrokerImage& broker,
                                     const std::string& listener) {
   for (const metadata::ListenerAddress& address : broker.listeners) {
     if (address.name != listener) continue;
-    // A broker that leaves its host open is reached where it came from when it registered.
+    // If the listener has no host, use the address from which the broker registered.
     std::string host = address.host.empty() ? broker.peer_host : address.host;
     if (host.empty()) host = "127.0.0.1";
     return Endpoint{std::move(host), address.port};
@@ -86,7 +86,7 @@ void Leaders::commit(const metadata::Image& image, BrokerEpoch own_epoch) {
     Leader& to = entry->second;
     const metadata::BrokerImage* broker = image.broker(entry->first.first);
     const bool is_live = entry->first.second == replication::Lane::kLive;
-    // A broker that is gone and leads nothing any more is not called again.
+    // Stop an idle fetcher if its broker is gone or fenced, or if it is not on the live lane.
     if (to.followed == 0 && (!is_live || broker == nullptr || broker->fenced)) {
       to.replication->stop();
       entry = leaders_.erase(entry);
@@ -97,7 +97,7 @@ void Leaders::commit(const metadata::Image& image, BrokerEpoch own_epoch) {
     }
     std::optional<Endpoint> at;
     if (broker != nullptr) at = endpoint_of(*broker, listener_);
-    // Another incarnation, or one that was just let in again: do not wait out a growing delay.
+    // Reconnect without backoff if the broker has restarted or was just unfenced.
     const bool back = broker != nullptr && to.fenced && !broker->fenced;
     if (at.has_value() && (broker->epoch != to.epoch || *at != to.at || back)) {
       to.epoch = broker->epoch;

@@ -1,5 +1,5 @@
-// Which partitions are copied from which broker: keeps one LeaderReplication per lane and broker
-// that leads something this broker follows, connected to where that broker listens now.
+// Assigns followed partitions to fetchers. Keeps one LeaderReplication per lane and leader broker,
+// connected to that broker's current listener.
 //
 // Used on the metadata loop only.
 
@@ -25,11 +25,11 @@ class Leaders {
           std::shared_ptr<replication::RateLimit> limit);
   ~Leaders();
 
-  // The committed state of a partition here: follow its leader, or (leading, leaderless) nobody.
+  // Follows the leader in `state`, or stops following if this broker leads or there is no leader.
   void follow(const std::shared_ptr<PartitionShell>& partition,
               const metadata::PartitionImage& state, replication::Lane lane);
   void let_go(const metadata::TopicPartition& id);
-  // Carries out what follow() and let_go() have gathered: one message to each broker's loop.
+  // Applies the changes queued by follow() and let_go(), in one message to each leader's loop.
   void commit(const metadata::Image& image, BrokerEpoch own_epoch);
   void stop();
 

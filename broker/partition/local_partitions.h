@@ -1,9 +1,9 @@
-// The partitions of this broker, with what they share: the data directory, its checkpoints, the
-// fetchers from their leaders. Made by Partitions::make(); partitions.h says what is promised.
-//   partitions.cc         what a start finds, what the metadata says
+// The partitions of this broker and their shared parts: the data directory, its checkpoints and the
+// fetchers. Created by Partitions::make(); see partitions.h for the contract.
+//   partitions.cc         recovery at startup, applying metadata
 //   partitions_files.cc   creating and retiring the directories of replicas
 //   partitions_identity.cc  which topic a directory belongs to
-//   partitions_upkeep.cc  what is written down, deleted and moved while time passes
+//   partitions_upkeep.cc  periodic work: checkpoints, retention, compaction
 
 #pragma once
 
@@ -89,11 +89,11 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   struct Retirement {
     Directory directory;
     bool stray;
-    bool forget;  // its lines in the checkpoints
+    bool forget;  // remove its checkpoint entries
     uint64_t number;
-    bool keep = false;  // until an operator removes it
+    bool keep = false;  // keep the directory until an operator removes it
   };
-  // What the image says by now of a replica that is queued for creation.
+  // The current image's verdict on a replica that is queued for creation.
   enum class Fate { kWanted, kDeleted, kUnknown };
   struct NewReplica {
     TopicPartition id;
@@ -107,8 +107,8 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
     absl::Status disk_failure;
     std::vector<Shell> damaged;
     std::vector<std::pair<TopicPartition, int64_t>> sizes;
-    bool measured_all = false;  // since the start
-    bool leftovers = false;     // remain
+    bool measured_all = false;  // every replica has been measured since startup
+    bool leftovers = false;     // some directories still await removal
     bool any_active = false;
   };
 
@@ -138,7 +138,7 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   Shells shells() const;
   // nullptr removes it.
   void set_shell(const TopicPartition& id, Shell shell) EXCLUDES(mutex_);
-  // What the delta may have changed here; `all`: everything may have.
+  // The local partitions that `delta` may have changed, or all of them if `all` is set.
   std::set<TopicPartition> concerned(const metadata::Image& image, const metadata::Delta& delta,
                                      bool all) const;
   void queue_creation(const TopicPartition& id);
@@ -154,13 +154,13 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   void keep_unassigned(const metadata::Image& image);
   void retire_damaged(const metadata::Image& image, const metadata::Delta& delta);
   void look_at_damage(const TopicPartition& id, const metadata::PartitionImage& state);
-  // Would it be missed, were it empty?
+  // True if the partition may still need this replica, so an empty log must not replace it.
   bool is_counted_on(const metadata::PartitionImage& state) const;
   void find_lost(const metadata::Image& image);
   bool is_lost(const TopicPartition& id, const metadata::PartitionImage& state);
-  // Replicas that are this broker's, and whose logs it has not opened.
+  // Replicas on this broker whose logs are not open.
   std::set<Checkpoints::Name> without_log() const;
-  // In the directory of a replica that is not to be opened again.
+  // The path of the marker file that prevents a damaged replica from being opened again.
   std::string damage_mark(const std::string& name) const {
     return absl::StrCat(directory_.path(), "/", name, "/damaged");
   }
@@ -202,15 +202,15 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   // Metadata loop only.
   SizeReporter sizes_;
   std::map<TopicPartition, Directory> damaged_;  // offline: could not be opened
-  std::set<TopicPartition> unmade_;              // there was no space for them yet
-  storage::JournaledTails journaled_;            // of the last run, while it is recovered
+  std::set<TopicPartition> unmade_;              // to be created, e.g. once there is space
+  storage::JournaledTails journaled_;            // from the last run; only during recovery
   std::set<Checkpoints::Name> missing_;  // had records at the last run, and no directory now
-  std::map<TopicPartition, Checkpoints::Name> lost_;  // of those, what is this broker's
+  std::map<TopicPartition, Checkpoints::Name> lost_;  // the missing ones still assigned here
   std::vector<Directory> nameless_;                   // without a readable topic id
   absl::Status failed_;                               // a disk that failed outside of a flush
-  bool judged_ = false;                               // strays have been looked for once
-  Instant written_;                                   // the checkpoints
-  Instant leftovers_at_;                              // were looked for without a reason
+  bool judged_ = false;                               // the first valid image has been applied
+  Instant written_;                                   // time of the last checkpoint write
+  Instant leftovers_at_;                              // time of the last periodic leftover scan
   bool leftovers_ = false;  // directories of deleted replicas are to be removed at the next tick
   const metadata::Image* image_ = nullptr;  // with the next two, as of the last apply()
   BrokerEpoch own_epoch_ = kNoBrokerEpoch;
@@ -224,21 +224,21 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   uint64_t damaged_files_ = 0;  // constant after recover()
   uint64_t queued_ = 0;
   std::deque<std::pair<uint64_t, Task>> settle_waiters_;
-  bool stepping_ = false;  // this and the next two: such a job is out
+  bool stepping_ = false;  // this and the next two: such a job is running
   bool checkpointing_ = false;
   bool keeping_up_ = false;
   bool checkpoints_stale_ = true;
-  std::optional<Instant> compaction_at_ = Instant();  // none: one is under way
+  std::optional<Instant> compaction_at_ = Instant();  // nullopt: a round is running
   size_t next_compacted_ = 0;                         // where a throttled round stopped
   const std::shared_ptr<std::atomic<bool>> no_compaction_ = std::make_shared<std::atomic<bool>>();
   std::shared_ptr<char> alive_ = std::make_shared<char>();
 
   // Upkeep thread only.
-  size_t ticked_ = 0;  // active replicas, since the start
+  size_t ticked_ = 0;  // ticks of active replicas since startup
   size_t next_quiet_ = 0;
   size_t next_deleted_ = 0;
-  std::optional<Instant> retention_at_;  // when the next look begins
-  size_t to_look_at_ = 0;                // what is left of the present one
+  std::optional<Instant> retention_at_;  // when the next retention pass begins
+  size_t to_look_at_ = 0;                // replicas left in the current pass
   size_t next_look_ = 0;
 
   Mutex starts_mutex_;
@@ -250,7 +250,7 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
 
   mutable Mutex mutex_;
   uint64_t changes_ GUARDED_BY(mutex_) = 0;
-  mutable Shells sorted_ GUARDED_BY(mutex_);  // of `partitions_`; nullptr: it has changed
+  mutable Shells sorted_ GUARDED_BY(mutex_);  // cached list of `partitions_`; nullptr: stale
   absl::flat_hash_map<TopicPartition, Shell> partitions_ GUARDED_BY(mutex_);
 
   // Last, so that their jobs end before the other members are destroyed.

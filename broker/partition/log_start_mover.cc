@@ -14,8 +14,8 @@ Offset LogStartMover::wanted_start() const {
   return std::max(log().start(), std::min(wanted_start_, replica_.committed_end()));
 }
 
-// An earlier leader deleted these records, and this one did not hear of it. The follower is in the
-// ISR or ELR (replica_reads.cc), so it cannot copy them again, and would delete them once elected.
+// An earlier leader deleted these records, and this leader missed that. The follower is in the ISR
+// or ELR (replica_reads.cc), so it cannot copy them again, and would delete them once elected.
 void LogStartMover::adopt(Offset start) {
   if (start <= log().start() || !core_.leading() || start > core_.epoch_start()) return;
   if (replica_.verified_data() && !planted("partition: a leader keeps what its ISR has deleted")) {
@@ -39,11 +39,11 @@ std::optional<Offset> LogStartMover::due() const {
 
 bool LogStartMover::move(Offset to, Outcome& outcome) {
   if (replica_.in_trouble()) return false;
-  // No more than is wanted still: there may be another leader by now, whose log is another.
+  // Check the target again: a new leader with a different log may have been elected meanwhile.
   to = std::min(to, wanted_start());
   if (to <= log().start()) return false;
   CHECK_LE(to, core_.high_watermark()) << "deleting uncommitted records";
-  // It is written down that nothing below is needed: to cut the log there is to take that back.
+  // The new start is checkpointed, so a truncation below it must first lower the checkpoint.
   recovery_point_.raise(to);
   producers_.before_log_start_moves(to);
   absl::Status status = log().advance_start(to);
@@ -52,7 +52,7 @@ bool LogStartMover::move(Offset to, Outcome& outcome) {
     status = log().roll_if_spent();
   outcome.dirty = true;
   if (!status.ok()) replica_.log_failed(status, "dropping old records", outcome);
-  // Consumers below it are to be told; followers are to follow.
+  // Consumers below the new start get an error, and followers learn the new start.
   waiters_.wake_all(outcome);
   if (core_.role() == Role::kFollowing) outcome.follower_news = true;
   return true;
@@ -69,7 +69,7 @@ void LogStartMover::settle(Outcome& outcome) {
 
 void LogStartMover::tick(Instant now, Outcome& outcome) {
   fail_due(now, outcome);
-  asked_start_ = Offset{0};  // what could not be written down is tried again
+  asked_start_ = Offset{0};  // retries a checkpoint that failed
 }
 
 // ---- Retention ----

@@ -30,7 +30,7 @@ class LogStartMover {
         waiters_(waiters) {}
 
   void want(Offset start) { wanted_start_ = std::max(wanted_start_, start); }
-  // A fetch that the leader has served says where the follower's log starts.
+  // Adopts a follower's higher log start offset, taken from a fetch that this leader has served.
   void adopt(Offset start);
   void look_at_retention(Outcome& outcome);
   // As Partition::delete_records(). After nullopt, call fail_due() at the deadline.
@@ -59,9 +59,9 @@ class LogStartMover {
   RecoveryPoint& recovery_point_;
   FetchWaiters& waiters_;
 
-  // Where the log should start once it may: by retention, by a client, or as the leader's does.
+  // The target log start offset, set by retention, DeleteRecords or the leader.
   Offset wanted_start_{0};
-  Offset asked_start_{0};  // for so much of it the broker has been told
+  Offset asked_start_{0};  // the highest start for which a checkpoint was requested
   ParkedDeletes deletes_;
 };
 

@@ -1,8 +1,8 @@
-// DeleteRecords requests of one partition that wait until all in-sync replicas start high enough.
-// There are few, so they are kept as they came.
+// DeleteRecords requests of one partition that wait for the whole ISR to advance its log start.
+// There are few, so they are kept in arrival order.
 //
-// No lock of its own: the partition's protects it. Answers are collected as tasks, which the caller
-// posts after unlocking.
+// Protected by the partition lock. Responses are collected as tasks, which the caller posts after
+// unlocking.
 
 #pragma once
 
@@ -28,10 +28,10 @@ class ParkedDeletes {
   };
 
   void park(Parked parked) { parked_.push_back(std::move(parked)); }
-  // Those that wait for no more than `low_watermark` have succeeded.
+  // Completes the requests whose offset is at or below `low_watermark`.
   void release(Offset low_watermark, std::vector<LoopTask>& out);
   void fail_all(kafka::ErrorCode error, std::vector<LoopTask>& out);
-  // `low_watermark`: how far it has come so far.
+  // Fails the expired requests. Their responses carry the current `low_watermark`.
   void fail_due(Instant now, Offset low_watermark, std::vector<LoopTask>& out);
   bool empty() const { return parked_.empty(); }
 

@@ -24,7 +24,7 @@ void deliver(std::vector<Delivery> deliveries) {
 }
 
 void ParkedProduces::park(Parked parked) {
-  // Nearly always the last; a duplicate may wait for an earlier offset.
+  // The new request nearly always goes last, but a duplicate may wait for an earlier offset.
   auto place = parked_.end();
   while (place != parked_.begin() && std::prev(place)->end > parked.end) --place;
   parked_.insert(place, std::move(parked));

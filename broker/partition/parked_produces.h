@@ -1,11 +1,11 @@
 // acks=all requests of one partition whose records are appended and not yet committed (S21).
 //
-// They are kept in the order of the offset that they wait for, and belong to one leader epoch: when
-// it ends, all of them fail. A duplicate waits here like its original. Deadlines are looked for
-// with one timer per partition, because nearly every request leaves long before its own.
+// They are sorted by the offset that they wait for, and belong to one leader epoch: when it ends,
+// all of them fail. A duplicate waits here like its original. One timer per partition covers all
+// deadlines, because nearly every request completes long before its own.
 //
-// No lock of its own: the partition's protects it. Answers are collected as deliveries, which the
-// caller carries out after unlocking.
+// Protected by the partition lock. Responses are collected as deliveries, which the caller posts
+// after unlocking.
 
 #pragma once
 
@@ -20,27 +20,27 @@
 
 namespace barnabas::partition {
 
-// An answer on its way to the loop of whoever asked.
+// A response, and the loop of the request that it belongs to.
 struct Delivery {
   Executor* loop = nullptr;
   ProduceDone done;
   ProduceAnswer answer;
 };
-// One task per loop, whatever the number of answers; each loop gets its own in order.
+// Posts one task per loop, which delivers that loop's responses in order.
 void deliver(std::vector<Delivery> deliveries);
 
 class ParkedProduces {
  public:
   struct Parked {
-    Offset end;  // answered once the high watermark has reached it
+    Offset end;  // the request completes once the high watermark reaches this
     Instant deadline;
     Executor* loop = nullptr;
     ProduceDone done;
-    ProduceAnswer answer;  // the one that success gives
+    ProduceAnswer answer;  // the response on success
   };
 
   void park(Parked parked);
-  // Those that wait for no more than `high_watermark` have succeeded.
+  // Completes the requests whose `end` is at or below `high_watermark`.
   void release(Offset high_watermark, std::vector<Delivery>& out);
   void fail_all(const ProduceAnswer& answer, std::vector<Delivery>& out);
   void fail_due(Instant now, const ProduceAnswer& answer, std::vector<Delivery>& out);

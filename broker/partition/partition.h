@@ -1,14 +1,14 @@
-// One replica of one partition on this broker: the log, the replication state and everybody who
-// waits for them, behind one mutex with short critical sections.
+// One replica of one partition on this broker: the log, the replication state and the waiting
+// requests, behind one mutex with short critical sections.
 //
 //              committed metadata                     committed metadata
 //   [offline] ------------------> [following(leader, epoch)] <------> [leading(epoch)]
 //       ^                                 |                               |
 //       +------- failed disk, broken invariant (fenced, S13) -------------+
 //
-// The decisions are PartitionCore's (pure, partition_core.h); this class locks, steps it, does the
-// log's writes, unlocks, and then runs the effects: answers go by post() to the loop of whoever
-// asked, waiters are woken, the flush scheduler and the proposer are told. Nothing blocks and
+// PartitionCore (pure, partition_core.h) makes the decisions. This class locks, steps the core,
+// writes the log, unlocks, and then runs the effects: it posts responses to the loops of their
+// requests, wakes waiters, and notifies the flush scheduler and the proposer. Nothing blocks and
 // nothing is posted synchronously under the lock.
 //
 // All public functions are thread-safe.
@@ -46,7 +46,7 @@
 
 namespace barnabas::partition {
 
-// Who leads, for answers that carry a hint (KIP-951). {-1, -1}: not known.
+// The current leader, for responses that carry a hint (KIP-951). {-1, -1}: unknown.
 struct LeaderHint {
   BrokerId leader = kNoBroker;
   LeaderEpoch epoch = kNoLeaderEpoch;
@@ -59,19 +59,19 @@ struct RecordError {
 
 struct ProduceAnswer {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
-  std::string message;  // with the limit, its value and what was seen
+  std::string message;  // names the limit, its value and the observed value
   Offset base_offset = kNoOffset;
   int64_t log_append_time_ms = -1;
   Offset log_start = kNoOffset;
   std::vector<RecordError> record_errors;
   LeaderHint leader;  // with NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH
 };
-// How much work batches may cause: the bytes of their records, uncompressed, and several times that
-// if they must be compressed anew.
+// Limits the work that batches may cause. A batch costs the uncompressed size of its records, or
+// several times that if it must be recompressed.
 struct WorkAllowance {
   size_t limit = SIZE_MAX;
   size_t used = 0;
-  bool is_exceeded = false;  // by the last batch
+  bool is_exceeded = false;  // set if the last batch exceeded the limit
 
   size_t left() const { return used < limit ? limit - used : 0; }
 };
@@ -79,24 +79,24 @@ using ProduceDone = absl::AnyInvocable<void(ProduceAnswer)>;
 
 struct FetchArgs {
   Offset offset;
-  LeaderEpoch leader_epoch = kNoLeaderEpoch;        // what the asker believes; -1: says nothing
-  LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;  // epoch before `offset`; -1: says nothing
+  LeaderEpoch leader_epoch = kNoLeaderEpoch;        // the sender's current epoch; -1: unknown
+  LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;  // epoch before `offset`; -1: unknown
   size_t max_bytes = 0;
-  bool at_least_one = false;  // the first non-empty partition gives one whole batch in any case
-  // Not -1: no records are wanted, only how many bytes there are from here on.
+  bool at_least_one = false;  // return at least one batch, even if it exceeds `max_bytes`
+  // If not -1, return no records, only the number of bytes from this offset on.
   Offset count_from = kNoOffset;
   bool read_committed = false;
   std::optional<ReplicaIdentity> replica;  // nullopt: a consumer
-  Instant asked = Instant::max();          // by a replica, when; max: just now
-  Offset log_start = kNoOffset;            // of a replica: where its own log starts
-  bool on_disk = false;                    // of a replica: it has synced all below `offset` (S16)
-  // A consumer that knows that followers serve too (KIP-392), and the other replicas in its rack.
+  Instant asked = Instant::max();          // when a replica's request arrived; max: just now
+  Offset log_start = kNoOffset;            // the fetching replica's log start offset
+  bool on_disk = false;                    // the replica has synced all below `offset` (S16)
+  // Whether the consumer supports follower fetching (KIP-392), and the other replicas in its rack.
   bool any_replica = false;
   absl::InlinedVector<BrokerId, 3> nearby;
   // A repair also wants the batches that compaction has emptied: they hold producers' sequences.
   bool with_emptied = false;
-  // If set, fetch() does not wait for records that are not in memory. It names them here instead,
-  // and its response is void.
+  // If set, fetch() does not wait for records that are not in memory. It stores their location here
+  // instead, and the caller must discard the response.
   storage::ColdBytes* cold = nullptr;
 };
 
@@ -105,21 +105,21 @@ struct FetchAnswer {
   Offset high_watermark = kNoOffset;
   Offset last_stable_offset = kNoOffset;
   Offset log_start = kNoOffset;
-  std::optional<storage::EpochEnd> diverging;  // the asker must truncate first
+  std::optional<storage::EpochEnd> diverging;  // the sender must truncate first
   LeaderHint leader;
-  BrokerId preferred = kNoBroker;   // the consumer is to ask that replica instead; no records
-  Offset readable_end = kNoOffset;  // of what the asker may see
+  BrokerId preferred = kNoBroker;   // the consumer should fetch from this replica; no records
+  Offset readable_end = kNoOffset;  // end of the range that the sender may read
   uint64_t counted_bytes = 0;
-  bool in_older_segment = false;  // than readable_end: waiting cannot make the read longer
-  // The asking replica is not in the ISR. Each of its requests counts, also without new records.
+  bool in_older_segment = false;  // the read ends before `readable_end`, so waiting adds nothing
+  // The fetching replica is not in the ISR. Each of its requests counts, even without new records.
   bool out_of_sync = false;
   Buffer records;  // owns its bytes
   // For read_committed: the aborted transactions that have batches in `records`.
   std::vector<storage::AbortedTransaction> aborted;
 };
 
-// Somebody who waits for records. wake() may come from any thread, under no lock, and more than
-// once; it must only post.
+// A request that waits for records. wake() may be called from any thread, under no lock, and more
+// than once; it must only post.
 class Waiter {
  public:
   virtual ~Waiter() = default;
@@ -132,8 +132,8 @@ struct ListOffsetsArgs {
   int64_t timestamp_ms = -1;
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
   bool read_committed = false;
-  bool replica = false;      // a follower, or a debugging client: sees up to the log end
-  bool any_replica = false;  // a debugging client: a follower may answer
+  bool replica = false;      // a follower or debugging client, which sees up to the log end
+  bool any_replica = false;  // a debugging client, which a follower may serve
 };
 struct ListOffsetsAnswer {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
@@ -153,16 +153,16 @@ struct EpochEndAnswer {
   storage::EpochEnd end;
 };
 
-// Hands proposals to the controller; may batch those that come together. Thread-safe; must not
-// call back from inside.
+// Sends ISR proposals to the controller, and may batch them. Thread-safe; must not call back into
+// the partition synchronously.
 class Proposer {
  public:
   virtual ~Proposer() = default;
   virtual void propose(InSyncProposal proposal) = 0;
-  // This replica serves no more until its broker starts anew: it is damaged, or fenced by a broken
-  // invariant (S13). Whoever else is in sync must lead.
+  // The replica is offline until its broker restarts: it is damaged, or fenced by a broken
+  // invariant (S13). Another ISR member must lead.
   virtual void out_of_service(const metadata::TopicPartition& /*id*/, const std::string& /*why*/) {}
-  // It could not be made for want of space; now it is there.
+  // A replica that was reported out of service, e.g. for lack of space, has now been created.
   virtual void in_service_after_all(const metadata::TopicPartition& /*id*/) {}
 };
 
@@ -175,17 +175,17 @@ struct PartitionView {  // for tools and metrics
   TrafficView traffic;
   Offset last_stable_offset;
   size_t open_transactions = 0;
-  // Of the open transaction that begins first, counted from when this process learned of it.
+  // The age of the open transaction with the lowest offset, since this process learned of it.
   std::chrono::milliseconds oldest_transaction_age{0};
-  LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the log
-  Lineage lineage{0};                       // of the high watermark
+  LeaderEpoch last_epoch = kNoLeaderEpoch;  // the log's last leader epoch
+  Lineage lineage{0};                       // the high watermark's lineage
   // As `log_end` and `last_epoch`, for the records before the first gap.
   Offset intact_end{0};
   LeaderEpoch intact_epoch = kNoLeaderEpoch;
 };
 
-// The recovery points that are written down (DataDirectory). Below its recovery point a log is
-// promised never to be written anew, so one that must be cut there lowers the point first.
+// The checkpointed recovery points (DataDirectory). A log must never be rewritten below its
+// recovery point, so a truncation below that point lowers it first.
 class RecoveryPoints {
  public:
   // Durable before it returns; waits for the disk. Thread-safe; called under a partition's lock.
@@ -195,12 +195,12 @@ class RecoveryPoints {
   ~RecoveryPoints() = default;
 };
 
-// Where log starts are written down before they move: of the files that a move removes, a crash
-// may bring back any.
+// Checkpoints log start offsets before they move, because a crash may bring back any of the files
+// that the move deletes.
 class LogStarts {
  public:
-  // A partition has a log start due. From any thread, possibly under the partition's lock: must
-  // only post.
+  // The partition's log start offset can advance. Called from any thread, possibly under the
+  // partition lock, so it must only post.
   virtual void wanted(const metadata::TopicPartition& id) = 0;
 
  protected:
@@ -218,16 +218,16 @@ class DamageListener {
   ~DamageListener() = default;
 };
 
-// What a partition needs from its broker.
 class Partition;
 
-// Told when a quiet replica needs its ticks again (activity.h). From any thread, under no lock.
+// Notified when a quiet replica needs its ticks again (activity.h). Any thread, under no lock.
 class ActiveReplicas {
  public:
   virtual ~ActiveReplicas() = default;
   virtual void add_active(std::shared_ptr<Partition> replica) = 0;
 };
 
+// The services and limits that a partition gets from its broker.
 struct Surroundings {
   BrokerId self;
   const Clock& clock;
@@ -238,15 +238,15 @@ struct Surroundings {
   size_t unflushed_bytes_max = size_t{256} << 20;      // S20: then produce is refused
   int32_t producers_max = 100'000;                     // producer ids remembered
   Duration producer_expiry{std::chrono::hours(24)};    // producer.id.expiration.ms
-  RecoveryPoints* recovery_points = nullptr;           // nullptr: none are written down
-  LogStarts* log_starts = nullptr;                     // nullptr: they move at once
-  storage::LogOptions log_options{};                   // what topics do not decide
+  RecoveryPoints* recovery_points = nullptr;           // nullptr: no checkpoints
+  LogStarts* log_starts = nullptr;                     // nullptr: log starts move at once
+  storage::LogOptions log_options{};                   // options that topics do not set
   DamageListener* damage = nullptr;                    // nullptr: damage takes the replica offline
   ActiveReplicas* active = nullptr;                    // nullptr: every replica is ticked
-  // Named limit: a replica that has grown by this much saves its index and its producers at the
-  // next checkpoint. A restart after a crash reads about this much of it.
+  // Named limit: a replica that has grown by this many bytes saves its index and a producer
+  // snapshot at the next checkpoint. Crash recovery reads about this much per replica.
   uint64_t rescan_bytes = uint64_t{16} << 20;
-  // True once the data directory records the level for transactions. nullptr: it does.
+  // True once the data directory records the feature level for transactions. nullptr: always true.
   const std::atomic<bool>* transactions_enabled = nullptr;
   // The same for metadata::Level::kVerifiedData.
   const std::atomic<bool>* verified_data = nullptr;
@@ -271,35 +271,35 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   virtual void update(const metadata::PartitionImage& state, BrokerEpoch own_epoch,
                       const std::map<BrokerId, BrokerEpoch>& epochs) = 0;
   virtual void update_settings(const metadata::TopicSettings& settings) = 0;
-  // For a lag check, log roll, expiry of producers: about once a second is enough.
+  // Checks follower lag, rolls segments and expires producers. About once a second is enough.
   virtual void tick() = 0;
-  // kNone: done, or already as proposed. An error that proves nothing was committed frees the
-  // proposal; nullopt: unknown outcome, it stays in flight until a newer epoch is seen (S14).
+  // kNone: committed, now or earlier. An error that proves nothing was committed drops the
+  // proposal. nullopt: unknown outcome; it stays in flight until a newer epoch is seen (S14).
   virtual void proposal_answered(const InSyncProposal& proposal,
                                  std::optional<kafka::ErrorCode> error) = 0;
 
   // ---- Clients ----
   // Validates, appends, and for acks=-1 parks until the high watermark passes (S21). `records` is
-  // what the request carries for this partition; it is not used after the return. acks 0 and 1 and
-  // every error: answered by the returned value; nullopt: `done` will be posted to `loop`.
+  // the request's data for this partition, and is not used after the return. Returns the response,
+  // or nullopt if the request was parked: `done` is then posted to `loop`.
   virtual std::optional<ProduceAnswer> produce(const Buffer& records, int16_t acks,
                                                Instant deadline, Executor& loop,
                                                ProduceDone done) = 0;
-  // `records` was refused with `error` before it came here, for a reason that passes: what its
-  // producer has sent behind it must not be taken first.
+  // `records` was rejected with the transient `error` before it reached the partition. The
+  // producer's later batches must not be appended ahead of its retry.
   virtual void was_refused(const Buffer& /*records*/, kafka::ErrorCode /*error*/) {}
   // The same for a batch that was refused before this replica was open.
   virtual void note_refused(const RefusedBatch& /*batch*/) {}
   virtual FetchAnswer fetch(const FetchArgs& args) = 0;
-  // This is what a client was answered in the end: who waits for more reads several times.
+  // Counts the final response to a client in the metrics. A long poll calls fetch() repeatedly.
   virtual void count_fetch(const FetchAnswer& /*answer*/) {}
-  // Wakes `waiter` when more may be readable than args.offset shows now (for consumers below the
-  // high watermark, for replicas below the log end), or the role changes. True: there is news
-  // already, the waiter was not kept. Forgotten when the weak pointer is dead or after one wake.
+  // Wakes `waiter` when records may be readable at args.offset (below the high watermark for
+  // consumers, the log end for replicas), or the role changes. Returns true, and does not keep the
+  // waiter, if the fetch is ready now. A waiter is dropped after one wake or once it has expired.
   virtual bool watch(const FetchArgs& args, const std::weak_ptr<Waiter>& waiter) = 0;
   virtual ListOffsetsAnswer list_offsets(const ListOffsetsArgs& args) = 0;
-  // Drops what lies below `to` (-1: the high watermark). Answered by the returned value, or by
-  // `done` on `loop` once all in-sync replicas start there or the deadline has passed.
+  // Deletes the records below `to` (-1: the high watermark). Returns the response, or posts `done`
+  // to `loop` once the whole ISR starts there or the deadline has passed.
   virtual std::optional<DeleteRecordsAnswer> delete_records(Offset to, Instant deadline,
                                                             Executor& loop,
                                                             DeleteRecordsDone done) = 0;
@@ -345,9 +345,9 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   virtual ActiveProducers describe_producers() { return {}; }
 
   // ---- Coordinators ----
-  // Whole batches from the one that holds `from`, below `below`, at least one; committed or not,
-  // whatever the role. A coordinator loads up to the log end, and waits for the high watermark
-  // before it serves from that (S26).
+  // Reads whole batches, at least one, from the one that holds `from` up to `below`, committed or
+  // not and in any role. A coordinator loads up to the log end, and serves once the high watermark
+  // has reached it (S26).
   virtual absl::StatusOr<Buffer> read_log(Offset from, size_t max_bytes, Offset below) = 0;
 
   // ---- Replication ----
@@ -371,15 +371,15 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   // ---- Stop ----
   // Flushes, writes producer snapshot and indexes; for a clean stop. Waits.
   virtual absl::Status close() = 0;
-  // Parked requests are answered NOT_LEADER_OR_FOLLOWER, the log is let go (topic deleted).
+  // Fails parked requests with NOT_LEADER_OR_FOLLOWER and releases the log (topic deleted).
   virtual void abandon() = 0;
 
   virtual const metadata::TopicPartition& id() const = 0;
   virtual const std::string& topic() const = 0;
   virtual PartitionView view() const = 0;
-  // When the record at `offset`, or one before it in its batch, was made, by its own word in
-  // milliseconds since 1970: how old is what a consumer reads next? nullopt: it is not here. Reads
-  // the batch.
+  // The first timestamp, in milliseconds since 1970, of the batch that holds `offset`: it tells the
+  // age of a consumer's next record. Reads the batch. Returns nullopt if this replica does not have
+  // it.
   virtual std::optional<int64_t> timestamp_near(Offset offset) {
     static_cast<void>(offset);
     return std::nullopt;

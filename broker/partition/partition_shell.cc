@@ -24,8 +24,8 @@ absl::StatusOr<std::shared_ptr<PartitionShell>> PartitionShell::open(
     Surroundings surroundings, metadata::TopicPartition id, std::string topic,
     std::unique_ptr<storage::Log> log, Offset high_watermark, std::optional<Lineage> lineage,
     metadata::TopicSettings settings) {
-  // A checkpoint says what was committed once; the log start bounds it from below, and its end
-  // from above: what an unclean stop has taken must be learned again.
+  // The checkpoint is only a past high watermark, so clamp it to the log's range. Records lost in
+  // an unclean stop must be replicated again.
   const Offset mark = std::clamp(high_watermark, log->start(), log->end());
   auto shell = std::make_shared<PartitionShell>(surroundings, id, std::move(topic), std::move(log),
                                                 mark, lineage, std::move(settings));
@@ -98,7 +98,7 @@ void PartitionShell::update(const metadata::PartitionImage& state, BrokerEpoch o
     MutexLock lock(mutex_);
     if (!replica_.has_log()) return;
     replica_.update(state, own_epoch, epochs, traffic_, outcome);
-    // A follower that has left the ISR must be heard again before it may return.
+    // A follower that has left the ISR must send a new request before it may rejoin.
     if (state.in_sync.size() < state.replicas.size()) waiters_.wake_replicas(outcome);
     if (planted("partition: truncates to the high watermark") && outcome.effects.role_changed &&
         replica_.core().role() == Role::kFollowing) {
@@ -392,7 +392,7 @@ CheckpointView PartitionShell::checkpoint() {
   if (!replica_.has_log()) return {};
   const CheckpointView out = recovery_point_.checkpoint(flush_.restart_pending());
   producers_.at_checkpoint(flush_.appended_bytes());
-  // It only saves time at the next start, and the next checkpoint tries again.
+  // The index only speeds up the next start, and the next checkpoint retries.
   if (!replica_.in_trouble()) {
     replica_.log().save_index(context_.surroundings.rescan_bytes).IgnoreError();
   }

@@ -1,8 +1,8 @@
 // Implements Partition. The shell takes the lock, calls the collaborator that owns the state,
 // unlocks, and then runs the effects (outcome.h). See partition.h for the contract.
 //
-//   produce()   validate (no lock) | lock: check, append, step | unlock: flush, wake, answer
-//   flushed()                      | lock: complete, step      | unlock: answer, wake, notify
+//   produce()   validate (no lock) | lock: check, append, step | unlock: flush, wake, respond
+//   flushed()                      | lock: complete, step      | unlock: respond, wake, notify
 //
 // A collaborator uses only those listed before it, and never the shell or the lock:
 //
@@ -61,7 +61,7 @@ class PartitionShell final : public Partition, public Follower {
   // As tick(). False: the replica is quiet, and Surroundings::active is told when that ends.
   bool tick_active();
   bool quiet() const;
-  // Of the files that are due one more than tick() did; false: there is none.
+  // Removes one more deleted file whose delay has passed, as tick() does. False if none is due.
   bool remove_deleted();
   void proposal_answered(const InSyncProposal& proposal,
                          std::optional<kafka::ErrorCode> error) override;
@@ -116,33 +116,33 @@ class PartitionShell final : public Partition, public Follower {
                        const DurableReportAnswer& answer) override;
 
   // ---- Log start (one thread: the broker's metadata loop) ----
-  // Looks which old segments the topic's settings no longer keep. Leaders decide; followers only
-  // let go of what their leader has.
+  // Finds the old segments that the topic's retention no longer keeps. Only leaders decide;
+  // followers adopt their leader's log start offset.
   void look_at_retention();
-  // Where the log is to start, if that is further than it does: to be written down, and then to be
-  // carried out.
+  // The new log start offset, if it can advance. The caller checkpoints it, and then calls
+  // move_log_start().
   std::optional<Offset> start_due();
   void move_log_start(Offset to);
 
-  // ---- Compaction (a thread that serves nobody) ----
+  // ---- Compaction (a background thread that serves no requests) ----
   bool is_compacted() const;
-  // Compacts the log if its topic wants that and it pays. `stopped` ends it between two batches.
+  // Compacts the log if its topic is compacted and a pass is due. `stopped` is polled per batch.
   // Adds an estimate of its reads and writes to `io_bytes`.
   void compact(storage::Disk& disk, size_t keys_bytes_max, absl::FunctionRef<bool()> stopped,
                uint64_t& io_bytes);
 
   // ---- For checkpoints ----
-  // What may be written down now. A partition that holds none of it has `valid` unset.
+  // The values to checkpoint now. `valid` is false if the replica has no log.
   CheckpointView checkpoint();
-  // The recovery point that the last start was given: it binds until it is lowered.
+  // Sets the recovery point that was loaded at startup. It holds until it is lowered.
   void set_promised(Offset recovery_point);
 
   // ---- For the broker ----
-  // Not OK: the system refused a write or a sync, which concerns the whole directory.
+  // Not OK if a write or an fsync has failed, which affects the whole data directory.
   absl::Status disk_failure() const;
-  // What lies on the disk is not what was written there: it is out of service for that.
+  // True if the replica is out of service because its data on disk is corrupt.
   bool damaged() const;
-  // What it knows to be committed.
+  // The last committed partition state that this replica has applied.
   metadata::PartitionImage committed() const;
   BrokerId leader() const;
 
@@ -151,7 +151,7 @@ class PartitionShell final : public Partition, public Follower {
                  std::optional<Lineage> lineage, metadata::TopicSettings settings);
 
  private:
-  // Under the lock, behind each step: what the effects mean for log, parked requests and waiters.
+  // After each step, under the lock: applies the effects to the log, parked requests and waiters.
   void settle(Outcome& outcome) REQUIRES(mutex_);
   bool has_upkeep_work() const REQUIRES(mutex_);
   // After unlocking.
@@ -166,12 +166,12 @@ class PartitionShell final : public Partition, public Follower {
   // No replica has a transactional data batch below this offset.
   Offset all_compacted_to() const REQUIRES(mutex_);
 
-  // produce(), not counted.
+  // produce() without the traffic counters.
   std::optional<ProduceAnswer> take(WorkAllowance& allowance, const Buffer& records,
                                     const TransactionGuard* guard, int16_t acks, Instant deadline,
                                     Executor& loop, ProduceDone done) EXCLUDES(mutex_);
   void count_failure(const ProduceAnswer& answer);
-  // fetch(), not counted. `cold`, here and below: as in Log::read.
+  // fetch() without the traffic counters. `cold`, here and below: as in Log::read.
   FetchAnswer look_up(const FetchArgs& args, storage::ColdBytes* cold) EXCLUDES(mutex_);
   absl::StatusOr<Buffer> read_log(Offset from, size_t max_bytes, Offset below,
                                   storage::ColdBytes* cold) EXCLUDES(mutex_);

@@ -26,10 +26,10 @@ void PartitionShell::tick() {
     }
     read_repaired(outcome);
     follower_.tick(outcome);
-    // Normally the timers see to this; a loop that has stopped takes its timers with it.
+    // Timers normally expire these requests, but a stopped loop never fires its timers.
     appender_.fail_due(now, outcome);
     log_start_.tick(now, outcome);
-    // In `replicated` mode nobody waits for the disk, so it is asked only now and then.
+    // In `replicated` mode no request waits for the disk, so the tick triggers the flush.
     if (flush_.unflushed_bytes() > 0) outcome.dirty = true;
     settle(outcome);
   }

@@ -54,7 +54,7 @@ ActiveProducers PartitionShell::describe_producers() {
   return {.producers = producers_.state().describe()};
 }
 
-// The snapshots go first: after a crash they would hide the transactions that the patch brings.
+// Drops the snapshots first: after a crash they would hide the transactions that the patch adds.
 void PartitionShell::patch_log(bool transactional,
                                absl::FunctionRef<absl::Status(storage::Log&)> use) {
   Outcome outcome;

@@ -27,7 +27,7 @@ absl::StatusOr<LocalPartitions::Shell> LocalPartitions::open(
   hints.sole_replica = was_sole_replica(id, topic) && !hints.just_created;
   const auto journaled = journaled_.find({id.topic, id.index});
   if (journaled != journaled_.end()) hints.journaled = &journaled->second;
-  // Of a run before the last one, when this log could not be opened.
+  // Journal entries saved by an earlier start that could not open this log.
   const std::string kept = kept_tail(directory_name(topic, id.index));
   storage::JournaledTail tail;
   const bool has_kept = origin == Origin::kCrash && disk_.exists(kept);
@@ -78,7 +78,7 @@ absl::Status LocalPartitions::recover(bool clean) {
   });
   for (size_t i = 0; i < found.size(); ++i) {
     const Directory& directory = found[i];
-    // Its maker lost power before it was on disk whose it is, and so before anything in it was.
+    // A power cut came before the topic id was on disk, and so before any of the records were.
     if (directory.topic_id.is_none()) {
       nameless_.push_back(directory);
       continue;
@@ -87,7 +87,7 @@ absl::Status LocalPartitions::recover(bool clean) {
     const TopicPartition id{directory.topic_id, PartitionIndex(directory.partition)};
     const std::string path = absl::StrCat(directory_.path(), "/", directory.name);
     absl::StatusOr<Shell>& opened = results[i];
-    // Damage is one replica's; a disk that fails is everybody's, and final (S18).
+    // Damage affects one replica. A disk failure affects all of them, and is fatal (S18).
     if (!opened.ok() && is_disk_failure(opened.status())) {
       return annotate(opened.status(), absl::StrCat("opening ", path));
     }
@@ -109,8 +109,8 @@ absl::Status LocalPartitions::recover(bool clean) {
   return absl::OkStatus();
 }
 
-// From level 8, the controller compares the logs after an unclean stop, so a replica that lacks the
-// records of a damaged round cannot make the others drop them.
+// From feature level 8, the controller compares the logs after an unclean stop, so a replica that
+// lacks the records of a damaged round cannot make the others drop them.
 absl::Status LocalPartitions::read_journals() {
   std::set<std::string> damaged;
   const bool skip =
@@ -125,14 +125,14 @@ absl::Status LocalPartitions::read_journals() {
   return absl::OkStatus();
 }
 
-// What only they had is in the logs now. A log that could not be opened keeps its part beside it,
-// until a start that opens it.
+// Removes the journals, whose records are in the logs now. The entries of a log that could not be
+// opened are saved in its directory, until a later start opens it.
 absl::Status LocalPartitions::settle_journals() {
   const storage::JournaledTails journaled = std::exchange(journaled_, {});
   for (const auto& [id, directory] : damaged_) {
     const auto tail = journaled.find({id.topic, id.index});
     if (tail == journaled.end()) continue;
-    // An earlier start may have begun with this, and ended before all journals were removed.
+    // An earlier start may have saved some entries, and stopped before it removed all journals.
     const std::string path = kept_tail(directory.name);
     storage::JournaledTail whole;
     if (disk_.exists(path)) {
@@ -167,14 +167,14 @@ std::set<TopicPartition> LocalPartitions::concerned(const metadata::Image& image
 
 void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta& delta,
                             BrokerEpoch own_epoch, bool registered) {
-  // An image from before this registration is old news, of earlier incarnations: no replica is
-  // judged by it (S8), and above all none leads by it (S9). Where the log is empty, wiped even,
-  // it could not tell that the epoch was another process's.
+  // An image from before this registration describes earlier incarnations. It must not mark a
+  // replica as stray (S8), and above all must not make one lead (S9): an empty or wiped log cannot
+  // show that the leader epoch belonged to another process.
   if (!registered && !planted("partition: judges replicas by an old image")) return;
   image_ = &image;
   checkpoints_stale_ = true;
   own_epoch_ = own_epoch;
-  // The first image that counts makes up for all before it.
+  // The first valid image is applied in full, since all earlier ones were skipped.
   const bool all = delta.whole || !judged_;
   if (!std::exchange(judged_, true)) {
     doubt_identities(image);
@@ -183,7 +183,7 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
     find_lost(image);
     keep_unassigned(image);
   }
-  // First what goes: a new topic may have the name of one that was removed.
+  // Retire first: a new topic may have the name of a deleted one.
   auto changed = delta.partitions;
   if (all || !delta.removed_topics.empty()) {
     for (const Shells here = shells(); const Shell& shell : *here) {
@@ -193,8 +193,8 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
   for (const TopicPartition& id : changed) {
     const metadata::PartitionImage* state = image.partition(id);
     if (state != nullptr && state->has_replica(options_.surroundings.self)) continue;
-    // That its topic was deleted is known only if the deletion was seen; a whole image that lacks
-    // it may also be another cluster's, or one that was restored (S8).
+    // A topic counts as deleted only if the deletion was seen. A whole image that lacks the topic
+    // may belong to another cluster, or may have been restored (S8).
     retire(id, /*stray=*/!delta.removed_topics.contains(id.topic) && state == nullptr);
   }
   retire_damaged(image, delta);
@@ -261,7 +261,7 @@ void LocalPartitions::retire(const TopicPartition& id, bool stray) {
   queue_retirement({name, going->topic(), id.index.value(), id.topic}, stray, /*forget=*/true);
 }
 
-// Nor must what could not be opened, and belongs to nobody any more, keep its name from others.
+// Retires damaged replicas that are no longer assigned here, so that their names can be reused.
 void LocalPartitions::retire_damaged(const metadata::Image& image, const metadata::Delta& delta) {
   for (auto entry = damaged_.begin(); entry != damaged_.end();) {
     const auto& [id, directory] = *entry;
@@ -278,13 +278,13 @@ void LocalPartitions::retire_damaged(const metadata::Image& image, const metadat
   }
 }
 
-// Nobody counts on what is damaged here once the committed state names another leader, and this
-// replica in neither set: nothing of it could be missed then, and all of it is at the leader.
+// A damaged replica is dispensable once the committed state names another leader and has this
+// replica in neither the ISR nor the ELR: the leader then has every record that matters.
 //
-// What could not be opened is copied anew at once: its leader has heard nothing from this
-// incarnation, and has nothing that would prove it to be in sync. What was found to be damaged
-// later waits for the next start, because the leader may be about to propose it for what it has
-// reported, and then an empty log would count.
+// A replica that could not be opened is copied again at once: its leader has no progress from this
+// incarnation that could prove it in sync. A replica found damaged later waits for the next start,
+// because the leader may be about to propose it for the ISR based on its earlier reports, and an
+// empty log would then count as in sync.
 void LocalPartitions::look_at_damage(const TopicPartition& id,
                                      const metadata::PartitionImage& state) {
   const auto unopened = damaged_.find(id);
@@ -305,7 +305,7 @@ void LocalPartitions::look_at_damage(const TopicPartition& id,
             << state.leader;
   queue_retirement(unopened->second, /*stray=*/true);
   damaged_.erase(unopened);
-  // Made like one for which there was no space, and in service again with it.
+  // Recreate it like a replica that lacked space, which also reports it back in service.
   unmade_.insert(id);
 }
 
@@ -318,16 +318,16 @@ bool LocalPartitions::is_counted_on(const metadata::PartitionImage& state) const
          names_self(state.eligible) || names_self(state.last_known_eligible);
 }
 
-// Which replicas had records when this broker ran last, and have no directory now, or one that does
-// not say whose it is.
+// Finds the replicas that had records in the previous run, and whose directory is now missing or
+// has no topic id.
 void LocalPartitions::find_lost(const metadata::Image& image) {
   const std::set<Checkpoints::Name> missing = std::exchange(missing_, {});
   if (missing.empty()) return;
   for (const TopicPartition& id : image.partitions_of(options_.surroundings.self)) {
     const Checkpoints::Name name{image.topic(id.topic)->name, id.index.value()};
     const metadata::PartitionImage& state = *image.partition(id);
-    // Where memory is enough, a power cut may take a directory whose records were committed; and
-    // for the only replica nobody can stand in.
+    // In `replicated` mode, a power cut may lose a directory that held committed records. A sole
+    // replica has no other copy to wait for.
     const bool was_on_disk = state.durability == metadata::Durability::kDurable;
     if (!missing.contains(name) || !was_on_disk || state.replicas.size() == 1) continue;
     lost_.emplace(id, name);
@@ -340,12 +340,12 @@ void LocalPartitions::find_lost(const metadata::Image& image) {
   }
 }
 
-// An empty log must not stand for what others count on: elected, it would be all there is.
+// An empty log must not replace a needed replica: if it were elected, all records would be lost.
 bool LocalPartitions::is_lost(const TopicPartition& id, const metadata::PartitionImage& state) {
   if (!lost_.contains(id)) return false;
   if (is_counted_on(state)) return true;
   lost_.erase(id);
-  // Made like one for which there was no space, and in service again with it.
+  // Recreate it like a replica that lacked space, which also reports it back in service.
   unmade_.insert(id);
   return false;
 }
@@ -375,7 +375,7 @@ void LocalPartitions::update_settings(const metadata::Image& image, const metada
     if (type == metadata::ResourceType::kTopic) {
       topics.insert(name);
     } else {
-      everything = true;  // a broker's default may be behind any topic's setting
+      everything = true;  // any topic may inherit a broker default
     }
   }
   if (!everything && topics.empty()) return;
@@ -406,7 +406,7 @@ std::shared_ptr<Partition> LocalPartitions::find(const TopicPartition& id) const
   return shell(id);
 }
 
-// In the order of their ids, so that what is done to all of them is done in the same order always.
+// Sorted by id, so that operations on all replicas run in a deterministic order.
 LocalPartitions::Shells LocalPartitions::shells() const {
   auto out = std::make_shared<std::vector<Shell>>();
   uint64_t changes = 0;

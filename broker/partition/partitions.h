@@ -29,7 +29,7 @@ namespace barnabas::partition {
 
 class SizeReporter;
 
-// How far recover() has come; thread-safe.
+// The progress of recover(); thread-safe.
 struct RecoveryProgress {
   std::atomic<int64_t> found{0};
   std::atomic<int64_t> done{0};
@@ -44,16 +44,16 @@ struct PartitionsOptions {
   size_t fetch_response_bytes = size_t{10} << 20;
   Duration retention_check{std::chrono::minutes(5)};  // log.retention.check.interval.ms
   Duration stray_keep{std::chrono::hours(24)};        // log.dirs.stray.retention.ms
-  // Named limit: quiet replicas that one tick, or one recheck of a fetcher, looks at in turn.
+  // Named limit: quiet replicas visited per tick, or per recheck of a fetcher, round-robin.
   size_t quiet_rechecks = replication::kQuietRechecks;
-  // For compaction, which reads and writes files and waits for them; nullptr: nothing is compacted.
+  // Runs compaction, which blocks on file I/O; nullptr: nothing is compacted.
   Executor* background = nullptr;
   Duration compaction_pause{std::chrono::seconds(15)};  // log.cleaner.backoff.ms
   int64_t compaction_bytes_per_second = INT64_MAX;      // log.cleaner.io.max.bytes.per.second
   size_t compaction_keys_bytes = size_t{128} << 20;     // log.cleaner.dedupe.buffer.size
   replication::LostLeaders* lost_leaders = nullptr;     // told of leaders whose connection breaks
-  metadata::ConfigMap topic_defaults = {};              // from this broker's file
-  RecoveryProgress* recovery = nullptr;                 // told of each partition that is through
+  metadata::ConfigMap topic_defaults = {};              // from this broker's config file
+  RecoveryProgress* recovery = nullptr;                 // counts the recovered partitions
   // Threads that wait for the disk in place of the metadata loop; nullptr: the loop does the work.
   Executor* files = nullptr;   // creates and retires replicas, writes checkpoints and log starts
   Executor* upkeep = nullptr;  // ticks replicas: rolls, retention, removal of deleted files
@@ -62,25 +62,25 @@ struct PartitionsOptions {
   std::shared_ptr<Conditions> conditions = nullptr;  // gets upkeep_failing
 };
 
-// Where other brokers reach that one; nullopt: it has no listener of that name.
+// The address at which other brokers reach `broker`; nullopt if it has no such listener.
 std::optional<Endpoint> endpoint_of(const metadata::BrokerImage& broker,
                                     const std::string& listener);
 
 class Partitions {
  public:
-  // `loop`: the broker's metadata loop; `fetch_loops`: where fetchers live, in turn.
+  // `loop`: the broker's metadata loop. Fetchers are spread over `fetch_loops` round-robin.
   static std::unique_ptr<Partitions> make(PartitionsOptions options, storage::Disk& disk,
                                           storage::DataDirectory& directory,
                                           const peer::Dialer& dialer, Executor& loop,
                                           std::vector<Executor*> fetch_loops, Random& random);
   virtual ~Partitions() = default;
 
-  // Start: opens every partition directory, in parallel where the disk gains by it. Progress and
-  // damage are logged; a damaged partition is offline, the others serve.
+  // At startup: opens every partition directory, in parallel if the disk benefits. Logs progress
+  // and damage. A damaged partition stays offline while the others serve.
   virtual absl::Status recover(bool clean) = 0;
 
-  // On the metadata loop. `delta.whole`: compare everything; strays (a directory whose topic the
-  // image does not know) are judged only when `registered` (the image has reached the broker's own
+  // On the metadata loop. `delta.whole`: compare everything. Strays (directories of topics that the
+  // image lacks) are detected only once `registered` (the image includes this broker's
   // registration, S8), and are renamed, not deleted. New replicas are created in the background,
   // which reads `image` again: it must stay in place, and each change to it must be applied.
   virtual void apply(const metadata::Image& image, const metadata::Delta& delta,
@@ -92,7 +92,7 @@ class Partitions {
   // On the metadata loop: how long the files thread has been at its current job.
   virtual Duration file_wait() const { return Duration::zero(); }
 
-  // nullptr: no replica of it here. Thread-safe.
+  // Returns nullptr if this broker has no such replica. Thread-safe.
   virtual std::shared_ptr<Partition> find(const metadata::TopicPartition& id) const = 0;
   virtual std::vector<std::shared_ptr<Partition>> all() const = 0;
 
@@ -101,7 +101,7 @@ class Partitions {
   // On the metadata loop.
   virtual SizeReporter* size_reporter() { return nullptr; }
 
-  // Replicas that could not be made for want of space are missing: apply() tries again.
+  // True if some replicas could not be created for lack of space. apply() retries them.
   virtual bool lacks_replicas() const { return false; }
 
   // Rewrites the directory's damaged checkpoints and identity files. Returns how many of those this
@@ -114,7 +114,7 @@ class Partitions {
   virtual absl::Status stop() = 0;
   // Ends compaction at the next batch; thread-safe. Before the background loop is stopped.
   virtual void stop_compaction() = 0;
-  // After a failed flush: nothing here may lead or acknowledge any more.
+  // Not OK after a disk failure: no replica here may lead or acknowledge any more.
   virtual absl::Status failed() const = 0;
 };
 

@@ -37,7 +37,7 @@ void LocalPartitions::queue_retirement(Directory directory, bool stray, bool for
 
 LocalPartitions::Fate LocalPartitions::fate_of(const TopicPartition& id) const {
   const Fate fate = creating_.at(id);
-  // A broker that is ending applies no more images.
+  // A broker that is shutting down applies no more images.
   return fate == Fate::kWanted && image_->partition(id) == nullptr ? Fate::kUnknown : fate;
 }
 
@@ -105,7 +105,7 @@ void LocalPartitions::begin_retirements() {
     retire_directories(step);
     return [this, count] {
       to_retire_.erase(to_retire_.begin(), to_retire_.begin() + count);
-      leftovers_ = true;  // a full disk waits for the space
+      leftovers_ = true;  // a full disk may need the space soon
       stepping_ = false;
       next_step();
       run_settle_waiters();
@@ -155,8 +155,8 @@ void LocalPartitions::begin_creations() {
 
 // Shortens `step` to the replicas that it had time for.
 void LocalPartitions::create_directories(std::vector<NewReplica>& step) {
-  // Checkpoints go by name. After a crash or with a full disk they may still describe a deleted
-  // topic of the same name, which the next start would take for this one.
+  // Checkpoints are keyed by name. After a crash or with a full disk they may still describe a
+  // deleted topic of the same name, which the next start would take for this one.
   std::set<Checkpoints::Name> names;
   for (const NewReplica& replica : step) names.insert({replica.topic, replica.id.index.value()});
   const absl::Status forgotten = checkpoints_.forget(names);
@@ -180,7 +180,7 @@ void LocalPartitions::create_directories(std::vector<NewReplica>& step) {
 void LocalPartitions::created(const std::vector<NewReplica>& step) {
   const metadata::Image& image = *image_;
   metadata::Delta published;
-  std::map<Uuid, metadata::TopicSettings> settings;  // which may have changed during the step
+  std::map<Uuid, metadata::TopicSettings> settings;  // may have changed during the step
   for (const NewReplica& replica : step) {
     CHECK(to_create_.front().id == replica.id);
     to_create_.pop_front();
@@ -220,7 +220,7 @@ void LocalPartitions::created(const std::vector<NewReplica>& step) {
   run_settle_waiters();
 }
 
-// Space comes back, and then it is made after all; what else may be wrong does not mend itself.
+// Retries the creation after a full disk. Other errors do not go away by themselves.
 void LocalPartitions::not_made(const Directory& directory, bool exists, const absl::Status& why) {
   const TopicPartition id{directory.topic_id, PartitionIndex(directory.partition)};
   const bool no_space = absl::IsResourceExhausted(why);
@@ -230,7 +230,7 @@ void LocalPartitions::not_made(const Directory& directory, bool exists, const ab
   } else {
     options_.surroundings.proposer.out_of_service(id, std::string(why.message()));
   }
-  if (no_space && !unmade_.insert(id).second) return;  // was said before
+  if (no_space && !unmade_.insert(id).second) return;  // already logged
   LOG(ERROR) << "cannot make the replica " << directory.name << " in " << directory_.path() << ": "
              << why.message()
              << (no_space ? "; it is made once there is room"

@@ -1,6 +1,6 @@
-// Which topic a replica's directory belongs to. partition.metadata has no checksum, so from level 8
-// the topic checkpoint repeats each id. It also names the replicas that have no other copy, which
-// recovery must know before the broker has any metadata.
+// Determines the topic of each replica directory. partition.metadata has no checksum, so from
+// feature level 8 the topic checkpoint repeats each id. It also lists the replicas that have no
+// other copy, which recovery must know before the broker has any metadata.
 
 #include <glog/logging.h>
 
@@ -72,7 +72,7 @@ void LocalPartitions::doubt_identities(const metadata::Image& image) {
     const TopicPartition id{topic->id, PartitionIndex(directory.partition)};
     const metadata::PartitionImage* state = image.partition(id);
     if (state == nullptr || !state->has_replica(options_.surroundings.self)) return false;
-    // A power cut may take the id of a new replica, and of any whose topic does not wait for disks.
+    // A power cut may lose the topic id of a new replica, or of any in `replicated` mode.
     const bool had_records = missing_.contains({directory.topic, directory.partition}) &&
                              state->durability == metadata::Durability::kDurable;
     if (directory.topic_id.is_none() && !had_records) return false;

@@ -1,4 +1,4 @@
-// Upkeep: checkpoints, retention, log starts, directories of deleted replicas, and the clean end.
+// Upkeep: checkpoints, retention, log starts, directories of deleted replicas, and clean shutdown.
 
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
@@ -12,16 +12,16 @@
 namespace barnabas::partition {
 namespace {
 
-// What lies below a recovery point is looked at as damage if it does not hold together, and is not
-// taken for the torn end of an unclean stop.
+// Invalid data below the checkpointed recovery point is treated as damage, not as a torn write from
+// an unclean stop.
 constexpr Duration kCheckpointsEvery = std::chrono::seconds(5);
 constexpr Duration kLeftoversEvery = std::chrono::seconds(60);
-// Of very many active replicas only so many are ticked at once, in turn.
+// The most active replicas that one tick handles. The rest wait for the next tick.
 constexpr size_t kTickedAtOnce = 5000;
 constexpr Duration kMoment = std::chrono::milliseconds(100);
 constexpr size_t kLookedAtOnce = 1000;  // for retention, which may have to read an index
 
-// A success ends the condition of that job.
+// A success clears the job's upkeep_failing condition.
 void report_upkeep(const PartitionsOptions& options, const char* job, const absl::Status& status) {
   const std::string trouble = status.ok() ? "" : absl::StrCat(job, ": ", status.message());
   LOG_IF(WARNING, !status.ok()) << trouble;
@@ -45,7 +45,7 @@ void LocalPartitions::tick() {
         checkpoints_stale_ |= result.any_active;
         leftovers_ |= result.leftovers;
         if (failed_.ok()) failed_ = result.disk_failure;
-        // Where nobody counted on it already, nothing more is committed that would bring it up.
+        // If the replica was already dispensable, no further metadata change triggers this check.
         for (const Shell& shell : result.damaged) look_at_damage(shell->id(), shell->committed());
         for (const auto& [id, bytes] : result.sizes) {
           if (sizes_.size(id) != bytes && shell(id) != nullptr) sizes_.set_size(id, bytes);
@@ -125,21 +125,21 @@ void LocalPartitions::note_disk_failure(const absl::Status& status) {
   if (is_disk_failure(status) && failed_.ok()) failed_ = status;
 }
 
-// What retention has set aside goes as fast as it comes, but for a moment only: the next tick
-// checks the followers' lag.
+// Removes the files that retention has marked as deleted, for at most kMoment: the next tick must
+// check follower lag on time.
 void LocalPartitions::remove_deleted(const std::vector<Shell>& active, Instant begun) {
   const Clock& clock = options_.surroundings.clock;
   for (size_t i = 0; i < active.size(); ++i) {
     const Shell& shell = active[next_deleted_ % active.size()];
     while (shell->remove_deleted()) {
-      if (clock.now() - begun >= kMoment) return;  // and goes on there the next time
+      if (clock.now() - begun >= kMoment) return;  // the next call resumes here
     }
     ++next_deleted_;
     if (clock.now() - begun >= kMoment) return;
   }
 }
 
-// The rest has time until the next tick.
+// Works for about kMoment, and leaves the rest to the next tick.
 absl::StatusOr<bool> LocalPartitions::remove_leftovers() {
   constexpr size_t kFilesAtOnce = 64;
   const Clock& clock = options_.surroundings.clock;
@@ -167,8 +167,8 @@ void LocalPartitions::look_at_retention(const std::vector<Shell>& here, Instant 
 
 // ---- Compaction ----
 
-// A look at all compacted partitions, one after the other; one that is not dirty enough takes
-// microseconds. Each is a task of its own: the journal's files are made on that thread, too.
+// Visits all compacted partitions in turn; one that is not dirty enough takes microseconds. Each
+// partition is a separate task, because the same thread also creates the journal's files.
 struct LocalPartitions::CompactionRound {
   const Shells partitions;
   const std::shared_ptr<std::atomic<bool>> stopped;
@@ -219,7 +219,7 @@ void LocalPartitions::look_at_compaction(Shells here, Instant now) {
       next_compacted_}));
 }
 
-// Those that come together are written down together.
+// Requests that arrive together share one checkpoint write.
 void LocalPartitions::wanted(const TopicPartition& id) {
   {
     MutexLock lock(starts_mutex_);
@@ -280,7 +280,7 @@ absl::Status LocalPartitions::stop() {
   }
   absl::Status status = checkpoints_.write(here, without_log());
   if (first.ok()) first = status;
-  // What could not be opened was not looked at: the next start must do so again.
+  // A replica that could not be opened was not checked, so the next start must run recovery.
   if (first.ok() && !damaged_.empty()) {
     first = absl::FailedPreconditionError("a replica is offline because it is damaged");
   }

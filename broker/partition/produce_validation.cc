@@ -38,7 +38,7 @@ ProduceAnswer refused(kafka::AppendVerdict verdict) {
   return answer;
 }
 
-// Of what goes to the log: a topic's own codec can make it larger than what was sent.
+// Checks the stored size: the topic's codec can make a batch larger than it was sent.
 ProduceAnswer check_size(size_t bytes, const metadata::TopicSettings& settings) {
   const auto size = static_cast<int64_t>(bytes);
   const bool over_message = size > settings.max_message_bytes;

@@ -12,7 +12,7 @@
 
 namespace barnabas::partition {
 
-// A batch that may be appended, as it is to be stored but for offset and epoch.
+// A validated batch in its stored form, except for its base offset and leader epoch.
 struct CheckedBatch {
   CheckedBatch() = default;
   // `bytes` may point into `rewritten`.
@@ -21,13 +21,13 @@ struct CheckedBatch {
 
   kafka::BatchView batch() const { return *kafka::BatchView::parse(bytes); }
 
-  std::string rewritten;   // empty: what was sent is stored as it is
+  std::string rewritten;   // empty: the batch is stored as sent
   std::string_view bytes;  // exactly one batch
   bool log_append_time = false;
 };
 
 // Returns an error response, or fills `checked`, which may then point into `records`. If
-// `allowance` is exceeded, the response is none.
+// `allowance` is exceeded, returns an empty response that the caller must ignore.
 std::optional<ProduceAnswer> validate_produce(std::string_view records,
                                               const metadata::TopicSettings& settings, WallTime now,
                                               CheckedBatch& checked,

@@ -160,7 +160,7 @@ uint64_t ProducerTracker::appended(std::string_view batches, Offset first, bool 
     if (active != snapshot_base_ && at >= active) snapshot(at);
     derived_.apply(log(), *batch, at, replica_.clock().wall(),
                    copied ? batch->leader_epoch() : log().last_epoch());
-    // Of what is copied the first batch may begin before this log's end.
+    // The first batch from the leader may begin before this log's previous end.
     at = copied ? batch->next_offset() : advance(at, int64_t{batch->last_offset_delta()} + 1);
     bytes += batch->size();
   }
@@ -176,7 +176,7 @@ void ProducerTracker::log_restarted() {
 }
 
 void ProducerTracker::before_log_start_moves(Offset to) {
-  // Else a restart would know producers no further than the records that are left.
+  // Otherwise a restart would lose the producers whose records are all deleted.
   if (state().size() > 0 && to > newest_snapshot_) snapshot(log().end());
 }
 
@@ -196,7 +196,7 @@ void ProducerTracker::snapshot(Offset at) {
   if (producers_owed_) return;
   snapshot_base_ = log().active_segment_base();
   snapshot_at_ = newest_snapshot_ = at;
-  // It only saves time at the next start, so a failure is no more than news.
+  // A snapshot only speeds up the next start, so a failure is only logged.
   if (absl::Status status = derived_.write_snapshot(log(), at, replica_.core().high_watermark());
       !status.ok()) {
     LOG(WARNING) << replica_.context() << ": writing a producer snapshot: " << status.message();

@@ -28,7 +28,7 @@ class ProducerTracker {
   // would then be appended twice.
   bool has_room_for(const kafka::BatchView& batch);
 
-  // Reads the state from the newest snapshot and the log behind it.
+  // Reads the state from the newest snapshot and the log after it.
   absl::Status rebuild();
   // Retries a failed rebuild(). It must succeed before any append.
   absl::Status ensure_rebuilt() { return producers_owed_ ? rebuild() : absl::OkStatus(); }
@@ -36,7 +36,7 @@ class ProducerTracker {
   // As in DerivedState.
   bool expects_repair() const { return derived_.expects_repair(log()); }
   int64_t lost_offsets_after(Offset at) const { return derived_.lost_offsets_after(at); }
-  // Reads what has been repaired of damage that rebuild() skipped. True: there was such damage.
+  // Reads the repaired parts of the damage that rebuild() skipped. True: there was such damage.
   absl::StatusOr<bool> read_repaired();
   // Whether a patch from a replica that has compacted more, or less, may change which transactions
   // the log holds. `transactional`: the patch has batches of transactions.
@@ -45,11 +45,11 @@ class ProducerTracker {
   absl::Status reread_transactions();
   // As Partition::restore_derived_files().
   absl::StatusOr<uint64_t> restore_files(Offset segment, bool whole_log);
-  // Forgets silent producers, and rolls a segment with very many aborted transactions.
+  // Expires idle producers, and rolls a segment with very many aborted transactions.
   absl::Status tick();
 
   // ---- Transactions ----
-  // Below it, every transaction has a marker below `committed`.
+  // Below the result, every transaction has a marker below `committed`.
   Offset last_stable(Offset committed) const;
   Offset last_stable() const { return last_stable(replica_.core().high_watermark()); }
   // The aborted transactions that overlap [from, to).
@@ -67,7 +67,7 @@ class ProducerTracker {
   // from the leader. Returns the size of the batches that the log accepted.
   uint64_t appended(std::string_view batches, Offset first, bool copied);
   // Call rebuild() next.
-  void log_truncated() { newest_snapshot_ = Offset{0}; }  // it may have gone
+  void log_truncated() { newest_snapshot_ = Offset{0}; }  // truncation may have removed it
   void log_restarted();
   void log_start_moved() { derived_.log_start_moved(log().start()); }
 
@@ -83,12 +83,12 @@ class ProducerTracker {
   const Replica& replica_;
   DerivedState derived_;
   WallTime rebuilt_at_{};
-  Instant full_until_{};  // has_room_for() does not search again before
-  Offset snapshot_base_;  // of the segment that was active then
+  Instant full_until_{};  // has_room_for() does not search again before this time
+  Offset snapshot_base_;  // base offset of the active segment at the last snapshot
   Offset snapshot_at_;
-  Offset newest_snapshot_{0};  // of those that this process wrote
+  Offset newest_snapshot_{0};  // the newest snapshot that this process wrote
   uint64_t snapshot_bytes_ = 0;
-  // There was no descriptor left to read them anew: before anything is appended.
+  // A rebuild failed, e.g. for lack of file descriptors. It must be retried before any append.
   bool producers_owed_ = false;
 };
 

@@ -11,11 +11,11 @@
 
 namespace barnabas::partition {
 
-// `compression_type`: "uncompressed" or a codec's name; nothing for "producer".
+// `compression_type`: "uncompressed" or a codec's name. Returns nullopt for "producer".
 std::optional<kafka::Codec> demanded_codec(std::string_view compression_type);
 
-// The batch of a verdict that asks for it, record for record, with its timestamps as the verdict
-// demands. Offset and epoch are left for the log to stamp.
+// Rebuilds the verdict's batch record by record, with the timestamps that the verdict demands. The
+// log sets the base offset and the leader epoch later.
 std::string recompress(const kafka::AppendVerdict& verdict, kafka::Codec codec,
                        std::optional<int> level);
 

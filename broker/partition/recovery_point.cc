@@ -10,10 +10,10 @@ CheckpointView RecoveryPoint::checkpoint(bool restart_pending) {
   out.high_watermark = replica_.core().high_watermark();
   out.lineage = replica_.core().lineage();
   out.log_start = log().start();
-  // Truncation within a lineage stops at the high watermark, so below it nothing will ever be
-  // written anew: that is what a recovery point promises.
+  // Truncation within a lineage stops at the high watermark, so the log below it is never
+  // rewritten, as a recovery point requires.
   out.recovery_point = std::min(replica_.core().high_watermark(), log().settled_end());
-  // Of a log that begins anew a crash may leave any part of what was there before.
+  // A crash during a log restart may leave any part of the old log.
   if (restart_pending) out.recovery_point = std::min(out.recovery_point, promised_);
   out.valid = true;
   raise(out.recovery_point);
@@ -32,7 +32,7 @@ absl::Status RecoveryPoint::lower_for_truncation(Offset to) {
 }
 
 absl::Status RecoveryPoint::lower_for_restart(Offset at) {
-  // A crash in the middle may leave any part of what was there.
+  // A crash during the restart may leave any part of the old log.
   const Offset least = std::min(log().start(), at);
   RecoveryPoints* points = replica_.surroundings().recovery_points;
   if (points != nullptr && (promised_ > least || at < std::max(log().start(), promised_start_))) {
@@ -43,7 +43,7 @@ absl::Status RecoveryPoint::lower_for_restart(Offset at) {
   return absl::OkStatus();
 }
 
-// Of the batch that holds `at`, which goes as a whole.
+// The base offset of the batch that holds `at`. Truncation removes that whole batch.
 Offset RecoveryPoint::begin_of_batch(Offset at) const {
   const absl::StatusOr<Buffer> bytes = log().read(at, 1, log().end(), /*at_least_one=*/true);
   if (!bytes.ok()) return log().start();

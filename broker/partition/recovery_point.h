@@ -12,11 +12,11 @@
 
 namespace barnabas::partition {
 
-// What the checkpoints of the data directory say of one partition.
+// One partition's entries in the checkpoint files.
 struct CheckpointView {
   bool valid = false;
   Offset high_watermark;
-  std::optional<Lineage> lineage;  // that the high watermark belongs to
+  std::optional<Lineage> lineage;  // the high watermark's lineage
   Offset recovery_point;
   Offset log_start;
 };
@@ -43,7 +43,7 @@ class RecoveryPoint {
   Offset begin_of_batch(Offset at) const;
 
   const Replica& replica_;
-  Offset promised_;  // the highest recovery point that was written down
+  Offset promised_;  // the highest recovery point that was checkpointed
   Offset promised_start_{0};
 };
 

@@ -3,8 +3,8 @@
 namespace barnabas::partition {
 namespace {
 
-// Sequences run from 0 to the largest int32 and then from 0 again; of two that are less than half
-// the way apart the earlier one is known.
+// Sequences wrap from the largest int32 to 0. `a` is earlier if `b` is less than half of that range
+// ahead of it.
 bool earlier(int32_t a, int32_t b) {
   const uint32_t ahead = (static_cast<uint32_t>(b) - static_cast<uint32_t>(a)) & 0x7fffffffU;
   return ahead != 0 && ahead < 0x40000000U;
@@ -43,7 +43,7 @@ void RefusedSequences::note(const RefusedBatch& batch) {
     if (earlier(entry->second.first, batch.sequence)) return;
     last = entry->second.last;
   } else if (refused_.size() >= kMostProducers) {
-    // Of those that never came back.
+    // Drop the expired entries of producers that never retried.
     absl::erase_if(refused_,
                    [&](const auto& one) { return batch.when - one.second.since >= kLongest; });
     if (refused_.size() >= kMostProducers) return;

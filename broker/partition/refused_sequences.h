@@ -1,13 +1,13 @@
-// Batches of idempotent producers that were refused for a passing reason and will be sent again.
+// Batches of idempotent producers that were rejected with a transient error and will be retried.
 //
-// A producer has several batches on the way, one behind the other:
+// A producer has several batches in flight:
 //
 //   first  ---> not the leader yet: refused
 //   second ---> the leader by now: a gap!
 //
-// The gap is an error that ends the producer (and a producer that is not known here yet has no gap:
-// its second batch would be appended, and the first then be the one out of order). So what stands
-// behind a refused batch is refused for the same passing reason, until that one has come again.
+// A sequence gap is fatal to the producer. (An unknown producer shows no gap: its second batch
+// would be appended, and the first would then be out of order.) So every batch after a rejected one
+// is rejected with the same transient error, until the rejected batch has been retried.
 //
 // Refusals from before the replica was open come from the connection (api/early_refusals.h). That
 // memory is bounded, so in the first moments of a log an unknown producer must also begin with
@@ -33,7 +33,7 @@ namespace barnabas::partition {
 struct RefusedBatch {
   ProducerId producer{-1};
   ProducerEpoch epoch{-1};
-  int32_t sequence = -1;  // of its first record
+  int32_t sequence = -1;  // the batch's base sequence
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   Instant when;
 
@@ -46,19 +46,19 @@ class RefusedSequences {
  public:
   static constexpr size_t kMostProducers = 1000;
   static constexpr Duration kLongest = std::chrono::seconds(30);
-  // What was sent behind a refused batch arrives well within it.
+  // The batches that were in flight after a rejected one arrive well within this time.
   static constexpr Duration kNewLog = std::chrono::seconds(3);
 
   // The log has never held a record.
   void log_begins(Instant now) { new_until_ = now + kNewLog; }
 
-  // `batch` was refused with `error`. `next`: the sequence that its producer's next batch should
-  // have by the log, if the log knows the producer.
+  // `batch` was rejected with `error`. `next`: the producer's next expected sequence, if the log
+  // knows the producer.
   void note(const kafka::BatchView& batch, kafka::ErrorCode error, std::optional<int32_t> next,
             Instant now);
   // The same for a batch that was refused before it reached the replica.
   void note(const RefusedBatch& batch);
-  // kNone; or what an earlier batch of the same producer was refused with that has not come yet.
+  // The error of an earlier batch of this producer that has not been retried yet, or kNone.
   kafka::ErrorCode before(const kafka::BatchView& batch, std::optional<int32_t> next, Instant now);
 
   bool empty() const { return refused_.empty(); }
@@ -74,7 +74,7 @@ class RefusedSequences {
     Instant since;
   };
   using Entries = absl::flat_hash_map<int64_t, Refused>;
-  // The entry that still holds for the batch's producer; others are dropped on the way.
+  // Returns the producer's entry if it still applies, and erases it otherwise.
   Entries::iterator holding(ProducerId producer, ProducerEpoch epoch, std::optional<int32_t> next,
                             Instant now);
 

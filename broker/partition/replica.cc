@@ -50,7 +50,7 @@ void Replica::update(const metadata::PartitionImage& state, BrokerEpoch own_epoc
   const bool was_leading = core_.leading();
   const bool was_durable = core_.durable();
   core_.commit(state, own_epoch, epochs, log_view(), clock().now(), outcome.effects);
-  // Nobody has told the leader of this disk while memory was enough.
+  // In `replicated` mode the follower sent no durable reports, so one is due now.
   if (!was_durable && core_.durable() && core_.role() == Role::kFollowing) {
     outcome.follower_news = true;
   }
@@ -145,8 +145,8 @@ void Replica::fence(const std::string& trouble, Outcome& outcome) {
              << ". Its other replicas go on; see the lines above for the cause, then restart the"
              << " broker. If another replica leads by then, what is damaged here is copied anew";
   core_.fence(trouble, outcome.effects);
-  // A disk that fails ends the whole broker, and takes nothing from what was synced before: the
-  // next incarnation is to be trusted as after any crash.
+  // A disk failure stops the whole broker but does not affect data that was already synced, so the
+  // next incarnation is trusted as after any crash.
   if (disk_failure_.ok()) context_.surroundings.proposer.out_of_service(context_.id, trouble);
 }
 

@@ -45,7 +45,7 @@ class Replica {
   std::shared_ptr<const metadata::TopicSettings> share_settings() const { return settings_; }
   uint32_t settings_version() const { return settings_version_; }
 
-  // The data directory records the level that allows transactional batches.
+  // True if the data directory records the feature level that allows transactional batches.
   bool transactions_enabled() const {
     const std::atomic<bool>* const enabled = surroundings().transactions_enabled;
     return enabled == nullptr || enabled->load(std::memory_order_acquire);
@@ -93,7 +93,7 @@ class Replica {
   // ---- Failures ----
   bool in_trouble() const { return log_ == nullptr || core_.role() == Role::kFenced; }
   void fence(const std::string& trouble, Outcome& outcome);
-  // After a log operation failed: a full disk passes by itself, everything else fences.
+  // Handles a failed log operation. A full disk is transient; any other error fences the replica.
   void log_failed(const absl::Status& status, const char* doing, Outcome& outcome);
   // As log_failed(), but damage is left to the scrubber. Returns the error for the client.
   kafka::ErrorCode read_failed(const absl::Status& status, const char* doing, Outcome& outcome);
@@ -104,7 +104,7 @@ class Replica {
   bool damaged() const { return damaged_; }
 
  private:
-  // What the topic's settings say about segments.
+  // Applies the topic's segment settings to the log.
   void set_log_options();
 
   const PartitionContext& context_;

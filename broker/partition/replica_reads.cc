@@ -27,12 +27,12 @@ FetchAnswer failed_fetch(const Replica& replica, ErrorCode error) {
   return answer;
 }
 
-// Where the asker must cut its log first, if the record before its offset is not ours.
+// Where the sender must truncate first, if the record before its fetch offset differs from ours.
 std::optional<storage::EpochEnd> divergence(const storage::Log& log, const FetchArgs& args) {
   if (args.last_fetched_epoch == kNoLeaderEpoch) return std::nullopt;
   if (planted("partition: a follower never hears that it diverges")) return std::nullopt;
   const storage::EpochEnd ours = log.epoch_end(args.last_fetched_epoch);
-  // Of what this log has let go of, epochs included, nothing is known that could differ.
+  // This log has deleted the earlier records and their epochs, so there is nothing to compare.
   if (ours.end == kNoOffset && args.offset == log.start()) return std::nullopt;
   if (ours.epoch < args.last_fetched_epoch || ours.end < args.offset) return ours;
   return std::nullopt;
@@ -44,15 +44,15 @@ bool agrees(const storage::Log& log, Offset end, LeaderEpoch epoch_before) {
   return end <= log.end() && log.epoch_before(end) == epoch_before;
 }
 
-// A member of the ISR or ELR has every committed record, so its log is ours below our log start.
+// An ISR or ELR member has every committed record, so its log matches ours below our log start.
 bool may_be_elected(const PartitionCore& core, BrokerId replica) {
   return core.in_sync().in_maximal(replica) ||
          std::ranges::count(core.state().eligible, replica) > 0;
 }
 
-// An empty replica holds nothing that could differ, and what it has deleted was committed.
+// An empty replica holds nothing that could differ, and the records it deleted were committed.
 bool is_emptied(const Replica& replica, BrokerId follower, Offset end, Offset log_start) {
-  // Below level 8, only an unclean election can have put the deleted records in another history.
+  // Below feature level 8, only an unclean election can put deleted records in another history.
   const bool same_history = replica.verified_data() ? may_be_elected(replica.core(), follower)
                                                     : replica.core().lineage() == Lineage{0};
   return end == log_start && end <= replica.log().end() && same_history;
@@ -60,7 +60,7 @@ bool is_emptied(const Replica& replica, BrokerId follower, Offset end, Offset lo
 
 // S32: the follower cannot become equal to this log by appending to its own. It lacks records that
 // are still here, or it ends at our log start with a record that we can no longer compare.
-// Followers from before level 8 would repeat such a fetch forever.
+// Followers from before feature level 8 would repeat such a fetch forever.
 bool must_start_again(const Replica& replica, const FetchArgs& args) {
   const storage::Log& log = replica.log();
   if (!replica.verified_data() || may_be_elected(replica.core(), args.replica->broker))
@@ -88,11 +88,11 @@ bool has_record_from(const kafka::BatchView& batch, Offset from) {
   return !reader.status().ok();
 }
 
-// The batches with records at or after `from`; copied only where others lie between them.
+// The batches with records at or after `from`. Copies only if they are not contiguous.
 Buffer with_records(const Buffer& bytes, Offset from) {
   BufferChain runs;
   size_t at = 0;
-  size_t run = 0;  // where the last of them ends
+  size_t run = 0;  // where the last kept batch ends
   kafka::BatchStream batches(bytes.view());
   while (const auto batch = batches.next()) {
     const size_t size = batch->size();
@@ -110,12 +110,12 @@ Buffer with_records(const Buffer& bytes, Offset from) {
   return runs.size() == 1 ? runs.front() : Buffer::own(flatten(runs));
 }
 
-// Batches without records tell a consumer nothing, and clients take them ill: librdkafka for a sign
-// that its limits are too small, kafkajs asks for the same again, kafka-go breaks off at two in a
-// row. Where nothing else follows, the last one is given: by it a reader comes to the end.
+// Skips batches without records, which clients handle badly: librdkafka assumes its limits are too
+// small, kafkajs repeats the fetch, and kafka-go gives up at two in a row. If nothing else follows,
+// returns the last empty batch, so that the consumer reaches the end.
 absl::StatusOr<Buffer> read_filled(const storage::Log& log, Offset from, size_t max_bytes,
                                    Offset below, bool at_least_one, storage::ColdBytes* cold) {
-  constexpr int kReadsAtMost = 1000;  // each may find a segment with several of them
+  constexpr int kReadsAtMost = 1000;  // each read may find a segment with several empty batches
   Buffer last;
   for (int i = 0; i < kReadsAtMost && from < below; ++i) {
     if (const Offset next = log.skip_emptied(from); next < below) from = next;
@@ -134,7 +134,7 @@ absl::StatusOr<Buffer> read_filled(const storage::Log& log, Offset from, size_t 
   return last;
 }
 
-// What `args` asks for of the log below `below`: records, or how much there is.
+// Reads the records below `below`, or only counts their bytes, as `args` requests.
 absl::Status look_into_log(const storage::Log& log, const FetchArgs& args, Offset below,
                            FetchAnswer& answer, storage::ColdBytes* cold) {
   if (args.count_from != kNoOffset) {
@@ -201,7 +201,7 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   if (read_committed) answer.readable_end = answer.last_stable_offset;
   answer.in_older_segment = !follower && log.segment_end(args.offset) < answer.readable_end;
   absl::Status status = look_into_log(log, args, answer.readable_end, answer, cold);
-  if (cold != nullptr && cold->file != nullptr) return false;  // nobody's yet: it is asked again
+  if (cold != nullptr && cold->file != nullptr) return false;  // cold read: the caller retries
   if (status.ok() && read_committed && producers.has_aborted()) {
     status = name_aborted(producers, answer);
   }
@@ -256,7 +256,7 @@ bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableRe
   if (same && report.compacted_to != kNoOffset) {
     core.follower_compacted_to(from.broker, report.compacted_to);
   }
-  // Nothing is said before a follower has reported it, which older releases do not.
+  // Leave it unset until every follower has reported its progress, which older releases do not.
   if (const Offset all = core.lowest_compacted_to(replica.log().compacted_to()); all > Offset{0}) {
     answer.all_compacted_to = all;
   }
@@ -274,7 +274,7 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& pr
 
   const storage::Log& log = replica.log();
   const PartitionCore& core = replica.core();
-  // S26: what is below the start of this epoch is committed, but not yet known to be.
+  // S26: records below the epoch's start may be committed although the high watermark is lower.
   const bool known = args.replica || core.high_watermark() >= core.epoch_start();
   Offset below = args.read_committed ? producers.last_stable() : core.high_watermark();
   if (args.replica) below = log.end();
@@ -295,7 +295,7 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& pr
           log.start() < log.end() ? log.epoch_before(log.start().next()) : log.last_epoch();
       return answer;
     case ListOffsetsKind::kMaxTimestamp:
-      // The newest of all may lie there.
+      // The largest timestamp may be in committed records above the high watermark.
       if (!known) {
         answer.error = ErrorCode::kOffsetNotAvailable;
         return answer;
@@ -311,7 +311,7 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& pr
     return answer;
   }
   if (!hit->has_value()) {
-    // It may lie in what is committed and not known to be.
+    // The match may be in committed records above the high watermark.
     if (!known) answer.error = ErrorCode::kOffsetNotAvailable;
     return answer;
   }

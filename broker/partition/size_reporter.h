@@ -1,5 +1,5 @@
-// Tells the active controller, in heartbeats, the log sizes that have changed. It plans moves and
-// shows their progress with them. Used on the metadata loop.
+// Reports changed log sizes to the active controller in heartbeats. The controller uses them to
+// plan moves and show their progress. Used on the metadata loop.
 
 #pragma once
 
@@ -18,11 +18,11 @@ namespace barnabas::partition {
 
 class SizeReporter {
  public:
-  // As many as upkeep measures in a second, and heartbeats are more frequent: a backlog drains.
+  // Upkeep measures this many per second, and heartbeats are more frequent, so a backlog drains.
   static constexpr int kSizesPerHeartbeat = 5000;
 
   int64_t size(const metadata::TopicPartition& id) const;
-  // 0 also for a replica that is gone.
+  // `bytes` is 0 for a replica that is gone.
   void set_size(const metadata::TopicPartition& id, int64_t bytes);
   // Every replica has been measured at least once.
   void measured_all() { measured_all_ = true; }

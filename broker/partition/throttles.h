@@ -1,5 +1,5 @@
-// Works out from the metadata which replicas are throttled, and at what rate: by a move's own
-// throttle, or by Kafka's *.replication.throttled.* settings. Replicas in the ISR never are.
+// Derives from the metadata which replicas are throttled, and at what rate: by a move's own
+// throttle, or by Kafka's *.replication.throttled.* settings. ISR members are never throttled.
 //
 // Used on the metadata loop. The two limits are thread-safe.
 
@@ -34,7 +34,7 @@ class Throttles {
  private:
   enum class Side { kLeader, kFollower };
 
-  // By Kafka's settings; 0: none.
+  // The rate from Kafka's throttle settings; 0: no limit.
   int64_t configured_rate(const metadata::Image& image, const metadata::TopicPartition& id,
                           BrokerId broker, Side side);
 
@@ -42,7 +42,7 @@ class Throttles {
   replication::RateLimit outgoing_;
   const std::shared_ptr<replication::RateLimit> incoming_ =
       std::make_shared<replication::RateLimit>();
-  std::map<std::pair<BrokerId, Side>, int64_t> rates_;  // of the brokers that have one
+  std::map<std::pair<BrokerId, Side>, int64_t> rates_;  // only brokers that have a rate
   std::map<std::tuple<Uuid, BrokerId, Side>, metadata::ThrottledPartitions> lists_;  // a cache
 };
 

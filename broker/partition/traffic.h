@@ -1,5 +1,5 @@
-// What one replica counts of its own traffic, for metrics. As in Kafka, a request counts once for
-// each partition in it, and only clients' traffic counts: not what replicas copy.
+// One replica's traffic counters, for metrics. As in Kafka, a request counts once for each
+// partition in it, and only client traffic counts, not replication.
 
 #pragma once
 
@@ -17,12 +17,12 @@ struct TrafficView {
   int64_t fetch_requests = 0;
   int64_t failed_produce_requests = 0;
   int64_t failed_fetch_requests = 0;
-  // Of the in-sync set, as its leader saw it.
+  // ISR changes, as seen by the leader.
   int64_t in_sync_shrinks = 0;
   int64_t in_sync_expands = 0;
-  int64_t bytes_read = 0;  // by fetches: who waits for more reads some of it again
+  int64_t bytes_read = 0;  // read by fetches; a long poll reads some bytes repeatedly
 
-  // `each(field of this, field of other)` for all of them.
+  // Calls `each(field of this, field of other)` for every field.
   template <class Each>
   void with(const TrafficView& other, Each each) {
     each(records_in, other.records_in);
