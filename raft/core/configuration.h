@@ -1,8 +1,8 @@
-// Who votes. A configuration is a value: the first one is decided at formation (S5), every later
-// one is an entry of the log and holds from the moment in which a log has it, committed or not.
+// The set of voters. Cluster formation decides the first configuration (S5). Every later one is a
+// log entry and takes effect as soon as it is appended, committed or not.
 //
-// Two configurations that follow each other differ by one voter, so that a majority of either and a
-// majority of the other always have a voter in common: that is all that a change rests on.
+// Consecutive configurations differ by one voter, so their majorities always overlap. The safety of
+// a membership change depends only on this.
 
 #pragma once
 
@@ -20,7 +20,7 @@
 
 namespace barnabas::raft {
 
-// A node id and its disk: a node that came back with an empty disk is somebody else (P16, I17).
+// A node id and its disk: a node that returns with an empty disk is a different voter (P16, I17).
 struct VoterId {
   ControllerId id = kNoController;
   Uuid directory;
@@ -33,16 +33,16 @@ struct Configuration {
   bool contains(const VoterId& voter) const { return voters.count(voter) != 0; }
   size_t majority() const { return voters.size() / 2 + 1; }
   Configuration with(const VoterId& voter, const Endpoint& endpoint) const;
-  // The union; where both know an endpoint, this one's counts.
+  // The union. For a voter in both, the endpoint in *this wins.
   Configuration together_with(const Configuration& other) const;
   Configuration without(const VoterId& voter) const;
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };
 
-// Who is in one of them only.
+// The number of voters that are in only one of the two configurations.
 size_t voters_apart(const Configuration& one, const Configuration& other);
 
-// A configuration and the entry that brought it; 0: the founding document.
+// A configuration and the index of its entry. Index 0: the founding configuration.
 struct ConfigurationAt {
   LogIndex index;
   Configuration configuration;

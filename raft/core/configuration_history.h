@@ -1,10 +1,10 @@
-// The configurations of one log: the one that holds behind everything that a snapshot has
-// swallowed, and those that entries above it brought.
+// The configurations of one log: the base, which is in effect at the end of the compacted prefix,
+// and those of later entries.
 //
-//   base (committed for good) | entry 17: {1 2 3 4} | entry 40: {1 2 4}
+//   base (always committed) | entry 17: {1 2 3 4} | entry 40: {1 2 4}
 //
-// The newest holds, committed or not; cutting a tail gives back the one before. Which one held at
-// an entry is what a snapshot of that entry must carry.
+// The newest is in effect, committed or not. Truncating its entry restores the previous one. A
+// snapshot must carry the configuration in effect at its last entry.
 
 #pragma once
 
@@ -19,17 +19,16 @@ class ConfigurationHistory {
   explicit ConfigurationHistory(ConfigurationAt base);
 
   const ConfigurationAt& latest() const { return held_.back(); }
-  // Of two that follow each other until the newer one is committed; the same as latest() if there
-  // is no other.
+  // The previous configuration, which matters until latest() commits. latest() if there is none.
   const ConfigurationAt& before_latest() const;
-  // Not below the base.
+  // The configuration in effect at `index`, which must not be below the base.
   const ConfigurationAt& at(LogIndex index) const;
 
-  // Above the newest; brought by an entry that has just been appended.
+  // Adds the configuration of a newly appended entry. `index` must be above latest().
   void append(LogIndex index, Configuration configuration);
   // The log keeps [.., keep]; the base stays in any case.
   void truncate_above(LogIndex keep);
-  // Nothing below `index` will be asked for any more.
+  // Drops the configurations that at() needs only for indexes below `index`.
   void compact(LogIndex index);
   void restart_behind(ConfigurationAt base);
 

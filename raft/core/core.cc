@@ -17,7 +17,7 @@ struct Core::Before {
   Role role;
   std::optional<VoterId> leader;
   LogIndex last;
-  std::optional<HardState> pre_vote_request;  // the hard state at one
+  std::optional<HardState> pre_vote_request;  // the hard state, if the event is a PreVoteRequest
 };
 
 Core::Core(CoreOptions options, Recovered recovered, const EntrySource& source,
@@ -45,13 +45,13 @@ Core::Core(CoreOptions options, Recovered recovered, const EntrySource& source,
   if (snapshot_.has_value() && snapshot_->configuration.configuration.voters.empty()) {
     snapshot_->configuration = history_.at(snapshot_->last.index);
   }
-  // Entries are written without waiting for the hard state of their term. Nothing was said in that
-  // term then, but it must not be forgotten that it exists.
+  // Entries are written without waiting for the hard state, so the log can have a newer term. The
+  // node sent nothing in that term, but must not forget that the term exists.
   if (log_.last().term > hard_.term) {
     hard_.term = log_.last().term;
     hard_.vote.reset();
   }
-  // The log can be ahead of the vote file here, too: nothing was acknowledged then.
+  // The log can also have a newer configuration than the vote file. It was never acknowledged.
   hard_.remembered = voters_to_remember();
   settles_at_start_ = hard_ != durable_hard_;
   hasten_election();
@@ -101,7 +101,7 @@ void Core::on(TimerFired) {
   }
 }
 
-// Every message but the questions of a pre-vote first settles whose term it is.
+// Applies Raft's term rules to every message except pre-vote requests and responses.
 void Core::on(Received event) {
   const Message& message = event.message;
   const bool for_this_node = planted("raft: vote of an unknown directory counted")
@@ -115,7 +115,7 @@ void Core::on(Received event) {
   const auto* asked = std::get_if<VoteRequest>(&body);
   const bool asks_vote = asked != nullptr;
   const bool question = asks_vote || std::holds_alternative<PreVoteRequest>(body);
-  // Questions are answered whoever asks; answers count only from those who are asked (I16, I17).
+  // Requests are answered for any sender. Responses count only from expected peers (I16, I17).
   if (!from_leader && !question && !hears(message.from)) {
     reached("raft: a stranger's answer was dropped");
     return;
@@ -131,7 +131,7 @@ void Core::on(Received event) {
     }
     become_follower(message.term, from_leader ? std::optional(message.from) : std::nullopt);
   } else if (!pre_vote && message.term < hard_.term) {
-    // The sender must learn the newer term, or it would go on for ever (P3).
+    // The sender must learn the newer term, or it would retry forever (P3).
     if (asks_vote) send(message.from, VoteReply{});
     if (const auto* append = std::get_if<AppendRequest>(&body)) {
       send(message.from, AppendReply{false, {}, append->previous.index, {}});
@@ -146,11 +146,11 @@ void Core::on(Received event) {
 void Core::on(HardStateDone event) {
   if (event.state.term < durable_hard_.term) return;
   durable_hard_ = event.state;
-  // The own vote, too, counts only when it cannot be forgotten.
+  // A candidate's own vote also counts only once it is durable.
   if (role_ == Role::kCandidate && durable_hard_ == hard_) {
     count(options_.self, true, hard_.abstaining, remembered());
   } else if (role_ == Role::kLeader) {
-    advance_commit();  // its own log may count further now
+    advance_commit();  // own_match() may have advanced
   }
 }
 
@@ -193,7 +193,7 @@ void Core::on(LinkClosed event) {
   hasten_election();
 }
 
-// While nobody leads, somebody who can be reached now may be the missing vote.
+// While there is no leader, a newly reachable peer may supply the missing vote.
 void Core::on(LinkOpened) {
   if (role_ == Role::kLeader || leader_.has_value()) return;
   if (role_ == Role::kCandidate) return;
@@ -213,7 +213,7 @@ void Core::on(Compacted event) {
   history_.compact(log_.base().index);
 }
 
-// The only exit. What is said in a term, and after a vote, leaves when both are on disk.
+// Every outgoing message passes through here, and waits until the term and vote are durable.
 void Core::send(const VoterId& to, Body body) {
   Message message{options_.self, to, hard_.term, options_.boot, std::move(body)};
   if (hard_ == durable_hard_) {
@@ -231,7 +231,7 @@ void Core::set_hard_state(const HardState& state) {
 
 void Core::apply_more() {
   if (applying_ != applied_ || installing_) return;
-  // S4: what this node applies must be in its own durable log, whatever the majority has.
+  // S4: a node applies only entries in its own durable log, even if a majority has more.
   const LogIndex limit = planted("raft: applies what is not on its own disk")
                              ? commit_
                              : std::min(commit_, log_.durable());
@@ -275,7 +275,7 @@ void Core::check_invariants(const Before& before) const {
     CHECK(log_.term_at(commit_) == hard_.term || planted("raft: commits old terms by counting"))
         << "I8: committed an old term's entry by counting";
   }
-  // What it found in its log it may not know to be committed before an entry of its own is.
+  // Until it commits an entry of its own term, a leader may not know which changes are committed.
   CHECK(!ready_ || !change_pending() || history_.before_latest().index <= commit_ ||
         planted("raft: two changes at once"))
       << "I15: two changes of the voters are under way";

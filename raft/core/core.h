@@ -7,22 +7,22 @@
 //      |                                                                          v
 //      \---- higher term, no quorum within the election timeout, own disk ---- leader
 //
-// Promises: the invariants I1-I21 of consensus, under loss, duplication, reordering and delay of
-// messages and crashes that lose what was not synced. It owns no thread, clock, socket or file.
+// Upholds the consensus invariants I1-I21 under message loss, duplication, reordering and delay,
+// and under crashes that lose unsynced data. The core owns no thread, clock, socket or file.
 //
-// Why it is safe to run without waiting: whatever rests on durable state leaves through one door,
-// send(), which looks whether the hard state is on disk; acknowledgements repeat only what
-// AppendDone has said about this log and no other; the leader's own entries count the same way (S4,
-// P30); and an old term's entry is committed only under one of the leader's own term (P1).
+// The core never waits for the disk. This is safe because every message goes through send(), which
+// delays it until the hard state is durable; acknowledgements cover only entries that AppendDone
+// reported for the current log; the leader counts its own entries the same way (S4, P30); and an
+// entry of an earlier term commits only together with one of the current term (P1).
 //
-// The same door keeps what is remembered of the voters (message.h) before every acknowledgement of
-// the entry that brought them. While the node is whole, that follows its log: what a leader has cut
-// off was never committed. While it abstains, nothing is taken away, because an entry that it once
-// acknowledged and lost may count still.
+// send() also makes RememberedVoters (message.h) durable before the node acknowledges the
+// configuration entry. Normally the remembered voters follow the log, since an entry that a leader
+// truncates was never committed. An abstaining node (S6) forgets no voter, because an entry that it
+// acknowledged and then lost may still count.
 //
-// Who votes is what the newest configuration of this log says, committed or not. It is never asked
-// whose configuration the sender of a question is in: a candidate counts only the votes of its own
-// configuration, and a live leader's followers protect it from everybody else (P5).
+// The voters are those of the newest configuration in the log, committed or not. A node answers a
+// request whether or not the sender is in that configuration: a candidate counts only the votes of
+// its own configuration, and followers of a live leader refuse to vote for other nodes (P5).
 
 #pragma once
 
@@ -48,12 +48,12 @@ namespace barnabas::raft {
 struct CoreOptions {
   VoterId self;
   Configuration configuration;  // the founding one
-  uint64_t boot = 0;            // counts this voter's starts
+  uint64_t boot = 0;            // this voter's start count
   Duration heartbeat{std::chrono::milliseconds(200)};
   Duration election_timeout_min{std::chrono::milliseconds(800)};
   Duration election_timeout_max{std::chrono::milliseconds(1400)};
-  // S7: elections after a closed leader link, and after a start, begin within this, and are retried
-  // on this scale so many times before the ordinary timeout takes over.
+  // S7: after startup or a closed leader link, an election begins within `stagger`. It is retried
+  // on that time scale `staggered_attempts` times before the normal election timeout applies.
   Duration stagger{std::chrono::milliseconds(50)};
   int staggered_attempts = 10;
   size_t max_append_bytes = size_t{1} << 20;
@@ -61,27 +61,26 @@ struct CoreOptions {
   size_t max_uncommitted_bytes = size_t{64} << 20;
   size_t max_entry_bytes = size_t{8} << 20;
   size_t max_apply_bytes = size_t{4} << 20;
-  // A voter to be added that is this far behind, at most, is as good as up to date.
+  // A learner that is at most this many entries behind counts as caught up.
   int64_t max_learner_lag = 1000;
-  Duration learner_patience{std::chrono::seconds(10)};  // with one that does not get on
+  Duration learner_patience{std::chrono::seconds(10)};  // longest time without progress
 };
 
-// What a start found. Hard state and log are durable; the state machine is within the log (S4).
+// State found at startup. Hard state and log are durable; `applied` is within the log (S4).
 struct Recovered {
   HardState hard;
   LogShape log;
   LogIndex applied;
   std::optional<SnapshotOffer> snapshot;  // the newest that can be offered; covers log.base
-  // Ascending: the one that held at log.base, if it is not the founding one, and those of the
-  // log's entries.
+  // Ascending: the configuration at log.base, unless it is the founding one, then those in the log.
   std::vector<ConfigurationAt> configurations = {};
 };
 
-// A voter to be, while the leader brings it up to date.
+// A non-voting member that the leader catches up before making it a voter.
 struct Learner {
   VoterId voter;
   Endpoint endpoint;
-  LogIndex round_end;  // where the log ended when this round of catching up began
+  LogIndex round_end;  // the leader's last index when this catch-up round began
   Instant round_began;
 };
 
@@ -90,8 +89,7 @@ class Core {
   Core(CoreOptions options, Recovered recovered, const EntrySource& source,
        std::unique_ptr<Random> random, Instant now);
 
-  // The effects of one event, added to `out`, which should be empty. All local invariants are
-  // checked before it returns.
+  // Adds the effects of one event to `out`, which should be empty. Checks all local invariants.
   void step(Event event, Instant now, Effects& out);
 
   Role role() const { return role_; }
@@ -100,31 +98,31 @@ class Core {
   std::optional<VoterId> leader() const { return leader_; }
   bool ready() const { return role_ == Role::kLeader && ready_; }
   LogIndex commit() const { return commit_; }
-  // The commit index that a leader last told this start of the node. It may be beyond this log.
+  // The last commit index received from a leader since this node started. May be beyond this log.
   std::optional<LogIndex> leader_commit() const { return leader_commit_; }
   LogIndex applied() const { return applied_; }
   const LogView& log() const { return log_; }
-  // The log up to here is known to be the present leader's.
+  // The log is known to match the current leader's up to this index.
   LogIndex verified() const { return verified_; }
-  // Leading: of the other voters, of the learner, and for a while of those that were removed.
+  // Leader only: the other voters, the learner and, for a while, removed voters.
   const std::map<VoterId, Progress>& progress() const { return progress_; }
   const ConfigurationHistory& configurations() const { return history_; }
   const Configuration& configuration() const { return history_.latest().configuration; }
   const std::optional<Learner>& learner() const { return learner_; }
-  // Leading: what lies above this entry is still to be asked for by somebody who gets on.
+  // Leader only: the learner or a working follower still needs the entries above this index.
   LogIndex needed_above() const;
   // The newest configuration is, as far as this node knows, not committed.
   bool change_pending() const { return history_.latest().index > commit_; }
   std::optional<VoterId> transfer_to() const {
     return handover_.has_value() ? std::optional(handover_->to) : std::nullopt;
   }
-  // Whose votes are needed besides, in the election that is under way, and where they are.
+  // The additional voters that conditional votes have named in the current election (votes.h).
   const Configuration& also_needed() const { return votes_.also_needed(); }
   const CoreOptions& options() const { return options_; }
   Instant next_timer() const;
 
  private:
-  struct Before;  // what the invariants compare with
+  struct Before;  // state before a step, for the invariant checks
 
   void on(TimerFired);
   void on(Received event);
@@ -186,7 +184,7 @@ class Core {
   void confirm_rounds();
   void answer_reads();
 
-  // ---- Who votes and who leads (core_members.cc) ----
+  // ---- Membership changes and leadership transfer (core_members.cc) ----
   bool hears(const VoterId& voter) const;
   absl::Status may_change() const;
   LogIndex append_configuration(const Configuration& next);
@@ -216,7 +214,7 @@ class Core {
   void leader_has_committed(LogIndex commit, uint64_t receiver_boot);
   void end_abstention();
 
-  // ---- The door ----
+  // ---- Outgoing messages and hard state ----
   void send(const VoterId& to, Body body);
   void set_hard_state(const HardState& state);
 
@@ -232,7 +230,7 @@ class Core {
   LogView log_;
   LogIndex commit_;
   std::optional<LogIndex> leader_commit_;
-  LogIndex applying_;  // given out with `apply`
+  LogIndex applying_;  // the last index passed to Effects::apply
   LogIndex applied_;
   std::optional<SnapshotOffer> snapshot_;
   ConfigurationHistory history_;
@@ -242,18 +240,18 @@ class Core {
   Instant leader_heard_;
   bool leader_link_closed_ = false;
   LogIndex verified_;
-  std::optional<LogIndex> whole_at_;  // abstaining: what this log must hold to be whole
+  std::optional<LogIndex> whole_at_;  // abstention ends once the log is durable up to here
   bool installing_ = false;
   Instant election_at_;
   int staggered_left_ = 0;
-  std::optional<Instant>
-      asked_with_less_;  // by whom this log is ahead of, since a leader was heard
+  // When this node last refused a pre-vote to a less up-to-date log. Reset on hearing a leader.
+  std::optional<Instant> asked_with_less_;
   Votes votes_;
-  bool takes_over_ = false;  // the leader itself has asked for this campaign
+  bool takes_over_ = false;  // this election is a leadership transfer
 
   std::map<VoterId, Progress> progress_;
   std::optional<Learner> learner_;
-  // Removed, and fed until then, so that they learn of it; none while that is not committed.
+  // Removed voters, replicated to until this time so that they learn of it. Unset until committed.
   std::map<VoterId, std::optional<Instant>> departed_;
   struct Handover {
     VoterId to;
@@ -262,14 +260,14 @@ class Core {
   };
   std::optional<Handover> handover_;
   Reads reads_;
-  LogIndex term_start_;  // the first entry of the own term
+  LogIndex term_start_;  // the first entry of this leader's term
   bool ready_ = false;
   size_t uncommitted_bytes_ = 0;
   std::deque<std::pair<LogIndex, size_t>> uncommitted_;
   Instant heartbeat_at_;
   Instant quorum_at_;
-  std::optional<Instant> unsynced_since_;  // the own disk owes an answer since
-  bool settles_at_start_ = false;          // what the start found is to go into the hard state
+  std::optional<Instant> unsynced_since_;  // start of the wait for the next log sync
+  bool settles_at_start_ = false;          // the first step must persist the hard state
 };
 
 }  // namespace barnabas::raft

@@ -1,4 +1,4 @@
-// Terms, votes and the end of leaderships.
+// Terms, elections and stepping down.
 
 #include <glog/logging.h>
 
@@ -13,8 +13,8 @@ Duration Core::ordinary_timeout() {
          Duration{random_->below(static_cast<uint64_t>(spread.count()) + 1)};
 }
 
-// The scale of a stagger while such attempts are left; an attempt that is to reach the disks of a
-// majority gets the whole of it.
+// A short random timeout while staggered attempts remain (S7). A candidate gets at least a full
+// stagger, because the votes must reach the disks of a majority.
 Duration Core::retry_timeout() {
   if (staggered_left_ <= 0) return ordinary_timeout();
   --staggered_left_;
@@ -29,10 +29,10 @@ void Core::hasten_election() {
   election_at_ = now_ + Duration{random_->below(scale + 1)};
 }
 
-// A live leader protects itself and those who hear it from candidates that do not (P3-P5). It ends
-// when the leader's link closes, for this voter alone (S7).
+// Leader stickiness: a live leader, and the followers that hear from it, refuse to vote (P3-P5).
+// When the leader's link to a follower closes, stickiness ends for that follower only (S7).
 bool Core::sticky() const {
-  if (role_ == Role::kLeader) return true;  // check-quorum ends that in time
+  if (role_ == Role::kLeader) return true;  // check-quorum deposes an isolated leader
   return leader_.has_value() && !leader_link_closed_ &&
          now_ - leader_heard_ < options_.election_timeout_min;
 }
@@ -47,9 +47,9 @@ bool Core::own_disk_hangs() const {
   return unsynced_since_.has_value() && now_ - *unsynced_since_ > options_.election_timeout_max;
 }
 
-// Also one whose removal may not be committed: it can be the only one with an entry that the others
-// need before they can elect anybody (dissertation, figure 4.6). And whoever is asked for a vote by
-// one whose log is behind its own: its vote may be needed, and it can never give it.
+// Two kinds of non-voter may also campaign. A node whose removal may be uncommitted can be the only
+// one with an entry that the others need to elect a leader (Raft dissertation, figure 4.6). A node
+// that refused a pre-vote to a less up-to-date log can never grant that vote, which may be needed.
 bool Core::may_campaign() const {
   if (configuration().contains(options_.self)) return true;
   if (asked_with_less_.has_value() &&
@@ -59,7 +59,7 @@ bool Core::may_campaign() const {
   return change_pending() && history_.before_latest().configuration.contains(options_.self);
 }
 
-// Whose votes may be needed: see votes.h for those of a configuration before this one.
+// The peers whose votes may be needed. votes.h explains those outside the current configuration.
 std::vector<VoterId> Core::electorate() const {
   Configuration all = configuration();
   if (change_pending()) all = all.together_with(history_.before_latest().configuration);
@@ -82,8 +82,7 @@ void Core::ask_electorate() {
   }
 }
 
-// Whoever is named by a conditional vote is asked in the same term: it may have what the others
-// have lost.
+// Voters named by a conditional vote are asked in the same term: they may have the lost entries.
 void Core::count(const VoterId& voter, bool granted, bool conditional,
                  const RememberedVoters& remembered) {
   votes_.record(voter, granted, conditional);
@@ -144,7 +143,7 @@ void Core::become_follower(Term term, std::optional<VoterId> leader) {
     whole_at_.reset();
   }
   role_ = Role::kFollower;
-  // What is committed is in every later leader's log; nothing else of this log is known to be.
+  // Only the committed entries are known to be in every later leader's log.
   verified_ = commit_;
   votes_.clear();
   leader_ = leader;
@@ -182,7 +181,7 @@ void Core::become_leader() {
   heartbeat_at_ = now_ + options_.heartbeat;
   quorum_at_ = now_ + options_.election_timeout_max;
   term_start_ = log_.last_index().next();
-  append_own(Buffer(), false);  // commits what earlier leaders left (P1), and says who leads
+  append_own(Buffer(), false);  // the no-op commits earlier terms (P1) and announces the leader
   feed_all();
   if (planted("raft: decides before its own term is applied")) ready_ = out_->ready = true;
 }
@@ -199,7 +198,7 @@ void Core::end_leadership() {
   out_->configured = true;
 }
 
-// A leader without a working majority, or with a disk that does not answer (S20), is in the way.
+// A leader steps down if it has no working majority or its own disk hangs (S20).
 void Core::check_quorum() {
   quorum_at_ = now_ + options_.heartbeat;
   size_t working = 0;
@@ -254,7 +253,7 @@ void Core::handle(const Message& message, const VoteReply& reply) {
   count(message.from, reply.granted, reply.conditional, reply.remembered);
 }
 
-// The leader that this node follows asks for it, and no other.
+// Accepted only from this node's current leader.
 void Core::handle(const Message& message, const TimeoutNow&) {
   if (role_ != Role::kFollower || leader_ != message.from) return;
   if (!may_campaign() || installing_ || own_disk_hangs()) return;

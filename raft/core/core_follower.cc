@@ -1,4 +1,4 @@
-// What a follower does: verify, append, acknowledge what is durable, take a snapshot.
+// The follower: checks and appends entries, acknowledges durable ones, and installs snapshots.
 
 #include <glog/logging.h>
 
@@ -9,8 +9,8 @@
 
 namespace barnabas::raft {
 
-// Identical to the leader's log and on this disk. Nothing else is ever promised: not on an empty
-// request, not on a repeated one (P15).
+// The prefix that matches the leader's log and is on this node's disk. A follower never
+// acknowledges more, even for an empty or repeated request (P15).
 LogIndex Core::acknowledgeable() const {
   if (planted("raft: acknowledges before the sync")) return verified_;
   if (planted("raft: acknowledges an unverified tail")) return log_.durable();
@@ -25,7 +25,7 @@ void Core::acknowledge() {
 void Core::handle(const Message& message, const AppendRequest& request) {
   heard_leader(message.from);
   if (installing_) return;
-  // What lies at or below the commit index is the same everywhere: such entries are skipped unread.
+  // Entries up to the commit index are the same on every node, so they are skipped unchecked.
   size_t skip = 0;
   EntryId previous = request.previous;
   while (previous.index < commit_ && skip < request.entries.size()) {
@@ -102,7 +102,7 @@ void Core::handle(const Message& message, const SnapshotOffer& offer) {
   out_->fetch = SnapshotFetch{message.from, offer};
 }
 
-// Whoever offered it, and whatever was offered since: a snapshot holds committed entries only.
+// The sender and any later offers do not matter, because a snapshot holds only committed entries.
 void Core::on(SnapshotArrived event) {
   if (role_ == Role::kLeader || event.snapshot.last.index <= commit_) return;
   if (log_.matches(event.snapshot.last)) {
@@ -140,11 +140,10 @@ void Core::leader_has_committed(LogIndex commit, uint64_t receiver_boot) {
   if (hard_.abstaining && !whole_at_.has_value()) whole_at_ = commit;
 }
 
-// Whole again: on this disk, verified, is all that the present leader had committed, in its own
-// term, when it knew of this start. What was committed before its term lies below that. What it
-// commits later rests on nothing that this node has said in an earlier start and may have lost: a
-// leader forgets that when it hears of a new one. Anything less would do only if the lost tail
-// were of earlier terms.
+// Abstention ends once this node has verified and synced everything that the current leader had
+// committed, in its own term, when it learned of this restart. That covers all earlier terms. Later
+// commits do not rely on this node's acknowledgements from before the restart, because the leader
+// discards those. A weaker condition would be safe only if the lost tail were from earlier terms.
 void Core::end_abstention() {
   if (!hard_.abstaining) return;
   if (planted("raft: whole before it has what it lost")) whole_at_ = commit_;
@@ -153,7 +152,7 @@ void Core::end_abstention() {
   } else {
     if (!leader_.has_value() || !whole_at_.has_value() || acknowledgeable() < *whole_at_) return;
     const bool own_term = log_.term_at(*whole_at_) == hard_.term;
-    whole_at_.reset();  // then the leader says more, soon
+    whole_at_.reset();  // the leader's next message sets a new target if needed
     if (!own_term) return;
   }
   HardState state = hard_;

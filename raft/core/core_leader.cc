@@ -1,4 +1,4 @@
-// What a leader does: append, feed the followers, commit, confirm reads.
+// The leader: appends, replicates and commits entries, and confirms reads.
 
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
@@ -52,7 +52,7 @@ void Core::feed_all() {
   for (auto& [peer, progress] : progress_) feed(peer, progress);
 }
 
-// Followers get entries before the leader's own disk has them; only counting waits.
+// Entries are sent before they are durable on the leader. Only commitment waits for the disk.
 void Core::feed(const VoterId& peer, Progress& progress) {
   while (role_ == Role::kLeader && progress.may_send(options_.inflight)) {
     const LogIndex next = progress.next();
@@ -81,7 +81,7 @@ void Core::feed(const VoterId& peer, Progress& progress) {
 
 void Core::offer(const VoterId& peer, Progress& progress) {
   if (!snapshot_.has_value() || snapshot_->last.index < log_.base().index) {
-    return;  // it is being made; the next heartbeat tries again
+    return;  // a snapshot is being taken; the next heartbeat tries again
   }
   progress.offer_snapshot();
   send(peer, *snapshot_);
@@ -148,17 +148,17 @@ void Core::handle(const Message& message, const HeartbeatReply& reply) {
   if (progress == nullptr) return;
   progress->confirmed_round = std::max(progress->confirmed_round, reply.round);
   const bool stalled = now_ - progress->contact() >= options_.heartbeat / 2;
-  // One that is to become a voter must get on with its snapshot: on(SnapshotRead).
+  // For a learner, only fetching more of the snapshot counts as progress: see on(SnapshotRead).
   const bool learns = learner_.has_value() && learner_->voter == message.from;
   if (progress->state() == Progress::State::kSnapshot && !learns) progress->made_progress(now_);
-  // Not accepted(): a heartbeat says nothing of the probe that is out.
+  // A heartbeat does not answer a pending probe: only a higher or complete match is accepted.
   if (reply.match > progress->match() || reply.match == log_.last_index()) {
     acknowledged(message.from, *progress, reply.match);
   } else if (progress->state() == Progress::State::kProbe) {
     progress->resume();
     feed(message.from, *progress);
   } else if (progress->state() == Progress::State::kReplicate && stalled) {
-    // Everything is out and nothing comes back: is the last of it lost? An empty append asks.
+    // Sent entries remain unacknowledged. An empty append finds out whether they were lost.
     const LogIndex sent{progress->next().value() - 1};
     if (const auto term = log_.term_at(sent)) {
       send(message.from, AppendRequest{{sent, *term}, commit_, {}, progress->boot()});
@@ -180,9 +180,9 @@ void Core::acknowledged(const VoterId& peer, Progress& progress, LogIndex match)
   if (handover_.has_value() && handover_->to == peer) consider_handover();
 }
 
-// By new voters nothing is counted, not even what lies below their entry, before it is on this disk
-// and remembered: until then nobody else may know of them, and where they are one more than an even
-// number, a majority of them need hold no majority of those before.
+// A new configuration commits nothing, not even earlier entries, until the leader has its entry on
+// disk and its voters in the hard state. Until then no other node may know of it, and if it adds
+// one voter to an even number, a new majority need not contain a majority of the old voters.
 void Core::advance_commit() {
   if (own_match() < history_.latest().index) return;
   const LogIndex reached = reached_by_majority(
@@ -204,7 +204,7 @@ void Core::advance_commit() {
 }
 
 void Core::on(ReadAsked event) {
-  // P6: before an entry of its own term is committed, a leader does not know what is.
+  // P6: a leader does not know the commit index until it commits an entry of its own term.
   if (role_ == Role::kLeader && planted("raft: reads without a round")) {
     out_->reads.push_back({event.id, true});
     return;

@@ -1,10 +1,10 @@
-// Who votes, and who leads next: one voter added or removed at a time, and leadership handed over.
+// Single-server membership changes and leadership transfer.
 //
-//   add:     learner, fed but never counted --caught up--> entry in the log: it votes
-//   remove:  entry in the log: it does not vote; fed for a while more, so that it learns of it
+//   add:     learner, replicated to but not counted --caught up--> entry appended: voter
+//   remove:  entry appended: no longer a voter; replicated to for a while, so that it learns of it
 //
-// A leader changes the voters only when an entry of its own term is committed (P10) and the change
-// before is, so that no two configurations that can both elect lie more than one voter apart.
+// A leader starts a change only after an entry of its own term (P10) and the previous change have
+// committed. So any two configurations that can both elect a leader differ by at most one voter.
 
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
@@ -17,8 +17,8 @@
 namespace barnabas::raft {
 namespace {
 
-// Named limit: a slot of the vote file holds two configurations (vote_file.h). Enough for six
-// voters with the longest names that DNS has.
+// A slot of the vote file must hold two configurations (vote_file.h). Enough for six voters with
+// the longest possible DNS names.
 constexpr size_t kConfigurationBytes = 1700;
 
 absl::Status can_be_remembered(const Configuration& configuration) {
@@ -32,7 +32,7 @@ absl::Status can_be_remembered(const Configuration& configuration) {
 
 }  // namespace
 
-// Whose answers mean anything: those of the electorate, and of everybody who is fed.
+// Responses count only from the electorate and from peers that this leader replicates to.
 bool Core::hears(const VoterId& voter) const {
   if (configuration().contains(voter) || progress_.count(voter) != 0) return true;
   if (planted("raft: vote of an unknown directory counted")) return true;
@@ -40,7 +40,7 @@ bool Core::hears(const VoterId& voter) const {
   return votes_.asked(voter);
 }
 
-// What of this leader's log is on that voter's disk.
+// The index up to which `voter` has this leader's log on disk.
 LogIndex Core::match_of(const VoterId& voter) const {
   if (voter == options_.self) {
     return planted("raft: acknowledges before the sync") ? log_.last_index() : own_match();
@@ -83,7 +83,7 @@ absl::Status Core::may_change() const {
   return absl::OkStatus();
 }
 
-// What an entry says holds from the moment in which this log has it.
+// A configuration takes effect as soon as its entry is appended.
 void Core::configure(const Entry& entry) {
   absl::StatusOr<Configuration> next = decode_configuration(entry.payload.view());
   CHECK(next.ok()) << "entry " << entry.index << ": " << next.status();
@@ -91,15 +91,14 @@ void Core::configure(const Entry& entry) {
   out_->configured = true;
 }
 
-// By the newest configuration of this log, and while that may not be committed, by the one before:
-// a tail can take both. A node that abstains adds them to what it remembers, since its log may have
-// had more.
+// The newest configuration's voters, plus the previous ones while it may be uncommitted: a torn
+// tail can lose both. An abstaining node also keeps its remembered voters, as its log may be short.
 RememberedVoters Core::voters_to_remember() const {
   const ConfigurationAt& latest = history_.latest();
   RememberedVoters now;
   if (latest.index.value() > 0) {
     const EntryId& known = hard_.remembered.newest;
-    // The entry itself may be gone, swallowed by a snapshot: then it is committed.
+    // The entry may have been compacted into a snapshot, in which case it is committed.
     const Term term = known.index == latest.index ? known.term : log_.base().term;
     now = {{latest.index, log_.term_at(latest.index).value_or(term)}, latest.configuration};
     if (change_pending()) {
@@ -114,7 +113,7 @@ RememberedVoters Core::voters_to_remember() const {
           now.voters.together_with(hard_.remembered.voters)};
 }
 
-// At the end of each step: nothing that is said in it rests on an entry that it has just appended.
+// Runs at the end of each step. That is early enough: no step acknowledges an entry it appended.
 void Core::remember_voters() {
   RememberedVoters now = voters_to_remember();
   if (now == hard_.remembered) return;
@@ -123,20 +122,21 @@ void Core::remember_voters() {
   set_hard_state(state);
 }
 
-// What a conditional vote tells.
+// The voters to name in a vote. Empty unless the vote is conditional.
 const RememberedVoters& Core::remembered() const {
   static const RememberedVoters kNothing;
   if (!hard_.abstaining || planted("raft: forgets whom it let vote")) return kNothing;
   return hard_.remembered;
 }
 
-// This log has that entry, or it was never committed: either way every configuration up to it that
-// was committed is in this log, and who votes by those is asked without being named.
+// True if this log has the entry, or the entry can never commit. Either way this log has every
+// committed configuration up to it, so their voters are asked even if no vote names them.
 bool Core::has_settled(const EntryId& configured) const {
   return configured.index <= commit_ || log_.matches(configured);
 }
 
-// How much of a leader's own log counts: a configuration only when it is remembered.
+// The leader's own match index. A configuration entry counts only once its voters are in the
+// durable hard state.
 LogIndex Core::own_match() const {
   if (durable_hard_.remembered.newest == hard_.remembered.newest) return log_.durable();
   const LogIndex below{std::max<int64_t>(0, history_.latest().index.value() - 1)};
@@ -170,8 +170,8 @@ void Core::on(VoterAdded event) {
   feed(event.voter, progress);
 }
 
-// Caught up: a round of what had come meanwhile took less than an election would, so that the new
-// voter cannot hold up the others.
+// A learner is caught up once a catch-up round takes less than an election timeout, so that it
+// cannot stall commits as a voter.
 void Core::consider_learner() {
   if (!learner_.has_value()) return;
   const Progress& progress = progress_.at(learner_->voter);
@@ -198,7 +198,7 @@ void Core::consider_learner() {
   out_->changed = append_configuration(configuration().with(learner.voter, learner.endpoint));
 }
 
-// A learner that answers, and never gets further, is given up all the same.
+// Only a new position counts as progress, so a learner that repeats requests still times out.
 void Core::on(SnapshotRead event) {
   const auto reader = progress_.find(event.by);
   if (reader == progress_.end()) return;
@@ -245,8 +245,8 @@ void Core::drop_departed() {
   }
 }
 
-// P12: a leader that removes itself goes on, without counting itself, until that is committed and
-// applied here: only then can it say so.
+// P12: a leader that removes itself keeps leading, without counting itself, until the change is
+// committed and applied here. Only then can it report success.
 void Core::leave_if_removed() {
   if (role_ != Role::kLeader || configuration().contains(options_.self)) return;
   if (applied_ < std::max(history_.latest().index, term_start_)) return;
@@ -285,7 +285,7 @@ void Core::on(TransferAsked event) {
   }
 }
 
-// What was proposed before goes to the one who takes over first: it could not win without it.
+// The target must first receive all earlier proposals, or it could not win the election.
 void Core::consider_handover() {
   if (!handover_.has_value()) return;
   if (now_ >= handover_->give_up) {

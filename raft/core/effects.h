@@ -1,6 +1,5 @@
-// What the core is told (events) and what it wants done (effects). Both are data: whoever runs a
-// core, the daemon's node or the simulator, carries the effects out in the order in which they
-// stand here, and knows nothing of Raft.
+// The core's inputs (events) and outputs (effects), both plain data. The caller, a node or the
+// simulator, executes the effects in the order declared here and needs no knowledge of Raft.
 
 #pragma once
 
@@ -17,11 +16,11 @@
 
 namespace barnabas::raft {
 
-// What must survive every crash before anything is said that rests on it.
+// Raft's persistent state. Must be durable before any message that depends on it is sent.
 struct HardState {
   Term term;
   std::optional<VoterId> vote;
-  // This node cut a log tail that it may have promised, and no leader has made it whole yet (S6).
+  // This node may have lost acknowledged entries, and votes conditionally until caught up (S6).
   bool abstaining = false;
   RememberedVoters remembered = {};
   friend bool operator==(const HardState&, const HardState&) = default;
@@ -33,25 +32,25 @@ struct TimerFired {};
 struct Received {
   Message message;
 };
-// The hard state given out with an earlier persist is on disk.
+// The hard state from an earlier Effects::persist is on disk.
 struct HardStateDone {
   HardState state;
 };
-// A sync of the log that was issued when the node was in term `issued_in`, and its log ended with
-// `last`, is complete. The index alone would not do: the suffix may have been replaced since, even
-// by entries of the same ids that are not on disk (P20).
+// A log sync has completed. It was issued in term `issued_in`, when the log ended with `last`. The
+// index alone is not enough: the suffix may have been replaced since, even by entries with the same
+// ids that are not on disk (P20).
 struct AppendDone {
   EntryId last;
   Term issued_in;
 };
-// Everything up to here, of what `apply` gave out, is in the state machine.
+// The state machine has applied the entries from Effects::apply up to `index`.
 struct Applied {
   LogIndex index;
 };
 struct Propose {
   Buffer payload;
 };
-// Change who votes. A new voter is first brought up to date, which may take long.
+// Membership changes. A new voter first catches up as a learner, which may take a long time.
 struct VoterAdded {
   VoterId voter;
   Endpoint endpoint;
@@ -59,14 +58,14 @@ struct VoterAdded {
 struct VoterRemoved {
   VoterId voter;
 };
-// Hand leadership over; nullopt: to the voter whose log is the most complete.
+// Transfers leadership. nullopt: to the voter with the most up-to-date log.
 struct TransferAsked {
   std::optional<VoterId> to;
 };
 struct ReadAsked {
   uint64_t id = 0;
 };
-// A link from or to this voter's process has ended, resp. is there.
+// A link from or to this peer's process has closed or opened.
 struct LinkClosed {
   VoterId peer;
 };
@@ -77,22 +76,21 @@ struct LinkOpened {
 struct SnapshotTaken {
   SnapshotOffer snapshot;
 };
-// The log behind a durable snapshot was dropped from storage: `base` is the last entry that is
-// gone.
+// Entries covered by a durable snapshot were deleted. `base` is the last deleted entry.
 struct Compacted {
   EntryId base;
 };
-// Somebody has asked for the bytes of an offered snapshot from here on.
+// A peer has requested the bytes of an offered snapshot, starting at `position`.
 struct SnapshotRead {
   VoterId by;
   EntryId last;
   uint64_t position = 0;
 };
-// An offered snapshot is here, verified and durable beside the present state.
+// An offered snapshot has been fetched and verified, and is durable but not yet installed.
 struct SnapshotArrived {
   SnapshotOffer snapshot;
 };
-// It has been switched to, and the log begins anew behind it.
+// The snapshot has replaced the applied state, and the log restarts after it.
 struct SnapshotInstalled {
   SnapshotOffer snapshot;
 };
@@ -115,7 +113,7 @@ struct RoleChange {
 
 struct ReadOutcome {
   uint64_t id = 0;
-  bool confirmed = false;  // false: this node does not lead (any more); nothing may be answered
+  bool confirmed = false;  // false: this node is not the leader and must not serve the read
 };
 
 struct SnapshotFetch {
@@ -127,25 +125,23 @@ struct Effects {
   // Durable first, then HardStateDone.
   std::optional<HardState> persist;
 
-  // The log keeps [.., keep]; what is above is replaced. Always durable together with or before
-  // what is appended after it (S17).
+  // Removes the entries above this index. Must be durable no later than subsequent appends (S17).
   std::optional<LogIndex> truncate_above;
   std::vector<Entry> append;  // then AppendDone, after a sync
-  bool sync_again = false;  // a completion was too old to count: one more sync, one more AppendDone
+  bool sync_again = false;    // an AppendDone was stale: sync again and send another
 
   std::vector<Message> send_now;
-  // Only when the last hard state given out, in this or an earlier batch, is durable.
+  // Sent only once the latest `persist`, from this or an earlier step, is durable.
   std::vector<Message> send_after_sync;
 
   std::vector<Entry> apply;                          // committed, in order; then Applied
-  std::optional<absl::StatusOr<LogIndex>> proposed;  // the answer to Propose
+  std::optional<absl::StatusOr<LogIndex>> proposed;  // the result of Propose
   std::vector<ReadOutcome> reads;                    // after `apply`
-  // The change of the voters that was asked for: its entry, as soon as there is one, or why there
-  // will be none.
+  // The result of a membership change: the index of its entry once appended, or why it failed.
   std::optional<absl::StatusOr<LogIndex>> changed;
-  // Leadership is not handed over, and why. That it is handed over shows in `role`.
+  // Why a leadership transfer failed. A successful one shows up in `role`.
   std::optional<absl::Status> transfer_refused;
-  bool configured = false;  // other voters, or other ones are fed: who is to be reached has changed
+  bool configured = false;  // the voters, or other peers that must be reachable, have changed
 
   std::optional<SnapshotFetch> fetch;
   std::optional<SnapshotOffer> install;  // then SnapshotInstalled
@@ -153,7 +149,7 @@ struct Effects {
   std::optional<RoleChange> role;
   bool ready = false;  // leader: an entry of its own term has been applied (S2)
 
-  // The log could not be read where it must be: the node is finished.
+  // Entries that must exist could not be read. The node must stop.
   absl::Status fatal;
 
   Instant next_timer;  // TimerFired is due then, not before

@@ -10,7 +10,7 @@ namespace {
 
 // Enough for followers that are a little behind; the others are served from the page cache.
 constexpr size_t kMemoryBytes = size_t{4} << 20;
-// What an entry costs beside its payload.
+// Memory use of an entry in addition to its payload.
 constexpr size_t kEntryOverhead = 64;
 
 }  // namespace
@@ -93,7 +93,7 @@ void LogView::compact(const EntryId& base) {
     recent_bytes_ -= recent_.front().payload.size() + kEntryOverhead;
     recent_.pop_front();
   }
-  // The leadership that spans the base now begins behind it.
+  // The term that contains the base now starts just after it.
   while (terms_.size() > 1 && terms_[1].first <= base.index.next()) terms_.erase(terms_.begin());
   if (!terms_.empty() && terms_.front().first <= base.index) {
     terms_.front().first = base.index.next();

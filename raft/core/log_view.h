@@ -4,7 +4,7 @@
 //   base | first ...... durable ...... last
 //   (gone, in the snapshot)  (on disk)   (handed to the store, not yet known to be on disk)
 //
-// Terms of all entries are kept in memory, one number per leadership, so that matching never reads.
+// All terms are kept in memory, one TermStart each, so that log matching never reads the disk.
 
 #pragma once
 
@@ -35,7 +35,7 @@ struct TermStart {
   LogIndex first;
 };
 
-// What a start found on disk, all of it durable.
+// The log as found at startup. All of it is durable.
 struct LogShape {
   EntryId base;  // the entry before the first; {0, 0} for a log from the beginning
   LogIndex last;
@@ -61,8 +61,8 @@ class LogView {
   void append(Entry entry);  // at last + 1
   void truncate_above(LogIndex keep);
   void mark_durable(LogIndex index);
-  void restart_behind(const EntryId& base);  // a snapshot took the place of everything
-  void compact(const EntryId& base);         // the store has dropped what lies at and below
+  void restart_behind(const EntryId& base);  // a snapshot has replaced the whole log
+  void compact(const EntryId& base);         // the store has deleted entries up to `base`
 
   absl::StatusOr<std::vector<Entry>> read(LogIndex from, LogIndex below, size_t max_bytes) const;
 

@@ -1,10 +1,8 @@
-// What voters say to each other, as plain values. The core knows nothing of protobuf: wire.h
-// converts at the edge.
+// Raft messages as plain values. The core does not use protobuf; wire.h converts.
 //
-// Every message carries the term of its sender and who exactly is meant: a voter is (node id,
-// directory id), so a node that came back with an empty disk is somebody else (P16). `boot` counts
-// the starts of the sender's process: answers of an earlier start prove nothing about the present
-// one (F12).
+// Every message carries the sender's term and the exact receiver. A voter is (node id, directory
+// id), so a node that returns with an empty disk is a different voter (P16). `boot` is the sender's
+// start count: a response from before a restart proves nothing about the current process (F12).
 
 #pragma once
 
@@ -28,9 +26,9 @@ struct EntryId {
 };
 
 enum class EntryKind {
-  kDecision,       // the state machine's (S1)
-  kBlank,          // a leader's first; no payload
-  kConfiguration,  // who votes from here on; the state machine sees a blank one
+  kDecision,       // a state machine command (S1)
+  kBlank,          // the no-op that starts a leader's term; no payload
+  kConfiguration,  // a new set of voters; the state machine sees a blank entry
 };
 
 // The payload is shared, never copied, on its way to log and peers.
@@ -46,23 +44,23 @@ struct Entry {
   EntryId id() const { return {index, term}; }
 };
 
-// Whom a voter has let vote. Durable before it acknowledges the entry that brought the newest, so
-// that it knows of that configuration also when the entry is lost with a torn tail (S6).
+// The voters of a node's recent configurations. Durable before the node acknowledges the newest
+// configuration entry, so that it still knows them if that entry is lost with a torn tail (S6).
 struct RememberedVoters {
-  EntryId newest;  // the entry of the newest; 0: none but the founding one
-  // By that one, and by the one before while it may not be committed; of a node that abstains, by
-  // every one that its log has had since it was whole.
+  EntryId newest;  // the newest configuration entry; 0: only the founding configuration
+  // The voters of `newest`, plus the previous voters while `newest` may be uncommitted. An
+  // abstaining node adds those of every configuration in its log since it began to abstain.
   Configuration voters;
   friend bool operator==(const RememberedVoters&, const RememberedVoters&) = default;
 };
 
-// "Would you vote for me in `campaign`?" Binds nobody and changes nothing durable (I18).
+// Asks if the receiver would vote in term `campaign`. Not binding; changes no durable state (I18).
 struct PreVoteRequest {
   Term campaign;
   EntryId last;
 };
 struct PreVoteReply {
-  Term campaign;  // the question that this answers
+  Term campaign;  // copied from the request
   bool granted = false;
   bool conditional = false;  // see VoteReply
   RememberedVoters remembered = {};
@@ -70,12 +68,12 @@ struct PreVoteReply {
 
 struct VoteRequest {  // for the message's term
   EntryId last;
-  bool transfer = false;  // the leader itself has asked for it: nobody needs to protect it
+  bool transfer = false;  // leadership transfer: voters may grant it despite a live leader
 };
 struct VoteReply {
   bool granted = false;
-  // The voter may have lost a promised tail (S6): its vote counts only in a unanimous election, and
-  // unanimous means those as well whom it remembers, if it is conditional.
+  // The voter may have lost acknowledged entries (S6). Its vote counts only in a unanimous
+  // election, which must then also include the voters in `remembered`.
   bool conditional = false;
   RememberedVoters remembered = {};
 };
@@ -83,21 +81,21 @@ struct VoteReply {
 struct AppendRequest {
   EntryId previous;
   LogIndex commit;
-  std::vector<Entry> entries;  // contiguous behind `previous`
-  // The receiver's start of which the leader knew when it said so: what was acknowledged before
-  // that one counts for nothing that is committed later. 0: none, or `commit` is not all.
+  std::vector<Entry> entries;  // contiguous after `previous`
+  // The receiver's start count as the leader knows it. Later commits ignore acknowledgements from
+  // earlier starts. 0: unknown, or `commit` is below the leader's commit index.
   uint64_t receiver_boot = 0;
 };
 struct AppendReply {
   bool accepted = false;
   LogIndex match;    // accepted: identical to the leader's log and on this voter's disk up to here
   LogIndex refused;  // otherwise: the previous.index that did not match ...
-  EntryId hint;      // ... and the last entry of this log that could
+  EntryId hint;      // ... and the follower's last entry that could match
 };
 
 struct Heartbeat {
   LogIndex commit;             // never above what the receiver has acknowledged to this leader
-  uint64_t round = 0;          // 0: only news of `commit`, not to be answered
+  uint64_t round = 0;          // 0: only updates `commit` and gets no response
   uint64_t receiver_boot = 0;  // as in AppendRequest
 };
 struct HeartbeatReply {
@@ -105,16 +103,16 @@ struct HeartbeatReply {
   LogIndex match;  // as in AppendReply
 };
 
-// The entries you need are gone; here is what they led to. The bytes are fetched by position, apart
-// from the core (snapshot_transfer.h).
+// Starts InstallSnapshot: the entries that the follower needs have been compacted. The follower
+// fetches the bytes by position, outside the core (snapshot_receiver.h).
 struct SnapshotOffer {
   EntryId last;  // the last entry that the snapshot covers
   uint64_t size = 0;
   uint32_t checksum = 0;
-  ConfigurationAt configuration = {};  // that held there; no voters: the founding one
+  ConfigurationAt configuration = {};  // as of `last`; no voters: the founding one
 };
 
-// "You have all that I have. Take over": the receiver campaigns at once.
+// Leadership transfer: the receiver's log is up to date, and it starts an election at once.
 struct TimeoutNow {};
 
 using Body = std::variant<PreVoteRequest, PreVoteReply, VoteRequest, VoteReply, AppendRequest,

@@ -10,7 +10,7 @@ void Progress::restarted(uint64_t boot) {
   told_commit = LogIndex{0};
   confirmed_round = 0;
   fetches_ = {};
-  // Where its log ends now is not known; the first probe will tell.
+  // The end of the follower's log is unknown until the first probe is answered.
   probe_behind(LogIndex{std::max<int64_t>(next_.value() - 1, 0)});
 }
 
@@ -44,8 +44,8 @@ bool Progress::accepted(LogIndex match) {
   const bool news = match > match_;
   match_ = std::max(match_, match);
   next_ = std::max(next_, match_.next());
-  // Whatever it stands behind now, an older snapshot than the one that was offered last too: where
-  // the log does not go on from there, that shows at once.
+  // Any progress ends the snapshot state, even a snapshot older than the last one offered. If the
+  // leader's log does not continue from there, Core::feed() offers a snapshot again at once.
   if (state_ == State::kProbe || (state_ == State::kSnapshot && news)) {
     probe_behind(match_);
     state_ = State::kReplicate;
@@ -59,7 +59,7 @@ bool Progress::refused(LogIndex refused, LogIndex retry_behind) {
     probe_behind(std::max(match_, std::min(retry_behind, refused)));
     return true;
   }
-  // A probe is answered by the very index it asked about, or the answer belongs to an older one.
+  // A response to the current probe names that probe's prevLogIndex. Any other response is stale.
   if (state_ == State::kProbe && refused.next() != next_) return false;
   if (state_ == State::kSnapshot) return false;
   const LogIndex below{refused.value() - 1};

@@ -1,14 +1,14 @@
-// What a leader knows of one follower's log, and how it feeds it.
+// The leader's replication state for one follower: nextIndex, matchIndex and flow control.
 //
 //   probe -------- accepted --------> replicate
 //     ^  \                             |    |
 //     |   \--- entries are gone -->  snapshot  <--- entries are gone
 //     \---- installed / refused -------/
 //
-// probe: where the logs agree is not known; one message at a time. replicate: messages go out
-// without waiting, up to the limits in flight. snapshot: nothing is sent until the follower says
-// that it stands behind the snapshot. `match` only ever repeats the follower's own words: durable
-// there, identical here.
+// probe: the point where the logs match is unknown; one message at a time. replicate: messages are
+// pipelined up to the in-flight limits. snapshot: no entries are sent until the follower reports
+// that it has installed the snapshot. `match` comes only from the follower's acknowledgements: up
+// to that index its log is durable and identical to the leader's.
 
 #pragma once
 
@@ -38,12 +38,12 @@ class Progress {
   LogIndex next() const { return next_; }
   uint64_t boot() const { return boot_; }
 
-  // The last answer that showed progress: what check-quorum counts. A follower that answers but
-  // does not get entries onto its disk is no part of a working quorum (P2).
+  // The time of the last response that showed progress, for check-quorum. A follower that responds
+  // but cannot get entries onto its disk does not count toward a working quorum (P2).
   Instant contact() const { return contact_; }
   void made_progress(Instant now) { contact_ = now; }
 
-  // The follower's process has started anew: nothing it said before counts any more.
+  // The follower's process has restarted, so its earlier responses no longer count.
   void restarted(uint64_t boot);
   void set_boot(uint64_t boot) { boot_ = boot; }
 
@@ -51,21 +51,21 @@ class Progress {
   bool may_send(const InflightLimits& limits) const;
   void sent(LogIndex last, size_t bytes);
 
-  // Durable and identical up to `match`. True if that is news.
+  // The follower's log is durable and identical up to `match`. True if match() advanced.
   bool accepted(LogIndex match);
-  // It refused an append behind `refused`; `retry_behind` is the best guess of where the logs
-  // agree. False: an old answer, nothing changed.
+  // The follower rejected an append with prevLogIndex `refused`. `retry_behind` is the best guess
+  // of where the logs match. False: the response is stale, and nothing changed.
   bool refused(LogIndex refused, LogIndex retry_behind);
-  // Lost messages are not told: let another probe out.
+  // Allows another probe, since the last one may have been lost without notice.
   void resume() { waiting_ = false; }
 
   void offer_snapshot();
-  // It asks for the bytes of this snapshot from here on. False: not for the first time.
+  // The follower requested this snapshot from `position`. False: a repeated request, not progress.
   bool asked_for(const EntryId& snapshot, uint64_t position);
-  // It goes on from here, or from further on: it has this, or is fetching it.
+  // The follower needs only entries above this index. It has the rest or is fetching a snapshot.
   LogIndex goes_on_behind() const { return std::max(match_, fetches_.index); }
 
-  LogIndex told_commit;          // what the follower has been told of the commit index
+  LogIndex told_commit;          // the commit index last sent to the follower
   uint64_t confirmed_round = 0;  // the latest heartbeat round that it answered
 
  private:
@@ -77,8 +77,8 @@ class Progress {
   uint64_t boot_ = 0;
   Instant contact_;
   bool waiting_ = false;  // probe: one message is out
-  EntryId fetches_;       // the last entry of the snapshot that it asked for last
-  uint64_t fetched_ = 0;  // so much of it
+  EntryId fetches_;       // identifies the snapshot that the follower last requested
+  uint64_t fetched_ = 0;  // the highest position requested in that snapshot
   struct Sent {
     LogIndex last;
     size_t bytes;

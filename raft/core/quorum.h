@@ -9,8 +9,8 @@
 
 namespace barnabas::raft {
 
-// The highest index that a majority has reached; `reached` is asked once per voter. What is durable
-// on a majority survives in every later majority, which is all that commitment rests on.
+// The highest index that a majority has reached. Calls `reached` once per voter. Commitment relies
+// on this: an entry that is durable on one majority is present in every later majority.
 LogIndex reached_by_majority(const Configuration& configuration,
                              absl::FunctionRef<LogIndex(const VoterId&)> reached);
 

@@ -1,9 +1,8 @@
 // Read-index: which reads a leader may answer, and when.
 //
-// A read asked now is confirmed when a majority has answered a heartbeat that went out afterwards
-// (so nobody else can have committed anything before it was asked) and everything that was
-// committed when it was asked has been applied. Reads that come while a round is out share the next
-// one.
+// A read is confirmed once a majority has answered a heartbeat sent after the read arrived, which
+// proves that no other leader committed anything before it. The leader must also have applied its
+// commit index as of the read's arrival. Reads that arrive during a round share the next round.
 
 #pragma once
 
@@ -34,7 +33,7 @@ class Reads {
   struct Read {
     uint64_t id;
     LogIndex index;
-    uint64_t round;  // the first round that began after it was asked
+    uint64_t round;  // the first round that starts after the read arrived
   };
   bool begin_round();
 

@@ -1,16 +1,16 @@
-// The count of one election, or of one round of asking before it.
+// Counts the votes of one election or pre-vote.
 //
-// Won by a majority of unconditional votes, or by everybody's vote. A voter that may have lost a
-// promised tail (S6) votes conditionally: the entry it may have lost can be missing from its vote's
-// judgement, so its vote must not complete a majority. When every voter takes part, the winner's
-// log is the best of all logs there are, and nothing better can be had.
+// A candidate wins with a majority of unconditional votes, or unanimously. A voter that may have
+// lost acknowledged entries (S6) votes conditionally: its up-to-date check ignores those entries,
+// so its vote must not complete a majority. A unanimous winner has the best surviving log.
 //
-// Who is "every"? Those of the candidate's configuration; while a change of the voters may not be
-// committed, those before it as well, because what was committed among them may lie whole only on
-// the one that is going; and those whom the conditional votes name. The entry that a voter lost may
-// have been the one that let somebody vote, and what was committed since may lie whole only there.
-// Of those who made a configuration the committed one, at least one votes by the configuration
-// before it too, so is asked: it has the entry, and refuses, or has lost it, and names its voters.
+// A unanimous election needs:
+// - The voters of the candidate's configuration.
+// - The previous voters, while a change may be uncommitted. The departing voter may hold the only
+//   intact copy of an entry that they committed.
+// - The voters that conditional votes name. A lost entry may have added a voter, which may hold the
+//   only intact copy of later commits. A previous voter acknowledged each committed change and is
+//   asked: it either has the entry and refuses its vote, or has lost it and names its voters.
 
 #pragma once
 
@@ -23,13 +23,13 @@ namespace barnabas::raft {
 
 class Votes {
  public:
-  // The first answer of a voter stands.
+  // Only a voter's first response counts.
   void record(const VoterId& voter, bool granted, bool conditional);
-  // Named by a conditional vote. True if anybody is new.
+  // Adds the voters that a conditional vote named. True if any of them is new.
   bool also_need(const Configuration& voters);
   const Configuration& also_needed() const { return also_needed_; }
   bool won(const Configuration& configuration, const Configuration& before) const;
-  // True if it has not been asked yet.
+  // Marks `voter` as asked. True if it had not been asked before.
   bool ask(const VoterId& voter) { return asked_.insert(voter).second; }
   bool asked(const VoterId& voter) const { return asked_.count(voter) != 0; }
   void clear();
