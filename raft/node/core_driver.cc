@@ -43,8 +43,8 @@ void CoreDriver::feed_next(Event event) {
   events_.push_front(std::move(event));
 }
 
-// Whoever is told something may propose at once, and relies on last_index() having moved when
-// propose() returns. So nobody is told anything from inside a step.
+// A callback may propose at once, and relies on last_index() having advanced when propose()
+// returns. So callbacks never run inside a step.
 void CoreDriver::run_deferred() {
   if (telling_) return;
   telling_ = true;

@@ -38,7 +38,7 @@ class CoreDriver {
   bool is_voter() const {
     return running() && core_->configuration().contains(core_->options().self);
   }
-  // Changes with every start() and stop(). Disk completions from an earlier life must be ignored.
+  // Changes with every start() and stop(). Ignore disk completions issued under an earlier value.
   uint64_t life() const { return life_; }
 
   // Drops the event if there is no core.

@@ -8,7 +8,7 @@
 namespace barnabas::raft {
 namespace {
 
-// A node without disk space looks again after this.
+// A node without disk space retries after this delay.
 constexpr Duration kResume = std::chrono::milliseconds(1000);
 
 }  // namespace
@@ -23,7 +23,7 @@ void DiskTrouble::storage_failed(const absl::Status& status) {
   }
 }
 
-// D5: without space, step down and keep vote and term; go on by itself when there is space.
+// D5: on a full disk, step down but keep term and vote. Resume automatically once there is space.
 void DiskTrouble::suspend(const absl::Status& status) {
   LOG(ERROR) << "controller " << self_ << " takes no part in the quorum: " << status
              << ". Usual cause: a full disk. It goes on by itself when there is space";
@@ -32,7 +32,7 @@ void DiskTrouble::suspend(const absl::Status& status) {
   resume_.after(kResume, [this] { restart_(); });
 }
 
-// P13: an fsync is never tried again; what the disk holds is found out by a new process.
+// P13: a failed fsync is never retried. A new process must find out what the disk holds.
 void DiskTrouble::stop_for_good(const absl::Status& status) {
   LOG(ERROR) << "controller " << self_ << " stops for good: " << status;
   fatal_ = status;

@@ -7,9 +7,9 @@
 namespace barnabas::raft {
 namespace {
 
-// Nodes that do not form a cluster yet tell each other again who they are.
+// Nodes repeat their introductions at this interval until the cluster is formed.
 constexpr Duration kIntroduceEvery = std::chrono::milliseconds(100);
-// Whoever leads next must know of those who wait to be added.
+// Observers keep introducing themselves so that any new leader knows which nodes can be added.
 constexpr Duration kObserverIntroducesEvery = std::chrono::milliseconds(500);
 
 }  // namespace
@@ -38,7 +38,7 @@ void FormationDriver::link_opened(ControllerId peer) {
 }
 
 void FormationDriver::link_closed(ControllerId peer, bool accepted) {
-  // What it said of itself came over the link that it had opened.
+  // The peer's introduction arrived on the link that the peer opened.
   if (!persistence_.formed() && accepted) formation_->lost(peer);
 }
 
@@ -49,7 +49,7 @@ std::string FormationDriver::received(const VoterId& from, const FormationBody& 
     const bool here = persistence_.formed() && said->state == FormationState::kFormed &&
                       said->founding.cluster_id == founding.cluster_id;
     if (directory_.introduced(from, *said, here)) connections_.reach_soon();
-    // One that is no voter is not dialled, and learns over its own link where it is.
+    // Non-voters are not dialled, so reply with the cluster's identity on the sender's own link.
     const bool is_member = driver_.running() && driver_.core().configuration().contains(from);
     if (persistence_.formed() && !is_member) {
       answer = introduction_to(from.id, {FormationState::kFormed, founding, {}, {}});
@@ -70,7 +70,7 @@ void FormationDriver::on_durable() {
 
 void FormationDriver::introduce_again() {
   introduce_timer_.cancel();
-  // A voter of its own log that hears no leader may be none by the log of the others.
+  // A node that is a voter in its own log but hears no leader may have been removed.
   const bool settled =
       persistence_.formed() && driver_.is_voter() && driver_.core().leader().has_value();
   if (!connections_.is_open() || settled) return;

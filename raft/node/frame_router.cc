@@ -23,7 +23,7 @@ void FrameRouter::link_closed(ControllerId peer, bool accepted) {
   if (driver_.running()) driver_.feed(LinkClosed{directory_.voter(peer)});
 }
 
-// F14: what is meant for another cluster or for an earlier owner of this address is dropped.
+// F14: frames for another cluster or for an earlier owner of this address are dropped.
 bool FrameRouter::is_for_us(const FrameHead& head) const {
   return persistence_.formed() && head.cluster_id == persistence_.record().founding.cluster_id &&
          head.to == VoterId{options_.self, options_.directory_id};

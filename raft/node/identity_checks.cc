@@ -23,7 +23,7 @@ IdentityChecks::IdentityChecks(const Options& options, const Clock& clock, Rando
       clock_(clock),
       driver_(driver),
       persistence_(persistence),
-      // Never 0, and another one also where the random numbers are the same every time.
+      // Never 0, and differs between starts even if the random numbers repeat.
       session_((random.fork("session")->next() + session_salt(clock)) | 1) {}
 
 void IdentityChecks::recovered() {
@@ -37,9 +37,8 @@ void IdentityChecks::recovered() {
             hard.abstaining};
 }
 
-// A directory of another cluster: whom this node was told to work with agree on a cluster that is
-// not its own, which has no leader. One or two addresses that were given to others since are no
-// reason.
+// Detects a directory of another cluster: a majority of the configured peers agree on a different
+// cluster id while this node's cluster has no leader. A few reassigned addresses are not enough.
 absl::Status IdentityChecks::met_stranger(ControllerId who, const std::string& cluster) {
   const absl::Status wrong = absl::FailedPreconditionError(
       absl::StrCat("the directory ", options_.directory, " belongs to cluster ",
@@ -73,8 +72,8 @@ void IdentityChecks::remember(const Message& message, const std::vector<Acquaint
   }
 }
 
-// What this leader remembers of the voters goes along with heartbeats, so that it is not lost with
-// it. Not with every one: reads make many.
+// The leader attaches its records of the voters to heartbeats, so that they survive its failure.
+// This is rate-limited, because reads cause many heartbeats.
 std::vector<Acquaintance> IdentityChecks::memories_with(const Message& message) {
   const auto* beat = std::get_if<Heartbeat>(&message.body);
   if (beat == nullptr || beat->round == 0) return {};
@@ -82,7 +81,7 @@ std::vector<Acquaintance> IdentityChecks::memories_with(const Message& message) 
   Instant& told = memories_told_[message.to.id];
   if (clock_.now() - told < options_.heartbeat / 2) return {};
   told = clock_.now();
-  // Its own disk counts for what is committed like any other.
+  // The leader's own log counts toward commitment, so it gets a record too.
   const VoterId self{options_.self, options_.directory_id};
   if (acquaintances_.heard(self, {persistence_.record().boot, session_})) {
     acquaintances_.acknowledged(self, driver_.core().log().durable(), message.term);

@@ -38,9 +38,9 @@ class IdentityChecks {
   bool heard(const FrameHead& head) {
     return acquaintances_.heard(head.from, {head.boot, head.session});
   }
-  // Records a received message and the leader's memories that came with it.
+  // Records a received message, and the leader's records of the voters that came with it.
   void remember(const Message& message, const std::vector<Acquaintance>& memories);
-  // The memories to attach to an outgoing message.
+  // The records of the voters to attach to an outgoing message.
   std::vector<Acquaintance> memories_with(const Message& message);
 
  private:
@@ -51,10 +51,10 @@ class IdentityChecks {
   const uint64_t session_;
   FoundAtStart found_;
   Acquaintances acquaintances_;
-  std::map<ControllerId, Instant> memories_told_;  // leading: when each follower had all of them
+  std::map<ControllerId, Instant> memories_told_;  // leader: when records last went to a follower
   struct Stranger {
     std::string cluster;
-    Instant since;  // no leader of this node's own cluster was known in between
+    Instant since;  // this node has known no leader of its own cluster since then
   };
   std::map<ControllerId, Stranger> strangers_;
 };

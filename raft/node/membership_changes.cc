@@ -9,7 +9,7 @@
 namespace barnabas::raft {
 namespace {
 
-// One that was asked to take over, and told so, is elected by then or not at all.
+// A transfer fails if no new leader is known within this many election timeouts.
 constexpr int kTransferTimeouts = 3;
 
 }  // namespace
@@ -115,7 +115,7 @@ void MembershipChanges::leadership_ended() {
   }
 }
 
-// From inside a step nobody is told anything; without a core there are no steps.
+// Callbacks must not run inside a step. Without a core there are no steps.
 void MembershipChanges::answer(Changed done, const absl::Status& status) {
   if (!driver_.running()) {
     done(status);

@@ -40,7 +40,7 @@ class MembershipChanges {
   void answer_transfer(const absl::Status& status);
 
  private:
-  // Has told `done` why there can be no change now.
+  // True if no change is possible now. In that case `done` has been called with the reason.
   bool refuses_change(Changed& done);
   void answer(Changed done, const absl::Status& status);
   void answer_change(const absl::Status& status);

@@ -29,7 +29,7 @@ void MessageSender::drop_unsent() {
   gathered_.clear();
 }
 
-// Entries wait for the end of the loop's turn: what else it appends goes along.
+// Appends wait for the end of the loop turn, so that later entries can join the same message.
 void MessageSender::send(Message message) {
   if (gathered_.joined(message)) return;
   if (const auto before = gathered_.take(message.to)) transmit(*before);
@@ -56,7 +56,7 @@ void MessageSender::transmit(const Message& message) {
   VLOG(2) << describe(message);
   const Channel channel =
       payload_bytes(message.body) > kBulkBytes ? Channel::kRaftBulk : Channel::kRaft;
-  // This node may remember more than when it opened the link, and an old disk has no vote.
+  // Resend the peer's record, which may be newer now: a restored disk must not vote.
   const bool about_a_vote = std::holds_alternative<VoteRequest>(message.body) ||
                             std::holds_alternative<VoteReply>(message.body);
   if (about_a_vote) tell_memories(message.to.id);
@@ -64,12 +64,12 @@ void MessageSender::transmit(const Message& message) {
                              identity_.memories_with(message));
   ++sent_messages_;
   sent_bytes_ += static_cast<int64_t>(frame.size());
-  // The leader and a candidate may be of a configuration that this log does not have yet.
+  // The receiver may be a leader or candidate from a configuration that this log does not have yet.
   const bool sent = connections_.send(message.to.id, channel, std::move(frame));
   if (!sent && directory_.seek(message.to.id)) connections_.reach_soon();
 }
 
-// Before anything else on this link: it may be asked for its vote next.
+// Must come first on a link, because the peer may be asked for its vote next.
 void MessageSender::tell_memories(ControllerId peer) {
   for (const auto& [voter, remembered] : identity_.acquaintances().all()) {
     if (voter.id != peer) continue;

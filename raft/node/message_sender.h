@@ -49,7 +49,7 @@ class MessageSender {
   PeerConnections& connections_;
   std::deque<std::pair<uint64_t, Message>> held_;  // until that version is durable
   GatheredAppends gathered_;
-  bool ending_turn_ = false;  // soon
+  bool ending_turn_ = false;  // end_turn() is scheduled
   int64_t sent_messages_ = 0;
   int64_t sent_bytes_ = 0;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -30,7 +30,7 @@
 namespace barnabas::raft {
 namespace {
 
-// A node that hears no leader for so long tells the others who and where it is.
+// A node that knows no leader for this long introduces itself to its peers again.
 constexpr Duration kIntroduceAfter = std::chrono::milliseconds(2000);
 
 CoreOptions core_options(const Options& options, const VoteRecord& record) {
@@ -197,7 +197,7 @@ void NodeImpl::drop_core() {
   connections_.close();
 }
 
-// In the order that effects.h gives. What fails ends the rest.
+// Runs the effects of one step (effects.h). A failed write skips the rest.
 void NodeImpl::run(Effects effects) {
   if (!persistence_.write(effects)) return;
   sender_.send_all(effects);
@@ -220,7 +220,7 @@ void NodeImpl::run(Effects effects) {
 
 void NodeImpl::apply(const std::vector<Entry>& entries) {
   for (const Entry& entry : entries) {
-    // Who votes is no business of the state machine: it sees that there was an entry.
+    // The state machine sees a configuration entry as an empty entry.
     machine_.apply(entry.index, entry.term,
                    entry.configures ? std::string_view() : entry.payload.view());
   }
@@ -233,7 +233,7 @@ void NodeImpl::apply(const std::vector<Entry>& entries) {
 }
 
 void NodeImpl::role_changed(const RoleChange& change) {
-  if (change.role == Role::kLeader) {  // told when ready (S2)
+  if (change.role == Role::kLeader) {  // the state machine is told once the core is ready (S2)
     changes_.answer_transfer(absl::AbortedError("this node was elected again"));
     return;
   }

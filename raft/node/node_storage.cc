@@ -96,7 +96,7 @@ class Recovery {
     return absl::OkStatus();
   }
 
-  // Durable before anything is cut: the next start sees a log that holds together.
+  // Must be durable before the truncation: afterwards the log looks intact to the next start.
   absl::Status abstain() {
     if (out_.record.formation != FormationState::kFormed) return absl::OkStatus();
     if (planted("raft: a cut tail is forgotten")) return absl::OkStatus();
@@ -110,7 +110,7 @@ class Recovery {
     return bound_state_machine();
   }
 
-  // What only another voter can mend. Any committed state that reaches the log will do.
+  // Reports state that only another voter can supply. Any snapshot that reaches `at_least` will do.
   absl::Status missing(LogIndex at_least, const absl::Status& why) {
     const bool others = others_vote();
     if (others) out_.wanted = at_least;
@@ -136,7 +136,7 @@ class Recovery {
     LOG(WARNING) << why;
     out_.why_wanted = std::string(why.message());
     if (is_switch(out_.record.last_round)) {
-      shape_.base.index = shape_.last = *out_.wanted;  // what the switch leads to
+      shape_.base.index = shape_.last = *out_.wanted;  // the log as it will be after the install
     } else {
       out_.record.last_round = out_.log->round();
     }
@@ -145,8 +145,8 @@ class Recovery {
     return std::move(out_);
   }
 
-  // An empty log does not know the entry below its first; the state that was switched to with it
-  // does, and so does the snapshot that it stands behind.
+  // An empty log does not record the term of its base entry. Take it from the applied state or the
+  // snapshot that ends there.
   absl::Status find_base() {
     if (shape_.last > shape_.base.index || shape_.base.index.value() == 0) return absl::OkStatus();
     if (machine_.applied() == shape_.base.index) {
@@ -165,7 +165,7 @@ class Recovery {
     return absl::OkStatus();
   }
 
-  // From wherever they stand: the log, what was remembered when it was cut, the snapshot.
+  // Collects configurations from the log, the vote file (saved at compaction) and the snapshot.
   std::vector<ConfigurationAt> configurations() const {
     std::vector<ConfigurationAt> found = out_.log->configurations();
     found.push_back(out_.record.configuration);
@@ -185,7 +185,7 @@ class Recovery {
 
   LogIndex switched_to() const { return LogIndex{out_.record.last_round.begin.value() - 1}; }
 
-  // What a switch to a snapshot has left of the log that it replaces.
+  // Deletes the remains of the old log after an interrupted snapshot installation.
   absl::Status drop_log() {
     const auto snapshot = out_.snapshots->latest();
     if (!snapshot.has_value() || snapshot->last.index.next() < out_.record.last_round.begin) {
@@ -201,7 +201,7 @@ class Recovery {
     return disk_.sync_and_wait({{}, {options_.directory}});
   }
 
-  // A snapshot that the log does not lead to was being switched to when the process ended.
+  // If the log lacks the newest snapshot's last entry, a crash interrupted its installation.
   absl::Status finish_install() {
     const auto snapshot = out_.snapshots->latest();
     if (!snapshot.has_value() || log_holds(snapshot->last)) return absl::OkStatus();
@@ -209,10 +209,10 @@ class Recovery {
     if (absl::IsDataLoss(loaded.status()) && is_switch(out_.record.last_round)) {
       return missing(switched_to(), loaded.status());
     }
-    // Nothing was switched to it, and nothing promised on it: the leader sends it again.
+    // The installation had not begun and nothing was acknowledged, so the leader sends it again.
     if (absl::IsDataLoss(loaded.status())) {
       LOG(ERROR) << loaded.status() << ". The leader sends another one";
-      RETURN_IF_ERROR(find_base());  // an older one may be what the log stands behind
+      RETURN_IF_ERROR(find_base());  // the log may continue from an older snapshot
       return finish_install();
     }
     if (!loaded.ok()) return loaded.status();
@@ -229,7 +229,7 @@ class Recovery {
     return absl::OkStatus();
   }
 
-  // S4: what lies outside the log, or belongs to another one, is made anew.
+  // S4: rebuilds applied state that is outside the log or belongs to a different log.
   absl::Status bound_state_machine() {
     const LogIndex applied = machine_.applied();
     const bool inside = applied >= shape_.base.index && applied <= shape_.last;

@@ -1,10 +1,10 @@
-// All that one voter has on disk, and what a start makes of it:
+// A voter's files, and their recovery at startup:
 //
 //   vote            vote_file.h
 //   log/            log_store.h
 //   snapshots/      snapshot_store.h
 //
-// and the state machine's own store, which is brought into the log's bounds (S4).
+// Recovery also brings the state machine's own store within the log's bounds (S4).
 
 #pragma once
 
@@ -22,17 +22,15 @@
 
 namespace barnabas::raft {
 
-// While the log is being replaced by a snapshot that ends with `last`, this stands in the vote file
-// as the last round: whatever is left of the log when the process ends in the middle counts for
-// nothing, and the next start completes the switch.
+// Stored as the vote file's last round while a snapshot that ends with `last` replaces the log.
+// After a crash in between, the next start discards the old log and completes the installation.
 inline SyncedRound switching_behind(LogIndex last) { return {last.next(), LogIndex{0}, 0}; }
 inline bool is_switch(const SyncedRound& round) { return round.begin > round.end; }
 
 struct NodeStorage {
-  // The applied state is lost, and so is every snapshot that the log goes on from: this node takes
-  // no part, neither votes nor acknowledges, before another voter has given it one that reaches so
-  // far. Log and vote are sound; recover_storage() then finds the snapshot, and the rest is a start
-  // like any other.
+  // Set if the applied state is lost, along with every snapshot that the log continues from. The
+  // node neither votes nor acknowledges until a peer has sent a snapshot that reaches this index.
+  // The log and vote are intact, so the next recover_storage() finds it and starts normally.
   std::optional<LogIndex> wanted;
   std::string why_wanted;
   std::unique_ptr<VoteFile> votes;
@@ -42,9 +40,9 @@ struct NodeStorage {
   Recovered recovered;
 };
 
-// Waits for the disk. Without others to ask, what would be wanted of them is kDataLoss. Durable
-// when it returns: this start is counted, and if a tail was cut that may have been promised, that
-// this node abstains (S6).
+// Blocks on the disk. Lost state is kDataLoss if there are no other voters to fetch it from. On
+// return the new start count is durable, and so is the abstaining flag if a possibly acknowledged
+// tail was truncated (S6).
 absl::StatusOr<NodeStorage> recover_storage(const Options& options, storage::Disk& disk,
                                             Executor& loop, StateMachine& machine);
 

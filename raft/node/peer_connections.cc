@@ -14,7 +14,7 @@ void PeerConnections::open(PeerLinks::Listener& listener) {
   links_ = std::make_unique<PeerLinks>(transport_, loop_, listener);
 }
 
-// The others should know at once; but this may run inside one of the links' own calls.
+// Peers should see the close at once, but this may run inside a link's callback, so it is posted.
 void PeerConnections::close() {
   if (links_ == nullptr) return;
   links_->detach();
@@ -29,7 +29,7 @@ void PeerConnections::reach_members() {
   if (links_ != nullptr) links_->reach(directory_.peers_to_reach());
 }
 
-// Not at once: this may run inside an event of a link that is to go.
+// Deferred, because this may run inside a callback of a link that will be closed.
 void PeerConnections::reach_soon() {
   if (!reach_timer_.pending()) reach_timer_.after(Duration{0}, [this] { reach_members(); });
 }

@@ -9,10 +9,10 @@
 namespace barnabas::raft {
 namespace {
 
-// Of nodes that do not vote, so many are kept in mind, and for so long after they last spoke.
+// Limits on introductions: how many are kept, and how long each one stays valid.
 constexpr size_t kIntroducedLimit = 64;
 constexpr Duration kIntroducedFor = std::chrono::seconds(5);
-// Of those outside the configuration whom this node had something to tell.
+// Limits the peers that are dialled only because a message to them could not be sent.
 constexpr size_t kSoughtLimit = 16;
 
 }  // namespace
@@ -36,9 +36,9 @@ bool PeerDirectory::introduced(const VoterId& node, const Introduction& introduc
   return moved || tells_more;
 }
 
-// A voter was replaced under its node id, on another machine, and is back without having heard of
-// it; or somebody of another cluster has the id. Were it believed, the one that votes would be
-// called at its address. Whoever is to replace a voter has never been one.
+// True if `node` uses a voter's id but is a replaced voter that has returned unaware, or belongs to
+// another cluster. Accepting its introduction would send the real voter's traffic to its address. A
+// legitimate replacement has never been a voter.
 bool PeerDirectory::is_in_anothers_place(const VoterId& node, const Introduction& introduction,
                                          bool here) const {
   const ConfigurationAt& present = driver_.core().configurations().latest();
@@ -51,7 +51,7 @@ bool PeerDirectory::is_in_anothers_place(const VoterId& node, const Introduction
       driver_.core().configurations().before_latest().configuration.contains(node)) {
     return false;
   }
-  // Who knows both was to replace that one, perhaps, and the entry that said so is lost.
+  // A node that lists both directories may be the replacement, added by an entry that was lost.
   const Configuration& own = introduction.configuration.configuration;
   const bool was_replaced = introduction.configuration.index < present.index &&
                             own.contains(node) && !own.contains(taken->first);
@@ -82,8 +82,8 @@ void PeerDirectory::assume_voters(const RememberedVoters& remembered) {
   heard_configuration_ = {remembered.newest.index, remembered.voters};
 }
 
-// Which directory is meant when a link speaks of a node id: two can share it for a while, and then
-// it is the one that leads, or that spoke last.
+// Maps a link's node id to a voter. Two directories can share an id for a while: prefer the leader,
+// then the one that introduced itself last.
 VoterId PeerDirectory::voter(ControllerId id) const {
   if (driver_.running() && driver_.core().leader().has_value() &&
       driver_.core().leader()->id == id) {
@@ -98,7 +98,7 @@ VoterId PeerDirectory::voter(ControllerId id) const {
   return {id, Uuid()};
 }
 
-// What a node says of itself is newer than what a log or a file says of it.
+// A node's own introduction is more recent than the log or the configuration file.
 std::optional<Endpoint> PeerDirectory::endpoint_of(ControllerId id) const {
   const auto known = introduced_.find(id);
   if (known != introduced_.end() && known->second.endpoint.port != 0) return known->second.endpoint;
@@ -115,8 +115,8 @@ std::optional<Endpoint> PeerDirectory::endpoint_of(ControllerId id) const {
   return recalled == recalled_.end() ? std::nullopt : std::optional(recalled->second);
 }
 
-// A voter reaches the other voters, whoever is fed, and whoever was to be answered. Who has no
-// vote, or no cluster yet, tries all of whom it has heard.
+// A voter dials the other voters, the peers that it replicates to, and those that it could not
+// answer. A non-voter, or a node without a cluster, dials every peer that it has heard of.
 std::map<ControllerId, Endpoint> PeerDirectory::peers_to_reach() const {
   std::map<ControllerId, Endpoint> peers;
   const auto add = [&](ControllerId id) {

@@ -49,7 +49,7 @@ class PeerDirectory {
   const Clock& clock_;
   const CoreDriver& driver_;
 
-  // What others have said of themselves in this process's time; some vote, some do not.
+  // Introductions received since this process started, from voters and non-voters.
   struct Introduced {
     VoterId who;
     Endpoint endpoint;
@@ -59,11 +59,11 @@ class PeerDirectory {
     int32_t max_level = 0;
   };
   std::map<ControllerId, Introduced> introduced_;
-  // To be reached whatever the configuration says, until it changes.
+  // Peers to dial even if they are not in the configuration. Cleared when it changes.
   std::set<ControllerId> sought_;
-  std::map<ControllerId, Endpoint> recalled_;  // the same, named by those who remember them (S6)
-  ConfigurationAt heard_configuration_;        // the newest configuration that others have told of
-  LogIndex told_voters_of_;                    // in the log file
+  std::map<ControllerId, Endpoint> recalled_;  // likewise, but named by conditional votes (S6)
+  ConfigurationAt heard_configuration_;        // the newest configuration that a peer has sent
+  LogIndex told_voters_of_;                    // the last configuration reported with LOG(INFO)
 };
 
 }  // namespace barnabas::raft

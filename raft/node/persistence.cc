@@ -7,14 +7,13 @@
 namespace barnabas::raft {
 namespace {
 
-// Once the log has been quiet for so long, its last round goes to the vote file (S6), and so often
-// while it never is.
+// The last synced round is saved in the vote file (S6) once the log has been idle for kQuiet, and
+// every kRememberRoundEvery under constant load.
 constexpr Duration kQuiet = std::chrono::milliseconds(50);
 constexpr Duration kRememberRoundEvery = std::chrono::milliseconds(1000);
 
-// A vote counts when both slots of the vote file have it. Whoever had it in one, and lost that one,
-// would follow the leader before: what that one commits with its word, whoever was elected by its
-// vote need not have.
+// A vote counts only once both slots of the vote file hold it. A node that lost its only copy would
+// follow the previous leader again, and help it commit entries that the new leader lacks.
 bool keeps_vote(const HardState& slot, const HardState& state) {
   return !state.vote.has_value() || slot.term > state.term ||
          (slot.term == state.term && slot.vote == state.vote);
@@ -65,8 +64,8 @@ void Persistence::write_formation(FormationState state, const FoundingConfigurat
   write_votes();
 }
 
-// The vote file must not remember a round of which a part is about to go, and must know the term in
-// which it goes: whoever was promised it in an older one may still remember (acquaintances.h).
+// Before a truncation, the vote file must drop any round that reaches past `keep`. It must also
+// have the current term: peers may remember acknowledgements from an older one (acquaintances.h).
 absl::Status Persistence::lower_claim(LogIndex keep) {
   const bool term_is_durable = hard_durable_version_ == hard_version_;
   if (storage_.record.last_round.end <= keep.next() && term_is_durable) return absl::OkStatus();
@@ -109,7 +108,7 @@ void Persistence::votes_written(uint64_t hard_version, uint64_t formation_versio
   }
 }
 
-// One sync at a time; what comes meanwhile goes into the next one together.
+// One sync at a time. Appends that arrive meanwhile share the next one.
 void Persistence::sync_log() {
   if (!driver_.running() || storage_.log->syncing()) return;
   if (!needs_sync()) return;
@@ -144,14 +143,14 @@ void Persistence::remember_round() {
 absl::StatusOr<LogIndex> Persistence::drop_log_through(LogIndex target,
                                                        const ConfigurationAt& held) {
   if (held.index > storage_.record.configuration.index) {
-    storage_.record.configuration = held;  // snapshots can be lost, and then nothing else tells
+    storage_.record.configuration = held;  // the only copy if the snapshots are lost
     RETURN_IF_ERROR(storage_.votes->write_and_wait(storage_.record));
   }
   return storage_.log->drop_below(target.next());
 }
 
-// The snapshot is durable beside everything else. From here on a crash is finished at the next
-// start (node_storage.cc), because the log does not lead to the newest snapshot.
+// The snapshot is already durable. After a crash from here on, the next start completes the
+// installation (node_storage.cc), because the log lacks the newest snapshot's last entry.
 absl::Status Persistence::install(const SnapshotOffer& snapshot) {
   ASSIGN_OR_RETURN(const std::string content, storage_.snapshots->load(snapshot.last));
   storage_.record.last_round = switching_behind(snapshot.last.index);
@@ -159,7 +158,7 @@ absl::Status Persistence::install(const SnapshotOffer& snapshot) {
   RETURN_IF_ERROR(machine_.restore(snapshot.last.index, snapshot.last.term, content));
   RETURN_IF_ERROR(machine_.flush());
   RETURN_IF_ERROR(storage_.log->restart_behind(snapshot.last));
-  // Before anything is appended behind it: that is not to be thrown away with the old log.
+  // Clear the install marker before any append, or recovery would discard the new entries.
   storage_.record.last_round = storage_.log->round();
   if (snapshot.configuration.index > storage_.record.configuration.index) {
     storage_.record.configuration = snapshot.configuration;

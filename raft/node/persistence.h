@@ -64,8 +64,8 @@ class Persistence {
   bool needs_sync() const { return storage_.log->dirty() || sync_again_; }
   void sync_log();
 
-  // Drops whole log segments up to `target`, where the voters were `held`. Returns the first index
-  // left.
+  // Deletes whole log segments up to `target`. `held` is the configuration at `target`. Returns the
+  // first remaining index.
   absl::StatusOr<LogIndex> drop_log_through(LogIndex target, const ConfigurationAt& held);
   // Replaces the applied state and the log with a snapshot that is already in snapshots().
   absl::Status install(const SnapshotOffer& snapshot);
@@ -85,13 +85,13 @@ class Persistence {
   Callbacks callbacks_;
   NodeStorage storage_;
 
-  // Hard state and formation travel in the same file; versions say what a write covered.
+  // Hard state and formation state share the vote file. Versions track what each write covered.
   uint64_t hard_version_ = 0;
   uint64_t hard_durable_version_ = 0;
   uint64_t formation_version_ = 0;
   uint64_t formation_durable_version_ = 0;
   bool record_changed_ = false;
-  HardState written_;  // last, and before that by the start, in both slots
+  HardState written_;  // the last one written; startup writes it to both slots
   bool sync_again_ = false;
   Timer round_timer_;
   Instant round_remembered_;

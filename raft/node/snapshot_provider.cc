@@ -15,15 +15,15 @@ namespace {
 
 // Followers that are a little behind are served from the log.
 constexpr int64_t kTrailingEntries = 1000;
-// So is whoever has just fetched a snapshot, or still does, unless the log becomes so many times
-// longer than one snapshot after the other would leave it.
+// The log is also kept for a follower that is fetching or has just fetched a snapshot, until it
+// reaches this multiple of snapshot_after_bytes.
 constexpr uint64_t kLongestLog = 10;
-// Where there was no room for a snapshot there may be some after this time.
+// The delay before retrying a snapshot that failed on a full disk.
 constexpr Duration kTryForSpace = std::chrono::seconds(10);
 
 }  // namespace
 
-// Called between steps' effects: everything given out has been applied.
+// Called only when the state machine has applied every entry that the core has passed to it.
 void SnapshotProvider::consider_snapshot(bool wanted) {
   if (saving_snapshot_ || !driver_.running() || clock_.now() < no_snapshot_before_) return;
   const uint64_t size = persistence_.log().size_bytes();
@@ -46,7 +46,7 @@ void SnapshotProvider::consider_snapshot(bool wanted) {
         if (saved.ok()) {
           snapshot_saved(*saved);
         } else if (storage::action_of(saved.status()) == storage::DiskAction::kWaitForSpace) {
-          // The log goes on, and grows meanwhile.
+          // The node keeps running, and its log grows meanwhile.
           LOG(WARNING) << "no room for a snapshot: " << saved.status().message();
           no_snapshot_before_ = clock_.now() + kTryForSpace;
           snapshot_at_bytes_ = before;
@@ -57,8 +57,8 @@ void SnapshotProvider::consider_snapshot(bool wanted) {
       driver_.core().configurations().at(last.index));
 }
 
-// S4: the log is cut only behind applied state that survives a crash. A store without space has a
-// log that grows, and is no reason to leave the quorum.
+// S4: the log is compacted only up to durable applied state. If the store has no space to flush,
+// the log grows, but the node stays in the quorum.
 void SnapshotProvider::snapshot_saved(const SnapshotOffer& snapshot) {
   const absl::Status flushed = machine_.flush();
   if (!flushed.ok() && storage::action_of(flushed) != storage::DiskAction::kWaitForSpace) {
@@ -89,7 +89,7 @@ void SnapshotProvider::compact(LogIndex behind) {
 
 void SnapshotProvider::send_chunk(const VoterId& to, const SnapshotChunkRequest& request) {
   if (!driver_.running()) return;
-  // A rotten one would be fetched, refused and fetched again for ever (F41).
+  // A corrupt snapshot would be fetched and rejected forever (F41).
   if (request.position == 0) look_whether_sound(request.last);
   absl::StatusOr<std::string> bytes =
       persistence_.snapshots().read(request.last, request.position, options_.snapshot_chunk_bytes);
@@ -113,7 +113,7 @@ void SnapshotProvider::look_for_state(const VoterId& to, const StateWanted& want
   if (latest.has_value() && latest->last.index >= wanted.at_least) {
     connections_.send_transfer(to, driver_.core().term(), Channel::kRaft, StateFound{*latest});
   } else if (machine_.applied() >= wanted.at_least) {
-    consider_snapshot(/*wanted=*/true);  // it asks again
+    consider_snapshot(/*wanted=*/true);  // the peer will ask again
   }
 }
 

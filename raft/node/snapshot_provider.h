@@ -47,7 +47,7 @@ class SnapshotProvider {
   Persistence& persistence_;
   PeerConnections& connections_;
   bool saving_snapshot_ = false;
-  Instant no_snapshot_before_;      // there was no room for one
+  Instant no_snapshot_before_;      // backoff after a full disk
   uint64_t snapshot_at_bytes_ = 0;  // the log's size when the last one was made
 };
 

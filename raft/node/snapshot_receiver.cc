@@ -9,17 +9,17 @@
 namespace barnabas::raft {
 namespace {
 
-// A piece that was asked for and did not come is asked for again.
+// The minimum timeout before a chunk is requested again.
 constexpr Duration kRetryChunk = std::chrono::milliseconds(500);
-// Of a snapshot of which no piece came for so long, the rest is not waited for.
+// A fetch that has received no chunk for this long gives way to the next offer.
 constexpr Duration kSilentSource = std::chrono::seconds(5);
-// So is the whole, of everybody, and who gave nothing in between is not waited for.
+// A node without state asks all peers at this interval, and drops a fetch that made no progress.
 constexpr Duration kAskForState = std::chrono::milliseconds(1000);
 
 }  // namespace
 
-// One that gets on is fetched to its end, also when there is a newer one by then: whoever began
-// anew with each of them might never have any.
+// A fetch that makes progress runs to its end even if a newer snapshot is offered. A node that
+// restarted on every new snapshot might never finish one.
 void SnapshotReceiver::fetch(const SnapshotFetch& what) {
   if (fetching_.has_value()) {
     if (fetching_->finishing || clock_.now() - fetching_->heard < kSilentSource) return;
@@ -52,7 +52,7 @@ void SnapshotReceiver::ask_for_chunk() {
             return;
           end_fetch();
           if (arrived.ok() && !driver_.running()) {
-            // With a snapshot that the log goes on from, this is a start like any other.
+            // The log continues from this snapshot, so a normal start is now possible.
             state_timer_.after(Duration{0}, [this] { restart_(); });
           } else if (arrived.ok()) {
             driver_.feed(SnapshotArrived{*arrived});
@@ -88,15 +88,15 @@ void SnapshotReceiver::received(const VoterId& from, const SnapshotChunk& chunk)
     trouble_.storage_failed(added);
     return;
   }
-  // What is asked for twice comes twice, and a slow link would soon carry nothing else.
+  // Adapt the timeout: each retry duplicates a chunk, and duplicates would saturate a slow link.
   fetching_->patience = std::max(kRetryChunk, 2 * (clock_.now() - fetching_->heard));
   fetching_->heard = clock_.now();
   ask_for_chunk();
 }
 
 void SnapshotReceiver::install(const SnapshotOffer& snapshot) {
-  // What was applied before belongs to the state that goes now. (A node that installs follows:
-  // whoever is told cannot propose.)
+  // Run the callbacks for already applied entries before the state is replaced. They cannot
+  // propose, because a node that installs a snapshot is a follower.
   driver_.run_deferred();
   const absl::Status status = persistence_.install(snapshot);
   if (!status.ok()) return trouble_.storage_failed(status);

@@ -55,10 +55,10 @@ class SnapshotReceiver {
   Task restart_;
   struct Fetching {
     SnapshotFetch what;
-    Instant heard;      // when the last piece came
-    Duration patience;  // with the next one
+    Instant heard;      // when the last chunk arrived
+    Duration patience;  // timeout for the next chunk
     bool finishing = false;
-    uint64_t arrived = 0;  // when it was last looked at, without a core
+    uint64_t arrived = 0;  // bytes received as of the last ask_for_state()
   };
   std::optional<Fetching> fetching_;
   Timer retry_timer_;  // pending only while fetching_ is set
