@@ -7,8 +7,8 @@
 namespace barnabas::raft {
 namespace {
 
-// Directories that ever took part; an operator who replaces more disks than that without restarting
-// anything loses a warning, no safety rule.
+// Limits the number of tracked directories. Replacing more disks than this without a restart clears
+// the records, which loses a warning but breaks no safety rule.
 constexpr size_t kMost = 256;
 
 bool same_process(const Life& one, const Life& other) {
@@ -75,7 +75,7 @@ std::optional<Recollection> Acquaintances::of(const VoterId& voter) const {
 absl::Status contradiction(const FoundAtStart& found, const VoterId& from,
                            const Recollection& remembered) {
   std::string what;
-  // Of a process after the one that is remembered, everything that was said came before.
+  // If this process is newer than the recorded one, the whole record predates this start.
   Words before = remembered.before;
   if (remembered.life.boot < found.life.boot) before.add(remembered.since);
   if (remembered.life.boot > found.life.boot) {

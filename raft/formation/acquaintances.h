@@ -1,22 +1,20 @@
-// Whether a voter's disk is the one that the others know: an older copy that was restored (F24), or
-// a second process on a copy of the directory (F25), would break promises that it does not
-// remember.
+// Detects a voter whose disk is not the one that its peers know: a restored older copy (F24), or a
+// second process on a copy of the directory (F25). Both have forgotten votes or acknowledgements.
 //
-// Nodes remember of each other, in memory: the last start that was heard of (its number, and a
-// random number of the process), the newest term that it spoke in, and how much of the log it has
-// acknowledged to the leader of a term. Leaders pass on what they remember, and what is on their
-// own disk, to all who follow: the leader may be the one that is gone, or whose disk goes back.
+// Each node keeps an in-memory record of every peer: its latest start (start count and a random
+// process id), the latest term in which it sent a message, and the highest index that it
+// acknowledged to a term's leader. A leader shares these records and its own durable index with its
+// followers, because the leader itself may be the node that fails or is restored.
 //
-// They tell a node what they remember of it first thing on every link that they open, and again
-// before they ask for its vote or give it theirs; and in answer to whoever is not the newest
-// process that they know, whose frames are dropped. A node that is told what its disk contradicts
-// stops for good.
+// A node sends a peer that peer's record first on every link that it opens, and again before it
+// requests or answers a vote. It also sends the record in response to a process that is not the
+// newest known one, and drops that process's frames. A node whose disk contradicts the record stops
+// permanently.
 //
-// Why a sound node is never refused: a start is counted on disk before the node speaks; so is a
-// term; an acknowledgement rests on the disk, and until a newer term is on disk nothing that was
-// acknowledged is dropped. A node that knows that it may have lost something (S6) is not judged.
-// What cannot be seen (docs/internals/decisions/0010): a copy, when everybody who would know has
-// restarted since it was made, or is away.
+// An intact node passes: its start count, term and entries are durable before it reports them, and
+// it truncates acknowledged entries only after a newer term is durable. An abstaining node (S6) is
+// exempt from the term and log checks. A copy goes undetected if every witness has restarted since
+// the copy was made, or is unreachable (docs/internals/decisions/0010).
 
 #pragma once
 
@@ -33,24 +31,24 @@ namespace barnabas::raft {
 // One process of a voter.
 struct Life {
   uint64_t boot = 0;     // counts the starts of the directory
-  uint64_t session = 0;  // drawn by the process; 0: it does not say
+  uint64_t session = 0;  // random for each process; 0: not sent
   friend bool operator==(const Life&, const Life&) = default;
 };
 
-// What it has said.
+// The term and log position that a voter has reported in its messages.
 struct Words {
-  Term term;              // the newest that it spoke in
+  Term term;              // the latest term in which it sent a message
   LogIndex acknowledged;  // to the leader of `acknowledged_in`; 0: nothing
   Term acknowledged_in;
   void add(const Words& other);
   friend bool operator==(const Words&, const Words&) = default;
 };
 
-// What one node remembers of another.
+// One node's record of another.
 struct Recollection {
   Life life;     // the newest process
-  Words since;   // what that one has said
-  Words before;  // and what those before it had
+  Words since;   // reported by that process
+  Words before;  // reported by earlier processes
   friend bool operator==(const Recollection&, const Recollection&) = default;
 };
 
@@ -61,13 +59,13 @@ struct Acquaintance {
 
 class Acquaintances {
  public:
-  // Every frame. False: it is from a process that is not the newest one of that directory.
+  // Call for every frame. False: the sender is not the newest process of its directory.
   bool heard(const VoterId& from, const Life& life);
-  // A message of the core, which leaves its sender only when its term is on disk there.
+  // Call for every Raft message. Its term is already durable on the sender.
   void spoke(const VoterId& from, Term term);
   // This node leads `term`; `match` is on that voter's disk.
   void acknowledged(const VoterId& from, LogIndex match, Term term);
-  // A leader remembers this. It is true for ever, so late and repeated news do no harm.
+  // Merges a record from a leader. Records stay true, so late or repeated ones do no harm.
   void learned(const Acquaintance& news);
   std::optional<Recollection> of(const VoterId& voter) const;
   const std::map<VoterId, Recollection>& all() const { return known_; }
@@ -76,7 +74,7 @@ class Acquaintances {
   std::map<VoterId, Recollection> known_;
 };
 
-// What a start found on its disk.
+// The state of this node's disk at startup.
 struct FoundAtStart {
   VoterId self;
   Life life;

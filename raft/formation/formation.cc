@@ -41,7 +41,7 @@ void Formation::lost(ControllerId peer) {
 
 void Formation::received(const VoterId& from, const FormationBody& body, FormationEffects& out) {
   if (const auto* said = std::get_if<Introduction>(&body)) {
-    // Who asks a formed node is helped over the last step.
+    // A peer that is still prepared has missed FormationFinal, so send it again.
     if (state_ == FormationState::kFormed && said->state == FormationState::kPrepared &&
         said->founding == founding_) {
       out.send.emplace_back(from.id, FormationFinal{founding_});
@@ -119,7 +119,7 @@ void Formation::on_durable(FormationEffects& out) {
   consider(out);
 }
 
-// A cluster exists already. True if that settles what this node is.
+// Joins an existing cluster or reports why it cannot. False if no known peer has a cluster.
 bool Formation::join_existing(FormationEffects& out) {
   std::optional<std::string> cluster;
   for (const auto& [peer, known] : known_) {
@@ -161,7 +161,7 @@ bool Formation::join_existing(FormationEffects& out) {
   return false;
 }
 
-// What all nodes together can become, if they agree.
+// The founding configuration to propose. nullopt if an interrupted attempt conflicts with it.
 std::optional<FoundingConfiguration> Formation::agree() {
   FoundingConfiguration present;
   std::optional<FoundingConfiguration> adopted;

@@ -1,14 +1,13 @@
-// How blank nodes become a cluster, once (S5). Before and apart from Raft.
+// The one-time bootstrap of a cluster from blank nodes (S5). It runs before Raft and without it.
 //
 //   blank --Prepare, durable--> prepared --all have, durable--> formed
 //     \--- a formed peer's cluster does not name this directory, durable --> observer (formed, too)
 //
-// The configured voters introduce themselves. When the one with the lowest id has heard from all of
-// them, and all are blank, or prepared by an interrupted attempt whose values it then adopts, it
-// proposes {cluster id, every (node id, directory id)}. Each makes it durable and says so; when all
-// have, the proposer makes it final and tells the others. Unanimity is what makes it safe: two
-// nodes that lost their disks can never found a second cluster over the third one's: the third one
-// makes them observers of its own.
+// The configured voters introduce themselves. Once the one with the lowest id has heard from all,
+// it proposes {cluster id, every (node id, directory id)}. All must be blank, or prepared by an
+// interrupted attempt, whose values it then adopts. Each voter persists the proposal and responds.
+// Once all have, the proposer makes it final and tells the others. Unanimity makes this safe: two
+// nodes that lost their disks cannot form a second cluster, and the third makes them observers.
 //
 // Pure: events in, effects out.
 
@@ -31,7 +30,7 @@ struct FormationEffects {
   // Durable first, then on_durable().
   std::optional<std::pair<FormationState, FoundingConfiguration>> persist;
   std::vector<std::pair<ControllerId, FormationBody>> send;
-  bool formed = false;  // the founding configuration is final, here and durably
+  bool formed = false;  // the founding configuration is final and durable on this node
 };
 
 class Formation {
@@ -43,11 +42,11 @@ class Formation {
             std::string required_id);
 
   void start(FormationEffects& out);
-  // A link to this node is there: it should know about us.
+  // A link to `peer` is open: introduces this node.
   void reached(ControllerId peer, FormationEffects& out);
   void lost(ControllerId peer);
   void received(const VoterId& from, const FormationBody& body, FormationEffects& out);
-  // What was given out with `persist` is on disk.
+  // The last FormationEffects::persist is on disk.
   void on_durable(FormationEffects& out);
 
   FormationState state() const { return state_; }
@@ -62,7 +61,7 @@ class Formation {
     Uuid directory;
     FormationState state = FormationState::kBlank;
     FoundingConfiguration founding;
-    bool names_this_node = false;  // as a voter, at the beginning or now
+    bool names_this_node = false;  // as a voter, in its founding or newest configuration
   };
   bool proposes() const { return self_.id == configured_.front(); }
   Introduction introduction() const { return {state_, founding_}; }
@@ -79,7 +78,7 @@ class Formation {
   FormationState state_;
   FoundingConfiguration founding_;
   std::map<ControllerId, Known> known_;
-  std::set<ControllerId> prepared_;  // proposer: who has made the proposal durable
+  std::set<ControllerId> prepared_;  // proposer only: peers that have persisted the proposal
   std::optional<std::pair<FormationState, FoundingConfiguration>> persisting_;
   std::string trouble_;
   std::string mismatch_;

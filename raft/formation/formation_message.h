@@ -1,4 +1,4 @@
-// What nodes say to each other before there is a cluster (S5), as plain values.
+// The messages of cluster formation (S5), as plain values.
 
 #pragma once
 
@@ -10,8 +10,7 @@
 
 namespace barnabas::raft {
 
-// The founding document: decided once, by all voters together, and then the configuration at
-// index 0.
+// Decided once, by all voters unanimously. It becomes the configuration at index 0.
 struct FoundingConfiguration {
   std::string cluster_id;
   std::vector<VoterId> voters;  // sorted by node id
