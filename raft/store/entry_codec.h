@@ -9,11 +9,11 @@
 //     1  kind             i8    0 a decision, 1 blank, 2 a configuration (configuration.h)
 //     2  index            i64
 //    10  term             i32
-//    14  previous term    i32   of the entry below: a log can be checked link by link
+//    14  previous term    i32   of the preceding entry, so that recovery can check the chain
 //    18  reserved         i32   0
 //    22  round begin      i64   the last round of the log that was known to be synced when this
 //    30  round end        i64   entry was written: [begin, end), and a digest over its entries.
-//    38  round digest     u64   Everything below `end` was on disk then, and may have been promised
+//    38  round digest     u64   Entries below `end` were durable then, and possibly acknowledged
 //    46  reserved         i64   0
 //
 // The digest is FNV-1a (64 bits) over index (i64), term (i32) and the batch's CRC (u32) of each
@@ -55,7 +55,7 @@ struct StoredEntry {
   uint32_t crc = 0;
 };
 
-// `now_ms` is only for whoever reads the log with a tool.
+// `now_ms` is used only by tools that read the log.
 std::string encode_entry(const Entry& entry, Term previous_term, const SyncedRound& round,
                          int64_t now_ms);
 

@@ -33,7 +33,7 @@ class Scan {
   }
 
  private:
-  // What the medium holds: a page in the cache proves nothing (S18).
+  // Bypasses the page cache: a cached page does not prove that the data is on disk (S18).
   absl::StatusOr<std::string> read(const std::string& path) {
     ASSIGN_OR_RETURN(const storage::FilePtr file, disk_.open(path, storage::OpenMode::kRead));
     std::string bytes(file->size(), '\0');
@@ -99,7 +99,7 @@ class Scan {
     if (rounds_.empty() || rounds_.back() != round) rounds_.push_back(round);
   }
 
-  // Behind the break, at any byte: entries that tell what was on disk when they were written.
+  // Looks at every byte offset after the break for entries that prove a synced round.
   void search(const Buffer& bytes, size_t from) {
     if (from < bytes.size()) out_.bytes_behind_end = true;
     for (size_t at = from; at + kafka::kBatchHeaderSize <= bytes.size(); ++at) {

@@ -1,9 +1,8 @@
-// Looks at the files of a Raft log before anything is changed, and says what they prove (S6, P18).
+// Scans the files of a Raft log, before recovery changes them, to find its valid end (S6, P18).
 //
-// The log holds together up to the first batch that does not: a wrong checksum, a gap, a link to
-// another predecessor. Whether that is a torn tail, which was never promised, or damage to entries
-// that may have been, is told by what is readable before and behind it: every entry names a round
-// that was on disk when it was written.
+// The log is valid up to the first batch with a wrong checksum, a gap or a wrong previous term.
+// Every entry names a round that was durable when the entry was written. The readable entries
+// before and after the break therefore distinguish a torn tail from damage to synced entries.
 
 #pragma once
 
@@ -19,20 +18,19 @@
 namespace barnabas::raft {
 
 struct LogScan {
-  // Without entries, where the files say that the log goes on; the entry below it is then not
-  // known.
+  // If there are no entries, the file names give the log's position, and base.term is unknown.
   bool empty = true;
-  EntryId base;     // the entry below the first
-  LogIndex end{1};  // behind the last entry that holds together
+  EntryId base;     // the entry before the first
+  LogIndex end{1};  // one past the last valid entry
   std::vector<TermStart> terms;
   std::vector<ConfigurationAt> configurations;  // of the entries that are there
-  LogIndex proven_end{1};                       // everything below was on disk once
-  bool bytes_behind_end = false;                // a torn tail, which may have been promised
-  std::string broken;  // what does not hold together at `end`; empty: nothing
+  LogIndex proven_end{1};                       // all entries below were durable at some point
+  bool bytes_behind_end = false;                // a torn tail, possibly acknowledged
+  std::string broken;                           // the defect at `end`; empty: none
 };
 
-// `claimed`: the last round, as the vote file remembers it. kDataLoss: entries that were on disk
-// are not there any more; the node must not vote.
+// `claimed`: the last synced round according to the vote file. kDataLoss: entries that were durable
+// are gone, and the node must not vote.
 absl::StatusOr<LogScan> scan_log(storage::Disk& disk, const std::string& directory,
                                  const SyncedRound& claimed);
 

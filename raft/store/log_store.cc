@@ -14,7 +14,7 @@ namespace {
 
 Offset offset_of(LogIndex index) { return Offset{index.value()}; }
 
-// Behind the header of a batch and the record around a payload, generously.
+// A generous bound on the batch and record headers around a payload.
 constexpr size_t kEntryOverhead = 256;
 
 }  // namespace
@@ -35,7 +35,7 @@ absl::StatusOr<std::unique_ptr<LogStore>> LogStore::open(storage::Disk& disk, Ex
   options.segment_age = std::chrono::hours(24 * 365 * 100);
   options.one_batch_per_append = true;
   options.segments_go_in_order = true;
-  options.spare_bytes = 0;  // bytes behind the last entry are a torn tail, and count as one (S6)
+  options.spare_bytes = 0;  // any bytes after the last entry would count as a torn tail (S6)
   storage::RecoveryHints hints;
   hints.recovery_point = offset_of(scan.proven_end);
   hints.log_start = Offset{1};
@@ -50,7 +50,7 @@ absl::StatusOr<std::unique_ptr<LogStore>> LogStore::open(storage::Disk& disk, Ex
                      "two looks at it: a device that does not answer alike"));
   }
   if (store->log_->end() > offset_of(scan.end)) {
-    // The batches are sound, but they continue another log: see previous term in entry_codec.h.
+    // The batches are intact but belong to another log: see previous term in entry_codec.h.
     RETURN_IF_ERROR(store->log_->truncate(offset_of(scan.end)));
     RETURN_IF_ERROR(store->flush_and_wait());
   }
@@ -75,7 +75,7 @@ absl::Status LogStore::append(absl::Span<const Entry> entries, Term previous_ter
 
 void LogStore::reset_round(LogIndex end) { round_ = {end, end, 0}; }
 
-// The proof of a round that is being synced: the entries that no earlier round covers.
+// Builds the round that a sync has completed, from the entries that no earlier round covers.
 SyncedRound LogStore::take_round(LogIndex end) {
   SyncedRound round{round_.end, end, 0};
   RoundDigest digest;
@@ -135,7 +135,7 @@ void LogStore::sync(EntryId last, Synced done) {
   dirty_ = false;
   std::optional<storage::FlushWork> work = log_->begin_flush(0);
   if (!work.has_value()) {
-    // Everything is on disk already; the completion is news all the same.
+    // Everything is already on disk, but the caller still needs the completion.
     loop_.post([self = self_, last, done = std::move(done)]() mutable {
       if (*self == nullptr) return;
       (*self)->syncing_ = false;

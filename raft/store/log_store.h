@@ -1,11 +1,11 @@
-// The Raft log on disk: entries as v2 batches (entry_codec.h) in a storage::Log, with one sync in
-// flight at a time and appends going on meanwhile (they are the next round).
+// The Raft log on disk: entries as v2 batches (entry_codec.h) in a storage::Log. One sync is in
+// flight at a time, and the entries that it covers are a round. Later appends form the next round.
 //
-// It never goes through a journal (S24): it has one file to sync. Each entry names the last round
-// known to be synced (S6); the newest round's own proof is round(), for the vote file to remember.
+// The log bypasses the journal (S24): it has only one file to sync. Each entry records the last
+// round known to be synced (S6). The caller saves the newest, round(), in the vote file.
 //
-// Single-threaded, on `loop`. Errors: kResourceExhausted, nothing of the failed call was kept (disk
-// full). Any other: what the disk holds is not known, the node is finished (P13).
+// Single-threaded, on `loop`. kResourceExhausted: the disk is full, and nothing of the failed call
+// was kept. After any other error the disk's contents are unknown, and the node must stop (P13).
 
 #pragma once
 
@@ -31,8 +31,8 @@ namespace barnabas::raft {
 
 class LogStore final : public EntrySource {
  public:
-  // Cuts what lies behind the end that scan_log() has found there, and waits for the medium.
-  // kDataLoss: the device does not answer as it did then; something may have been cut all the same.
+  // Truncates the log to the end that scan_log() found, and waits for the disk. kDataLoss: the disk
+  // returned different data than during the scan; the log may have been truncated anyway.
   static absl::StatusOr<std::unique_ptr<LogStore>> open(storage::Disk& disk, Executor& loop,
                                                         const std::string& directory, LogScan scan,
                                                         int64_t segment_bytes);
@@ -40,26 +40,26 @@ class LogStore final : public EntrySource {
 
   // What open() found, all of it durable.
   const LogShape& shape() const { return shape_; }
-  // Of shape()'s entries.
+  // The configuration entries that open() found.
   const std::vector<ConfigurationAt>& configurations() const { return configurations_; }
 
   LogIndex last_index() const { return LogIndex{log_->end().value() - 1}; }
   const SyncedRound& round() const { return round_; }
   uint64_t size_bytes() const { return log_->size_bytes(); }
 
-  // Contiguous with the log. `previous_term`: of the entry below the first.
+  // `entries` must continue the log. `previous_term` is the term of the entry before them.
   absl::Status append(absl::Span<const Entry> entries, Term previous_term);
 
-  // The lowest claim that anybody may still hold must lie at or below keep + 1: the caller has the
-  // vote file lowered first. Waits for the disk if durable entries go (rare: a deposed leader's
-  // tail), so that no crash can mix what was replaced with what replaced it.
+  // The caller must first lower the vote file's last round to end at or below keep + 1. Waits for
+  // the disk if durable entries are removed (rare: a deposed leader's tail), so that a crash cannot
+  // mix the old entries with their replacements.
   absl::Status truncate_above(LogIndex keep);
-  absl::Status restart_behind(const EntryId& base);  // waits
-  // Drops whole segments below, and waits until each is gone (rare: behind a snapshot). Returns
-  // the index of the first entry that is left.
+  absl::Status restart_behind(const EntryId& base);  // waits for the disk
+  // Deletes whole segments below `index` and waits for each (rare: after a snapshot). Returns the
+  // index of the first remaining entry.
   absl::StatusOr<LogIndex> drop_below(LogIndex index);
 
-  // Is there anything that the last begun sync does not cover?
+  // True if the log has changed since the last sync began.
   bool dirty() const { return dirty_; }
   bool syncing() const { return syncing_; }
   // One round: everything appended so far. `done` comes on the loop, with the last entry covered.
@@ -87,8 +87,8 @@ class LogStore final : public EntrySource {
   std::deque<std::pair<EntryId, uint32_t>> unsynced_;
   bool dirty_ = false;
   bool syncing_ = false;
-  Offset reported_end_;  // some sync() said that everything below is on disk
-  // Completions find out whether the store is still there.
+  Offset reported_end_;  // a sync() has reported everything below this as durable
+  // Lets completions detect that the store has been destroyed.
   std::shared_ptr<LogStore*> self_ = std::make_shared<LogStore*>(this);
 };
 

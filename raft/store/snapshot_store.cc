@@ -16,14 +16,14 @@ namespace {
 
 constexpr std::string_view kMagic("BNBSNAP\1", 8);
 constexpr std::string_view kMagicWithConfiguration("BNBSNAP\2", 8);
-constexpr size_t kHeaderSize = 36;  // of one with the founding configuration
+constexpr size_t kHeaderSize = 36;  // without a configuration
 constexpr size_t kLargestHeader = size_t{64} << 10;
 constexpr std::string_view kSnapshotSuffix = ".snapshot";
 constexpr std::string_view kPartSuffix = ".part";
 constexpr std::string_view kUnsavedSuffix = ".tmp";
 constexpr char kDamagedSuffix[] = ".damaged";
 constexpr size_t kKept = 2;
-// Whoever has not asked for more in this time does not come back.
+// A snapshot counts as being fetched for this long after its last read.
 constexpr Duration kStillReads = std::chrono::seconds(10);
 
 absl::StatusOr<std::string> read_at(const storage::File& file, uint64_t at, size_t size) {
@@ -125,12 +125,12 @@ absl::StatusOr<std::unique_ptr<SnapshotStore>> SnapshotStore::open(storage::Disk
   ASSIGN_OR_RETURN(const std::vector<std::string> names, disk.list(store->directory_));
   for (const std::string& name : names) {
     if (name.ends_with(kSnapshotSuffix)) RETURN_IF_ERROR(store->adopt(name));
-    // Nobody goes on with it, and what it holds may be the space that is lacking.
+    // An interrupted save is never resumed, and its file may be what fills the disk.
     if (name.ends_with(kUnsavedSuffix)) {
       RETURN_IF_ERROR(disk.unlink(absl::StrCat(store->directory_, "/", name)));
     }
   }
-  // One that was arriving when a newer one was made here is of no use either.
+  // A partly received snapshot that is older than the newest local one is also useless.
   const auto parts = std::find_if(names.begin(), names.end(), [&](const std::string& name) {
     return name.ends_with(kPartSuffix) && store->latest().has_value() &&
            absl::StrCat(store->directory_, "/", name) < store->path(store->latest()->last);
@@ -139,7 +139,7 @@ absl::StatusOr<std::unique_ptr<SnapshotStore>> SnapshotStore::open(storage::Disk
   return store;
 }
 
-// A whole file with a sound header is taken; another one is put aside, and never offered.
+// Registers a complete file with a valid header. Any other is renamed to .damaged, never offered.
 absl::Status SnapshotStore::adopt(const std::string& name) {
   const std::string where = absl::StrCat(directory_, "/", name);
   ASSIGN_OR_RETURN(const storage::FilePtr file, disk_.open(where, storage::OpenMode::kRead));
@@ -200,14 +200,14 @@ void SnapshotStore::save(const EntryId& last, std::string_view content, Saved do
     status = (*file)->write(0, pieces);
   }
   if (!status.ok()) {
-    disk_.unlink(aside).IgnoreError();  // whoever lacks space needs it
+    disk_.unlink(aside).IgnoreError();  // frees the space in case the disk is full
     loop_.post([done = std::move(done), status]() mutable { done(status); });
     return;
   }
   publish(*file, aside, offer, std::move(done));
 }
 
-// Bytes first, then the name, then the directory: only the last makes it count.
+// Syncs the file, renames it, then syncs the directory. Only then is the snapshot offered.
 void SnapshotStore::publish(storage::FilePtr file, const std::string& from,
                             const SnapshotOffer& offer, Saved done) {
   storage::SyncSet bytes;

@@ -1,4 +1,4 @@
-// Snapshots of the applied state as files, and their arrival in pieces.
+// Stores snapshots of the applied state as files, and receives them from peers in chunks.
 //
 //   snapshots/<index, 20 digits>-<term, 10 digits>.snapshot
 //     0  magic      8    "BNBSNAP\1"
@@ -13,10 +13,9 @@
 //    32  configuration index  i64, and its size u32; the configuration (configuration.h)
 //        CRC-32C              u32  over everything before; then the content
 //
-// A file gets its name only when all of it is on disk. One that is arriving is called .part; it is
-// fetched by position, so a transfer that broke off goes on where it stopped, and it counts only
-// when the checksum over the whole is right. The two newest are kept, and any that somebody is
-// fetching.
+// A file gets its final name only once all of it is durable. An incoming snapshot is a .part file.
+// It is fetched by position, so an interrupted transfer resumes, and it is accepted only if its
+// checksum matches. The store keeps the two newest snapshots, and any that a peer is fetching.
 
 #pragma once
 
@@ -51,8 +50,8 @@ class SnapshotStore {
   ~SnapshotStore();
 
   std::optional<SnapshotOffer> latest() const;
-  // The verified content. kNotFound; kDataLoss: it is damaged, has been put aside, and is not
-  // offered any more.
+  // The verified content. kNotFound: no such snapshot. kDataLoss: it is corrupt, has been renamed
+  // to .damaged, and is no longer offered.
   absl::StatusOr<std::string> load(const EntryId& last);
   // kNotFound when that snapshot is not here (any more).
   absl::StatusOr<std::string> read(const EntryId& last, uint64_t position, size_t at_most);
@@ -62,12 +61,12 @@ class SnapshotStore {
   void save(const EntryId& last, std::string_view content, Saved done,
             const ConfigurationAt& configuration = {});
 
-  // ---- Arrival ----
-  // Where the next piece of `offer` should begin: behind what is here of it.
+  // ---- Receiving ----
+  // Starts or resumes receiving `offer`. Returns the position of the next chunk.
   absl::StatusOr<uint64_t> begin(const SnapshotOffer& offer);
   absl::Status add(uint64_t position, std::string_view bytes);
   uint64_t arrived() const { return arrived_; }
-  // All of it is here. kDataLoss to `done`: the checksum is wrong, begin again.
+  // Call once all chunks have arrived. `done` gets kDataLoss if the checksum is wrong: start again.
   void finish(Saved done);
 
  private:
@@ -84,7 +83,7 @@ class SnapshotStore {
   Executor& loop_;
   const std::string directory_;
   std::map<EntryId, SnapshotOffer> offers_;
-  std::map<EntryId, Instant> read_at_;  // last; of those above
+  std::map<EntryId, Instant> read_at_;  // when each snapshot was last read
   std::optional<SnapshotOffer> arriving_;
   storage::FilePtr arriving_file_;
   uint64_t arrived_ = 0;

@@ -175,8 +175,8 @@ absl::StatusOr<std::unique_ptr<VoteFile>> VoteFile::open(storage::Disk& disk,
   found = Found{};
   found.slot_damaged = slots[0].damaged || slots[1].damaged;
   if (found.slot_damaged && !slots[0].record.has_value() && !slots[1].record.has_value()) {
-    // The very first write may be torn: nothing was ever said on it. It is told from two lost
-    // slots by the other one being blank, or not there.
+    // A torn first write is harmless, because no message depended on it. In that case the other
+    // slot is blank or missing.
     if (!slots[0].blank && !slots[1].blank) {
       return absl::DataLossError(absl::StrCat(
           "both slots of the vote file ", path,
@@ -193,7 +193,7 @@ absl::StatusOr<std::unique_ptr<VoteFile>> VoteFile::open(storage::Disk& disk,
   const Slot& newest = second ? slots[1] : slots[0];
   found.record = newest.record;
   out->sequence_ =
-      newest.record.has_value() ? newest.sequence : 1;  // then the first goes to slot 0
+      newest.record.has_value() ? newest.sequence : 1;  // 1: the first write goes to slot 0
   return out;
 }
 

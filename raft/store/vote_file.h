@@ -1,5 +1,5 @@
-// The file "vote": everything a voter must not forget, in two slots that are written in turn, so
-// that a torn write leaves the other one.
+// The file "vote": a voter's persistent state, in two slots that are written alternately, so that a
+// torn write leaves the other slot intact.
 //
 //   slot 0 at byte 0, slot 1 at byte 4096; the one with the higher sequence counts. Big-endian.
 //
@@ -13,18 +13,18 @@
 //          term i32, vote: present i8, node id i32, directory id 16 bytes,
 //          last synced round of the log: begin i64, end i64, digest u64,
 //          cluster id: length i16 and bytes, voters: count i16, each node id i32 and directory id,
-//          from version 2 on: the newest configuration that the log no longer tells, because it was
-//          cut behind it: index i64 of its entry, length i16 and bytes (configuration.h),
-//          from version 3 on: whom the log has ever let vote (message.h): index i64 and term i32 of
-//          the newest entry that said so, length i16 and bytes of a configuration
+//          from version 2 on: the newest configuration whose entry has been compacted out of the
+//          log: index i64 of its entry, length i16 and bytes (configuration.h),
+//          from version 3 on: RememberedVoters (message.h): index i64 and term i32 of the newest
+//          configuration entry, length i16 and bytes of a configuration
 //
-// The flag 2 is of earlier programs, whose start had not ended and may have cut a tail: it is read
-// as 1. The lowest version is written that can say it. In version 3 an index 0 with no bytes stands
-// for no configuration at the place of version 2.
+// Older releases set flag 2 during startup, when they might truncate a tail. It is read as flag 1.
+// The writer uses the lowest version that can hold the record. In version 3, index 0 with no bytes
+// means that the version 2 field has no configuration.
 //
-// A slot that was never written is all zero. A damaged one may be a torn write, which nothing was
-// said on, or a vote that was: the caller treats it as S6 treats a cut tail. Both damaged:
-// kDataLoss.
+// A slot that was never written is all zero. A damaged slot may be a torn write that no message
+// depended on, or a vote that was sent, so the caller treats it like a torn log tail (S6). Both
+// slots damaged: kDataLoss.
 
 #pragma once
 
@@ -69,8 +69,8 @@ class VoteFile {
                                                         const std::string& path, Found& found);
   ~VoteFile();
 
-  // Writes and waits for the disk: at start, and where nothing may happen before. While another
-  // write is under way it takes that one's slot, once, and must hold all that that one holds.
+  // Writes and waits for the disk: at startup, and where later work depends on the write. The first
+  // call during a pending write() overwrites its slot, so `record` must include all of its changes.
   absl::Status write_and_wait(const VoteRecord& record);
 
   // Writes; `done` comes on `loop`. Only when no write is under way: the slot that it overwrites
@@ -89,7 +89,7 @@ class VoteFile {
   uint64_t sequence_ = 0;  // of the last write
   bool name_is_durable_ = false;
   bool writing_ = false;
-  bool overtaken_ = false;  // what is being written has been overwritten, and that is durable
+  bool overtaken_ = false;  // write_and_wait() has durably overwritten the pending write()
   std::shared_ptr<VoteFile*> self_ = std::make_shared<VoteFile*>(this);
 };
 
