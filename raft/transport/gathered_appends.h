@@ -1,9 +1,9 @@
-// The appends that a leader sends in one turn of its loop, put together: to each follower one
-// message, which costs it one step and one sync, however many proposals there were.
+// Merges the appends that a leader sends in one loop turn into one message per follower. The
+// follower then needs one step and one sync, however many proposals there were.
 //
-// Why that changes nothing: an append that continues, in the same term, the one before it is
-// together with it the very append that the leader would have sent had it waited. Whoever sends
-// something else to the same follower first takes what waits for it, so that the order stays.
+// This is safe: two consecutive appends of one term equal the single append that the leader would
+// have sent had it waited. To keep the order, the caller must take() and send the pending append
+// before any other message to the same follower.
 
 #pragma once
 
@@ -15,17 +15,17 @@
 
 namespace barnabas::raft {
 
-// Above this, entries would hold up heartbeats: they go over kRaftBulk.
+// Appends larger than this would delay heartbeats, so they use kRaftBulk.
 inline constexpr size_t kBulkBytes = size_t{64} << 10;
 
 class GatheredAppends {
  public:
-  // Nothing larger is put together.
+  // A merged append never exceeds `max_bytes`.
   explicit GatheredAppends(size_t max_bytes = kBulkBytes) : max_bytes_(max_bytes) {}
 
-  // True: `message` continues what waits for its receiver, and has become part of it.
+  // True: `message` continues the pending append for its receiver, and was merged into it.
   bool joined(Message& message);
-  // Of a receiver for whom nothing waits.
+  // The receiver must have no pending append.
   void hold(Message append);
   static bool is_append(const Message& message);
 

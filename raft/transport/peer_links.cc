@@ -42,7 +42,7 @@ class PeerLinks::Dialled final : public LinkSink {
       links_.listener_->link_opened(peer_);
     }
   }
-  // Only what could not be said otherwise is answered on the caller's own link.
+  // A peer responds on a link that this node dialled only if it has no other way (Heard::answer).
   void frame(Buffer bytes) override {
     if (open_ && links_.listener_ != nullptr) links_.listener_->frame(channel_, bytes, certified_);
   }
@@ -94,7 +94,7 @@ class PeerLinks::Accepted final : public LinkSink {
   }
 
  private:
-  // The peer has opened another one since.
+  // True if the peer has since opened a newer link on this channel.
   bool is_replaced() const {
     const auto newest = std::find_if(
         links_.accepted_.rbegin(), links_.accepted_.rend(),

@@ -1,12 +1,10 @@
-// The links between this controller and the others. Each pair has a link of either direction and
-// channel: what a node sends goes over the links that it has dialled, what it hears comes over
-// those that it has accepted.
+// The links between this controller and its peers: one per direction and channel for each pair. A
+// node sends over the links that it dialled and receives over the links that it accepted.
 //
-// Heartbeats and votes travel on kRaft and never wait behind bulk (P33). A lost link is dialled
-// again at once, then after 20 ms, doubling up to 200 ms: a fresh cluster finds itself as soon as
-// its last process listens. A link that leads nowhere any more is closed by the transport within
-// seconds (common/grpc/grpc_link.h), also where nothing is said on it while all is well: between
-// two followers, who need each other when the leader dies.
+// Heartbeats and votes use kRaft and never wait behind bulk data (P33). A lost link is redialled at
+// once, then after 20 ms, doubling up to 200 ms, so a new cluster connects as soon as its last
+// process listens. The transport closes a dead link within seconds (common/grpc/grpc_link.h), even
+// a normally idle one between two followers, which need it when the leader dies.
 
 #pragma once
 
@@ -28,12 +26,11 @@ class PeerLinks {
   class Listener {
    public:
     virtual void link_opened(ControllerId peer) = 0;  // kRaft, dialled: sending works
-    // A kRaft link of either direction, of which `peer` was at the other end, is gone, and there is
-    // no newer one.
+    // A kRaft link to or from `peer` has closed, and no newer link has replaced it.
     virtual void link_closed(ControllerId peer, bool accepted) = 0;
     struct Heard {
-      ControllerId from = kNoController;  // gives its link a name; none: to be ignored
-      std::string answer;  // over the same link; empty: none. For who cannot be reached otherwise
+      ControllerId from = kNoController;  // identifies the link's peer; none: ignore the frame
+      std::string answer;  // sent back on this link, for peers that are not dialled; empty: none
     };
     // `certified`: the id in the peer's certificate, if the link uses TLS.
     virtual Heard frame(Channel channel, const Buffer& bytes, std::optional<int32_t> certified) = 0;
@@ -45,17 +42,17 @@ class PeerLinks {
   PeerLinks(Transport& transport, Executor& loop, Listener& listener);
   ~PeerLinks();
 
-  // Dials whom it did not, drops who is not among them any more. Not from inside a link's event.
+  // Dials new peers and drops those that are not in `peers`. Do not call from a link's callback.
   void reach(std::map<ControllerId, Endpoint> peers);
-  std::vector<ControllerId> reached() const;  // who is dialled, with success or without
+  std::vector<ControllerId> reached() const;  // the dialled peers, connected or not
   void accept(Channel channel, LinkPtr link);
   // False: there is no open link; the frame is dropped. A bulk frame takes kRaft while its own link
   // is still being dialled.
   bool send(ControllerId peer, Channel channel, std::string frame);
-  // The listener hears nothing more, from now on.
+  // Stops all further calls to the listener.
   void detach() { listener_ = nullptr; }
-  // Closes all links, for good: the node has stopped, and the others should know. Not from inside a
-  // link's event.
+  // Closes all links permanently, so that peers notice that the node has stopped. Do not call from
+  // a link's callback.
   void stop();
 
  private:

@@ -1,4 +1,4 @@
-// Between plain structs and the frames that travel (proto/raft.proto). Protobuf ends here.
+// Converts between plain structs and wire frames (proto/raft.proto). Callers see no protobuf.
 
 #pragma once
 
@@ -16,8 +16,8 @@
 
 namespace barnabas::raft {
 
-// A node without applied state and without a snapshot that its log goes on from asks everybody for
-// one. Any member's will do: only what is committed is ever applied.
+// Sent to all peers by a node that has neither applied state nor a snapshot that its log continues
+// from. Any member's snapshot will do, because only committed entries are applied.
 struct StateWanted {
   LogIndex at_least;  // where that log begins
 };
@@ -25,7 +25,7 @@ struct StateFound {
   SnapshotOffer snapshot;
 };
 
-// Snapshot bytes, fetched by position beside the core.
+// Snapshot bytes are fetched by position, outside the core.
 struct SnapshotChunkRequest {
   EntryId last;
   uint64_t position = 0;
@@ -39,7 +39,7 @@ struct SnapshotChunk {
 
 using TransferBody = std::variant<SnapshotChunkRequest, SnapshotChunk, StateWanted, StateFound>;
 
-// What every frame says of itself.
+// The header of every frame.
 struct FrameHead {
   std::string cluster_id;  // empty before formation
   VoterId from;
@@ -53,7 +53,7 @@ struct FrameHead {
 struct Frame {
   FrameHead head;
   std::variant<std::monostate, Body, TransferBody, FormationBody, Recollection>
-      body;  // monostate: not known here
+      body;  // monostate: a message type unknown to this version
   std::vector<Acquaintance> acquaintances;
 };
 
@@ -63,11 +63,11 @@ std::string encode(const FrameHead& head, const TransferBody& body);
 std::string encode(const FrameHead& head, const FormationBody& body);
 std::string encode(const FrameHead& head, const Recollection& remembered);
 
-// INVALID_ARGUMENT for what is no frame, or one whose values cannot be: negative indexes, entries
-// that do not follow each other, directory ids of a wrong length.
+// INVALID_ARGUMENT for bytes that are not a frame, and for impossible values: negative indexes,
+// non-contiguous entries, directory ids of the wrong length.
 absl::StatusOr<Frame> decode(std::string_view bytes);
 
-// How many payload bytes a message carries: what decides the channel.
+// The payload size of a message, which decides its channel.
 size_t payload_bytes(const Body& body);
 
 }  // namespace barnabas::raft
