@@ -47,7 +47,7 @@ void Checker::leads(const VoterId& leader, Term term, const LogImage& log,
     fail(absl::StrCat("I1: ", found->second.id.value(), " and ", leader.id.value(),
                       " both lead term ", term.value()));
   }
-  // Its votes may come so late that the next leader has committed something.
+  // A leader's votes may arrive so late that a later term has already committed entries.
   const auto before = std::find_if(commits_.rbegin(), commits_.rend(),
                                    [term](const auto& commit) { return commit.second <= term; });
   if (before == commits_.rend()) return;

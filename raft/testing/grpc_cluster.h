@@ -145,7 +145,7 @@ class GrpcCluster {
     processes_[i]->stop();
     processes_[i].reset();
   }
-  // The process stays, its node goes; and comes back, on the same disk and the same port.
+  // Destroys the node but keeps the process. resume() restarts it on the same disk and port.
   void pause(size_t i) {
     Process& process = *processes_[i];
     process.on_loop([&] {
@@ -155,7 +155,7 @@ class GrpcCluster {
     });
   }
   void resume(size_t i) { start(*processes_[i]); }
-  // Of one that pauses: its disk is replaced by an empty one.
+  // Replaces the disk of a paused node with an empty one.
   void wipe(size_t i) {
     Process& process = *processes_[i];
     process.on_loop([&] {
@@ -165,7 +165,7 @@ class GrpcCluster {
       return 0;
     });
   }
-  // Asks whoever leads, once.
+  // Calls `what` once on the current leader, and waits for the result.
   absl::Status ask(const std::function<void(Node&, Node::Changed)>& what) {
     const std::optional<size_t> at = leader();
     if (!at.has_value()) return absl::UnavailableError("no leader");

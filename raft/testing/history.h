@@ -1,4 +1,4 @@
-// The state machine of the node's tests: it is its history.
+// The state machine for node tests. Its state is the list of applied payloads.
 
 #pragma once
 
@@ -12,7 +12,7 @@
 
 namespace barnabas::raft::testing {
 
-// Memory only: what a crash leaves of it is what flush() kept.
+// In memory only. A simulated crash keeps the state as of the last flush().
 class History final : public StateMachine {
  public:
   void apply(LogIndex index, Term term, std::string_view payload) override;
@@ -29,15 +29,15 @@ class History final : public StateMachine {
   std::string snapshot() override;
   absl::Status restore(LogIndex index, Term term, std::string_view snapshot) override;
 
-  // What the process that ends here leaves behind.
+  // Simulates a crash: reverts to the last flush().
   void forget_unflushed();
 
   std::vector<std::string> entries;  // payloads of decisions, in order
   std::vector<std::string> news;     // "leading 3", "following 4 of 2"
-  absl::Status flush_status;         // of the store
+  absl::Status flush_status;         // returned by flush()
   int restores = 0;
   int batches = 0;
-  std::function<void()> after_batch;  // what this machine does when it hears of a batch
+  std::function<void()> after_batch;  // called by applied_batch()
 
  private:
   LogIndex applied_;

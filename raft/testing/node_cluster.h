@@ -1,5 +1,5 @@
 // Whole nodes in one simulated thread: real Node, log, vote file and snapshots over MemoryDisk and
-// SimTransport. For tests of what the parts do together.
+// SimTransport. For integration tests.
 
 #pragma once
 
@@ -36,7 +36,7 @@ struct Member {
 
 class NodeCluster {
  public:
-  // `joiners` more name the others and themselves as peers; they found nothing.
+  // `joiners` are extra nodes that list the founders and themselves as peers, but are not voters.
   explicit NodeCluster(size_t members, uint64_t seed = 1, size_t joiners = 0,
                        const std::string& domain = "");
   ~NodeCluster();
@@ -57,7 +57,7 @@ class NodeCluster {
 
   bool run_until(absl::AnyInvocable<bool()> done, Duration limit);
   void run_for(Duration time) { simulation_.run_for(time); }
-  // The leader that has told its machine so; runs until there is one.
+  // Runs until a node has called StateMachine::leading(), and returns that node.
   std::optional<size_t> await_leader(Duration limit);
   std::optional<size_t> leader();
   // Proposes at the leader and runs until it is answered.
@@ -67,7 +67,7 @@ class NodeCluster {
   absl::Status remove_voter(size_t i, std::optional<Uuid> directory, Duration limit);
   absl::Status transfer(std::optional<size_t> to, Duration limit);
   std::string standing();  // one line for each member, for failure messages
-  bool await_applied(size_t entries, Duration limit);  // by all that run
+  bool await_applied(size_t entries, Duration limit);  // on all running nodes
 
  private:
   void end_process(size_t i, Simulation::Death death);

@@ -88,7 +88,7 @@ TestNode::Hooks Cluster::hooks(size_t i) {
   return hooks;
 }
 
-// ---- What the checker is told ----
+// ---- Reports to the checker ----
 
 const LogImage* Cluster::leader_log(Term term) const {
   for (const Node& node : nodes_) {

@@ -1,9 +1,9 @@
-// The cluster of simulation.h: voters on simulated disks and a simulated network, who breaks what
-// when, and what the checker is told. Split by what happens:
+// The cluster of simulation.h: voters on simulated disks and a simulated network, with fault
+// injection and reporting to the checker. The implementation is split by topic:
 //   simulated_cluster.cc  nodes, their starts and crashes, the checker's view
-//   simulated_disk.cc     what is written becomes durable, later; snapshots
-//   simulated_unrest.cc   faults and work
-//   simulated_members.cc  voters that come, go and lose their disks; leadership handed over
+//   simulated_disk.cc     delayed syncs, torn tails, snapshots
+//   simulated_unrest.cc   faults and workload
+//   simulated_members.cc  membership changes, lost disks, leadership transfers
 //   simulation.cc         the two phases
 
 #pragma once
@@ -37,20 +37,20 @@ class Cluster {
     std::string name;
     std::unique_ptr<TestNode> bench;
     SimExecutor* executor = nullptr;
-    uint64_t life = 0;  // counts starts and crashes: timers of before are void
+    uint64_t life = 0;  // counts starts and crashes, to invalidate earlier timers
     TimerId timer = 0;
     std::optional<LogIndex> fetching;
     LogIndex durable_applied;
     uint64_t digest = 0;
-    std::map<uint64_t, LogIndex> reads;  // id -> what had been acknowledged when it was asked
+    std::map<uint64_t, LogIndex> reads;  // id -> highest acknowledged write when the read began
     std::map<LogIndex, Term> proposals;
     std::map<LogIndex, uint64_t> snapshot_digests;
     bool doomed = false;
-    bool away = false;  // while a majority is healed already
+    bool away = false;  // kept down or isolated while only a majority is healed
     bool log_sync_scheduled = false;
     bool vote_sync_scheduled = false;
-    ConfigurationAt went_by;  // before the present step
-    uint64_t disks = 0;       // that it has had
+    ConfigurationAt went_by;  // the configuration before the current step
+    uint64_t disks = 0;       // how many disks this node has had
   };
 
   static Configuration founding(size_t voters, Random& random);
@@ -58,7 +58,7 @@ class Cluster {
   void build_bench(size_t i, const VoterId& self);
   TestNode::Hooks hooks(size_t i);
 
-  // ---- What the checker is told ----
+  // ---- Reports to the checker ----
   const LogImage* leader_log(Term term) const;
   Checker::Images durable_images() const;
   void sent(Node& node, const Message& message);
@@ -94,15 +94,15 @@ class Cluster {
   void begin_fetch(size_t i, const SnapshotFetch& fetch);
   void installed(Node& node, const SnapshotOffer& snapshot);
 
-  // ---- Unrest and work ----
+  // ---- Faults and workload ----
   void schedule_unrest();
   void unrest();
-  // What makes logs diverge: a leader that appends and reaches few, while others elect the next.
+  // Makes logs diverge: the leader keeps appending but reaches few, while the rest elect another.
   void flip();
   void schedule_workload();
   void work();
 
-  // ---- Who votes ----
+  // ---- Membership changes ----
   void schedule_operator();
   void operate(size_t leader);
   void add_somebody(size_t leader);
@@ -128,12 +128,12 @@ class Cluster {
   SimDatagrams network_;
   const Configuration founding_;
   Checker checker_;
-  // Whose disk is gone, and who may still be a voter; what was on it may be counted for a while.
+  // Images of wiped disks whose owners may still be voters. They may still count toward a commit.
   std::map<VoterId, LogImage> lost_;
-  // What was on disks whose tails were torn, until a leader has made them whole.
+  // Images from before a tail was torn, kept until the node stops abstaining.
   std::multimap<VoterId, LogImage> torn_;
   std::vector<Node> nodes_;
-  Instant last_loss_;  // of a disk
+  Instant last_loss_;  // when a disk was last wiped
   LogIndex acknowledged_;
   uint64_t last_proposal_ = 0;
   uint64_t last_read_ = 0;

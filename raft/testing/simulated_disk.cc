@@ -50,9 +50,9 @@ void Cluster::schedule_vote_sync(size_t i) {
   });
 }
 
-// What nobody can survive is not torn: every entry that goes must stay with somebody who votes by
-// what is committed. One that may still be committed because this node has acknowledged it, with
-// somebody who votes by the newest that this log says as well.
+// Avoids unsurvivable tears. An entry may be lost only if another voter of the committed
+// configuration has it. If this node's acknowledgement may yet commit the entry, that voter must
+// also be in this log's newest configuration.
 bool Cluster::stays_elsewhere(const EntryId& entry, size_t i) const {
   const bool counts = std::any_of(nodes_.begin(), nodes_.end(), [&entry](const Node& node) {
     return node.bench->running() && node.bench->core().role() == Role::kLeader &&

@@ -1,5 +1,4 @@
-// Operators: voters that come and go, lose their disks and are replaced; leadership handed over
-// (F53).
+// Operator actions: adding, removing and replacing voters, and leadership transfers (F53).
 
 #include <algorithm>
 
@@ -47,7 +46,7 @@ void Cluster::add_somebody(size_t leader) {
   }
 }
 
-// One whose disk is gone goes first: until then every other voter may be needed.
+// Removes a voter with a wiped disk first: until then every other voter may be needed.
 void Cluster::remove_somebody(size_t leader) {
   const Configuration& now = nodes_[leader].bench->core().configuration();
   auto gone = std::next(now.voters.begin(),
@@ -65,16 +64,15 @@ bool Cluster::changes_are_under_way() const {
   });
 }
 
-// What nobody can survive is not asked for: the others must be a majority, now and until the lost
-// one is no voter any more.
+// Avoids unsurvivable wipes: the other voters must form a majority until the wiped one is removed.
 bool Cluster::may_wipe(size_t i) const {
   const Configuration now = checker_.committed_configuration().configuration;
   return happened_.tears == 0 && lost_.empty() && now.voters.size() >= 3 &&
          now.contains(nodes_[i].bench->id()) && !changes_are_under_way();
 }
 
-// A removal that nobody has any more when a disk is lost could still be under way, and leave voters
-// of whom the lost one is needed: that, too, nobody can survive.
+// Drops uncommitted configuration entries that were sent before a wipe. A removal that no log holds
+// could still be in flight, and leave a quorum that needs the wiped voter, which is unsurvivable.
 bool Cluster::came_too_late(const Frame& frame) const {
   const auto* body = std::get_if<Body>(&frame.body);
   const auto* append = body == nullptr ? nullptr : std::get_if<AppendRequest>(body);

@@ -33,7 +33,7 @@ void Cluster::unrest() {
   }
   if (faults_->chance(weather_.flip_percent)) flip();
   if (faults_->chance(weather_.wipe_percent) && may_wipe(victim)) wipe(victim);
-  // Not in a run that loses whole disks: who has gone for good could be needed (decision 0003).
+  // No tears in a run with wipes: a conditional election could need a wiped voter (decision 0003).
   if (faults_->chance(weather_.tear_percent) && happened_.wipes == 0) {
     for (size_t i = 0; i < nodes_.size(); ++i) {
       if (i == victim || faults_->chance(50)) tear(i);
@@ -54,7 +54,7 @@ void Cluster::unrest() {
       ways.cut(nodes_[victim].name, nodes_[other].name);  // a chain, with three
       break;
     default:
-      for (const Node& node : nodes_) {  // the leader hears nobody, or nobody hears it
+      for (const Node& node : nodes_) {  // cuts random links toward the leader
         if (!node.bench->running() || node.bench->core().role() != Role::kLeader) continue;
         for (const Node& peer : nodes_) {
           if (faults_->chance(50)) ways.cut_one_way(peer.name, node.name);

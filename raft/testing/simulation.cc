@@ -82,7 +82,7 @@ void Cluster::bring_up() {
   }
 }
 
-// Something is acknowledged from now on, and applied by everybody; or a promise is broken.
+// True once a new write is acknowledged and applied by every voter, or an invariant is violated.
 bool Cluster::works_again() {
   const LogIndex goal = acknowledged_;
   return simulation_.run_until(
@@ -93,7 +93,7 @@ bool Cluster::works_again() {
       simulation_.now() + options_.liveness_limit);
 }
 
-// Everybody who votes by the newest configuration that is committed, and has not lost its disk.
+// Checks the voters of the newest committed configuration, except wiped ones and those kept away.
 bool Cluster::everybody_has(LogIndex goal) const {
   const Configuration voters = checker_.committed_configuration().configuration;
   return std::all_of(nodes_.begin(), nodes_.end(), [&](const Node& node) {
@@ -102,8 +102,8 @@ bool Cluster::everybody_has(LogIndex goal) const {
   });
 }
 
-// As many voters as leave a bare majority: down, or cut off. Nobody, where a disk was lost or a
-// tail torn: then every other voter may be needed (S6).
+// Crashes or isolates voters until a bare majority is left. Does nothing after a lost disk or a
+// torn tail, because then every other voter may be needed (S6).
 bool Cluster::keep_a_minority_away(Random& random) {
   if (!lost_.empty() || !torn_.empty()) return false;
   const Configuration voters = checker_.committed_configuration().configuration;

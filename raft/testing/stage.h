@@ -1,5 +1,5 @@
-// A few voters on a stage: nothing happens unless the script says so. Timers fire, messages arrive,
-// syncs complete and processes die by command, and everything that follows is written down.
+// A scripted cluster: timers fire, messages arrive, syncs complete and processes die only on
+// command. Everything that follows is recorded as text.
 //
 // Used with commands in a text (golden_test.cc), or called from a test.
 
@@ -20,7 +20,7 @@ namespace barnabas::raft::testing {
 
 class Stage {
  public:
-  // `others` are there, know the cluster, and do not vote.
+  // `others` is the number of extra nodes that know the cluster but are not voters.
   explicit Stage(size_t voters, size_t max_append_bytes = size_t{1} << 20, size_t others = 0);
 
   // One line of a script. Returns what happened, or why the line is not understood.
@@ -45,12 +45,12 @@ class Stage {
   const std::deque<Message>& under_way() const { return under_way_; }
   VoterId id(int n) const { return ids_.at(static_cast<size_t>(n - 1)); }
   Instant now() const { return now_; }
-  // Hands a message that nobody sent to its receiver.
+  // Delivers a message that the test has built.
   void inject(Message message);
   // Payloads applied on N, in order.
   const std::vector<std::string>& applied(int n) { return applied_[n]; }
   bool leads(int n) { return node(n).running() && core(n).role() == Role::kLeader; }
-  // Makes N lead, with everybody's help.
+  // Makes node `n` the leader.
   void elect(int n);
 
  private:

@@ -1,6 +1,5 @@
-// What one voter has on disk, in two images: as written (what the process reads back) and as
-// durable (what a crash leaves). Unsynced operations keep their order; a crash keeps a prefix of
-// them, as recovery of a log with a torn tail does.
+// One voter's disk, as two images: written (visible to the process) and durable (survives a crash).
+// Unsynced operations stay in order. A crash keeps a prefix of them, like recovery of a torn tail.
 
 #pragma once
 
@@ -19,7 +18,7 @@ struct LogImage {
   std::vector<Entry> entries;
   LogIndex last_index() const { return advance(base.index, static_cast<int64_t>(entries.size())); }
   const Entry* at(LogIndex index) const;
-  // True for what is here, and for what a snapshot has swallowed.
+  // True for entries in this image, and for those compacted into a snapshot.
   bool holds(const EntryId& id) const;
 };
 
@@ -47,10 +46,10 @@ class TestDisk final : public EntrySource {
   void compact(const EntryId& base);
   const std::optional<SnapshotOffer>& snapshot() const { return snapshot_; }
 
-  // What was synced and is gone all the same, as if torn; only while nobody runs on it.
+  // Removes synced entries above `keep`, like a torn tail. Only while the node is down.
   void tear(LogIndex keep);
 
-  // A power cut: of what was not synced, a random part is left.
+  // A power cut: keeps a random prefix of the unsynced operations.
   void crash(Random& random);
 
   const LogImage& written() const { return written_; }
@@ -73,7 +72,7 @@ class TestDisk final : public EntrySource {
   LogImage durable_;
   std::deque<Operation> unsynced_;
   uint64_t completed_ = 0;  // operations that are durable
-  uint64_t replaced_ = 0;   // installs: tickets of before are void
+  uint64_t replaced_ = 0;   // counts installs and crashes, to invalidate earlier tickets
   HardState written_hard_;
   HardState durable_hard_;
   std::optional<SnapshotOffer> snapshot_;

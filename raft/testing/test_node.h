@@ -1,5 +1,5 @@
-// One voter on a test's bench: the real core, run as the daemon's node runs it, over a TestDisk.
-// The test decides when syncs complete, and hears of everything through the hooks.
+// One voter for tests: the real core over a TestDisk, run as the daemon's node runs it. The test
+// decides when syncs complete, and observes the effects through the hooks.
 
 #pragma once
 
@@ -32,7 +32,7 @@ class TestNode {
     std::function<void(const SnapshotOffer&)> installed = [](const SnapshotOffer&) {};
     std::function<void(const RoleChange&)> role = [](const RoleChange&) {};
     std::function<void()> ready = [] {};
-    // Something is to be synced that was not before.
+    // The log or the hard state now needs a sync.
     std::function<void()> log_dirty = [] {};
     std::function<void()> hard_state_dirty = [] {};
     std::function<void()> stepped = [] {};
@@ -40,10 +40,10 @@ class TestNode {
 
   TestNode(CoreOptions options, uint64_t seed, Hooks hooks);
 
-  // Starts a process on what the disk holds, with the state machine at `applied`.
+  // Starts a process from the disk's contents, with the state machine at `applied`.
   void start(LogIndex applied, Instant now);
   bool running() const { return core_ != nullptr; }
-  // A kill -9 that loses what was not synced.
+  // A crash that loses unsynced data.
   void crash(Random& random);
 
   void step(Event event, Instant now);
@@ -51,7 +51,7 @@ class TestNode {
   // One sync of the log, in two halves; nothing may be appended unseen in between.
   bool log_needs_sync() const { return running() && (disk_.dirty() || sync_again_); }
   bool log_syncing() const { return log_sync_.has_value(); }
-  // What is being synced has been replaced meanwhile.
+  // True if the entries being synced have since been replaced.
   bool log_sync_is_stale() const {
     return log_sync_.has_value() && !core_->log().matches(log_sync_->ticket.last);
   }
@@ -68,7 +68,7 @@ class TestNode {
   const VoterId& id() const { return options_.self; }
   uint64_t boot() const { return options_.boot; }
   Instant next_timer() const { return next_timer_; }
-  // The state machine's place; the test may let parts of it survive.
+  // The last applied index. The test chooses how much of it survives a crash.
   LogIndex applied() const { return applied_; }
   void mark_abstaining();
 

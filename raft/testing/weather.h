@@ -1,4 +1,4 @@
-// What a simulated cluster has to live through.
+// The fault and workload parameters of a simulation run.
 
 #pragma once
 
@@ -7,20 +7,20 @@
 
 namespace barnabas::raft::testing {
 
-// Drawn once for each seed, so that runs differ more than moments of one run.
+// Drawn once per seed, so that runs differ more from each other than over the course of one run.
 struct Weather {
   size_t voters;
-  size_t spares;            // that may become voters
-  uint32_t wipe_percent;    // chance at each unrest that a voter loses its disk, if it may
-  uint32_t tear_percent;    // the same, that several lose synced tails, as far as they may
-  Duration operator_every;  // who votes is changed, or leadership handed over; 0: never
+  size_t spares;            // nodes that may become voters
+  uint32_t wipe_percent;    // chance per unrest() that a voter loses its disk, if survivable
+  uint32_t tear_percent;    // likewise, that several nodes lose synced tails
+  Duration operator_every;  // between membership changes or leadership transfers; 0: never
   DatagramOptions network;
   Duration slowest_sync;
   uint32_t crash_percent;          // chance at each unrest
   uint32_t crash_in_step_per_10k;  // chance before each effect
   uint32_t partition_percent;
   uint32_t false_close_percent;
-  uint32_t flip_percent;  // the leader is cut off from some, and they notice
+  uint32_t flip_percent;  // chance that the leader is cut off from some followers, who notice
   Duration unrest_every;
   Duration propose_every;
   int64_t snapshot_every;
