@@ -1,5 +1,5 @@
-// Walks over the batches of a segment file from a position on, with large reads. Checks what is
-// needed to step (length, magic); checksums and offsets are the caller's.
+// Iterates over the batches of a segment file with large reads. Checks only length and magic; the
+// caller checks checksums and offsets.
 
 #pragma once
 
@@ -22,13 +22,13 @@ class BatchScanner {
 
   static constexpr size_t kReadBytes = size_t{1} << 20;
 
-  // Over [from, size) of the file behind `read`, in reads of `read_bytes` or of a batch.
+  // Scans bytes [from, size) through `read`. Each read takes `read_bytes`, or one batch if larger.
   BatchScanner(Read read, uint64_t from, uint64_t size, size_t read_bytes = kReadBytes);
 
-  // The next batch, valid until the next call; nothing at the end. OUT_OF_RANGE: the file ends
-  // inside a batch. DATA_LOSS: what lies here is no batch. Other codes: the read's.
+  // The next batch, valid until the next call; nullopt at the end. OUT_OF_RANGE: the file ends
+  // inside a batch. DATA_LOSS: the bytes are not a batch. Other errors come from `read`.
   absl::StatusOr<std::optional<kafka::BatchView>> next();
-  // Where the batch that next() returned begins, and behind its end.
+  // The start and end of the batch that next() returned last.
   uint64_t position() const { return position_; }
   uint64_t next_position() const { return next_position_; }
   // The next batch begins at `position`.
@@ -44,7 +44,7 @@ class BatchScanner {
   uint64_t position_;
   uint64_t next_position_;
   std::string buffer_;
-  uint64_t buffer_at_ = 0;  // of the file
+  uint64_t buffer_at_ = 0;  // file position of `buffer_`
   size_t buffer_used_ = 0;
 };
 

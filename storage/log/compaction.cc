@@ -27,14 +27,14 @@
 namespace barnabas::storage {
 namespace {
 
-// Written and synced in such pieces, so that a flush round never waits for much of it.
+// Output is written and synced in pieces of this size, so that it never delays a flush round long.
 constexpr size_t kPieceBytes = size_t{4} << 20;
 // Named limit, whatever segment.bytes allows.
 constexpr uint64_t kMergedBytesMax = uint64_t{1} << 30;
 
 absl::string_view key_of(std::string_view key) { return {key.data(), key.size()}; }
 
-// The records of a batch, read once and kept while the batch is.
+// The parsed records of a batch. Valid as long as the batch is.
 class Contents {
  public:
   explicit Contents(const kafka::BatchView& batch) {
@@ -54,7 +54,7 @@ class Contents {
   Contents(const Contents&) = delete;
   Contents& operator=(const Contents&) = delete;
 
-  // False: a client once sent what nobody can read. Such a batch stays as it is.
+  // False: a client sent records that cannot be parsed. Such a batch is kept unchanged.
   bool readable() const { return readable_; }
   const std::vector<kafka::RecordView>& records() const { return records_; }
 
@@ -125,7 +125,7 @@ class SegmentWriter {
     return pending_.size() < kPieceBytes ? absl::OkStatus() : write_out();
   }
 
-  // Everything is on disk then.
+  // Writes and syncs the remaining batches and both indexes.
   absl::Status finish() {
     RETURN_IF_ERROR(write_out());
     index_.seal();
@@ -179,8 +179,8 @@ class Compactor {
       if (!valid) return CompactionResult{};
       rest.remove_prefix(group.size());
     }
-    // Only then may a tombstone go that has replaced something (compacted_to): a crash must not
-    // bring that back alone.
+    // Sync before compacted_to advances, which lets the next pass remove tombstones. Otherwise a
+    // crash could bring back a deleted record without its tombstone.
     RETURN_IF_ERROR(sync_directory());
     result_.compacted_to = to;
     return result_;
@@ -190,7 +190,7 @@ class Compactor {
   // Neighbours that become one segment.
   using Group = absl::Span<const ClosedSegment>;
 
-  // By the sizes before this pass, so the next pass merges the segments that this one empties.
+  // Uses the sizes before this pass, so the next pass merges the segments that this one empties.
   Group first_group(Group segments, Offset to) const {
     const auto may_merge = [&](const ClosedSegment& segment) {
       return !job_.rules.merge_only_emptied || segment.size == kafka::kBatchHeaderSize;
@@ -222,7 +222,7 @@ class Compactor {
            !planted("transactions: compaction takes aborted records for committed");
   }
 
-  // Up to where it has looked: a batch at least, and as many as there is memory for.
+  // Fills `latest_` from the dirty range until it is full. Returns the offset that it has reached.
   absl::StatusOr<Offset> find_latest() {
     Offset to = job_.plan.compacted_to;
     for (const ClosedSegment& segment : job_.plan.segments) {
@@ -253,15 +253,15 @@ class Compactor {
     if (!record.key.has_value()) return true;  // nothing can replace it
     if (latest_.replaced(*record.key, record.offset)) return false;
     if (record.value.has_value()) return true;
-    // A tombstone goes when what it had replaced has long been gone. How long, its own timestamp
-    // does not tell: it may be years old when it is written. The batch says it (KIP-534).
+    // Remove a tombstone only long after the records that it deleted. Its own timestamp may be
+    // years old when it is written, so the batch's delete horizon decides (KIP-534).
     const bool spent = record.offset < std::min(job_.plan.compacted_to, job_.tombstones_go_below) &&
                        batch.has_delete_horizon() &&
                        batch.base_timestamp() <= milliseconds(job_.now);
     return !spent;
   }
 
-  // Until when the batch keeps its tombstones; none: it has none.
+  // The batch's delete horizon, until which it keeps its tombstones; nullopt if it needs none.
   std::optional<int64_t> horizon_of(const kafka::BatchView& batch,
                                     const std::vector<const kafka::RecordView*>& left) const {
     if (batch.has_delete_horizon()) return batch.base_timestamp();
@@ -273,14 +273,14 @@ class Compactor {
 
   int64_t new_horizon() const {
     const int64_t now = milliseconds(job_.now);
-    return now + std::min(job_.rules.tombstone_keep_ms, INT64_MAX - now);  // for ever, say
+    return now + std::min(job_.rules.tombstone_keep_ms, INT64_MAX - now);  // avoids overflow
   }
 
   static int64_t milliseconds(WallTime time) {
     return std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
   }
 
-  // False: the plan is void. Of a segment that stays as it is, no copy is left.
+  // Compacts one group and removes leftover temporary files. False: stopped, or an invalid plan.
   absl::StatusOr<bool> renew(Group group) {
     ClosedSegment segment = group.front();
     segment.end = group.back().end;
@@ -404,7 +404,7 @@ class Compactor {
         planted("storage: compaction relies on an uncommitted batch")) {
       return end->second == batch.last_offset();
     }
-    // A truncation may take the producer's later batches, so its last one here stays too.
+    // A truncation may remove the producer's later batches, so keep its last one in this range too.
     const auto seen = last_seen_.find(end->first);
     return seen == last_seen_.end() || batch.last_offset() >= seen->second;
   }
@@ -434,7 +434,7 @@ class Compactor {
     return builder.finish();
   }
 
-  // ---- Offsets that are nobody's any more: neighbours of one epoch become one empty batch ----
+  // ---- Offsets of removed batches: neighbours of one epoch become one empty batch ----
   struct Gap {
     Offset first;
     Offset next;
@@ -462,10 +462,10 @@ class Compactor {
   LatestOffsets latest_;
   absl::flat_hash_map<int64_t, Offset> last_seen_;  // by producer: its last batch that was read
   absl::flat_hash_map<int64_t, Offset> last_marker_seen_;
-  absl::flat_hash_set<int64_t> with_kept_batch_;  // producers, up to the batch at hand
+  absl::flat_hash_set<int64_t> with_kept_batch_;  // producers with a batch kept so far
   std::optional<Gap> gap_;
-  bool changed_ = false;     // the segment at hand loses something
-  bool kept_abort_ = false;  // it keeps an ABORT marker
+  bool changed_ = false;     // the current segment differs from its original
+  bool kept_abort_ = false;  // the current segment keeps an ABORT marker
   bool removed_marker_ = false;
   CompactionResult result_;
 };
@@ -474,7 +474,7 @@ class Compactor {
 
 void LatestOffsets::add(std::string_view key, Offset offset) {
   const auto [entry, fresh] = latest_.insert_or_assign(std::string(key), offset);
-  // The key's own bytes, and what the table takes for each entry when it is half full.
+  // The key's bytes, plus the memory per entry of a half-full table.
   if (fresh) bytes_ += key.size() + 2 * sizeof(*entry);
 }
 

@@ -1,4 +1,4 @@
-// What a log gives away to be compacted, and by which rules (storage/log/compaction.h does it).
+// The input of compaction (storage/log/compaction.h): the segments to compact, and the rules.
 
 #pragma once
 
@@ -10,7 +10,7 @@
 
 namespace barnabas::storage {
 
-// As the topic's settings say; Kafka's names beside them.
+// From the topic's settings.
 struct CompactionRules {
   double dirty_share = 0.5;                   // min.cleanable.dirty.ratio
   int64_t lag_min_ms = 0;                     // min.compaction.lag.ms
@@ -33,8 +33,8 @@ struct ClosedSegment {
 
 struct CompactionPlan {
   std::vector<ClosedSegment> segments;  // oldest first, without gaps
-  Offset compacted_to;                  // below it no two records have one key, and that is on disk
-  uint64_t generation = 0;              // void when the log has moved on (S17)
+  Offset compacted_to;                  // below this offset, keys are already unique on disk
+  uint64_t generation = 0;              // a truncation makes the plan invalid (S17)
   int32_t index_interval_bytes = 4096;
   // Recovery may replay the log from this producer snapshot on, and needs the markers there.
   Offset oldest_snapshot{INT64_MAX};

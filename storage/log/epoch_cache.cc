@@ -24,7 +24,7 @@ absl::StatusOr<EpochCache> EpochCache::parse(std::string_view text) {
       absl::StrSplit(absl::string_view(text.data(), text.size()), '\n');
   int version = 0;
   size_t count = 0;
-  // The text ends with a line end, so that a cut-off file is known by it.
+  // The text must end with a newline, which detects a truncated file.
   if (lines.size() < 3 || !absl::SimpleAtoi(lines[0], &version) || version != kVersion ||
       !absl::SimpleAtoi(lines[1], &count) || lines.size() != count + 3 || !lines.back().empty()) {
     return malformed(lines.front());
@@ -91,7 +91,7 @@ EpochCache::End EpochCache::end_of(LeaderEpoch asked, Offset log_end) const {
   const auto newer =
       std::upper_bound(entries_.begin(), entries_.end(), asked,
                        [](LeaderEpoch epoch, const Entry& entry) { return epoch < entry.epoch; });
-  // Older than all that is known: its records, if any, ended where the first known epoch begins.
+  // Older than all known epochs: its records, if any, ended where the first known epoch begins.
   if (newer == entries_.begin()) return {asked, newer->start};
   return {std::prev(newer)->epoch, newer->start};
 }

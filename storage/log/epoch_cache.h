@@ -1,9 +1,8 @@
-// Which leader epoch wrote which offsets of one log: (epoch, first offset), both growing. Answers
-// the questions of KIP-101 and KIP-279, and is the witness against flipped epochs in batches, which
-// lie outside their checksum (S25).
+// The leader epoch cache of one log (KIP-101, KIP-279): pairs of epoch and first offset, both
+// ascending. Also detects a corrupted epoch in a batch, which the batch's CRC does not cover (S25).
 //
-// Stored in Kafka's `leader-epoch-checkpoint` (docs/reference/formats.md), lazily: what a crash
-// takes from the file is derived again from the batches.
+// Stored lazily in Kafka's `leader-epoch-checkpoint` (docs/reference/formats.md). Recovery derives
+// entries that a crash has lost from the batches.
 
 #pragma once
 
@@ -25,12 +24,12 @@ class EpochCache {
     friend bool operator==(const Entry&, const Entry&) = default;
   };
 
-  // DATA_LOSS if `text` is no such file.
+  // DATA_LOSS if `text` is not a valid checkpoint.
   static absl::StatusOr<EpochCache> parse(std::string_view text);
   std::string text() const;
 
-  // `epoch` begins at `start`; nothing if it is known already. Entries that it contradicts (not
-  // older, or beginning at or behind `start`) had no records and go.
+  // Records that `epoch` begins at `start`, unless it is already the last epoch. Removes
+  // conflicting entries (not older, or beginning at or after `start`), which had no records.
   void begin(LeaderEpoch epoch, Offset start);
   // The log now ends at `end`: epochs that began there or later are gone.
   void truncate_end(Offset end);

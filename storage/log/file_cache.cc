@@ -15,9 +15,9 @@ absl::StatusOr<FilePtr> FileCache::get(Slot& slot, Disk& disk, OpenMode mode,
       return slot.file;
     }
   }
-  // Not under the lock: opening may have to read the directory from the medium.
+  // Not under the lock: opening may have to read the directory from disk.
   ASSIGN_OR_RETURN(FilePtr file, disk.open(path(), mode));
-  FilePtr evicted;  // closed after the lock is gone
+  FilePtr evicted;  // closed after the lock is released
   MutexLock lock(mutex_);
   while (ring_.size() >= limit_ && !ring_.empty()) {
     hand_ %= ring_.size();

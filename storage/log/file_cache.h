@@ -1,9 +1,9 @@
 // Descriptors of many segments under one limit, so that an idle partition costs none.
 //
-// A segment keeps a Slot; get() opens its file if need be and may close another slot's, by the
-// clock algorithm (second chance). Whoever got a file holds a share in it, so closing a slot never
-// pulls it away from a reader, and a log holds what it has not synced yet: a descriptor with
-// unsynced writes is never closed, because the kernel reports their failure to open ones only.
+// Each segment keeps a Slot. get() opens the slot's file if needed, and may evict another slot by
+// the clock algorithm (second chance). Callers get shared ownership, so eviction never closes a
+// file that is in use. A log holds on to its unsynced files, because the kernel reports a failed
+// writeback only to open descriptors.
 //
 // Thread-safe; calls for one slot need one caller at a time (the partition's lock).
 
@@ -41,7 +41,7 @@ class FileCache {
 
   absl::StatusOr<FilePtr> get(Slot& slot, Disk& disk, OpenMode mode,
                               absl::FunctionRef<std::string()> path) EXCLUDES(mutex_);
-  // Before a slot dies or its path stops being its file.
+  // Call before a slot is destroyed, or before its path names another file.
   void forget(Slot& slot) EXCLUDES(mutex_);
   size_t open_files() const EXCLUDES(mutex_);
 

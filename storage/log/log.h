@@ -1,23 +1,22 @@
-// The segmented log: Kafka v2 record batches back to back, in Kafka's own layout
-// (docs/reference/formats.md). The partitions, the coordinators' topics and the Raft log are all
-// this class.
+// A log of Kafka v2 record batches in segments, in Kafka's layout (docs/reference/formats.md).
+// Partitions, the coordinators' topics and the Raft log all use this class.
 //
 //   start <= durable_end <= end
 //
-//   [start, end)      what can be read
+//   [start, end)      the readable offsets
 //   durable_end       end of the contiguous prefix that is known to be on disk: raised only by
 //                     complete_flush(), lowered at once by truncation (S17). After an unclean
-//                     start it covers only what has been read past the page cache and synced (S18).
-//   settled_end       the same of this log's own files, without what only the disk's journal has
+//                     start it covers only data that was read past the page cache and synced (S18).
+//   settled_end       like durable_end, but without batches that are durable only in the journal
 //
-// A synchronous state machine over the Disk seam: no thread, no clock, no lock of its own. The
-// caller holds the partition's lock for every call; what read() gives owns its bytes. After open()
-// nothing waits for the medium but close(), an append that follows hard on a truncation, and reads
-// of what the page cache has lost, which the first append after a long silence does too.
+// A synchronous state machine over the Disk interface, with no thread, clock or lock of its own.
+// The caller holds the partition's lock for every call; the result of read() owns its bytes. After
+// open(), only close(), an append right after a truncation and page cache misses wait for the disk,
+// unless stated. The first append after a long idle period may also miss the page cache.
 //
-// Errors: kDataLoss is damage below the durable end, and is never folded into "end of log" (design
-// §1.8). kOutOfRange: the offset is below start() or above end(). kResourceExhausted: disk full;
-// nothing was appended. Any other write error leaves the log failed: every later append returns it.
+// Errors: kDataLoss is damage below the durable end. It is never reported as "end of log", which
+// would hide the loss. kOutOfRange: the offset is below start() or above end(). kResourceExhausted:
+// disk full; nothing was appended. Any other write error fails the log: later appends return it.
 
 #pragma once
 
@@ -49,74 +48,73 @@ class SegmentIndex;
 class LogResources;  // storage/log/resources.h: descriptors and tail caches under common limits
 
 struct LogOptions {
-  // A segment grows beyond this only while very many others wait for a flush or, with
-  // segments_go_in_order, while nothing of it has been flushed.
+  // A segment grows beyond this only while too many segments are unflushed or, with
+  // segments_go_in_order, while none of its records has been flushed.
   int64_t segment_bytes = int64_t{1} << 30;
-  // segment.ms: a segment ends where the next record is so much newer than its first. Where there
-  // is no next one, or no timestamp, the clock counts.
+  // segment.ms: roll when a new record is this much newer than the segment's first. Without a new
+  // record or without timestamps, the wall clock decides.
   std::chrono::milliseconds segment_age{std::chrono::hours{168}};
-  // A part of that age, another for each segment, by which it is rolled sooner: segment.jitter.ms.
+  // segment.jitter.ms: each segment rolls earlier by a different amount, up to this.
   std::chrono::milliseconds segment_jitter{0};
-  // How long a file that was set aside stays before it is removed: file.delete.delay.ms.
+  // file.delete.delay.ms: how long a `.deleted` file is kept before it is removed.
   std::chrono::milliseconds delete_delay{0};
   int32_t index_interval_bytes = 4096;
-  // Named limit: so much index stays in memory while nothing is appended.
+  // Named limit: an idle log keeps its active index in memory only up to this size.
   size_t idle_index_bytes = size_t{64} << 10;
-  // Named limit: so many zeros are written behind the end while records come a few at a time. A
-  // sync costs half where the file need not grow (docs/reference/performance.md). 0 where a torn
-  // tail must be told from one that was never written.
+  // Named limit: zeros preallocated after the log end while appends are small. An fsync costs half
+  // as much if the file does not grow (docs/reference/performance.md). Use 0 if recovery must tell
+  // a torn tail from unwritten space.
   uint64_t spare_bytes = uint64_t{64} << 10;
-  // The Raft log keeps its own chain of hashes and wants each append to be exactly one batch.
+  // For the Raft log, which keeps its own hash chain: each append must be exactly one batch.
   bool one_batch_per_append = false;
-  // For a log without a log-start checkpoint, in which a gap is damage: a segment that goes is gone
-  // for good before the next one is touched. Waits for the medium, once for each.
+  // For a log without a log start checkpoint, where a missing segment is damage: each segment's
+  // deletion is durable before the next begins. Waits for one fsync per segment.
   bool segments_go_in_order = false;
-  // Shared by the logs of one disk; nullptr: of this log's own.
+  // Shared by the logs of one disk; nullptr: the log creates its own.
   std::shared_ptr<LogResources> resources = nullptr;
   // True once the epoch checkpoint may get a checksum; nullptr: never. Outlives the log.
   const std::atomic<bool>* checksums = nullptr;
 };
 
-// What a start knows about the last stop. Below the recovery point everything is known to be
-// durable, so that damage there is kDataLoss; at and above it, the first thing that does not hold
-// together ends the log. The recovery point is therefore a promise of the caller: before it calls
-// truncate() or restart_at() to below the last one that it made durable, it lowers that one, and
-// waits for it.
+// Input to recovery. Data below the recovery point is known to be durable, so damage there is
+// kDataLoss. At or above that point, the first invalid batch ends the log. So before the caller
+// uses truncate() or restart_at() to go below the stored recovery point, it must lower that point
+// durably.
 struct RecoveryHints {
-  bool clean = false;                 // the clean-stop marker was there: nothing is scanned
+  bool clean = false;                 // the clean-shutdown marker exists: nothing is scanned
   Offset recovery_point = Offset{0};  // known durable below this; scanned from here on
-  // From the log-start checkpoint, which is made durable before advance_start() is called: of the
-  // files that it removes, a crash may bring back any.
+  // From the log start checkpoint. The caller makes that durable before advance_start(), because a
+  // crash may bring back any of the removed files.
   std::optional<Offset> log_start = std::nullopt;
-  // What the disk's journal holds of this log; after an unclean stop it is put behind what the
-  // files hold, where it continues them (S23).
+  // This log's batches in the disk's journal. After an unclean stop, recovery appends those that
+  // continue the segments (S23).
   const JournaledTail* journaled = nullptr;
   // Damage becomes a gap (gap.h), if its offsets and epoch are certain and it cannot be a torn
   // write. With `log_start`, a missing first segment counts as damage too.
   bool keep_gaps = false;
-  // The scan skips the part of a segment that save_index() has covered, if it is at least so long.
+  // The scan skips the segment prefix that save_index() has covered, if it is at least this long.
   uint64_t least_skipped_bytes = UINT64_MAX;
-  bool just_created = false;  // this process has made the directory, and nothing has been synced
+  bool just_created = false;  // this process created the directory, and nothing has been synced
   // With keep_gaps: no other replica exists, so every sound batch is kept and any damage is a gap.
   bool sole_replica = false;
 };
 
-// What open() found, for owners that have promised something about the tail (S6, S10).
+// The result of recovery, for owners that may have acknowledged the tail (S6, S10).
 struct RecoveryReport {
   Offset scanned_from = kNoOffset;  // -1: nothing was scanned
   Offset cut_at = kNoOffset;        // -1: nothing was cut
   uint64_t cut_bytes = 0;
-  // Behind the cut lay a batch whose checksum held: writes that reached the disk out of order, or
-  // damage to data that was durable. Only the owner can tell, by what it had promised.
+  // A batch with a valid checksum followed the cut. Either writes reached the disk out of order, or
+  // durable data was damaged. Only the owner can tell which, from what it had acknowledged.
   bool sound_batches_cut = false;
 };
 
 struct Appended {
   Offset first;  // offset of the first record
-  Offset next;   // the log end behind it
+  Offset next;   // the log end offset after the append
 };
 
-struct EpochEnd {  // answer to "where does this epoch end?"; {-1, -1} when nothing is known
+struct EpochEnd {  // a leader epoch and its end offset; {-1, -1} if unknown
   LeaderEpoch epoch = kNoLeaderEpoch;
   Offset end = kNoOffset;
   friend bool operator==(const EpochEnd&, const EpochEnd&) = default;
@@ -132,13 +130,13 @@ struct TimestampHit {
 struct DeletedFile {
   Disk* disk;
   std::string path;
-  // Takes long if the file is large: not under a lock.
+  // Slow for a large file: do not call under a lock.
   absl::Status remove() const;
 };
 
 class Log {
  public:
-  // Opens `directory`, or makes it (files appear with the first append). Waits for the medium.
+  // Opens or creates `directory` (files appear with the first append). Waits for the disk.
   static absl::StatusOr<std::unique_ptr<Log>> open(Disk& disk, std::string directory,
                                                    LogOptions options, RecoveryHints hints);
   virtual ~Log() = default;
@@ -152,45 +150,44 @@ class Log {
   virtual const RecoveryReport& recovery() const = 0;
 
   // ---- Append ----
-  // `batches`: one or more whole, validated v2 batches of a client; they are stored as they are but
-  // for base offset and leader epoch, which are set to continue this log (both lie outside the
-  // CRC). The bytes are copied into the page cache by one gathered write. `epoch` must not be older
-  // than last_epoch(); a newer one begins there.
+  // `batches`: one or more whole, validated v2 batches from a client. They are stored unchanged,
+  // except that base offset and leader epoch (both outside the CRC) are set to continue this log.
+  // One gathered write copies the bytes into the page cache. `epoch` must not be older than
+  // last_epoch(); a newer epoch begins with this append.
   virtual absl::StatusOr<Appended> append_as_leader(std::string_view batches, LeaderEpoch epoch,
                                                     WallTime now) = 0;
-  // `batches` as a leader served them: the first must begin exactly at end(), or at start() of an
-  // empty log; an empty one that begins before that, left by the leader's compaction, is cut there.
-  // A batch cut short at the end is ignored, and so is what has more offsets than one segment can
-  // name together: the end says what was taken. Checks CRCs.
+  // `batches` as fetched from the leader; the first must begin exactly at end(). An empty batch
+  // from the leader's compaction may begin earlier, and is trimmed to end(). Ignores a partial last
+  // batch, and batches beyond the 31-bit offset range of one segment: the result tells how much was
+  // appended. Checks CRCs.
   virtual absl::StatusOr<Appended> append_as_follower(std::string_view batches, WallTime now) = 0;
 
   // ---- Read ----
   // Whole batches from the one that contains `from`, as many as fit max_bytes, none that holds an
   // offset at or above `below`. `at_least_one`: the first batch is returned even if it alone is
   // larger. Empty when from == end() or nothing lies below `below`.
-  // With `cold` it does not wait for the medium to give the batches: kUnavailable, and `cold` says
-  // what to fetch first (read_around_lock()). To find their place it may wait all the same.
+  // With `cold`, a page cache miss returns kUnavailable instead of waiting, and `cold` names the
+  // bytes to load first (read_around_lock()). Finding the batches' position may still wait.
   virtual absl::StatusOr<Buffer> read(Offset from, size_t max_bytes, Offset below,
                                       bool at_least_one, ColdBytes* cold = nullptr) const = 0;
-  // Advice of a leader: what lies at or above `from` is about to be read, and is best kept in
-  // memory (tail_cache.h). Holds until the next call, or an append as follower.
+  // A leader's hint: offsets at or above `from` will be read soon and should stay in memory
+  // (tail_cache.h). Applies until the next call or append_as_follower().
   virtual void expect_reads(Offset from) = 0;
-  // Behind the closed segments from `from` on of which compaction left one batch without records.
+  // Advances `from` past closed segments that compaction has reduced to one empty batch.
   virtual Offset skip_emptied(Offset from) const = 0;
   // Where the segment that holds `offset` ends; one read goes no further.
   virtual Offset segment_end(Offset offset) const = 0;
-  // How many bytes the batches from the one that holds `from` to before the one that holds `to`
-  // have. They are not read: only the two ends are looked up.
+  // Size of the batches from the one that holds `from` up to, but excluding, the one that holds
+  // `to`. Looks up only the two ends.
   virtual absl::StatusOr<uint64_t> bytes_between(Offset from, Offset to) const = 0;
-  // First record with a timestamp at or after `timestamp_ms`, below `below`; nullopt: there is
-  // none.
+  // The first record below `below` with a timestamp at or after `timestamp_ms`, if any.
   virtual absl::StatusOr<std::optional<TimestampHit>> find_timestamp(int64_t timestamp_ms,
                                                                      Offset below) const = 0;
   virtual absl::StatusOr<std::optional<TimestampHit>> max_timestamp(Offset below) const = 0;
 
   // ---- Epochs ----
   virtual LeaderEpoch last_epoch() const = 0;  // -1 for an empty log that never had one
-  // The log does not know where older epochs ended. -1 as for last_epoch().
+  // The oldest epoch whose end offset is known. -1 as for last_epoch().
   virtual LeaderEpoch first_epoch() const = 0;
   // Largest epoch <= `asked` and the offset where it ends (KIP-101, KIP-279).
   // {-1, -1} also if `asked` is newer than last_epoch().
@@ -201,55 +198,53 @@ class Log {
   virtual absl::Status begin_epoch(LeaderEpoch epoch) = 0;
 
   // ---- Shape ----
-  // Drops [to, end), and of a batch that holds `to` the whole: then end() < `to`. Lowers
-  // durable_end at once and moves the generation, so that completions of earlier rounds count for
-  // nothing (S17). Tell the flush scheduler: the first append afterwards waits for the medium
-  // unless a round has made the truncation durable before, directory included. Until then a crash
-  // may bring back what was dropped.
+  // Drops [to, end). A batch that holds `to` is dropped whole, so end() may be below `to`. Lowers
+  // durable_end at once and increments the generation, so that earlier flush completions are
+  // ignored (S17). The caller should notify the flush scheduler: the next append waits for an fsync
+  // unless a flush round has made the truncation durable, directory included. Until then, a crash
+  // may bring back the dropped batches.
   virtual absl::Status truncate(Offset to) = 0;
-  // Drops everything and goes on at `at` (a follower that fell below the leader's log start); in
-  // all else like truncate().
+  // Drops all batches and continues at `at` (for a follower that fell below the leader's log start
+  // offset). Otherwise like truncate().
   virtual absl::Status restart_at(Offset at) = 0;
-  // Drops what lies below `to` (<= end()), whole segments at a time; never goes back.
+  // Raises the log start offset to `to` (<= end()), never lowers it. Drops only whole segments.
   virtual absl::Status advance_start(Offset to) = 0;
-  // Where the log should start by these rules; start() if nothing is to go. `limit`: what lies at
-  // or above it stays.
+  // The log start offset that `rules` call for; start() if nothing has expired. Offsets at or above
+  // `limit` are kept.
   virtual absl::StatusOr<Offset> retention_start(const RetentionRules& rules, Offset limit,
                                                  WallTime now) = 0;
-  // Begins a new segment if nothing in the active one can be read any more, so that its file can
-  // go too, once a flush round has made the new name durable.
+  // Rolls the active segment if all of it is below the log start offset. Its file can be deleted
+  // once a flush round has made the new segment's name durable.
   virtual absl::Status roll_if_spent() = 0;
-  // Of the files that truncation and advance_start() set aside (renamed to .deleted), at most
-  // `at_most` that have been there for delete_delay. They are the caller's to remove.
+  // Returns up to `at_most` files that truncation or advance_start() renamed to `.deleted` at least
+  // delete_delay ago. The caller must remove them.
   virtual absl::StatusOr<std::vector<DeletedFile>> take_deleted(size_t at_most, Instant now) = 0;
   // True while take_deleted() has files to return, now or later.
   virtual bool has_deletions() const = 0;
-  // Closes the active segment if it was begun long enough ago (by segment_age); cheap to call
-  // often.
+  // Rolls the active segment if it is older than segment_age. Cheap enough to call often.
   virtual absl::Status roll_if_old(WallTime now) = 0;
-  // Gives back the memory of a large index if nothing was appended since the last call: it is
-  // written to its files, which the next flush round takes along, and loaded again by the next
-  // append.
+  // Frees a large in-memory index if nothing was appended since the last call. The index is written
+  // to its files, which the next flush round syncs. The next append loads it again.
   virtual absl::Status drop_idle_index() = 0;
   // Shortens the scan after a crash: writes the active segment's new index entries and the leader
-  // epochs, if it has grown by `least_bytes` since they were written last. Does not wait.
+  // epochs, if the segment has grown by `least_bytes` since the last save. Does not sync.
   virtual absl::Status save_index(uint64_t least_bytes) = 0;
   virtual void set_options(const LogOptions& options) = 0;
 
   // ---- Compaction (see compaction.h) ----
-  // What there is to compact below `limit`; nothing while it does not pay by these rules.
+  // The segments to compact below `limit`; nullopt if compaction is not due under `rules`.
   virtual absl::StatusOr<std::optional<CompactionPlan>> compaction_plan(
       const CompactionRules& rules, Offset limit, WallTime now) = 0;
-  // Puts the files that compaction made, and synced, in the place of the segment's. False: the log
-  // was cut or lost that segment since, and the plan is void. If `segment` spans several segments,
-  // they are merged (segment_merge.h), which waits for the medium.
+  // Replaces the segment's files with those that compaction wrote and synced. False: the log was
+  // truncated or the segment deleted since, so the plan is invalid. If `segment` spans several
+  // segments, they are merged (segment_merge.h), which waits for the disk.
   virtual absl::StatusOr<bool> replace_segment(const CompactionPlan& plan,
                                                const ClosedSegment& segment) = 0;
-  // False: whatever compaction has met in the files since then means nothing.
+  // False: the log was truncated or closed. Ignore any error that compaction has met since.
   virtual bool is_valid(const CompactionPlan& plan) const = 0;
-  // The plan is carried out, and on disk, up to `to`.
+  // Records that the plan has been carried out, durably, up to `to`.
   virtual void compacted(const CompactionPlan& plan, Offset to) = 0;
-  // How far passes since the start of this process have come; 0 before the first.
+  // The offset that compaction has reached since this process started; 0 before the first pass.
   virtual Offset compacted_to() const = 0;
 
   // ---- Damage (see gap.h) ----
@@ -268,8 +263,8 @@ class Log {
   virtual absl::Status roll_now() = 0;
   // Reads the suspect segments now and sets their gaps. They stay suspect. True: a gap is new.
   virtual absl::StatusOr<bool> locate_damage() = 0;
-  // No batch can have `epoch` or a later one. If recovery took such an epoch from the last batch
-  // alone, where no checksum covers it, that batch becomes a gap.
+  // Declares that no batch can have `epoch` or a later one. If recovery took such an epoch only
+  // from the last batch's header, where no checksum covers it, that batch becomes a gap.
   virtual absl::Status reject_epochs_from(LeaderEpoch epoch) = 0;
   // Stores `index`, which is sealed and covers the whole closed segment, if that is still current.
   virtual absl::Status replace_index(const SegmentSnapshot& snapshot,
@@ -279,26 +274,26 @@ class Log {
   virtual absl::StatusOr<std::vector<std::string>> restore_side_files() = 0;
 
   // ---- Durability (see FlushScheduler) ----
-  // `journal_room`: what is small, and nothing but records, may go into the journal. Whoever calls
-  // names the log in the entry.
+  // Appends of up to `journal_room` bytes may go into the journal, if only records have changed.
+  // The caller sets JournalEntry::log.
   virtual std::optional<FlushWork> begin_flush(size_t journal_room) = 0;
-  // True if durable_end() moved. Drops tickets of another incarnation or generation (S17). A failed
-  // status makes the log failed.
+  // True if durable_end() moved. Ignores tickets of another incarnation or generation (S17). An
+  // error in `status` fails the log.
   virtual bool complete_flush(const FlushTicket& ticket, const absl::Status& status) = 0;
   // True if the last round could not cover all records, so that another one is due without a new
   // append.
   virtual bool has_staged_segments() const = 0;
 
-  // ---- Producer state (bytes are the partition's business), `%020d.snapshot` ----
+  // ---- Producer state, `%020d.snapshot` (the partition defines the content) ----
   virtual absl::Status write_snapshot(Offset at, std::string_view bytes, Offset committed) = 0;
   virtual absl::StatusOr<std::optional<std::pair<Offset, std::string>>> latest_snapshot(
       Offset not_after) const = 0;
-  // Removes all snapshots. Waits for the medium.
+  // Removes all snapshots. Waits for the disk.
   virtual absl::Status drop_snapshots() = 0;
-  // Base offset of the newest segment: a snapshot is due there when it has moved.
+  // A producer snapshot is due at this offset whenever it changes.
   virtual Offset active_segment_base() const = 0;
 
-  // ---- Aborted transactions (the partition's business too), `%020d.txnindex` ----
+  // ---- Aborted transactions, `%020d.txnindex` (the partition defines the content) ----
   // Base offset of the segment that holds `offset`; of the first one for an offset below it.
   virtual Offset segment_base(Offset offset) const = 0;
   // Replaces the file of that segment, without a sync of its own. No bytes: removes it. The file is
@@ -308,7 +303,7 @@ class Log {
   // The base offsets of the files that exist.
   virtual std::vector<Offset> txn_indexes() const = 0;
 
-  // Everything on disk, indexes and epochs included; for a clean stop. Waits.
+  // For a clean shutdown: syncs everything, indexes and epochs included. Waits for the disk.
   virtual absl::Status close() = 0;
 };
 

@@ -1,4 +1,4 @@
-// Compaction, as far as the log has a part in it.
+// The part of a SegmentedLog that plans compaction and swaps in compacted segments.
 
 #include <glog/logging.h>
 
@@ -11,7 +11,7 @@
 
 namespace barnabas::storage {
 
-// Records without a timestamp are as old as their file; -1: there are none.
+// Records without a timestamp are as old as their file. -1: the segment has no records.
 absl::StatusOr<int64_t> SegmentedLog::newest_record_ms(Segment& segment) const {
   if (segment.size() == 0) return -1;
   ASSIGN_OR_RETURN(const LargestTimestamp newest, segment.largest_timestamp());
@@ -44,7 +44,7 @@ absl::StatusOr<std::optional<CompactionPlan>> SegmentedLog::compaction_plan(
         ASSIGN_OR_RETURN(const int64_t newest_ms, newest_record_ms(segment));
         if (newest_ms > now_ms - rules.lag_min_ms) break;
       }
-      // By its first record, which has waited longest.
+      // The lag is that of the segment's first batch, which has waited longest.
       if (rules.lag_max_ms < INT64_MAX && segment.size() > 0) {
         ASSIGN_OR_RETURN(const Segment::Head first, segment.head());
         int64_t oldest_ms = first.max_timestamp;
@@ -72,19 +72,19 @@ absl::StatusOr<bool> SegmentedLog::replace_segment(const CompactionPlan& plan,
   if (at + 1 >= segments_.size() || segments_[at]->base() != old.base) return false;
   const size_t behind = segment_index(old.end);
   CHECK_EQ(segments_[behind]->base(), old.end);
-  // Now, while the old one is in its place: there may be no descriptor left.
+  // Open the new file before renaming anything, because the process may be out of descriptors.
   ASSIGN_OR_RETURN(
       const FilePtr file,
       disk_.open(segments_[at]->path(kLogSuffix) + std::string(kTemporarySuffix), OpenMode::kRead));
-  // The index files may reach the disk without the log file, or it without them: an entry counts
-  // only where the batch is that it names.
+  // A crash may keep the new indexes without the new log file, or the reverse. That is safe: an
+  // index entry is used only if the batch at its position matches.
   for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
     const std::string path = segments_[at]->path(suffix);
     const absl::Status renamed = disk_.rename(path + std::string(kTemporarySuffix), path);
     if (!renamed.ok()) return failed_halfway(renamed);
   }
   if (behind > at + 1) {
-    // The merged segment must be durable before those that it has absorbed go.
+    // The merged segment must be durable before the segments that it absorbed are deleted.
     RETURN_IF_ERROR(
         failed_halfway(disk_.sync_and_wait({.files = {}, .directories = {directory()}})));
     for (size_t i = at + 1; i < behind; ++i) {
@@ -96,7 +96,7 @@ absl::StatusOr<bool> SegmentedLog::replace_segment(const CompactionPlan& plan,
   segments_[at] = std::make_unique<Segment>(home_, old.base, file->size());
   directory_dirty_ = true;
   forget_hints();
-  tail_.clear();  // in a small log it may reach back to here
+  tail_.clear();  // in a small log, the cache may include the replaced segment
   return true;
 }
 

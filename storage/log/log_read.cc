@@ -19,13 +19,13 @@ struct RecordAt {
   int64_t timestamp;
 };
 
-// Under relaxed validation a compressed batch may hold anything. That is no damage as long as the
-// checksum matches: the header stands in for records that cannot be read.
+// Under relaxed validation a compressed batch may hold anything. That is not damage if the checksum
+// matches, so the header's offset and timestamp stand in for unreadable records.
 RecordAt by_header(const kafka::BatchView& batch, Offset from) {
   return {std::max(batch.base_offset(), from), batch.max_timestamp()};
 }
 
-// Many threads search by time, but only one at a time opens a batch that is larger than this.
+// Many threads search by time, but only one at a time may decompress more than this.
 constexpr size_t kMaxSharedInflateBytes = size_t{8} << 20;
 
 Mutex& large_batch_mutex() {
@@ -126,7 +126,7 @@ absl::StatusOr<Buffer> SegmentedLog::read_segments(const ReadRequest& request) c
 }
 
 Offset SegmentedLog::skip_emptied(Offset from) const {
-  // A header alone; one record more, and it is larger.
+  // A segment of exactly one header's size holds no records.
   for (size_t i = segment_index(from);
        i + 1 < segments_.size() && segments_[i]->size() == kafka::kBatchHeaderSize; ++i) {
     from = segments_[i + 1]->base();
@@ -223,7 +223,7 @@ absl::StatusOr<LargestTimestamp> SegmentedLog::largest_timestamp_within(Offset f
                                                                         Offset below) const {
   LargestTimestamp best;
   if (from >= std::min(below, end_)) return best;
-  // The newest first, because it usually spares a look into the others.
+  // Newest segment first: its timestamp usually makes searching the others unnecessary.
   for (size_t i = segments_.size(), first = segment_index(from); i-- > first;) {
     Segment& segment = *segments_[i];
     if (segment.size() == 0 || segment.base() >= below) continue;

@@ -20,7 +20,7 @@ absl::Status SegmentedLog::truncate(Offset to) {
   const size_t keep = segment_index(to);
   Segment& last = *segments_[keep];
   ASSIGN_OR_RETURN(const Boundary at, find_cut(last, to));
-  // From here on the files change: a failure leaves a log that nobody may use.
+  // From here on the files change, so any error fails the log.
   for (size_t i = segments_.size(); i-- > keep + 1;) {
     RETURN_IF_ERROR(failed_halfway(set_aside(*segments_[i])));
     segments_.pop_back();
@@ -40,8 +40,8 @@ absl::Status SegmentedLog::truncate(Offset to) {
   return failed_halfway(drop_snapshots_above(new_end));
 }
 
-// On a full disk it is done by the next append, which waits for space as well: until there is one,
-// the log ends below everything that the file still says too much of.
+// On a full disk, the next append writes the checkpoint first. Until then the stale entries are
+// harmless, because they all lie at or above the log end.
 absl::Status SegmentedLog::write_epochs_after_cut() {
   epochs_dirty_ = true;
   const absl::Status written = write_epochs();
@@ -49,7 +49,7 @@ absl::Status SegmentedLog::write_epochs_after_cut() {
   return epochs_owed_ ? absl::OkStatus() : failed_with(written);
 }
 
-// Here a lack of space, too, has left a log that is neither the old one nor the new one.
+// Fails the log even if the disk is merely full, because the files are half changed.
 absl::Status SegmentedLog::failed_halfway(const absl::Status& status) {
   if (!absl::IsResourceExhausted(status)) return failed_with(status);
   return failed_with(absl::FailedPreconditionError(
@@ -80,7 +80,7 @@ absl::Status SegmentedLog::restart_at(Offset at) {
   segments_.push_back(std::make_unique<Segment>(home_, at, 0));
   active_since_.reset();
   if (wants_checksums()) RETURN_IF_ERROR(failed_halfway(mark_restart(disk_, directory(), at)));
-  // Made now, unlike other segments: its name is all that remembers where the log goes on.
+  // Unlike other segments, create the file now: only its name records where the log continues.
   const absl::StatusOr<FilePtr> file = active().file();
   if (!file.ok()) return failed_halfway(file.status());
   mark_dirty(*file);
@@ -88,11 +88,11 @@ absl::Status SegmentedLog::restart_at(Offset at) {
   start_ = durable_end_ = settled_end_ = at;
   epochs_.clear();
   RETURN_IF_ERROR(write_epochs_after_cut());
-  // Not even the one at `at`: what it was made from is gone.
+  // Drop all snapshots, even one at `at`: the batches that they describe are gone.
   return failed_halfway(drop_snapshots_above(kNoOffset));
 }
 
-// Whatever was promised or remembered of offsets from `new_end` on is void (S17).
+// Invalidates all flush tickets, and all cached state for offsets from `new_end` on (S17).
 void SegmentedLog::dropped_tail(Offset new_end) {
   ++generation_;
   early_name_.reset();
@@ -120,10 +120,10 @@ absl::Status SegmentedLog::advance_start(Offset to) {
   return drop_unreadable();
 }
 
-// Whole segments below the log start.
+// Drops the segments that lie entirely below the log start offset.
 absl::Status SegmentedLog::drop_unreadable() {
   size_t dropped = 0;
-  // The next one must be sure to be there after a crash, or the log would seem never to have been.
+  // The next segment's name must be durable, or a crash could leave no trace of the log.
   while (dropped + 1 < segments_.size() && segments_[dropped + 1]->base() <= start_ &&
          name_is_durable(*segments_[dropped + 1])) {
     RETURN_IF_ERROR(failed_with(set_aside(*segments_[dropped])));
@@ -149,7 +149,7 @@ absl::StatusOr<Offset> SegmentedLog::retention_start(const RetentionRules& rules
     facts.base = segment.base();
     facts.end = i + 1 < segments_.size() ? segments_[i + 1]->base() : end_;
     facts.bytes = segment.size();
-    // In place of a missing file. It goes with the next segment.
+    // A placeholder for a missing file. It is deleted together with the next segment.
     if (segment.size() == 0 && i + 1 < segments_.size()) continue;
     if (retention.asks_for_age() && segment.size() > 0) {
       ASSIGN_OR_RETURN(facts.newest_ms, newest_record_ms(segment));
@@ -157,7 +157,7 @@ absl::StatusOr<Offset> SegmentedLog::retention_start(const RetentionRules& rules
         RETURN_IF_ERROR(segment.verify_largest_timestamp());
         ASSIGN_OR_RETURN(facts.newest_ms, newest_record_ms(segment));
       }
-      // What compaction has emptied is a file of today, and goes with what lies behind it.
+      // A segment emptied by compaction has no meaningful age. It is deleted with the next one.
       if (facts.newest_ms < 0 && i + 1 < segments_.size()) continue;
     }
     if (!retention.may_go(facts)) break;
@@ -170,7 +170,7 @@ absl::Status SegmentedLog::roll_if_spent() {
   RETURN_IF_ERROR(usable());
   if (start_ < end_) return absl::OkStatus();
   if (active().size() == 0) {
-    // A truncation or a crash has emptied it. The spent segments wait for its name.
+    // A truncation or crash emptied it. Older segments can be deleted once its name is durable.
     const bool named = early_name_.has_value() && early_name_->base == active().base();
     if (segments_.size() == 1 || named || active().staged()) return absl::OkStatus();
     directory_dirty_ = true;
@@ -186,7 +186,7 @@ absl::Status SegmentedLog::roll_if_spent() {
     active_since_.reset();
     directory_dirty_ = true;
   }
-  // Made now, unlike other segments: its name is what will remember where the log goes on.
+  // Unlike other segments, create the file now: only its name will record where the log continues.
   const absl::StatusOr<FilePtr> file = active().file();
   if (!file.ok()) return failed_with(file.status());
   mark_dirty(*file);
@@ -196,8 +196,8 @@ absl::Status SegmentedLog::roll_if_spent() {
 
 absl::Status SegmentedLog::set_aside(const Segment& segment) {
   const std::string path = segment.path(kLogSuffix);
-  // A name of its own for each, should a later segment of the same base go the same way before
-  // this one is removed.
+  // Use a unique name: another segment with this base offset may be deleted before this file is
+  // removed.
   const std::string aside =
       absl::StrCat(path, ".", generation_, ".", deleted_.size(), kDeletedSuffix.data());
   absl::Status renamed = disk_.rename(path, aside);
@@ -266,7 +266,7 @@ absl::Status SegmentedLog::write_side_file(const std::string& path, std::string_
   const std::array<std::string_view, 1> pieces = {bytes};
   RETURN_IF_ERROR(file->truncate(0));
   RETURN_IF_ERROR(file->write(0, pieces));
-  // Not synced first: a start that finds the file torn derives it again.
+  // Not synced first: recovery rebuilds a torn file.
   RETURN_IF_ERROR(disk_.rename(aside, path));
   mark_dirty(file);
   directory_dirty_ = true;
@@ -288,7 +288,7 @@ absl::Status SegmentedLog::write_snapshot(Offset at, std::string_view bytes, Off
   if (!std::binary_search(snapshots_.begin(), snapshots_.end(), at)) {
     snapshots_.insert(std::upper_bound(snapshots_.begin(), snapshots_.end(), at), at);
   }
-  // The newest, one to fall back to if a crash tore it, and one that no truncation takes.
+  // Keep the newest, a fallback in case a crash tears it, and one that no truncation can remove.
   constexpr size_t kKept = 2, kMost = 16;
   while (snapshots_.size() > kKept) {
     const bool has_another = snapshots_[1] <= committed;

@@ -102,7 +102,7 @@ class Recovery {
   // A log without its first segment looks trimmed, and as leader it would make the other replicas
   // delete those records too. A follower that restarts its log also begins above the checkpointed
   // start, but it lowers the recovery point first, and removes the old indexes before it appends.
-  // From level 8 it also leaves a mark, because a new log may have neither witness.
+  // From level 8 it also leaves a `.restart` file, because a new log may show neither sign.
   absl::Status check_first_segment() {
     if (!hints_.keep_gaps || !hints_.log_start.has_value() ||
         planted("storage: a missing first segment counts as trimmed")) {
@@ -154,9 +154,9 @@ class Recovery {
     return absl::OkStatus();
   }
 
-  // A failed sync may have kept from the medium whose log this is; the page cache still shows it,
-  // and no later sync would write it (P13). A power cut would take the whole log then, with all
-  // that was acknowledged since.
+  // After a failed sync, partition.metadata may exist only in the page cache, and no later sync
+  // would write it (P13). A power cut would then lose the whole log, with all records acknowledged
+  // since.
   absl::Status write_identity_again() {
     const absl::StatusOr<std::string> seen = read_file(home_.disk, identity_path(home_.directory));
     if (absl::IsNotFound(seen.status())) return absl::OkStatus();
@@ -171,7 +171,7 @@ class Recovery {
     return file->write(0, pieces);
   }
 
-  // A checkpoint that cannot be read is made again from the batches.
+  // An unreadable checkpoint is rebuilt from the batches.
   absl::Status load_epochs() {
     const absl::StatusOr<std::string> text =
         read_file(home_.disk, absl::StrCat(home_.directory, "/", kEpochCheckpointName.data()));
@@ -185,7 +185,7 @@ class Recovery {
     log_.epochs_derived = !epochs_known_ && !log_.segments.empty();
     if (epochs.ok()) stored_epochs_ = *std::move(epochs);
     if (epochs_known_) log_.epochs = stored_epochs_;
-    // Written lazily, the file may speak of what a truncation took or a crash lost.
+    // The checkpoint is written lazily, so it may name epochs lost in a truncation or crash.
     if (!hints_.clean) log_.epochs.truncate_end(hints_.recovery_point);
     return absl::OkStatus();
   }
@@ -201,7 +201,7 @@ class Recovery {
     return std::move(log_);
   }
 
-  // Of segments below the log's start, a crash may have brought back some and not others.
+  // A crash may have brought back some of the deleted segments below the log start offset.
   absl::Status finish_deletion() {
     if (!hints_.log_start.has_value()) return absl::OkStatus();
     size_t below = 0;
@@ -214,7 +214,7 @@ class Recovery {
     return absl::OkStatus();
   }
 
-  // What is left ends before the log's start: it was to be deleted.
+  // All remaining segments end below the log start offset, so replace them with an empty one.
   absl::Status start_over() {
     for (const std::unique_ptr<Segment>& segment : log_.segments) {
       RETURN_IF_ERROR(remove(*segment));
@@ -406,7 +406,7 @@ class Recovery {
   absl::StatusOr<std::optional<Resumption>> find_resumption(
       ReadAt read, Boundary begin, const std::optional<UncheckedHeader>& header,
       const Segment& segment, const Segment* next) const {
-    // Batches behind a torn write were never acknowledged. Only a sole replica keeps them, because
+    // Batches after a torn write were never acknowledged. Only a sole replica keeps them, because
     // it cannot tell a torn write from a zeroed block, and no other replica has them.
     bool keeps_all = sole_ || hints_.clean;
     if (!keeps_all) {
@@ -529,8 +529,8 @@ class Recovery {
     return absl::OkStatus();
   }
 
-  // A power cut leaves holes in a segment whose batches only the journal has synced. Returns the
-  // position behind the restored batches.
+  // A power cut leaves holes in a segment whose batches were durable only in the journal. Returns
+  // the position after the restored batches.
   absl::StatusOr<uint64_t> restore_from_journal(Boundary begin, const Resumption& resumed,
                                                 Segment& segment, TakeBatch take) {
     uint64_t position = begin.position;
@@ -549,7 +549,7 @@ class Recovery {
     return position;
   }
 
-  // Appends go to a new segment: one with gaps cannot be activated again.
+  // A segment with gaps cannot be activated again, so appends go to a new one.
   absl::Status close_damaged_segment() {
     if (log_.segments.back()->gaps().empty()) return absl::OkStatus();
     ASSIGN_OR_RETURN(const std::vector<FilePtr> stored, log_.segments.back()->close());
@@ -560,8 +560,8 @@ class Recovery {
     return absl::OkStatus();
   }
 
-  // S23: what was acknowledged from the journal follows what the files hold, or is there already.
-  // Other batches at the same offsets are of a history that has ended, and follow something else.
+  // S23: each batch acknowledged from the journal is in the segments already or continues them.
+  // Other batches at the same offsets belong to a truncated history and have another predecessor.
   absl::Status continue_from_journal() {
     if (planted("journal: a start leaves it unread")) return absl::OkStatus();
     return visit_journal([&](const kafka::BatchView& batch, bool linked) {
@@ -590,7 +590,7 @@ class Recovery {
     return absl::OkStatus();
   }
 
-  // Written ahead of batches that never came (Segment::write_ahead).
+  // True if only preallocated zeros (Segment::write_ahead) follow `position`.
   absl::StatusOr<bool> only_zeros_behind(uint64_t position, const Segment& segment) const {
     std::string bytes(std::min(segment.size() - position, BatchScanner::kReadBytes), '\0');
     while (position < segment.size()) {
@@ -607,8 +607,8 @@ class Recovery {
       return absl::DataLossError(absl::StrCat("a batch at offset ", batch.base_offset().value()));
     }
     if (!batch.crc_matches()) return absl::DataLossError("a checksum that does not match");
-    // Below the recovery point the checkpoint is a witness, whichever of the two is wrong (S25);
-    // above it and behind its last entry, epochs can only grow.
+    // Below the checkpoint's last entry, batch and checkpoint must agree, whichever is wrong (S25).
+    // From that entry on, epochs can only grow.
     const LeaderEpoch before = log_.epochs.epoch_at(batch.base_offset());
     const bool settled = batch.base_offset() < log_.epochs.last_start();
     if (batch.leader_epoch() < before || (settled && batch.leader_epoch() != before)) {
@@ -618,7 +618,7 @@ class Recovery {
     return absl::OkStatus();
   }
 
-  // Looks at the batch that was refused, if only its contents are in doubt, and at the next one.
+  // Whether one of the two batches after the rejected one has a valid checksum.
   static bool sound_batch_behind(BatchScanner& batches) {
     for (int i = 0; i < 2; ++i) {
       if (i == 0 && batches.next_position() == batches.position()) return false;
@@ -704,8 +704,8 @@ class Recovery {
     return LeaderEpoch{load_big_endian<int32_t>(header.data() + 12)};
   }
 
-  // The file may lack epochs, but it must not name one that the log no longer has: the recovery
-  // point will pass it, and then it is a witness.
+  // The checkpoint may lack epochs, but must not name one that the log no longer has: once the
+  // recovery point passes that entry, batches are checked against it.
   absl::Status correct_epochs() {
     const std::vector<EpochCache::Entry>& stored = stored_epochs_.entries();
     const std::vector<EpochCache::Entry>& found = log_.epochs.entries();
@@ -724,9 +724,9 @@ class Recovery {
     return log_.epochs_owed ? absl::OkStatus() : written;
   }
 
-  // S18: what was found is not durable by having been found.
+  // S18: recovered data may exist only in the page cache, so sync it.
   absl::Status make_durable() {
-    // Whose log this is counts no less than what is in it: it may never have been in a round yet.
+    // Also sync partition.metadata, which may never have been in a flush round.
     const auto identity = home_.disk.open(identity_path(home_.directory), OpenMode::kReadWrite);
     if (identity.ok()) to_sync_.files.push_back(*identity);
     to_sync_.directories = {home_.directory, parent_directory(home_.directory)};

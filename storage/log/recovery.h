@@ -1,11 +1,11 @@
-// What a start makes of the files of a log.
+// Recovers a log from its files at startup.
 //
 //   clean stop     nothing is scanned; the end is found from the last index entry on
 //   otherwise      the log is read past the page cache, from the segment that holds the recovery
-//                  point or from its saved index (scan_start.h), and ended at
-//                  the first batch that does not hold together: checksum, next offset, epoch not
-//                  older than the one before. Then files and directory are synced (S18), and
-//                  with them whose log it is, written again if the medium does not have it.
+//                  point or from its saved index (scan_start.h). It ends at the first batch with a
+//                  wrong checksum or offset, or an epoch older than the previous one. Then the
+//                  files and the directory are synced (S18). So is partition.metadata, which is
+//                  first rewritten if it is not on disk.
 //
 // Below the recovery point nothing is ever cut (P18). With RecoveryHints::keep_gaps:
 //
@@ -39,17 +39,17 @@ struct RecoveredLog {
   std::vector<Offset> snapshots;  // ascending
   std::vector<Offset> txn_indexes;
   Offset start;
-  Offset end;                   // all of it is on disk
-  bool names_unsynced = false;  // the directory is new: it goes with the first round
-  bool epochs_owed = false;     // there was no room for the checkpoint: before the next append
+  Offset end;                   // everything below is on disk
+  bool names_unsynced = false;  // the directory is new: the first flush round syncs it
+  bool epochs_owed = false;     // the disk was full: write the checkpoint before the next append
   bool epochs_derived = false;  // the checkpoint is missing or damaged
-  std::string epoch_checksum;   // the name of that file; empty: there is none
-  // The last batch, if only its own header says that it begins an epoch.
+  std::string epoch_checksum;   // name of the checkpoint's `.crc` file; empty: there is none
+  // The last batch, if it begins an epoch that only its own header attests.
   std::optional<Boundary> lone_epoch;
   RecoveryReport report;
 };
 
-// Marks the offset at which a log last started over. The log start checkpoint follows only later.
+// Marks the offset of the last Log::restart_at(). The log start checkpoint is updated only later.
 inline constexpr std::string_view kRestartSuffix = ".restart";
 
 // `marks_restarts`: a first segment above the checkpointed log start needs that mark.

@@ -1,5 +1,4 @@
-// What the logs of one disk share: descriptors and memory for recently appended bytes, each under
-// a limit with a name.
+// Resources that the logs of one disk share, each under a limit: descriptors and tail cache memory.
 
 #pragma once
 

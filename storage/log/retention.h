@@ -1,12 +1,12 @@
-// Which segments of a log are old enough to go. A pure decision, taken from the oldest segment on:
-// the first one that stays keeps all behind it, so that a log loses only its beginning.
+// Decides which segments retention may delete; does no I/O. It goes from the oldest segment and
+// stops at the first one to keep, so a log loses only a prefix. A segment is deleted because of:
 //
-//   age    its newest record is older than keep_ms; where no record has a timestamp, its file is
-//   size   what is left without it is still at least keep_bytes
-//   start  nothing in it can be read any more: it ends at or below the log start
+//   age    its newest record (without timestamps, its file) is older than keep_ms
+//   size   the log is still at least keep_bytes without it
+//   start  it ends at or below the log start offset
 //
-// None goes that holds anything at or above the limit: what is not committed and on disk is not
-// old, whatever its timestamps say.
+// A segment with offsets at or above the limit is always kept, whatever its timestamps, because
+// those records may not be committed and on disk yet.
 
 #pragma once
 
@@ -19,9 +19,9 @@ namespace barnabas::storage {
 
 struct SegmentFacts {
   Offset base;
-  Offset end;  // behind its last record
+  Offset end;  // one past its last offset
   uint64_t bytes = 0;
-  int64_t newest_ms = -1;  // what its age is counted from; -1: not known, it has none
+  int64_t newest_ms = -1;  // the timestamp that determines its age; -1: unknown
 };
 
 struct RetentionRules {
@@ -31,14 +31,14 @@ struct RetentionRules {
 
 class Retention {
  public:
-  // `log_bytes`: of all segments together.
+  // `log_bytes`: the total size of all segments.
   Retention(const RetentionRules& rules, Offset log_start, Offset limit, uint64_t log_bytes,
             WallTime now)
       : rules_(rules), log_start_(log_start), limit_(limit), left_(log_bytes), now_(now) {}
 
   // Does the age of segments matter? Looking it up may cost a read.
   bool asks_for_age() const { return rules_.keep_ms >= 0; }
-  // May this one go, as the oldest of those that are left? To be asked in order.
+  // Whether `segment` may be deleted. Call for each segment in order, oldest first.
   bool may_go(const SegmentFacts& segment);
 
  private:

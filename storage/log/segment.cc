@@ -69,7 +69,7 @@ absl::Status Segment::write(absl::Span<const std::string_view> pieces) {
     file_size_ = std::max(file_size_, size_);
     return status;
   }
-  // The bytes behind size_ are undefined now and would look like batches to recovery.
+  // The bytes after size_ are undefined now, and recovery could mistake them for batches.
   const absl::Status restored = cut_file(size_);
   if (absl::IsResourceExhausted(status) && !restored.ok()) {
     return absl::InternalError(absl::StrCat(status.message(), "; then ", restored.message()));
@@ -272,7 +272,7 @@ absl::StatusOr<Offset> Segment::truncate(uint64_t size) {
   return end;
 }
 
-// They speak of what is gone, and the batches that come next may deceive a later start.
+// The index files describe truncated batches, and recovery could mistake new batches for those.
 absl::Status Segment::remove_indexes() {
   home_.files.forget(offset_index_slot_);
   home_.files.forget(time_index_slot_);
@@ -317,7 +317,7 @@ absl::StatusOr<SegmentIndex> Segment::rebuild_index() {
     return index;
   }
   index.seal();
-  // Without room for the files, reads go on: the next one makes the index again.
+  // On a full disk reads still work: the next one rebuilds the index again.
   (void)replace_index(index);
   return index;
 }

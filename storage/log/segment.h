@@ -1,9 +1,9 @@
 // One segment of a log: a file of batches with its two indexes.
 //
 //   active   appended to; its indexes are in memory
-//   closed   not written again until activate(), which only the last one of a log ever sees; the
-//            indexes are searched in their files, and made anew from the batches if a file is
-//            missing or wrong
+//   closed   read-only until activate(), which is called only on a log's last segment. The indexes
+//            are searched in their files, and rebuilt from the batches if a file is missing or
+//            wrong.
 //
 // The caller holds the log's lock for every call.
 
@@ -31,7 +31,7 @@
 
 namespace barnabas::storage {
 
-// Where the segments of one log live. Outlives them.
+// The directory and settings that the segments of one log share. Outlives them.
 struct SegmentHome {
   Disk& disk;
   FileCache& files;
@@ -49,7 +49,7 @@ struct ReadRequest {
 
 class Segment {
  public:
-  // `size`: of the file; 0 and no file yet for a new one.
+  // `size`: the file's size; 0 for a new segment, which has no file yet.
   Segment(const SegmentHome& home, Offset base, uint64_t size);
   ~Segment();
   Segment(const Segment&) = delete;
@@ -60,43 +60,42 @@ class Segment {
   bool active() const { return index_.has_value(); }
   size_t index_memory() const { return index_.has_value() ? index_->memory() : 0; }
   std::string path(std::string_view suffix) const;
-  absl::StatusOr<FilePtr> file() const;  // opens it; makes it if it is not there
+  absl::StatusOr<FilePtr> file() const;  // opens or creates the log file
 
-  // A staged segment's file has a name that recovery accepts only behind an ordinary segment.
+  // A staged segment's file has a name that recovery accepts only after an ordinary segment.
   bool staged() const { return staged_; }
   void stage() { staged_ = true; }  // before the file exists
   absl::Status publish();           // renames the file to its ordinary name
 
-  // ---- Writing (the active one) ----
+  // ---- Writing (active segment only) ----
   // All or nothing. kResourceExhausted: nothing was written and the segment is as before. After
   // any other error it must not be used.
   absl::Status write(absl::Span<const std::string_view> pieces);
-  // For begin_flush(): if little was written since the last call, makes room for as much again a
-  // few times, in zeros; the sync that follows is the last one for a while that makes the file
-  // grow. Without space on the disk there is none.
+  // For begin_flush(): if little was written since the last call, preallocates up to `most` bytes
+  // of zeros, so that the next few fsyncs do not grow the file. Skipped on a full disk.
   absl::Status write_ahead(uint64_t most);
-  // The batch that lies at `position` now.
+  // Indexes a batch that has just been written at `position`.
   void added(const kafka::BatchView& batch, Offset base_offset, uint64_t position);
   // Of the first batch, for rolling by age.
   std::optional<int64_t> first_timestamp() const { return first_timestamp_; }
-  // Ends the file with its last batch, stores the indexes and drops them from memory. Gives the
-  // files that were changed for it, which are to be synced with the next round.
+  // Trims the preallocated zeros, stores the indexes and drops them from memory. Returns the
+  // changed files, which the next flush round must sync.
   absl::StatusOr<std::vector<FilePtr>> close();
   // Appends the new index entries to their files, without a sync (see scan_start.h).
   absl::Status save_index();
   uint64_t bytes_since_index_saved() const { return size_ - saved_.log_bytes; }
 
-  // Makes a closed segment the active one: loads its indexes and walks from their last entry to
-  // the end. Gives the offset behind the last batch. kDataLoss: the end is not whole.
+  // Makes a closed segment active: loads its indexes and scans from their last entry to the end.
+  // Returns the segment's end offset. kDataLoss: the tail is damaged or incomplete.
   absl::StatusOr<Offset> activate();
   // Cuts the file at `size`, the end of a batch. The segment is then active, unless a gap remains.
   absl::StatusOr<Offset> truncate(uint64_t size);
-  // After a scan that verified the whole: the indexes it made.
+  // Installs the indexes that a verifying scan of the segment has built.
   void adopt(SegmentIndex index, std::optional<int64_t> first_timestamp);
   absl::Status cut_file(uint64_t size);
   // For recovery, which restores a batch from the journal.
   absl::Status overwrite(uint64_t position, std::string_view batch);
-  // Of a closed segment. Gives the files, as close() does.
+  // For a closed segment. Returns the changed files, as close() does.
   absl::StatusOr<std::vector<FilePtr>> replace_index(const SegmentIndex& index);
 
   // ---- Reading ----
@@ -111,9 +110,9 @@ class Segment {
     Offset last;
   };
   absl::StatusOr<std::optional<Found>> find(Offset offset);
-  // As Log::read, within this segment. `position`: as position_before(request.from) says. Gives
-  // the bytes and the position behind them. Nothing readable: an empty buffer. kDataLoss: what lies
-  // there is not what was written; of that nothing is given (S25).
+  // As Log::read, within this segment. `position` comes from position_before(request.from). Returns
+  // the batches, possibly none, and the position after them. kDataLoss: the data is damaged, and
+  // none of it is returned (S25).
   struct Slice {
     Buffer bytes;
     uint64_t next_position = 0;
@@ -122,23 +121,23 @@ class Segment {
   absl::StatusOr<Slice> read(const ReadRequest& request, uint64_t position, bool exact,
                              const EpochCache& epochs);
   BatchScanner scan(uint64_t from, size_t read_bytes = BatchScanner::kReadBytes) const;
-  // The next batch of such a scan, for answers that are taken from its header (S25). `expected`:
-  // its base offset, if known; then that of the one behind it. kDataLoss: not what was written.
+  // The next batch of a scan, verified so that its header can be trusted (S25). `expected`: its
+  // base offset, if known; advanced to that of the next batch. kDataLoss: the batch is damaged.
   absl::StatusOr<std::optional<kafka::BatchView>> next_sound(BatchScanner& batches,
                                                              std::optional<Offset>& expected) const;
-  // Of the first batch, as its header says.
+  // Fields from the first batch's header.
   struct Head {
     int64_t max_timestamp = -1;
-    int32_t records = 0;  // 0: compaction has left none
-    bool is_all = false;  // no other batch is behind it
+    int32_t records = 0;  // 0: compaction has removed all its records
+    bool is_all = false;  // it is the segment's only batch
   };
-  absl::StatusOr<Head> head() const;  // not of an empty segment
+  absl::StatusOr<Head> head() const;  // the segment must not be empty
   // The first call checks the time index against up to kQuickCheckBytes of batches.
   absl::StatusOr<LargestTimestamp> largest_timestamp();
   // Completes that check, before the segment is deleted for its age.
   absl::Status verify_largest_timestamp();
-  // The same of the batches that end in [from, below). Reads what the index does not know: usually
-  // only what lies between its last entry below `below` and there.
+  // The largest timestamp of the batches that end in [from, below). Usually reads only the batches
+  // between `below` and the last index entry before it.
   absl::StatusOr<LargestTimestamp> largest_timestamp_within(Offset from, Offset below);
   // Position from which a search for the first record at or after `timestamp` may begin.
   absl::StatusOr<uint64_t> position_for_timestamp(int64_t timestamp);
@@ -151,7 +150,7 @@ class Segment {
   bool take_suspicion() { return std::exchange(suspect_, false); }
 
  private:
-  // Named limit: a lookup or a start reads so much to check the last entry of a time index.
+  // Named limit: bytes that a lookup or recovery reads to check the last entry of a time index.
   static constexpr uint64_t kQuickCheckBytes = uint64_t{16} << 20;
 
   struct Walk;
@@ -176,7 +175,7 @@ class Segment {
   absl::StatusOr<bool> confirms(LargestTimestamp claimed, uint64_t from, uint64_t to) const;
   // Rebuilds the indexes unless the batches confirm `claimed`.
   absl::Status check_largest(LargestTimestamp claimed, uint64_t most_bytes);
-  // From the batches. A closed segment also stores it, if the disk has room.
+  // Rebuilds the indexes from the batches. A closed segment also stores them, if the disk has room.
   absl::StatusOr<SegmentIndex> rebuild_index();
   absl::StatusOr<Offset> activate_from(SegmentIndex index);
   absl::StatusOr<std::vector<FilePtr>> store(const SegmentIndex& index);
@@ -197,24 +196,24 @@ class Segment {
   const SegmentHome& home_;
   const Offset base_;
   uint64_t size_;                      // of the batches
-  uint64_t file_size_;                 // with the zeros behind them
-  uint64_t seen_size_;                 // by the last write_ahead()
+  uint64_t file_size_;                 // including the preallocated zeros
+  uint64_t seen_size_;                 // `size_` at the last write_ahead()
   std::optional<SegmentIndex> index_;  // if active
-  bool index_stored_ = false;          // the files say the same
+  bool index_stored_ = false;          // the index files match `index_`
   // How much of `index_` save_index() has written.
   struct Saved {
     uint64_t log_bytes = 0;
     uint32_t offset_bytes = 0;
     uint32_t time_bytes = 0;
   } saved_;
-  bool index_from_files_ = false;  // `index_` may hold entries that were read from there
+  bool index_from_files_ = false;  // `index_` may hold entries read from the index files
   bool staged_ = false;
   const uint64_t id_ = next_id();
   std::vector<Gap> gaps_;         // in order
   mutable bool suspect_ = false;  // a read has met damage outside gaps_
   std::optional<int64_t> first_timestamp_;
-  std::optional<LargestTimestamp> largest_;  // if closed and asked for
-  bool largest_is_certain_;                  // it does not rest on an unchecked index file
+  std::optional<LargestTimestamp> largest_;  // cached, for a closed segment
+  bool largest_is_certain_;                  // false: taken from an index not fully verified
   mutable FileCache::Slot log_slot_;
   mutable FileCache::Slot offset_index_slot_;
   mutable FileCache::Slot time_index_slot_;

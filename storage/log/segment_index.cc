@@ -12,7 +12,7 @@
 namespace barnabas::storage {
 namespace {
 
-// `column`: by which the entry is looked for.
+// The last entry whose `column` is at or below `key`.
 template <class Entry, class Column>
 std::optional<Entry> floor_of(const std::vector<Entry>& entries, Column Entry::* column,
                               int64_t key) {
@@ -72,7 +72,7 @@ std::string encode_from(const std::vector<Entry>& all, size_t first) {
   return bytes;
 }
 
-// False if `bytes` are no whole number of entries with growing keys.
+// False unless `bytes` is a whole number of entries with strictly ascending keys.
 template <class Entry, class Column>
 bool decode_all(std::string_view bytes, Column Entry::* column, std::vector<Entry>& entries) {
   if (bytes.size() % Entry::kSize != 0) return false;
@@ -130,8 +130,8 @@ bool SegmentIndex::restore(std::string_view offsets, std::string_view times, uin
   std::erase_if(offsets_, [&](const OffsetEntry& entry) {
     return static_cast<uint64_t>(entry.position) >= size;
   });
-  // Time entries are only kept if they name a batch that the offsets still know; the rest comes
-  // back with the batches that are added again.
+  // Keep only the time entries that the offset index covers. The rest are recreated when the
+  // caller adds the later batches again.
   const int64_t last = offsets_.empty() ? -1 : offsets_.back().relative_last_offset;
   std::erase_if(times_, [&](const TimeEntry& entry) { return entry.relative_offset > last; });
   bytes_since_entry_ = 0;

@@ -1,6 +1,6 @@
-// The two indexes of a segment, in Kafka's formats (docs/reference/formats.md). Both are derivable:
-// they are kept in memory for the active segment, stored as it grows and when it is closed, and
-// rebuilt from the batches when a file is missing or does not fit.
+// The two indexes of a segment, in Kafka's formats (docs/reference/formats.md). The active segment
+// keeps them in memory, and stores them as it grows and when it is closed. They are rebuilt from
+// the batches if a file is missing or does not match.
 //
 //   .index      per index interval: (last offset of a batch - base, position of that batch)
 //   .timeindex  per index interval: (largest timestamp so far, offset of its batch - base)
@@ -42,10 +42,10 @@ struct TimeEntry {
   void encode(char* at) const;
 };
 
-// Both grow, so that entries are found by either.
+// Both columns ascend, so an entry can be looked up by either.
 enum class TimeColumn { kTimestamp, kOffset };
 
-// What is known of timestamps: the largest one, and the last offset of the first batch that has it.
+// The largest timestamp, and the last offset of the first batch that has it.
 struct LargestTimestamp {
   int64_t timestamp = -1;
   Offset offset = kNoOffset;
@@ -56,16 +56,15 @@ class SegmentIndex {
  public:
   explicit SegmentIndex(Offset base) : base_(base) {}
 
-  // The batch that was put at `position`, in order.
-  // Its base offset is given, because a leader appends batches that still carry the client's.
+  // Adds the batch at `position`; call in log order. `base_offset` is separate because a leader
+  // appends batches that still carry the client's base offset.
   void add(const kafka::BatchView& batch, Offset base_offset, uint64_t position,
            int32_t interval_bytes);
   // As Kafka does when it closes a segment: the last time entry names its largest timestamp.
   void seal();
 
-  // From the bytes of the two files, of a segment of `size` bytes. What they say of bytes that are
-  // no more is left out. False: they cannot be such files. The batches from the last entry on are
-  // to be added again.
+  // Loads the two index files of a segment of `size` bytes, without entries beyond that size.
+  // False: the files are malformed. The caller must add the batches from the last entry on again.
   bool restore(std::string_view offsets, std::string_view times, uint64_t size);
   // False if a time entry that restore() accepted is torn in its second half.
   bool time_offsets_grow() const;
@@ -76,7 +75,7 @@ class SegmentIndex {
   std::optional<TimeEntry> floor_time(TimeColumn column, int64_t most) const;
   const LargestTimestamp& largest() const { return largest_; }
 
-  // Of the entries from number `first` on.
+  // The encoded entries, from number `first` on.
   std::string offset_bytes(size_t first = 0) const;
   std::string time_bytes(size_t first = 0) const;
   size_t memory() const {
@@ -93,8 +92,8 @@ class SegmentIndex {
   std::vector<TimeEntry> times_;
 };
 
-// The same questions to the files of a closed segment. kNotFound: no file. kDataLoss: the file's
-// size is none that such a file can have.
+// The same lookups in the index files of a closed segment. kDataLoss: the file does not hold a
+// whole number of entries.
 absl::StatusOr<std::optional<OffsetEntry>> floor_in_offset_index(const File& file,
                                                                  int64_t relative_offset);
 absl::StatusOr<std::optional<TimeEntry>> floor_in_time_index(const File& file, TimeColumn column,

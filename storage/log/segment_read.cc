@@ -14,18 +14,18 @@
 namespace barnabas::storage {
 namespace {
 
-// Less costs as much, and would find most batches cut off.
+// A smaller read costs as much, and would usually end inside a batch.
 constexpr size_t kLeastReadBytes = 4096;
 
 }  // namespace
 
-// What a walk over bytes of the file found for a request.
+// The result of searching one buffer of the file for the batches of a ReadRequest.
 struct Segment::Walk {
   absl::Status status;
-  size_t first = 0;  // [first, end): whole batches that answer the request
+  size_t first = 0;  // [first, end): the whole batches to return
   size_t end = 0;
   Offset next;
-  bool satisfied = false;  // more bytes would not change the answer
+  bool satisfied = false;  // more bytes would not change the result
   // If the bytes end inside a batch that matters: where it begins, its size, and its base offset if
   // that is known.
   size_t cut_at = 0;
@@ -72,7 +72,7 @@ absl::StatusOr<uint64_t> Segment::indexed_position(Offset offset) {
 
 absl::StatusOr<std::optional<Segment::Found>> Segment::find(Offset offset) {
   ASSIGN_OR_RETURN(const uint64_t start, position_before(offset));
-  // It lies within an interval of the index.
+  // The batch lies within one index interval of `start`.
   BatchScanner batches =
       scan(start, static_cast<size_t>(home_.index_interval_bytes) + kLeastReadBytes);
   std::optional<Offset> expected;
@@ -133,7 +133,7 @@ Segment::Walk Segment::walk(std::string_view bytes, uint64_t position,
                         (walk.end == walk.first && request.at_least_one);
       if (batch->last_offset() >= request.below || !fits) {
         walk.satisfied = true;
-        // That there is nothing to give is an answer too: a damaged header must not make it.
+        // Verify even for an empty result, which a damaged header could have caused.
         if (walk.end == walk.first) walk.status = verify(batch->bytes(), position + at, epochs);
         break;
       }
@@ -144,7 +144,7 @@ Segment::Walk Segment::walk(std::string_view bytes, uint64_t position,
   }
   if (!walk.status.ok()) return walk;
   if (walk.end > walk.first) {
-    // Whatever lies behind is the business of the next read.
+    // The next read deals with any damage or partial batch after these batches.
   } else if (absl::IsDataLoss(batches.status())) {
     walk.status = damaged(position + at, batches.status().message());
   } else if (!walk.satisfied && position + at < size_) {
@@ -161,8 +161,8 @@ Segment::Walk Segment::walk(std::string_view bytes, uint64_t position,
   return walk;
 }
 
-// Each time (S25): which pages the kernel has dropped and read again nobody is told, not even for
-// what this process wrote. It costs 3 % of a fetch (docs/reference/performance.md).
+// Runs on every file read (S25): the kernel may have evicted and reread any page, even one that
+// this process wrote. It costs 3 % of a fetch (docs/reference/performance.md).
 absl::Status Segment::verify(std::string_view batches, uint64_t position,
                              const EpochCache& epochs) const {
   if (planted("storage: a cold read is not verified")) return absl::OkStatus();
@@ -170,7 +170,7 @@ absl::Status Segment::verify(std::string_view batches, uint64_t position,
   uint64_t at = position;
   while (const std::optional<kafka::BatchView> batch = stream.next()) {
     if (!batch->crc_matches()) return damaged(at, "a batch whose checksum does not match");
-    // By its end: the log may start in the middle of it, and the epochs with the log.
+    // Use the last offset: the log, and thus the epoch cache, may start inside the batch.
     const LeaderEpoch expected = epochs.epoch_at(batch->last_offset());
     if (batch->leader_epoch() != expected) {
       return damaged(at, absl::StrCat("a batch of epoch ", batch->leader_epoch().value(),
@@ -217,7 +217,7 @@ absl::StatusOr<Segment::Slice> Segment::read(const ReadRequest& request, uint64_
     }
     if (found.satisfied) return Slice{};
     if (position + wanted == intact.end && found.cut_size == 0 && found.cut_at == 0) break;
-    // The batch that is cut off lies before `from`, or it is the first of the answer and large.
+    // The partial batch either lies before `from`, or is the first one to return and is large.
     position += found.cut_at;
     expected = found.expected;
     wanted = std::max({found.cut_size, request.max_bytes, kLeastReadBytes});
@@ -235,7 +235,7 @@ absl::StatusOr<LargestTimestamp> Segment::largest_timestamp_within(Offset from, 
   if (entry.has_value() && advance(base_, int64_t{entry->relative_offset}) >= from) {
     largest = {entry->timestamp, advance(base_, int64_t{entry->relative_offset})};
   }
-  // If the largest lies before `from`, the index says nothing of those behind it.
+  // If the indexed maximum lies before `from`, the index cannot help, so scan the whole range.
   ASSIGN_OR_RETURN(const uint64_t position,
                    position_before(largest.timestamp < 0 ? std::max(from, base_) : last));
   BatchScanner batches = scan(position);

@@ -28,8 +28,8 @@ class SegmentWalk {
   SegmentWalk(const SegmentWalk&) = delete;
   SegmentWalk& operator=(const SegmentWalk&) = delete;
 
-  // Passes one batch, which is valid until the next call, or one gap (nullopt), which is then
-  // gaps().back(). kDataLoss: more than kMaxGaps. Not after done().
+  // Returns the next batch, valid until the next call, or nullopt for a gap, which is then
+  // gaps().back(). kDataLoss: more than kMaxGaps. Do not call after done().
   absl::StatusOr<std::optional<kafka::BatchView>> next();
   bool done() const { return at_.offset >= segment_.end.offset; }
 

@@ -21,26 +21,26 @@ namespace {
 // Positions and offsets in an index are 32 bits wide.
 constexpr uint64_t kMaxSegmentBytes = std::numeric_limits<int32_t>::max();
 
-// Each holds three descriptors until it is flushed. Beyond this the active segment grows instead.
+// Each unflushed segment holds three descriptors. Beyond this limit the active segment grows.
 constexpr size_t kMaxUnflushedSegments = 128;
 
 bool can_name(Offset base, Offset last) {
   return distance(base, last) <= std::numeric_limits<int32_t>::max();
 }
 
-// Between two entries a read has to look for its batch, and takes so much more than was asked for.
+// Capped, because a read takes up to one interval of extra bytes to find its first batch.
 int32_t index_interval(const LogOptions& options) {
   return std::min(options.index_interval_bytes, int32_t{1} << 20);
 }
 
-// Only to be told apart within one process: tickets do not outlive it.
+// Unique only within this process, which is enough: flush tickets do not outlive it.
 uint64_t next_incarnation() {
   static std::atomic<uint64_t> last = 0;
   return ++last;
 }
 
-// Compaction joins what it empties: such a batch may begin before the end of a log that had only
-// the first of those that were there. All of them are of one size, a header.
+// Whether `batch` is empty (only a header) and straddles `end`. Compaction merges emptied batches,
+// and a follower's log may end between two of the original ones.
 bool begins_in(const kafka::BatchView& batch, Offset end) {
   return batch.base_offset() < end && end < batch.next_offset() &&
          batch.size() == kafka::kBatchHeaderSize && !batch.has_producer() && batch.crc_matches();
@@ -81,18 +81,18 @@ absl::Status SegmentedLog::recover(const RecoveryHints& hints) {
   end_ = durable_end_ = settled_end_ = found.end;
   directory_dirty_ = parent_dirty_ = found.names_unsynced;
   if (found.names_unsynced) {
-    void_from_ = start_;  // of one that was here before
-    // Made together with the directory, and durable together with the first records.
+    void_from_ = start_;  // the journal may hold batches of an earlier log of this partition
+    // partition.metadata is created with the directory, and synced with the first records.
     const absl::StatusOr<std::string> identity = read_file(disk_, identity_path(directory()));
     if (!identity.ok() && !absl::IsNotFound(identity.status())) return identity.status();
     if (identity.ok()) unsynced_identity_ = crc32c(*identity);
   } else if (active().size() == 0) {
     early_name_ = {active().base(), Name::kDurable};
   }
-  // Such a snapshot describes batches that were lost. It must not come back over other ones.
+  // A snapshot above the end describes lost batches. A crash must not revive it over new ones.
   truncation_pending_ = !snapshots_.empty() && snapshots_.back() > end_;
   RETURN_IF_ERROR(drop_snapshots_above(end_));
-  // Of very many logs, hardly any may be appended to.
+  // Save memory: a broker may have very many logs, and append to few of them.
   const absl::Status dropped = drop_idle_index();
   return absl::IsResourceExhausted(dropped) ? absl::OkStatus() : dropped;
 }
@@ -118,7 +118,7 @@ absl::Status SegmentedLog::usable() const {
 }
 
 absl::Status SegmentedLog::failed_with(const absl::Status& status) {
-  // A full disk leaves the log as it was; anything else leaves it in a state that is not known.
+  // A full disk leaves the log unchanged; any other error leaves it in an unknown state.
   if (!status.ok() && !absl::IsResourceExhausted(status) && failure_.ok()) {
     failure_ = annotate(status, absl::StrCat("the log ", directory(), " failed"));
   }
@@ -173,8 +173,8 @@ absl::StatusOr<Appended> SegmentedLog::append_as_follower(std::string_view bytes
   kafka::BatchStream stream(bytes);
   Offset next = end_;
   size_t size = 0;
-  // Of the last record: an epoch that this replica began as leader and wrote nothing in is no part
-  // of a log that a leader of a newer epoch continues.
+  // Use the last record's epoch, not last_epoch(): this replica may have begun an epoch as leader
+  // without writing to it, and the new leader's log does not have that epoch.
   LeaderEpoch epoch = epoch_before(end_);
   std::string cut;
   while (auto batch = stream.next()) {
@@ -208,7 +208,7 @@ absl::StatusOr<Appended> SegmentedLog::append_as_follower(std::string_view bytes
   if (batches.empty()) return Appended{first, first};
   const std::array<std::string_view, 2> pieces = {cut, bytes.substr(cut.size(), size - cut.size())};
   RETURN_IF_ERROR(append(batches, pieces, size, kNoLeaderEpoch, now));
-  // Hardly anybody reads a follower's log but the journal, and that takes only what is small.
+  // Usually only the journal reads a follower's log, and it takes only small appends.
   constexpr size_t kCached = size_t{64} << 10;
   if (size <= kCached) {
     tail_.keep_from(end_);
@@ -221,11 +221,11 @@ absl::StatusOr<Appended> SegmentedLog::append_as_follower(std::string_view bytes
   return Appended{first, end_};
 }
 
-// `epoch`: of all batches; none: each carries its own.
+// `epoch` applies to all batches; with kNoLeaderEpoch, each batch carries its own.
 absl::Status SegmentedLog::append(const Batches& batches, absl::Span<const std::string_view> pieces,
                                   size_t size, LeaderEpoch epoch, WallTime now) {
-  // This replica began an epoch as leader, and wrote nothing in it. The file must not name it over
-  // what an older one wrote, which a start would take for damage.
+  // This replica began an epoch as leader and wrote nothing in it. Remove that epoch from the
+  // checkpoint, or recovery would treat the older epoch's batches as damaged.
   if ((epoch == kNoLeaderEpoch ? batches.front().leader_epoch() : epoch) < last_epoch()) {
     epochs_.truncate_end(end_);
     epochs_owed_ = true;
@@ -248,7 +248,7 @@ absl::Status SegmentedLog::append(const Batches& batches, absl::Span<const std::
   if (!file.ok()) return failed_with(file.status());
   const absl::Status written = segment.write(pieces);
   if (absl::IsResourceExhausted(written) && batches.size() > 1) {
-    // The first ones may be whole on disk, and the cut that took them away not yet.
+    // The first batches may have reached the disk whole, and their rollback is not durable yet.
     mark_dirty(*file);
     cut_pending_ = true;
   }
@@ -269,9 +269,9 @@ absl::Status SegmentedLog::append(const Batches& batches, absl::Span<const std::
   return absl::OkStatus();
 }
 
-// A crash must not find new batches among ones that were dropped: with the offsets in line, nothing
-// would tell that such a log never was. Epochs do not tell either, because what replaces a suffix
-// may be older than it. Usually a round has been there since, and nothing is left to do.
+// Makes a truncation durable before an append. Otherwise a crash could mix new and dropped batches
+// into a log that never existed, and recovery could not tell: the offsets may line up, and the new
+// batches may have an older epoch. Usually a flush round has already done the work.
 absl::Status SegmentedLog::settle_truncation() {
   if (epochs_owed_) RETURN_IF_ERROR(write_epochs());
   if (!truncation_pending_ && !cut_pending_) return absl::OkStatus();
@@ -279,7 +279,7 @@ absl::Status SegmentedLog::settle_truncation() {
     return absl::OkStatus();
   }
   reached("storage: an append waited for a truncation to be durable");
-  // With what a round has taken and not yet brought back.
+  // Include the files of the flush round in progress.
   SyncSet set = in_flight_;
   set.files.insert(set.files.end(), dirty_files_.begin(), dirty_files_.end());
   set.directories.push_back(directory());
@@ -298,8 +298,8 @@ bool SegmentedLog::is_old(std::chrono::milliseconds age) const {
   return age > options_.segment_age - jitter_of(active());
 }
 
-// Segments that began together must not all be rolled together. Drawn from the name, so that it is
-// the same each time it is asked for.
+// Keeps segments that began together from rolling together. Derived from the file name, so that
+// each call returns the same value.
 std::chrono::milliseconds SegmentedLog::jitter_of(const Segment& segment) const {
   const auto most = std::min(options_.segment_jitter, options_.segment_age);
   if (most.count() <= 0) return std::chrono::milliseconds(0);
@@ -320,7 +320,7 @@ absl::Status SegmentedLog::roll_before(const Batches& batches, size_t bytes, Wal
       std::min<uint64_t>(static_cast<uint64_t>(options_.segment_bytes), kMaxSegmentBytes);
   const bool full = segment.size() + bytes > limit;
   const bool far = !can_name(segment.base(), advance(next, int64_t{-1}));
-  // By what the records say, as Kafka does: old ones that are copied in begin no segment each.
+  // Use record timestamps, as Kafka does, so that copying old records does not roll on each append.
   const int64_t first_timestamp = segment.first_timestamp().value_or(-1);
   const auto age = first_timestamp >= 0
                        ? std::chrono::milliseconds(newest_timestamp - first_timestamp)
@@ -354,7 +354,7 @@ absl::Status SegmentedLog::roll() {
   segments_.push_back(std::make_unique<Segment>(home_, end_, 0));
   if (staged) active().stage();
   active_since_.reset();
-  // With each roll is often enough: what the file lacks is derived from the batches.
+  // Writing the checkpoint at each roll is enough: recovery derives missing epochs from batches.
   return epochs_dirty_ ? write_epochs() : absl::OkStatus();
 }
 

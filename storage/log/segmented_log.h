@@ -1,8 +1,8 @@
-// The Log of log.h, over segments.
+// The implementation of Log (log.h).
 //
 //   append   parse headers -> roll if due -> one gathered write -> index, epochs, tail cache
 //   read     tail cache, or: segment by offset -> index -> one read -> walk headers
-//   flush    the files and directories touched since the last round travel in FlushWork
+//   flush    FlushWork lists the files and directories changed since the last flush round
 
 #pragma once
 
@@ -126,7 +126,7 @@ class SegmentedLog final : public Log {
   };
 
   Segment& active() const { return *segments_.back(); }
-  // Index of the segment whose range holds `offset`, of those that begin at or before it.
+  // Index of the last segment that begins at or before `offset`; 0 if there is none.
   size_t segment_index(Offset offset) const;
   absl::Status usable() const;
   absl::Status failed_with(const absl::Status& status);
@@ -149,7 +149,7 @@ class SegmentedLog final : public Log {
   void mark_dirty(const FilePtr& file);
   absl::Status mark_identity_dirty();
   absl::Status set_aside(const Segment& segment);
-  // Through a temporary name, and durable with the next flush round: a crash may leave it torn.
+  // Writes a temporary file and renames it. A crash before the next flush round may leave it torn.
   absl::Status write_side_file(const std::string& path, std::string_view bytes);
   absl::Status remove_txn_index(Offset base);
   absl::Status write_epochs();
@@ -164,9 +164,9 @@ class SegmentedLog final : public Log {
   void forget_hints() const { hints_ = {}; }
 
   absl::StatusOr<Buffer> read_segments(const ReadRequest& request) const;
-  // By the headers of the batches that end in [from, below).
+  // Uses the headers of the batches that end in [from, below).
   absl::StatusOr<LargestTimestamp> largest_timestamp_within(Offset from, Offset below) const;
-  // Of the batch that holds `offset`, in its segment.
+  // Position, within its segment, of the batch that holds `offset`.
   absl::StatusOr<uint64_t> position_of(Offset offset) const;
 
   Disk& disk_;
@@ -178,14 +178,14 @@ class SegmentedLog final : public Log {
   bool appended_ = false;                           // since the last drop_idle_index()
   EpochCache epochs_;
   bool epochs_dirty_ = false;
-  bool epochs_owed_ = false;    // before the next append: the file names epochs that were cut off
-  std::string epoch_checksum_;  // the name of that file; empty: there is none
+  bool epochs_owed_ = false;    // the checkpoint names truncated epochs: write it before appending
+  std::string epoch_checksum_;  // name of the checkpoint's `.crc` file; empty: there is none
   std::optional<Boundary> lone_epoch_;  // see RecoveredLog
   std::vector<Offset> snapshots_;
   std::set<Offset> txn_indexes_;
   struct Aside {
     std::string path;
-    std::optional<Instant> due;  // known from the first look at it on
+    std::optional<Instant> due;  // set by the first take_deleted() that sees the file
   };
   std::list<Aside> deleted_;
   RecoveryReport report_;
@@ -193,20 +193,20 @@ class SegmentedLog final : public Log {
   mutable std::array<Hint, 4> hints_;
   mutable size_t next_hint_ = 0;
 
-  Offset compacted_to_{0};  // not remembered across a restart: one pass more is cheap
+  Offset compacted_to_{0};  // not persisted: one extra pass after a restart is cheap
 
   Offset start_{0};
   Offset end_{0};
   Offset durable_end_{0};
   Offset settled_end_{0};
-  // The batches that end at end_ and at durable_end_, if this process has seen them come.
+  // The batches that end at end_ and at durable_end_, if this process appended them.
   std::optional<BatchLink> last_;
   std::optional<BatchLink> last_durable_;
-  uint64_t written_back_ = 0;  // so much of the active segment is on its way to the disk
-  uint64_t looked_to_ = 0;     // so much of it take_unread_pages() has decided on
-  bool copied_ = false;        // what was appended last came from a leader
-  mutable bool read_ = false;  // from files, since take_unread_pages() has decided last
-  // From here on the journal may have batches that are not part of this log any more.
+  uint64_t written_back_ = 0;  // bytes of the active segment whose writeback has been started
+  uint64_t looked_to_ = 0;     // bytes of the active segment that take_unread_pages() has handled
+  bool copied_ = false;        // the last append was as a follower
+  mutable bool read_ = false;  // a segment was read since take_unread_pages() last decided
+  // From this offset on, the journal may hold batches that are no longer part of this log.
   std::optional<Offset> void_from_;
   absl::Status failure_;
   bool closed_ = false;
@@ -214,12 +214,12 @@ class SegmentedLog final : public Log {
 
   const uint64_t incarnation_;
   uint64_t generation_ = 0;
-  bool truncation_pending_ = false;  // not known to be on disk
-  bool cut_pending_ = false;  // the same of what a full disk refused; a round may have begun before
+  bool truncation_pending_ = false;  // a truncation may not be durable yet
+  bool cut_pending_ = false;  // likewise for a failed append's rollback; no round clears this
   std::vector<FilePtr> dirty_files_;  // touched since the last round that synced them
-  SyncSet in_flight_;                 // what the round that is out has taken
-  // Base of an empty active segment whose file was made ahead of its first records, because the
-  // ones before it are to go; whether a round has taken the name along, and brought it to disk.
+  SyncSet in_flight_;                 // taken by the flush round in progress
+  // An empty active segment whose file was created before its first record, so that the earlier
+  // segments can be deleted. `state` tracks the sync of the file's name.
   enum class Name { kMade, kInFlight, kDurable };
   struct EarlyName {
     Offset base;

@@ -10,7 +10,7 @@
 
 namespace barnabas::storage {
 
-// Not the first records of a file, whose name is new: a start looks for what they would follow.
+// Never used for a new file's first records: replay needs their predecessor in the segment.
 std::optional<FlushWork> SegmentedLog::for_the_journal(size_t room) {
   FlushWork work;
   work.ticket = {.incarnation = incarnation_,
@@ -24,13 +24,13 @@ std::optional<FlushWork> SegmentedLog::for_the_journal(size_t room) {
   Offset next = durable_end_;
   kafka::BatchStream stream(batches->view());
   while (const auto batch = stream.next()) next = batch->next_offset();
-  if (next != end_) return std::nullopt;  // too much
+  if (next != end_) return std::nullopt;  // does not fit into `room`
   work.journal = {.log = {}, .first = durable_end_, .before = *last_durable_, .batches = *batches};
-  // To say it later would take this back as well; what is left below follows something else (S22).
+  // A later void entry would cancel this entry too. Older stale ones fail the link check (S22).
   void_from_.reset();
   constexpr uint64_t kWriteBackEvery = uint64_t{1} << 20;
   const uint64_t size = active().size();
-  if (size < written_back_) written_back_ = 0;  // of the segment before
+  if (size < written_back_) written_back_ = 0;  // the value belongs to the previous segment
   if (size - written_back_ >= kWriteBackEvery) {
     written_back_ = size;
     work.write_back = active().file().value_or(nullptr);
@@ -38,13 +38,13 @@ std::optional<FlushWork> SegmentedLog::for_the_journal(size_t room) {
   return work;
 }
 
-// A follower's log is read by nobody until it leads, and then near its end. The memory that the
-// rest would fill is better used for what leaders' consumers read, or at once for what comes next:
-// a page that was never touched, or was given back to the machine's host, costs as much as the
-// write.
+// Selects pages to evict from the page cache. A follower's log is not read until it leads, and then
+// only near its end. The memory is better used for leaders' consumers, or reused for the next
+// appends: a page that was never touched, or was returned to the VM's host, costs as much to obtain
+// as the write itself.
 FlushWork::Pages SegmentedLog::take_unread_pages() {
   constexpr uint64_t kKept = uint64_t{16} << 20;
-  // The page cache holds aligned pieces up to this size, and keeps one that a range only cuts.
+  // The page cache uses aligned folios up to this size, and keeps one that a range covers partly.
   constexpr uint64_t kAtOnce = uint64_t{2} << 20;
   const uint64_t size = active().size();
   if (size < looked_to_) looked_to_ = 0;  // another segment, or a shorter one
@@ -54,8 +54,8 @@ FlushWork::Pages SegmentedLog::take_unread_pages() {
   return {active().file().value_or(nullptr), from, looked_to_};
 }
 
-// The file is not kept open until then, because very many logs may never get a record. So the
-// kernel may have forgotten a failed writeback (P13), which the checksum reveals.
+// Queues partition.metadata for a sync. It is not kept open, because very many logs may stay empty.
+// So the kernel may have forgotten a failed writeback (P13), which the checksum reveals.
 absl::Status SegmentedLog::mark_identity_dirty() {
   if (!unsynced_identity_.has_value()) return absl::OkStatus();
   const std::string path = identity_path(directory());
@@ -80,7 +80,7 @@ std::optional<FlushWork> SegmentedLog::begin_flush(size_t journal_room) {
   if (closed_ || (dirty_files_.empty() && !directory_dirty_ && !parent_dirty_)) return std::nullopt;
   if (journal_room > 0 && !directory_dirty_ && !parent_dirty_ && !truncation_pending_ &&
       failure_.ok()) {
-    if (durable_end_ == end_) return std::nullopt;  // the journal has it all
+    if (durable_end_ == end_) return std::nullopt;  // the journal already has every batch
     if (last_durable_.has_value()) {
       if (std::optional<FlushWork> work = for_the_journal(journal_room)) return work;
     }
@@ -101,7 +101,7 @@ std::optional<FlushWork> SegmentedLog::begin_flush(size_t journal_room) {
                  .end = published_end(),
                  .journaled = false,
                  .last = published_end() == end_ ? last_ : std::nullopt};
-  // Not what lies below: until this round is through, nothing else may have it.
+  // Keep the journal's batches below void_from_: until this round ends, they may be the only copy.
   if (journal_room > 0 && void_from_.has_value()) {
     work.journal = {.log = {}, .first = *void_from_, .before = {}, .batches = {}};
     void_from_.reset();
@@ -113,7 +113,7 @@ bool SegmentedLog::complete_flush(const FlushTicket& ticket, const absl::Status&
   if (ticket.incarnation != incarnation_) return false;
   if (!status.ok()) {
     reached("storage: a log failed");
-    // Final, whatever the code: what the round named may be gone (P13).
+    // Permanent, whatever the error code: the data of this round may be lost (P13).
     if (failure_.ok())
       failure_ = annotate(status, absl::StrCat("the log ", directory(), " failed"));
     return false;
@@ -148,13 +148,12 @@ absl::Status SegmentedLog::close() {
     directory_dirty_ = true;
   }
   if (epochs_dirty_) RETURN_IF_ERROR(write_epochs());
-  // With what a round has taken that may never come back.
+  // Include the files of the flush round in progress, which may never complete.
   SyncSet set = in_flight_;
   set.files.insert(set.files.end(), dirty_files_.begin(), dirty_files_.end());
   set.directories.push_back(directory());
   if (parent_dirty_) set.directories.push_back(parent_directory(directory()));
-  // Until that is done the log is as dirty as it was: else the journal would let go of the only
-  // copy.
+  // The log must stay dirty until the sync succeeds, or the journal would discard the only copy.
   RETURN_IF_ERROR(failed_with(disk_.sync_and_wait(set)));
   closed_ = true;
   in_flight_ = {};

@@ -10,7 +10,7 @@ namespace barnabas::storage {
 namespace {
 
 constexpr size_t kEntrySpacing = 4096;
-constexpr size_t kNewest = 2;  // chunks that stay for whoever may come
+constexpr size_t kNewest = 2;  // chunks that are kept even if no reader is expected
 
 }  // namespace
 

@@ -1,17 +1,16 @@
-// The bytes that a log appended last, kept in memory, so that followers and consumers at the tail
-// are served without a system call and without another copy: what read() returns is a share in the
-// chunk that the append copied its bytes into.
+// Keeps a log's most recent bytes in memory, so that followers and consumers at the tail need no
+// system call and no further copy: read() returns a shared reference into the chunk that the append
+// copied its bytes into.
 //
 //   chunk   [ batches appended ...........|  free  ]
 //                     ^ a read's slice
 //
-// A log holds its newest two chunks, and before them those that somebody is known to come for: on a
-// leader, what is not committed yet.
+// A log keeps its two newest chunks, and older ones that are expected to be read: on a leader,
+// those with uncommitted records.
 //
-// Appends write behind what readers can see, and bytes once written never change, so a slice may be
-// read on another thread while the chunk grows. Truncation forgets the chunks; slices given out
-// stay whole. Memory is bounded over all logs by TailBudget: without room a log simply has no
-// cache.
+// Written bytes never change, so another thread may read a slice while the chunk grows. Truncation
+// drops the chunks, but existing slices stay valid. TailBudget limits the memory of all logs; when
+// it is used up, a log simply has no cache.
 
 #pragma once
 
@@ -38,7 +37,7 @@ class TailBudget {
   explicit TailBudget(size_t bytes) : all_(bytes), left_(static_cast<int64_t>(bytes)) {}
 
   size_t all() const { return all_; }
-  // Only if `leaving` bytes are left afterwards.
+  // Succeeds only if at least `leaving` bytes remain afterwards.
   bool take(size_t bytes, size_t leaving = 0) {
     const int64_t had = left_.fetch_sub(static_cast<int64_t>(bytes));
     if (had >= static_cast<int64_t>(bytes + leaving)) return true;
@@ -54,8 +53,8 @@ class TailBudget {
 
 class TailCache {
  public:
-  // The usual size of a chunk. A read ends with such a chunk, so they are twice as
-  // large, which is what a follower asks for, while readers are behind.
+  // The usual size of a chunk. A read stops at the end of such a chunk, so while readers lag,
+  // chunks are twice as large, which matches a follower's fetch size.
   static constexpr size_t kChunkBytes = size_t{512} << 10;
   // Chunks grow from this size while they fill quickly, so that the budget serves thousands of logs
   // with little traffic.
@@ -68,11 +67,11 @@ class TailCache {
   TailCache(const TailCache&) = delete;
   TailCache& operator=(const TailCache&) = delete;
 
-  // `pieces` in a row are whole batches that begin at `base` and end before `next`.
+  // Concatenated, `pieces` are whole batches with the offsets [base, next).
   void append(Offset base, Offset next, absl::Span<const std::string_view> pieces);
-  // The next chunk is no larger, unless one append is. Small chunks stay in the CPU's cache.
+  // Caps the next chunk, unless a single append is larger. Small chunks stay in the CPU's cache.
   void limit_next_chunk(size_t bytes) { next_capacity_ = std::min(next_capacity_, bytes); }
-  // What lies at or above `offset` is still to be read, and stays as far as the limits allow.
+  // Keeps offsets at or above `offset` cached, as far as the limits allow.
   void keep_from(Offset offset);
   // As Log::read; nothing if `from` is not in memory.
   std::optional<Buffer> read(Offset from, size_t max_bytes, Offset below, bool at_least_one) const;
@@ -89,19 +88,19 @@ class TailCache {
     std::shared_ptr<char[]> bytes;
     size_t capacity = 0;
     size_t used = 0;
-    Offset next;                 // behind the last batch
+    Offset next;                 // one past the last offset
     std::vector<Entry> entries;  // ascending; at least kEntrySpacing bytes apart
   };
   static Buffer read_chunk(const Chunk& chunk, Offset from, size_t max_bytes, Offset below,
                            bool at_least_one);
-  // False: there is no memory for it.
+  // False: the memory limits allow no chunk of `least` bytes.
   bool add_chunk(size_t least);
   void drop_unwanted(size_t but_newest);
   void drop_oldest();
 
   TailBudget& budget_;
   std::vector<Chunk> chunks_;  // oldest first, none empty, each continues the one before
-  size_t capacity_ = 0;        // of all of them
+  size_t capacity_ = 0;        // of all chunks together
   size_t next_capacity_ = kSmallestChunkBytes;
   Offset wanted_from_{INT64_MAX};
   bool appended_ = false;

@@ -33,7 +33,7 @@ inline std::string record_at(int64_t timestamp, std::string_view value) {
   return client_batch(std::vector<int64_t>{timestamp}, value);
 }
 
-// One record, and room for all offsets up to `last_delta` behind it, as compaction leaves it.
+// One record in a batch that spans offsets up to `last_delta`, as compaction leaves it.
 inline std::string batch_up_to(int32_t last_delta) {
   kafka::BatchOptions options;
   options.last_offset_delta = last_delta;
@@ -42,7 +42,7 @@ inline std::string batch_up_to(int32_t last_delta) {
   return builder.finish();
 }
 
-// `batch` with `payload` behind its header, as a block of `codec`. The checksum holds.
+// `batch` with its records replaced by `payload`, marked as `codec`, with a valid checksum.
 inline std::string with_payload(std::string batch, kafka::Codec codec, std::string_view payload) {
   const int64_t newest = kafka::BatchView::parse(batch)->max_timestamp();
   batch.replace(kafka::kBatchHeaderSize, std::string::npos, payload);
@@ -52,7 +52,7 @@ inline std::string with_payload(std::string batch, kafka::Codec codec, std::stri
   return batch;
 }
 
-// The same as a leader of `epoch` stores it at `base`.
+// `batch` as a leader of `epoch` stores it at `base`.
 inline std::string stored(std::string batch, int64_t base, int32_t epoch) {
   kafka::stamp(batch.data(), Offset{base}, LeaderEpoch{epoch});
   return batch;

@@ -53,7 +53,7 @@ class Logs : public testing::Test {
       flush();
     }
   }
-  // How many there were.
+  // Returns the number of files removed.
   size_t remove_deleted(size_t at_most, Instant now = {}) {
     const auto deleted = log_->take_deleted(at_most, now);
     EXPECT_TRUE(deleted.ok()) << deleted.status();
