@@ -1,4 +1,4 @@
-// What a log gives to the journal of its disk instead of a sync of its own files (journal.h).
+// The entry that a log writes to its disk's journal instead of syncing its own files (journal.h).
 
 #pragma once
 
@@ -12,15 +12,15 @@
 
 namespace barnabas::storage {
 
-// Which log, also after a restart: a namesake of a deleted topic has another id.
+// Identifies a log across restarts. A topic recreated under the same name has another id.
 struct LogName {
   Uuid topic;
   PartitionIndex partition;
   friend auto operator<=>(const LogName&, const LogName&) = default;
 };
 
-// Tells a batch from every other one that any history of its log may have at the same offset: in
-// one epoch one leader wrote, and once only.
+// Distinguishes a batch from any other that its log may ever have had at the same offset. An epoch
+// has one leader, which writes each offset only once.
 struct BatchLink {
   LeaderEpoch epoch = kNoLeaderEpoch;
   uint32_t crc = 0;
@@ -32,9 +32,9 @@ inline BatchLink link_of(const kafka::BatchView& batch) {
 
 struct JournalEntry {
   LogName log;
-  Offset first;  // of `batches`; of what the journal has of this log, nothing from here on counts
-  BatchLink before;  // of the batch that ends there
-  Buffer batches;    // whole ones, as they lie in the log; empty: that is all
+  Offset first;      // base offset of `batches`; cancels this log's earlier entries from here on
+  BatchLink before;  // the batch that ends at `first`
+  Buffer batches;    // whole batches, as stored in the log; empty: the entry only cancels
 };
 
 }  // namespace barnabas::storage

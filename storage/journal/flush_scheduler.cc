@@ -17,7 +17,7 @@ struct FlushScheduler::State : std::enable_shared_from_this<FlushScheduler::Stat
     std::shared_ptr<FlushClient> client;
     FlushTicket ticket;
   };
-  // What a round is made of, while it is collected.
+  // The work of a round while it is being collected.
   struct Round {
     SyncSet set;
     std::vector<Participant> participants;
@@ -47,7 +47,7 @@ struct FlushScheduler::State : std::enable_shared_from_this<FlushScheduler::Stat
   Executor& loop;
   std::vector<Executor*> serving;  // not changed once there are clients
 
-  // Whoever has a round has it: there is one at a time, and it goes from loop to loop.
+  // Owned by the current round, without a lock: only one round runs at a time, on any of the loops.
   std::unique_ptr<Journal> journal;
   Executor* maker = nullptr;
   std::deque<std::shared_ptr<FlushClient>> backlog;  // dirty, and left out of a full round
@@ -61,12 +61,12 @@ struct FlushScheduler::State : std::enable_shared_from_this<FlushScheduler::Stat
   std::optional<Made> made GUARDED_BY(mutex);
   bool timer_set GUARDED_BY(mutex) = false;
   std::vector<std::shared_ptr<FlushClient>> dirty GUARDED_BY(mutex);
-  // Where the newest of them is served, and the next round begins: another loop may be waiting for
-  // old records to be read.
+  // The loop of the newest dirty client. The next round begins there, because another loop may be
+  // blocked reading old records.
   Executor* newest GUARDED_BY(mutex) = nullptr;
   std::optional<Instant> dirty_since GUARDED_BY(mutex);    // of the oldest in `dirty`
   std::optional<Instant> syncing_since GUARDED_BY(mutex);  // of the oldest in the round
-  bool busy GUARDED_BY(mutex) = false;                     // a round is out, or about to begin
+  bool busy GUARDED_BY(mutex) = false;                     // a round is running or posted
   bool stopped GUARDED_BY(mutex) = false;
   absl::Status failure GUARDED_BY(mutex);
   FlushStatistics statistics;
@@ -123,7 +123,7 @@ void FlushScheduler::State::begin_round(Executor& here) {
                         set.directories.end());
   statistics.clients.add(static_cast<int64_t>(round.participants.size()));
   statistics.bytes.add(static_cast<int64_t>(round.bytes));
-  // A write of the journal alone makes nobody wait, and what follows from it is served there.
+  // A journal-only write does not block, so it completes on a network loop if there is one.
   const bool lone_write = set.files.empty() && set.directories.empty();
   Executor& then = !lone_write ? loop : serving.empty() || &here != &loop ? here : *serving[0];
   disk.sync(std::move(set), then,
@@ -137,8 +137,8 @@ void FlushScheduler::State::begin_round(Executor& here) {
   advise(std::move(round), here);
 }
 
-// So that the sync of a log whose journal is old finds little to do, and holds up no round. It may
-// take a moment, which others need not wait for.
+// Starts writeback early, so that a journaled log's later sync is short and delays no round. Also
+// evicts unread pages. Both may block briefly, so they run on the disk loop.
 void FlushScheduler::State::advise(Round round, const Executor& here) {
   if (round.write_back.empty() && round.unread.empty()) return;
   auto advise = [write_back = std::move(round.write_back), unread = std::move(round.unread)] {
@@ -173,7 +173,7 @@ void FlushScheduler::State::collect_within_limit(
     const std::vector<std::shared_ptr<FlushClient>>& clients, Round& round) {
   const auto syncs = [&] { return round.set.files.size() + round.set.directories.size(); };
   const auto take = [&](const std::shared_ptr<FlushClient>& client) {
-    // Before begin_flush() looks: what is appended after its look must make the client dirty anew.
+    // Clear before begin_flush(), so that any later append marks the client dirty again.
     client->queued_.store(false);
     collect(client, round);
   };
@@ -190,15 +190,15 @@ void FlushScheduler::State::settle_old_logs(Round& round) {
     const bool goes_already =
         std::any_of(round.participants.begin(), round.participants.end(),
                     [&](const auto& one) { return one.client == client && !one.ticket.journaled; });
-    if (goes_already) continue;  // and would say that it has nothing
+    if (goes_already) continue;  // a second begin_flush() would wrongly report it as clean
     const size_t before = round.participants.size();
     round.room = 0;
     collect(client, round);
-    if (round.participants.size() == before) journal->settled(client.get());  // it has nothing
+    if (round.participants.size() == before) journal->settled(client.get());  // nothing to sync
   }
 }
 
-// Files of the journal take time to be made.
+// Creating a journal file is slow, so `maker` does it, and a later round picks up the result.
 void FlushScheduler::State::look_for_files() {
   std::optional<Made> ready;
   {
@@ -231,7 +231,7 @@ void FlushScheduler::State::end_round(std::vector<Participant> round, const absl
     if (!status.ok() && failure.ok()) failure = status;
     if (backlog.empty()) syncing_since.reset();
   }
-  // Before another round may begin, which is perhaps on another thread.
+  // Notify the clients before the next round can begin, possibly on another thread.
   for (const Participant& participant : round) {
     participant.client->flushed(participant.ticket, status);
   }
@@ -249,7 +249,7 @@ void FlushScheduler::State::end_round(std::vector<Participant> round, const absl
   if (look_again.has_value()) look_at_journal_after(*look_again);
 }
 
-// What only the journal has is brought to the logs also when nobody writes any more.
+// Runs a round on a timer, so that journaled logs are synced even when appends have stopped.
 void FlushScheduler::State::look_at_journal_after(Duration age) {
   loop.post([weak = weak_from_this(), &loop = loop, age] {
     loop.after(age, [weak] {
@@ -258,7 +258,7 @@ void FlushScheduler::State::look_at_journal_after(Duration age) {
       {
         MutexLock lock(self->mutex);
         self->timer_set = false;
-        // Whoever is at it looks, and sets the timer anew.
+        // If a round is running, it checks the journal and sets the timer again.
         if (self->stopped || !self->failure.ok() || std::exchange(self->busy, true)) return;
       }
       self->begin_round(self->loop);

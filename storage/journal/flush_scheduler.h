@@ -1,16 +1,16 @@
-// One per disk: gathers everything appended since the last round and makes it durable in one
-// round. A log that becomes dirty while a round is out is part of the next one, so under load the
-// rounds grow by themselves and there is no linger.
+// Group commit, one scheduler per disk: each flush round makes all appends since the last round
+// durable. A log that becomes dirty during a round joins the next one, so rounds grow under load
+// without any linger time.
 //
 //   idle --dirty()--> collecting --begin_flush() of each dirty client--> syncing
 //     ^---- nothing dirty -----------------------------------------------/ flushed() of each
 //
-// What is small goes into the journal, if there is one: one write and one sync for all of it
-// (journal/journal.h). Everything else is synced where it lies, and with each round a few of the
-// logs whose old records only the journal has.
+// Small appends share one write and one sync of the journal, if there is one (journal/journal.h).
+// Other appends are synced in their own files. Each round also syncs a few logs whose older records
+// are durable only in the journal.
 //
-// A round is bounded by kSyncsPerRound. Clients beyond that wait in a backlog, of which each later
-// round takes as much again, so a burst over many logs delays a busy log by one round only.
+// A round is bounded by kSyncsPerRound. Further clients wait in a backlog, and each later round
+// adds as many syncs for them, so a burst over many logs delays a busy log by one round only.
 //
 // A completion carries (log incarnation, truncation generation, end) as they were when the round
 // began (S17): the client drops it if the generation has moved.
@@ -41,19 +41,19 @@ struct FlushTicket {
   uint64_t generation = 0;        // bumped by every truncation
   Offset end;                     // everything below becomes durable with this round
   bool journaled = false;         // in the journal, not in the log's own files
-  std::optional<BatchLink> last;  // the batch below `end`, if known
+  std::optional<BatchLink> last;  // the batch that ends at `end`, if known
 };
 
 struct FlushWork {
   SyncSet set;
   FlushTicket ticket;
-  uint64_t bytes = 0;  // how much becomes durable with it; for metrics only
-  // Instead of `set` if the ticket says so. Else, without batches: what the journal has of the log
-  // is void.
+  uint64_t bytes = 0;  // bytes that become durable; for metrics only
+  // With ticket.journaled, this entry is written instead of syncing `set`. Otherwise it has no
+  // batches, and only cancels the log's journaled batches from its offset on.
   std::optional<JournalEntry> journal;
-  // The log's file, when much of it is in the journal only: to be written back, without waiting.
+  // The log's file, if much of it is durable only in the journal: start writeback, without waiting.
   FilePtr write_back;
-  // On disk, and not needed in memory.
+  // A range that is already on disk and can be evicted from the page cache.
   struct Pages {
     FilePtr file;  // nullptr: none
     uint64_t from = 0;
@@ -73,7 +73,7 @@ struct FlushStatistics {
 class FlushClient {
  public:
   virtual ~FlushClient() = default;
-  // nullopt: nothing to do after all. `journal_room`: so many bytes may go into the journal.
+  // nullopt: nothing to flush. `journal_room`: the bytes that the client may put into the journal.
   virtual std::optional<FlushWork> begin_flush(size_t journal_room) = 0;
   virtual void flushed(const FlushTicket& ticket, const absl::Status& status) = 0;
 
@@ -86,26 +86,26 @@ class FlushScheduler {
  public:
   // `loop` should be the disk's own thread, where PosixDisk syncs inline.
   FlushScheduler(Disk& disk, Executor& loop);
-  // When its loops have stopped, or on the only one. No client is called afterwards.
+  // Destroy after its loops have stopped, or on the only loop. No client is called afterwards.
   ~FlushScheduler();
   FlushScheduler(const FlushScheduler&) = delete;
   FlushScheduler& operator=(const FlushScheduler&) = delete;
 
-  // The disk can write for these loops without making them wait (storage/disk/write_ring.h). A
-  // round that one of them asks for begins there, and stays if the journal is all it needs. Before
-  // anything is dirty.
+  // Registers loops that can write without blocking (storage/disk/write_ring.h). A round requested
+  // on such a loop begins there, and stays there if it only writes the journal. Call before any
+  // client is dirty.
   void serve(std::vector<Executor*> loops);
-  // Once, soon. `maker`: where its files are made, which takes its time. Thread-safe.
+  // Call once, early. `maker` creates the journal's files, which is slow. Thread-safe.
   void use(std::unique_ptr<Journal> journal, Executor& maker);
 
-  // Thread-safe; costs one atomic operation when the client is dirty already. Never calls back
-  // from inside. The scheduler keeps the client alive while it is dirty or in a round.
+  // Thread-safe; costs one atomic operation if the client is already dirty. Never calls the client
+  // synchronously. The scheduler keeps the client alive while it is dirty or in a round.
   void dirty(const std::shared_ptr<FlushClient>& client);
 
   // How long the oldest appended but unflushed bytes have been waiting (S20); zero when clean.
-  // Thread-safe: answers also while the loop hangs in fsync.
+  // Thread-safe, and returns even while the loop hangs in fsync.
   Duration oldest_wait(Instant now) const;
-  // After a failed sync: the disk is finished, every later round fails at once with this status.
+  // The first sync error, if any. Every later round fails at once with this status.
   absl::Status failed() const;
   // Thread-safe.
   const FlushStatistics& statistics() const;

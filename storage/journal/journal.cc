@@ -16,7 +16,7 @@
 namespace barnabas::storage {
 namespace {
 
-// Named limits: of one round, as a part of the file and in bytes.
+// Named limits: a round takes at most 1 / kRoundsAtLeast of a file, and at most kRoundBytes.
 constexpr uint64_t kRoundsAtLeast = 16;
 constexpr uint64_t kLeastBytes = uint64_t{256} << 10;
 constexpr uint64_t kRoundBytes = uint64_t{256} << 10;
@@ -76,7 +76,7 @@ void Journal::add(const NewFile& wanted, absl::StatusOr<FilePtr> made, Instant n
   }
 }
 
-// Files are used in the order of their numbers, so it gets its own only now.
+// Files are used in the order of their numbers, so a file gets its final number only now.
 void Journal::add_spare(const std::string& name, FilePtr file) {
   if (given_up_) return;
   const JournalUse use{next_number_++, random_->next()};
@@ -145,8 +145,8 @@ void Journal::synced() {
   }
 }
 
-// One after the other in even steps, so that no record waits for more than one of them: all are
-// done when the present file is half full, or a third of its age has passed.
+// Spreads the syncs evenly, so that a round usually waits for at most one. All logs are due once
+// the current file is half full, or a third of `age` has passed.
 std::vector<std::shared_ptr<FlushClient>> Journal::due(Instant now) const {
   if (!old_.has_value()) return {};
   const auto part = [](auto done, auto whole) {
@@ -164,7 +164,7 @@ std::vector<std::shared_ptr<FlushClient>> Journal::due(Instant now) const {
 void Journal::settled(const FlushClient* log) {
   if (!old_.has_value()) return;
   std::vector<std::shared_ptr<FlushClient>>& logs = old_->logs;
-  // From the end: due() names those.
+  // Search from the end, where the logs that due() returns are.
   const auto found =
       std::find_if(logs.rbegin(), logs.rend(), [log](const auto& one) { return one.get() == log; });
   if (found == logs.rend()) return;

@@ -1,16 +1,16 @@
-// The journal of one disk: small appends of many logs in one write and one sync, instead of a sync
-// of each log's own file. What it holds is brought to the logs' files later, at leisure; after a
-// crash by the next start (replay.h).
+// The journal of one disk: makes small appends to many logs durable with one write and one sync,
+// instead of one sync per log. The logs' own files are synced later, a few at a time. After a
+// crash, recovery replays the journal into them (replay.h).
 //
 //   file A   | round 0 | round 1 | ... | full, or old: its logs are synced, a few with each round
-//   file B   | round 0 | ...             which goes on meanwhile
+//   file B   | round 0 | ...             takes the new rounds meanwhile
 //
-// Overwriting costs a sync least. So both files are made whole before they are used, and one whose
-// logs have all been synced is used again under another name, which stands in each round: so what
-// is left of an earlier use is never taken for a continuation (S22).
+// A sync is cheapest when it only overwrites, so both files are filled with zeros before use. Once
+// all its logs are synced, a file is reused under a new name. Each round contains that name, so
+// rounds left from an earlier use are never mistaken for a continuation (S22).
 //
-// It belongs to whoever holds the flush scheduler's round. Where it has no file the logs are synced
-// as if there were none.
+// Only the thread that runs the flush scheduler's current round may use the journal. While the
+// journal has no usable file, the logs are synced directly.
 
 #pragma once
 
@@ -37,55 +37,54 @@ class FlushClient;
 
 struct JournalOptions {
   std::string directory;
-  // Of each of two files: whole blocks, and 256 KiB if it is less.
+  // Size of each of the two files. Rounded down to whole blocks; at least 256 KiB.
   uint64_t file_bytes = uint64_t{16} << 20;
-  // A file that is not full is brought to the logs after this time, so that little is left to be
-  // done after a crash, and recovery points move on.
+  // After this time a file's logs are synced even if it is not full, so that recovery points
+  // advance and little is left to replay after a crash.
   Duration age{std::chrono::seconds(30)};
 };
 
 class Journal {
  public:
-  // Named limit: from so many logs on a file counts as full. What is not synced keeps its file
-  // open.
+  // Named limit: a file counts as full with this many logs, as each unsynced log holds a file open.
   static constexpr size_t kLogs = 1024;
 
-  // Leaves alone what an earlier one has left there.
+  // Preserves existing journal files.
   static absl::StatusOr<std::unique_ptr<Journal>> open(Disk& disk, Random& random,
                                                        JournalOptions options);
 
-  // A file that it could use, if any: to be made where that may take its time, and then given to
-  // it.
+  // wanted() returns a file that the journal needs, if any. The caller creates it with make(), on a
+  // thread that may block, and passes the result to add().
   struct NewFile {
     std::string path;
     uint64_t bytes = 0;
   };
   std::optional<NewFile> wanted(Instant now);
-  // Thread-safe. Writes it whole, and waits for the medium.
+  // Fills the file with zeros and waits for the disk. Thread-safe.
   static absl::StatusOr<FilePtr> make(Disk& disk, const NewFile& wanted);
   void add(const NewFile& wanted, absl::StatusOr<FilePtr> made, Instant now);
 
-  // So many bytes of batches the next round may hold. 0: none at present.
+  // The bytes of batches that the next round may hold. 0: the journal has no room at present.
   size_t room(Instant now);
-  // A round, which counts once this is on disk. `logs`: whose entries these are.
+  // Encodes a round, which is durable once the result is written. `logs` own the entries.
   BlockWrite write(absl::Span<const JournalEntry> entries,
                    const std::vector<std::shared_ptr<FlushClient>>& logs);
-  // Adds what has a new name to a round of syncs; then synced().
+  // Adds the directory to `set` if a file has an unsynced name. Call synced() after the sync.
   void add_names(SyncSet& set);
   void synced();
 
-  // Of the logs in the file that is to be used again, those that are to be synced with this round.
+  // The logs of the old file that this round must sync, so that the file can be reused in time.
   std::vector<std::shared_ptr<FlushClient>> due(Instant now) const;
   bool is_done() const { return !old_.has_value() || old_->logs.empty(); }
-  // All that this log had when it was asked last is on disk in its own files.
+  // Reports that everything `log` had at its last begin_flush() is durable in its own files.
   void settled(const FlushClient* log);
-  // Once all are, its file is free. Between two rounds: where it cannot be renamed there is no file
-  // any more, also for what has been collected. room() does it, too.
+  // Frees the old file once all its logs are settled. Call only between rounds: a failed rename
+  // disables the journal, even for entries that were already collected. room() also calls this.
   void reuse();
 
-  // To be looked at again after this time, though nobody writes.
+  // The delay after which the scheduler must check the journal again, even without appends.
   Duration next_look() const { return is_done() ? options_.age : options_.age / 60; }
-  // Is there anything that a start would read?
+  // Whether recovery would find any round to replay.
   bool holds_rounds() const { return old_.has_value() || (current_ && current_->rounds > 0); }
 
  private:
@@ -96,7 +95,7 @@ class Journal {
     JournalEnd before;
     uint64_t position = 0;
     uint32_t rounds = 0;
-    std::vector<std::shared_ptr<FlushClient>> logs{};  // that have something in it, as they came
+    std::vector<std::shared_ptr<FlushClient>> logs{};  // with entries in this file
   };
 
   Journal(Disk& disk, Random& random, JournalOptions options, uint64_t next_number);
@@ -110,15 +109,15 @@ class Journal {
   Disk& disk_;
   const JournalOptions options_;
   const size_t round_bytes_;                            // the most that one round holds
-  absl::flat_hash_set<const FlushClient*> in_current_;  // the same as its logs
+  absl::flat_hash_set<const FlushClient*> in_current_;  // current_->logs as a set
   const std::unique_ptr<Random> random_;
   uint64_t next_number_;
-  JournalEnd end_;  // of the file that was written last, and is not any more
+  JournalEnd end_;  // of the most recently finished file
   std::optional<File> current_;
   std::optional<File> old_;
   Instant old_since_;
-  size_t old_logs_ = 0;  // that it had then
-  // Free, under a new name; that is on disk before the file is written to.
+  size_t old_logs_ = 0;  // size of old_->logs at old_since_
+  // A free file under a new name. The name must be durable before the file is written to.
   struct Spare {
     JournalUse use;
     FilePtr file;
@@ -126,7 +125,7 @@ class Journal {
   };
   std::vector<Spare> spares_;
   bool making_ = false;
-  Instant not_before_;  // there was no space for another file
+  Instant not_before_;  // when to retry creating a file after the disk was full
   bool given_up_ = false;
 };
 

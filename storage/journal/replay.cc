@@ -17,11 +17,11 @@
 namespace barnabas::storage {
 namespace {
 
-// No directory of a partition can be called so.
+// No partition directory can have this suffix.
 constexpr char kSuffix[] = ".journal";
 
-// Rounds are written one after the other, each when the last one was on disk. So one that does not
-// hold together is where the power went, unless another one follows it.
+// Each round is written only after the previous one is on disk. So an invalid round is a torn write
+// if it is the last one, and damage if a later round follows.
 std::optional<size_t> find_later_round(const Buffer& bytes, size_t position,
                                        const RoundNumber& expected) {
   for (size_t at = position + kBlockBytes; at < bytes.size(); at += kBlockBytes) {
@@ -165,7 +165,7 @@ absl::Status remove_journals(Disk& disk, const std::string& directory) {
   return disk.sync_and_wait({.files = {}, .directories = {directory}});
 }
 
-// ---- Of one log ----
+// ---- The saved tail of one log ----
 
 absl::Status keep_tail(Disk& disk, const std::string& path, const LogName& log,
                        const JournaledTail& tail) {
@@ -181,7 +181,7 @@ absl::Status keep_tail(Disk& disk, const std::string& path, const LogName& log,
 absl::StatusOr<JournaledTail> read_kept_tail(Disk& disk, const std::string& path) {
   JournaledTails tails;
   ASSIGN_OR_RETURN(const ReadFile file, read_rounds(disk, path, {}, tails));
-  if (file.end != file.size) return damaged(file);  // it was written whole
+  if (file.end != file.size) return damaged(file);  // written atomically, so it cannot be torn
   return tails.empty() ? JournaledTail() : std::move(tails.begin()->second);
 }
 

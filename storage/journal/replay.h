@@ -1,5 +1,5 @@
-// What a start makes of the journals that the last run has left (S22, S23): for each log the
-// batches that were acknowledged from there, to be put behind what its own files hold.
+// Reads the journal files of the previous run at startup (S22, S23). For each log, it collects the
+// batches that were acknowledged from the journal, which recovery then appends to the segments.
 
 #pragma once
 
@@ -18,7 +18,7 @@
 
 namespace barnabas::storage {
 
-// Of one log. In order of offsets, with gaps where it was synced by itself.
+// One log's journaled batches, in offset order, with gaps where the log was synced directly.
 class JournaledTail {
  public:
   struct Piece {
@@ -26,7 +26,7 @@ class JournaledTail {
     BatchLink before;
     Buffer batches;
   };
-  // What was written later replaces what was there from the same offset on.
+  // A later entry replaces all earlier batches from its first offset on.
   void add(const JournalEntry& entry);
   void add(const JournaledTail& later);
   const std::vector<Piece>& pieces() const { return pieces_; }
@@ -41,17 +41,17 @@ std::string journal_path(const std::string& directory, const JournalUse& use);
 // In the order in which they were written.
 absl::StatusOr<std::vector<JournalUse>> journal_files(Disk& disk, const std::string& directory);
 
-// kDataLoss: a round before the last one does not hold together, so that nobody knows what is
-// missing. kFailedPrecondition: there is one that another version has written.
+// kDataLoss: a round before the last one is damaged, so it is unknown which records are missing.
+// kFailedPrecondition: another version wrote one of the files.
 // With `damaged_files`, such a round is skipped and its file is added there. Replay checks each
 // batch against its predecessor, so the later rounds are still safe to use.
 absl::StatusOr<JournaledTails> read_journals(Disk& disk, const std::string& directory,
                                              std::set<std::string>* damaged_files = nullptr);
-// Once all that they hold is on disk in the logs. Durable before it returns.
+// Call once all journaled batches are durable in the logs. Durable before it returns.
 absl::Status remove_journals(Disk& disk, const std::string& directory);
 
-// What there is of a log that cannot be opened now, in a file of its own until it can. Durable
-// before it returns.
+// Saves the journaled batches of a log that cannot be opened yet to a separate file. Durable before
+// it returns.
 absl::Status keep_tail(Disk& disk, const std::string& path, const LogName& log,
                        const JournaledTail& tail);
 absl::StatusOr<JournaledTail> read_kept_tail(Disk& disk, const std::string& path);

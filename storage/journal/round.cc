@@ -10,7 +10,7 @@ namespace barnabas::storage {
 namespace {
 
 constexpr uint32_t kMagic = 0x424a3032;  // "BJ02"
-constexpr size_t kChecked = 8;           // from here on
+constexpr size_t kChecked = 8;           // the checksum covers the bytes from here on
 
 size_t whole_blocks(size_t bytes) { return (bytes + kBlockBytes - 1) / kBlockBytes * kBlockBytes; }
 
