@@ -1,4 +1,4 @@
-// Memory as O_DIRECT wants it: it begins at a multiple of a block.
+// A block-aligned buffer, as O_DIRECT requires.
 
 #pragma once
 
@@ -14,7 +14,7 @@ namespace barnabas::storage {
 
 class AlignedBytes {
  public:
-  // Whole blocks.
+  // Copies `bytes`, which must be whole blocks.
   explicit AlignedBytes(std::string_view bytes)
       : data_(static_cast<char*>(std::aligned_alloc(kBlockBytes, bytes.size())), &std::free),
         size_(bytes.size()) {

@@ -1,10 +1,10 @@
-// The disk seam. Reads and writes meet the page cache and return at once; durability is a
-// completion that arrives later and says which state it covers.
+// The disk interface. Reads and writes go through the page cache. Durability is reported later, by
+// the completion of a sync.
 //
-// What may be lost: everything written, created, renamed or unlinked since the last completed sync
-// that named the file (for its bytes and size) or its directory (for its entries). A sync that
-// failed proves nothing, and neither does any later sync of the same file (the kernel has marked
-// the pages clean): after a failure the directory is finished (design §1.8).
+// A crash may lose any write, creation, rename or unlink since the last completed sync of the file
+// (for its bytes and size) or of its directory (for its entries). A failed sync proves nothing, and
+// neither does any later sync of the same file, because the kernel has marked the pages clean. So
+// after a failed sync the data directory must not be used any more.
 // Daemons: PosixDisk. Simulator and tests: MemoryDisk, with a crash model.
 
 #pragma once
@@ -33,36 +33,36 @@ class File {
   virtual ~File() = default;
   // Bytes read: fewer than asked only at the end of the file.
   virtual absl::StatusOr<size_t> read(uint64_t at, absl::Span<char> into) const = 0;
-  // The same without waiting for the medium: fewer bytes also where the next are not in memory, or
-  // cannot be read.
+  // Like read(), but does not wait for the disk: also stops at bytes that are not cached or cannot
+  // be read.
   virtual size_t read_cached(uint64_t at, absl::Span<char> into) const = 0;
-  // Waits until these bytes are in memory. A read finds out what is wrong with them.
+  // Waits until these bytes are in the page cache. Ignores errors, which the next read reports.
   virtual void load(uint64_t at, size_t size) const;
-  // All pieces behind each other, whole or an error (then the bytes from `at` on are undefined).
+  // Writes all pieces consecutively. After an error, the bytes from `at` on are undefined.
   virtual absl::Status write(uint64_t at, absl::Span<const std::string_view> pieces) = 0;
   virtual absl::Status truncate(uint64_t size) = 0;
-  // Advice: what was written is to be on its way to the medium before somebody syncs it.
+  // A hint: start writing dirty pages to disk now, ahead of a sync.
   virtual void begin_write_back() const {}
-  // Advice: nobody is expected to read these bytes soon. What is not on the medium stays in memory.
+  // A hint: these bytes will not be read soon and may be evicted. Dirty pages stay in memory.
   virtual void need_not_stay_in_memory(uint64_t /*from*/, uint64_t /*to*/) const {}
-  // As this handle knows it: opened with, written and truncated through it. A file that is written
-  // through two handles has two sizes.
+  // The size at open, updated by writes and truncations through this handle. Changes through
+  // another handle are not seen.
   virtual uint64_t size() const = 0;
 };
 using FilePtr = std::shared_ptr<File>;
 
-// What a reader who must not wait has not found in memory.
+// A range that a non-blocking read did not find in the page cache.
 struct ColdBytes {
   FilePtr file;  // nullptr: nothing
   uint64_t at = 0;
   size_t size = 0;
-  // Waits for the medium to bring them there. What is wrong with them the next read will find.
+  // Loads the range and waits for the disk. Ignores errors, which the next read reports.
   void fetch() const;
 };
 
-// For reads under a lock. `read(cold)` takes it, and gives up where it would have to wait. That is
-// done after it has let go of the lock; then it reads anew, with nullptr, and waits if it still
-// must.
+// Avoids waiting for the disk under a lock. `read(cold)` takes the lock, and returns early on a
+// page cache miss. The missing bytes are then loaded without the lock, and `read(nullptr)` tries
+// again, waiting if it still must.
 template <class Read>
 auto read_around_lock(Read read) {
   ColdBytes cold;
@@ -72,13 +72,13 @@ auto read_around_lock(Read read) {
   return read(nullptr);
 }
 
-// kCreate: read-write, made if absent. kWriteThrough: the same, and a write waits until the medium
-// has it, past the page cache, so that little is left for the sync behind it; whole blocks of
-// kBlockBytes only.
+// kCreate: read-write, created if absent. kWriteThrough: the same, but a write bypasses the page
+// cache and waits for the disk, so that the following sync has little to do. Such writes must be
+// whole blocks of kBlockBytes.
 enum class OpenMode { kRead, kReadWrite, kCreate, kWriteThrough };
 inline constexpr uint64_t kBlockBytes = 4096;
 
-// Past the page cache, and on the medium with the sync that it belongs to.
+// A write that bypasses the page cache, and is durable when its SyncSet completes.
 struct BlockWrite {
   FilePtr file;  // kWriteThrough
   uint64_t at = 0;
@@ -110,8 +110,8 @@ class Lock {  // held until destroyed
 
 // Paths are absolute or relative to the process; '/' separates. Status codes: kNotFound,
 // kAlreadyExists, kResourceExhausted (no space, no descriptors), kUnavailable (lock held by
-// another process, which the message names), kDataLoss never (checksums are the callers'),
-// kInternal for I/O errors. Thread-safe.
+// another process, which the message names), kInternal for I/O errors. Never kDataLoss: the callers
+// verify checksums. Thread-safe.
 class Disk {
  public:
   virtual ~Disk() = default;
@@ -119,7 +119,7 @@ class Disk {
   virtual absl::Status make_directories(const std::string& path) = 0;
   virtual absl::Status rename(const std::string& from, const std::string& to) = 0;
   virtual absl::Status unlink(const std::string& path) = 0;
-  virtual absl::Status remove_directory(const std::string& path) = 0;  // with all that is in it
+  virtual absl::Status remove_directory(const std::string& path) = 0;  // recursively
   virtual absl::StatusOr<std::vector<std::string>> list(
       const std::string& directory) = 0;  // sorted
   virtual bool exists(const std::string& path) = 0;
@@ -129,24 +129,24 @@ class Disk {
   virtual absl::StatusOr<std::unique_ptr<Lock>> lock(const std::string& path) = 0;
 
   using SyncDone = absl::AnyInvocable<void(absl::Status)>;
-  // Makes durable what the set names, as it is when the sync begins or later; `done` arrives on
-  // `loop`, never from inside this call. Syncs of one disk are carried out in the order they were
-  // asked for, but for a lone write, which may overtake the others. A directory that is not there
-  // (any more) counts as done: whoever removed it syncs its parent.
+  // Makes the set durable, with at least the changes made before the sync begins. `done` runs on
+  // `loop`, never inside this call. Syncs of one disk run in request order, but a set with only a
+  // `write` may overtake others. A missing directory counts as synced: the code that removed it
+  // syncs its parent.
   virtual void sync(SyncSet set, Executor& loop, SyncDone done) = 0;
-  // The same, waiting: for start-up and for tools, never on a loop that serves.
+  // Blocking form of sync(), for startup and tools. Never call it on a loop that serves requests.
   virtual absl::Status sync_and_wait(const SyncSet& set) = 0;
-  // Tells a slow disk from one that hangs: also answers while a sync is under way.
+  // Tells a slow disk from a hung one. Returns even while a sync is in progress.
   virtual SyncActivity take_sync_activity() = 0;
   // Calls `call` for each index below `count` and waits. The calls are independent and wait for
   // syncs; a slow disk runs several at once, on other threads.
   virtual void overlap(size_t count, absl::FunctionRef<void(size_t)> call) = 0;
-  // Reads what the medium holds, past the page cache (S18).
+  // Reads from the device, bypassing the page cache (S18).
   virtual absl::StatusOr<size_t> read_uncached(const std::string& path, uint64_t at,
                                                absl::Span<char> into) = 0;
 };
 
-// "/a" of "/a/b", "." of "b": what is to be synced for a new name `path`.
+// "/a" for "/a/b", "." for "b": the directory to sync to make the name `path` durable.
 std::string parent_directory(const std::string& path);
 // Writes `bytes` to `path` by way of `path`.tmp, sync, rename, directory sync; waits.
 absl::Status replace_file(Disk& disk, const std::string& path, std::string_view bytes);

@@ -41,8 +41,8 @@ const char* to_string(DiskAction action) {
 }
 
 absl::StatusCode code_of(DiskCall call, int error) {
-  // Whatever the reason: what should have become durable may be gone, and a later sync would not
-  // say so. That holds for a lack of space, too, which delayed allocation reports only here.
+  // Any failed sync may have lost data, and a later sync would not report that. This includes
+  // ENOSPC, which delayed allocation reports only here.
   if (call == DiskCall::kSync) return absl::StatusCode::kInternal;
   switch (error) {
     case ENOSPC:
@@ -57,7 +57,7 @@ absl::StatusCode code_of(DiskCall call, int error) {
     default:
       break;
   }
-  // A file that is open already does not vanish and is not forbidden: what says so is broken.
+  // An open file cannot vanish or become forbidden, so such an error means a broken file system.
   if (call == DiskCall::kWrite) return absl::StatusCode::kInternal;
   switch (error) {
     case ENOENT:

@@ -1,11 +1,10 @@
-// The one table that says what a failed call of the file system means, and what a node does then:
-// operation x errno -> status code -> action. Both daemons act by it, and nothing else in the
-// project looks at an errno of a file.
+// Maps a failed file system call to a node's reaction: operation x errno -> status code -> action.
+// Both daemons follow this table, and callers of Disk never see an errno.
 //
-// The status code is what travels: it is all that a caller many layers up needs. What matters is
-// that the two answers which look alike are never confused: "not now, and nothing has changed"
-// (no space: wait for it) and "what the disk holds is not known" (give up, never try again: after a
-// failed fsync the kernel has marked the pages clean, and the next one succeeds over lost data).
+// Callers act on the status code, which must keep two similar cases apart. On a full disk,
+// nothing has changed, so the node waits for space. After an I/O error the disk's content is
+// unknown, so the node gives up and never retries: a failed fsync marks the pages clean, and the
+// next fsync succeeds although the data is lost.
 
 #pragma once
 
@@ -29,16 +28,16 @@ inline constexpr std::array kAllDiskCalls = {DiskCall::kOpen,  DiskCall::kName, 
 const char* to_string(DiskCall call);
 
 enum class DiskAction {
-  // An answer like another: absent, present, held by somebody else.
+  // An ordinary result that the caller handles: not found, already exists, locked by another.
   kCallersBusiness,
-  // Nothing was kept of the failed call. Stop accepting, go on serving what needs no space, resume
-  // without a restart. A controller steps down and keeps its term and vote.
+  // The failed call had no effect. Reject writes, keep serving requests that need no space, and
+  // resume without a restart. A controller steps down and keeps its term and vote.
   kWaitForSpace,
-  // The disk cannot promise anything any more. A controller stops taking part and exits; a broker's
-  // data directory goes offline. Never retried in this process.
+  // The disk can no longer be trusted. A controller leaves the quorum and exits; a broker's data
+  // directory goes offline. Never retried in this process.
   kGiveUp,
-  // The bytes are there and are not what was written. Never read as "absent": what is damaged is
-  // refused, set aside, or rebuilt from elsewhere by whoever knows what it is.
+  // The data is corrupt. Never treat it as absent: its owner refuses it, sets it aside, or rebuilds
+  // it from another source.
   kRefuse,
 };
 const char* to_string(DiskAction action);
@@ -46,8 +45,7 @@ const char* to_string(DiskAction action);
 absl::StatusCode code_of(DiskCall call, int error);
 DiskAction action_of(const absl::Status& status);
 
-// Where room is missing, the message ends so: what else is exhausted, open files say, has the same
-// code.
+// Ends the message of a disk-full error. Other limits, such as open files, have the same code.
 inline constexpr char kMakeRoom[] = "; make room there";
 bool lacks_room(const absl::Status& status);
 

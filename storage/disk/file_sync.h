@@ -1,7 +1,7 @@
 // Syncs of one open file: one at a time, and none after one that failed.
 //
-// The kernel reports a write that failed once for each open file. Of two syncs at the same time one
-// is told, and the other one would succeed over lost data (P13).
+// The kernel reports a failed writeback only once per open file. Of two concurrent syncs, one would
+// get the error, and the other would succeed although data is lost (P13).
 
 #pragma once
 
@@ -14,7 +14,7 @@ namespace barnabas::storage {
 
 class FileSync {
  public:
-  // `sync` or, after a failure, that failure. Thread-safe.
+  // Runs `sync`, or returns the earlier failure if there was one. Thread-safe.
   absl::Status run(absl::FunctionRef<absl::Status()> sync) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     if (failure_.ok()) failure_ = sync();

@@ -33,7 +33,7 @@ struct OverlappedCalls {
   }
 };
 
-// Including the caller's.
+// The number of threads to use, including the caller's.
 size_t threads_for(size_t calls, Duration latency) {
   const size_t worthwhile =
       std::min({calls, kMaxOverlappedCalls,

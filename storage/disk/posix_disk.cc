@@ -46,8 +46,8 @@ int open_retrying(const std::string& path, int flags) {
   return descriptor;
 }
 
-// One descriptor that is kept for directories to be synced: that a process may open no more files
-// says nothing of its disk, which would be given up after a sync that failed.
+// Reserves one descriptor for directory syncs. Without it, reaching the open file limit would fail
+// a sync, and the node would give up a healthy disk.
 class SpareDescriptor {
  public:
   SpareDescriptor() { keep(); }
@@ -55,8 +55,8 @@ class SpareDescriptor {
   SpareDescriptor(const SpareDescriptor&) = delete;
   SpareDescriptor& operator=(const SpareDescriptor&) = delete;
 
-  // As open(2), but for EMFILE and ENFILE: whoever takes the place that this one leaves will not
-  // hold it for ever.
+  // As open(2), but on EMFILE or ENFILE it releases the spare descriptor and retries. Another
+  // thread may take the freed slot, but will not hold it for ever.
   int open_directory(const std::string& path) EXCLUDES(mutex_) {
     int descriptor = open_retrying(path, O_RDONLY | O_DIRECTORY);
     if (descriptor >= 0 || !none_left(errno)) return descriptor;
@@ -113,7 +113,7 @@ std::string name_of_process(const std::string& pid) {
 
 }  // namespace
 
-// Carries out syncs and remembers the first failure. Outlives the disk while one is under way.
+// Runs syncs and remembers the first failure. Outlives the disk while a sync is in progress.
 class PosixDisk::Syncs {
  public:
   absl::Status run(const SyncSet& set, bool waiting = false) EXCLUDES(mutex_) {
@@ -163,7 +163,7 @@ class PosixDisk::Syncs {
 
  private:
   absl::Status run_once(const SyncSet& set, bool waiting) {
-    // All devices queues get their work first; then each file is waited for.
+    // Start writeback for all files first, to fill the device's queue. Then wait for each file.
     if (set.files.size() > 1 || set.write.has_value()) {
       for (const FilePtr& file : set.files) {
         const Instant begun = system_clock().now();
@@ -236,7 +236,7 @@ class PosixDisk::SyncThread {
       {
         MutexLock lock(mutex_);
         while (jobs_.empty() && !stopping_) wake_.wait(mutex_);
-        // What was not begun is dropped: its callers are going away with this disk.
+        // Drop the queued jobs: their callers are being destroyed with this disk.
         if (stopping_) return;
         job = std::move(jobs_.front());
         jobs_.pop_front();
@@ -391,7 +391,7 @@ void PosixDisk::write(WriteRing& ring, SyncSet set, Executor& loop, SyncDone don
                const auto all = static_cast<int64_t>(set.write->bytes.size());
                syncs_->completed(begun, /*waiting=*/false);
                if (written == all) return done(absl::OkStatus());
-               // Once more, where it may wait, and where a failure has its consequences.
+               // Retry on the sync thread, which may block and which records a failure.
                sync_elsewhere(std::move(set), loop, std::move(done));
              });
 }

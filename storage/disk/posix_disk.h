@@ -1,8 +1,8 @@
 // The Disk of the daemons: plain files of the operating system.
 //
-// Writes and reads go through the page cache. Syncs run on one thread per disk, one after the
-// other: on the loop that the owner names (the FlushScheduler's, so that a round costs no thread
-// hand-off), or on a thread of this object's own. Whoever waits for one runs it beside them.
+// Writes and reads go through the page cache. Syncs run in order on one thread per disk: either the
+// loop that the owner names (the FlushScheduler's, so that a round costs no thread hand-off), or
+// this object's own thread. sync_and_wait() runs on the caller's thread, concurrently with them.
 // On a slow disk the files and directories of one set are synced in parallel (overlap.h).
 //
 // P13: after one failed sync every later one fails with the same status, because the kernel has
@@ -25,9 +25,9 @@ namespace barnabas::storage {
 class PosixDisk final : public Disk {
  public:
   PosixDisk();                              // syncs on a thread of its own
-  explicit PosixDisk(Executor* sync_loop);  // syncs there: at once if called from there
+  explicit PosixDisk(Executor* sync_loop);  // syncs on that loop; inline if called from it
   ~PosixDisk() override;                    // waits for a sync that is under way
-  // A lone write that is asked for on `loop` goes through its ring. Before the loop runs.
+  // A write-only SyncSet requested on `loop` goes through `ring`. Call before the loop runs.
   void use(const Executor& loop, WriteRing& ring) { rings_.emplace_back(&loop, &ring); }
 
   absl::StatusOr<FilePtr> open(const std::string& path, OpenMode mode) override;

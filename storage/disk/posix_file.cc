@@ -37,7 +37,7 @@ size_t PosixFile::read_cached(uint64_t at, absl::Span<char> into) const {
   const iovec vector{into.data(), into.size()};
   const ssize_t got = ::preadv2(descriptor_, &vector, 1, static_cast<off_t>(at), RWF_NOWAIT);
   if (got >= 0) return static_cast<size_t>(got);
-  // Not every file system can tell; then it waits.
+  // Not every file system supports RWF_NOWAIT; fall back to a blocking read.
   return errno == EAGAIN ? 0 : read(at, into).value_or(0);
 }
 

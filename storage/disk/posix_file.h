@@ -1,8 +1,7 @@
 // One open file of the operating system: pread, pwritev, ftruncate.
 //
-// One that is written through (OpenMode::kWriteThrough) is open with O_DSYNC, and with O_DIRECT
-// where the file system has that: a write costs half of a write and an fdatasync
-// (docs/reference/performance.md).
+// OpenMode::kWriteThrough uses O_DSYNC, and O_DIRECT if the file system supports it. Such a write
+// costs half as much as a write plus fdatasync (docs/reference/performance.md).
 
 #pragma once
 

@@ -9,7 +9,7 @@
 namespace barnabas::storage {
 namespace {
 
-constexpr unsigned kEntries = 8;  // one round of a disk at a time
+constexpr unsigned kEntries = 8;  // a disk has only one flush round in progress
 
 }  // namespace
 
@@ -22,7 +22,7 @@ std::unique_ptr<WriteRing> WriteRing::make(EventLoop& loop) {
 }
 
 WriteRing::WriteRing(EventLoop& loop, std::unique_ptr<io_uring> ring)
-    // Only for completions: a ring can be written to at any time.
+    // Watch only for completions: the ring is always writable.
     : loop_(loop), ring_(std::move(ring)), watch_(loop.watch(ring_->ring_fd, *this, EPOLLIN)) {
   loop_.ask_when_interrupted(this);
 }

@@ -1,6 +1,6 @@
-// Writes for a thread that must not wait for the medium: the kernel takes them (io_uring), and the
-// loop of that thread hears when they are through. Costs half of a write on another thread and the
-// way there and back (docs/reference/performance.md).
+// Asynchronous writes through io_uring, for an event loop that must not wait for the disk. The loop
+// is notified of each completion. This costs half as much as handing the write to another thread
+// and back (docs/reference/performance.md).
 
 #pragma once
 
@@ -21,7 +21,7 @@ class WriteRing final : private EventLoop::Watcher {
   // Before the loop runs, or on its thread. nullptr where the kernel has no io_uring, or does not
   // let this process use it, as in many containers.
   static std::unique_ptr<WriteRing> make(EventLoop& loop);
-  // When the loop runs no more. Waits for what is under way, and calls nobody back.
+  // Destroy after the loop has stopped. Waits for pending writes, without calling their callbacks.
   ~WriteRing();
 
   // Bytes written, or a negative error number.
