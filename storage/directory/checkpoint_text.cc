@@ -16,7 +16,7 @@ namespace {
 
 using Lines = std::vector<absl::string_view>;
 
-// Without the line ends; every line must have one, so that a cut-off file is known by it.
+// Strips the newlines. The last line must have one too, which detects a truncated file.
 absl::StatusOr<Lines> lines_of(std::string_view text) {
   Lines lines = absl::StrSplit(absl::string_view(text.data(), text.size()), '\n');
   if (lines.size() < 2 || !lines.back().empty()) {
@@ -134,7 +134,7 @@ std::string partition_metadata_text(const Uuid& topic_id) {
 
 absl::StatusOr<Uuid> parse_partition_metadata(std::string_view text) {
   absl::string_view rest(text.data(), text.size());
-  // Kafka writes no line end behind the last line.
+  // Kafka writes no newline after the last line.
   absl::ConsumeSuffix(&rest, "\n");
   if (!absl::ConsumePrefix(&rest, "version: 0\ntopic_id: ")) {
     return absl::DataLossError("no partition.metadata of version 0");

@@ -18,7 +18,7 @@ namespace barnabas::storage {
 std::string offset_checkpoint_text(const OffsetCheckpoint& checkpoint);
 absl::StatusOr<OffsetCheckpoint> parse_offset_checkpoint(std::string_view text);
 
-// "0", then "topic id partition..." lines with the sole replicas. (Ours.)
+// "0", then "topic id partition..." lines with the sole replicas. Kafka has no such file.
 std::string topic_checkpoint_text(const TopicCheckpoint& topics);
 absl::StatusOr<TopicCheckpoint> parse_topic_checkpoint(std::string_view text);
 
@@ -35,11 +35,11 @@ absl::StatusOr<BrokerEpoch> parse_clean_stop(std::string_view text);
 std::string partition_metadata_text(const Uuid& topic_id);
 absl::StatusOr<Uuid> parse_partition_metadata(std::string_view text);
 
-// "0", the epoch. (Ours; Kafka has no such file.)
+// "0", then the epoch. Kafka has no such file.
 std::string broker_epoch_text(BrokerEpoch epoch);
 absl::StatusOr<BrokerEpoch> parse_broker_epoch(std::string_view text);
 
-// "0", then an endpoint in each line. (Ours.)
+// "0", then one endpoint per line. Kafka has no such file.
 std::string controllers_text(const std::vector<Endpoint>& controllers);
 absl::StatusOr<std::vector<Endpoint>> parse_controllers(std::string_view text);
 

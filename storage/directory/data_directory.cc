@@ -44,7 +44,7 @@ class RealDataDirectory final : public DataDirectory {
       RETURN_IF_ERROR(disk_.sync_and_wait({.files = {}, .directories = {parent_directory(path_)}}));
     }
     ASSIGN_OR_RETURN(lock_, disk_.lock(file(kLockName)));
-    // What recovery writes does not come through here.
+    // Recovery's writes bypass using_reserve(), so release the reserve now if the disk is full.
     const absl::StatusOr<Space> space = disk_.space(path_);
     if (space.ok() && space->free_bytes < kReserveBytes) give_reserve_up();
     RETURN_IF_ERROR(load_identity(node_id, random));
@@ -55,7 +55,7 @@ class RealDataDirectory final : public DataDirectory {
     RETURN_IF_ERROR(load(kTopicCheckpointName, parse_topic_checkpoint, topics_).status());
     written_topics_ = topics_;
     const absl::Status told = load(kControllersName, parse_controllers, controllers_).status();
-    // Only a help to find them: the configuration names some, and they say it anew.
+    // Only a hint: the configuration names some controllers, and they send the list again.
     LOG_IF(WARNING, !told.ok()) << "not used: " << told.message();
     absl::Status copied = start_checksums();
     if (!copied.ok() && !absl::IsResourceExhausted(copied)) return copied;
@@ -159,8 +159,8 @@ class RealDataDirectory final : public DataDirectory {
       if (dash == std::string::npos || dash == 0) continue;
       if (!absl::SimpleAtoi(name.substr(dash + 1), &directory.partition)) continue;
       if (directory.partition < 0) continue;
-      // Usually it is no directory; one that was restored with the wrong owner is not to be
-      // replaced.
+      // Skip an entry that is not a directory. Fail on one that was restored with the wrong owner,
+      // so that the broker does not replace it.
       absl::Status listed = disk_.list(file(name)).status();
       if (absl::IsPermissionDenied(listed)) return listed;
       if (!listed.ok()) continue;
@@ -182,7 +182,7 @@ class RealDataDirectory final : public DataDirectory {
     RETURN_IF_ERROR(disk_.make_directories(directory));
     const std::string path = absl::StrCat(directory, "/", kPartitionMetadataName);
     if (absl::Status written = write_partition_metadata(path, topic_id); !written.ok()) {
-      // What is half made must not stand in the way of the next attempt, or of a namesake's.
+      // A half-created directory would block a retry, or a new topic of the same name.
       disk_.unlink(path).IgnoreError();
       disk_.remove_directory(directory).IgnoreError();
       return written;
@@ -223,8 +223,8 @@ class RealDataDirectory final : public DataDirectory {
     return disk_.rename(file(directory.name), file(name + end));
   }
 
-  // A full disk must not be in the way of what makes room: the start that is written down before
-  // old records go, and the epoch of a broker that was restarted. So there is a file that may go.
+  // On a full disk, deletes the reserve file and retries. Freeing space needs such writes first:
+  // the log start offsets before segments are deleted, and the epoch of a restarted broker.
   absl::Status using_reserve(absl::FunctionRef<absl::Status()> attempt) {
     absl::Status written = attempt();
     if (!lacks_room(written) || !give_reserve_up()) return written;
@@ -254,7 +254,7 @@ class RealDataDirectory final : public DataDirectory {
     const std::string zeros(owed ? kBlockBytes : kReserveBytes, '\0');
     const std::array<std::string_view, 1> pieces = {zeros};
     for (uint64_t at = 0; at < kReserveBytes; at += zeros.size()) {
-      if (!(*made)->write(at, pieces).ok()) return;  // then there is less to give
+      if (!(*made)->write(at, pieces).ok()) return;  // the reserve stays smaller
     }
   }
 
@@ -265,7 +265,7 @@ class RealDataDirectory final : public DataDirectory {
     return metadata->write(0, pieces);
   }
 
-  // True if the file is there; then `value` is what it says.
+  // Parses the file into `value`. False: the file does not exist.
   template <class T, class Parse>
   absl::StatusOr<bool> load(const char* name, Parse parse, T& value) {
     const absl::StatusOr<std::string> text = files_.read(name);
@@ -348,8 +348,8 @@ class RealDataDirectory final : public DataDirectory {
     const absl::StatusOr<std::string> text = read_file(disk_, file(kCleanStopName));
     if (absl::IsNotFound(text.status())) return absl::OkStatus();
     if (!text.ok()) return text.status();
-    // A marker that cannot be read, or that another incarnation left, proves nothing: then all is
-    // scanned, which is always right.
+    // An unreadable marker, or one from another broker epoch, counts as an unclean stop. The logs
+    // are then scanned, which is always safe.
     const absl::StatusOr<BrokerEpoch> epoch = parse_clean_stop(*text);
     was_clean_ = epoch.ok() && *epoch == broker_epoch_;
     may_mark_ = may_mark_ || was_clean_;

@@ -1,11 +1,11 @@
-// One data directory of a node: who it belongs to, whether the last stop was clean, and the
+// One data directory of a node: its identity, whether the last stop was clean, and the
 // checkpoints beside the partitions. Kafka's file names (docs/reference/formats.md):
 //   .lock  meta.properties  .kafka_cleanshutdown  recovery-point-offset-checkpoint
 //   log-start-offset-checkpoint  replication-offset-checkpoint  broker-epoch  controllers  reserve
 //   topic-checkpoint
 //
 // Checkpoints and identity are replaced as whole files, durably: every call that writes waits for
-// the medium, and a file that cannot be read is damage, not absence. From kLevelWithChecksums on,
+// the disk, and an unreadable file counts as damaged, not absent. From kLevelWithChecksums on,
 // a broker's files have copies with a checksum (state_files.h). Not thread-safe, unless stated.
 //
 // A directory that belongs to another cluster or node is refused, with both ids in the message.
@@ -48,7 +48,7 @@ inline constexpr int32_t kLevelWithChecksums = 8;
 // "topic partition" -> offset, as checkpoint files hold it.
 using OffsetCheckpoint = std::map<std::pair<std::string, int32_t>, Offset>;
 
-// What a broker must know about a topic to open damaged replicas before it has the metadata.
+// The topic data that a broker needs to open damaged replicas before it has the metadata.
 struct StoredTopic {
   Uuid id;
   std::set<int32_t> sole_replicas;  // partitions that have no replica on another broker
@@ -63,9 +63,8 @@ bool is_damaged_id(const Uuid& found, const Uuid& id);
 
 class DataDirectory {
  public:
-  // Locks it, reads or makes its identity (a fresh directory id from `random`), finds out whether
-  // the last stop was clean and makes the removal of that marker durable before anything else may
-  // be appended (S18).
+  // Locks the directory, and reads or creates its identity (a new directory id from `random`).
+  // Reads the clean-shutdown marker and removes it durably, before anything can be appended (S18).
   static absl::StatusOr<std::unique_ptr<DataDirectory>> open(Disk& disk, std::string path,
                                                              int32_t node_id, Random& random);
   virtual ~DataDirectory() = default;
@@ -77,18 +76,18 @@ class DataDirectory {
   // Durable before it returns. Afterwards a release without this level refuses the directory.
   virtual absl::Status record_metadata_version(int32_t level) = 0;
 
-  // Was the last stop clean, and which incarnation made it? (S10)
+  // Whether the last stop was clean, and the broker epoch of that run (S10).
   virtual bool was_clean() const = 0;
   virtual BrokerEpoch last_broker_epoch() const = 0;  // kNoBrokerEpoch: never served
   // Durable before it returns; a broker calls it before it serves (S10).
   virtual absl::Status set_broker_epoch(BrokerEpoch epoch) = 0;
-  // Where the controllers are, as they last said it themselves: all those that the configuration
-  // names may have been replaced since. Empty if nobody has said it.
+  // The controllers' endpoints, as they last reported them; empty if they never did. Stored because
+  // all the controllers that the configuration names may have been replaced since.
   virtual std::vector<Endpoint> controllers() const = 0;
   virtual absl::Status set_controllers(const std::vector<Endpoint>& controllers) = 0;
-  // The last thing a clean stop does: durable before it returns. Who stops before
-  // set_broker_epoch() says of the last incarnation what was_clean() found, no more: what that one
-  // had lost is still missing (S10).
+  // The last step of a clean stop; durable before it returns. Before set_broker_epoch(), it writes
+  // no marker if the previous run stopped uncleanly, because any data that run lost is still
+  // missing (S10).
   virtual absl::Status mark_clean() = 0;
 
   virtual OffsetCheckpoint recovery_points() const = 0;
@@ -100,7 +99,7 @@ class DataDirectory {
 
   // As of open().
   virtual const TopicCheckpoint& topics() const = 0;
-  // After the directories of deleted topics are retired, and before those of new ones are made.
+  // Call after retiring the directories of deleted topics, and before creating those of new ones.
   // kFailedPrecondition: the directory has not recorded kLevelWithChecksums.
   virtual absl::Status write_topics(const TopicCheckpoint& topics) = 0;
 
@@ -126,8 +125,8 @@ class DataDirectory {
   // the returned path and its parent.
   virtual absl::StatusOr<std::string> make_partition(const std::string& topic, int32_t partition,
                                                      const Uuid& topic_id) = 0;
-  // Renames to "<name>.<uuid>-delete" (or "-stray", S8). remove_leftovers() removes the former,
-  // and strays that have been kept for long enough, a few files at a time; true if there is more
+  // Renames to "<name>.<uuid>-delete" (or "-stray", S8). remove_leftovers() removes "-delete"
+  // directories and expired strays, a few files at a time, and returns true if more remain
   // (storage/directory/leftovers.h).
   virtual absl::Status retire(const PartitionDirectory& directory, bool stray, Random& random) = 0;
   // Renames to "<name>.<uuid>-kept". Only an operator removes such a directory.

@@ -34,7 +34,7 @@ absl::StatusOr<bool> is_due(Disk& disk, const std::string& stray, WallTime now, 
       text.ok() ? parse_stray_since(*text, checksums) : std::nullopt;
   if (!since.has_value() || *since > now) {
     absl::Status written = write_since(disk, file, now, checksums);
-    // Its time begins once there is space, and until then it keeps nobody else from making some.
+    // The retention time starts once there is space. A full disk must not block other removals.
     if (!written.ok() && !absl::IsResourceExhausted(written)) return written;
     return keep == Duration::zero();
   }
@@ -74,7 +74,7 @@ absl::StatusOr<bool> remove_leftovers_in(Disk& disk, const std::string& path, Wa
       ASSIGN_OR_RETURN(const bool due, is_due(disk, directory, now, stray_keep, checksums));
       if (!due) continue;
       LOG(INFO) << directory << " has been kept aside for long enough: it is removed";
-      // Whatever interrupts the removal, nobody takes what is left for a replica.
+      // Rename first, so that a partly removed directory is never mistaken for a replica.
       const std::string doomed =
           directory.substr(0, directory.size() + 1 - sizeof kStraySuffix) + kDeleteSuffix;
       RETURN_IF_ERROR(disk.rename(directory, doomed));

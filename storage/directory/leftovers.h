@@ -1,10 +1,10 @@
-// Directories of replicas that are no longer any: "-delete" goes as soon as may be, "-stray" (S8)
-// after it has been kept for a time. Both are removed a few files at a time, because to unlink a
-// large one may take milliseconds.
+// Removes the directories of former replicas: "-delete" as soon as possible, "-stray" (S8) after a
+// retention time. Both are removed a few files at a time, because unlinking a large file may take
+// milliseconds.
 //
-// Since when a stray is kept stands in a file in it, `stray-since`: "0", the time in milliseconds.
-// One without such a file, or with a time that is still to come, is kept from now on. With
-// `checksums` the file has the form of a copy (state_files.h), and any other form counts as absent.
+// A stray's file `stray-since` holds the start of that time: "0", then the time in milliseconds. If
+// the file is missing or its time is in the future, the retention time starts now. With `checksums`
+// the file has the form of a copy (state_files.h), and any other form counts as absent.
 
 #pragma once
 
@@ -23,11 +23,11 @@ inline constexpr char kStraySuffix[] = "-stray";
 inline constexpr char kKeptSuffix[] = "-kept";  // never removed
 inline constexpr char kStraySinceName[] = "stray-since";
 
-// nullopt: `text` is no stray-since file.
+// nullopt: `text` is not a valid stray-since file.
 std::optional<WallTime> parse_stray_since(const std::string& text, bool checksums);
 
-// Of the directories in `path`. Removes at most `at_most` files; true if there is more to remove
-// now. Waits for the file system, not for the medium: what a crash brings back goes another time.
+// Removes at most `at_most` files of the leftover directories in `path`; true if more are due now.
+// Does not sync: a later call removes any file that a crash brings back.
 absl::StatusOr<bool> remove_leftovers_in(Disk& disk, const std::string& path, WallTime now,
                                          Duration stray_keep, size_t at_most,
                                          bool checksums = false);

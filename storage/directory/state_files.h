@@ -45,7 +45,7 @@ class StateFiles {
   // Gives a copy to each file that was read or written so far, and to all later ones.
   absl::Status start_copies();
   const std::atomic<bool>& has_copies() const { return has_copies_; }
-  // Rewrites each file or copy that differs from what was read or written last.
+  // Rewrites each file or copy that differs from the content last read or written.
   absl::Status restore_all();
   // How many damaged files and copies were rewritten.
   uint64_t restored() const { return restored_; }
