@@ -1,6 +1,6 @@
-// The narrow fifth seam: a sorted map that holds applied metadata, with the applied index in the
-// same write batch (P17). RocksDB in the controller, memory_store.h in the simulator and tests. It
-// never guards a vote or a Raft entry: unsynced writes may be lost, and the Raft log replays them.
+// A sorted map that holds applied metadata, with the applied index in the same write batch (P17).
+// The controller uses RocksDB; the simulator and tests use memory_store.h. It never holds a vote or
+// a Raft entry: unsynced writes may be lost, and the Raft log replays them.
 
 #pragma once
 
@@ -34,20 +34,20 @@ class MetadataStore {
   // The index up to which the content survives a crash.
   virtual LogIndex durable_applied() const = 0;
   virtual absl::Status flush() = 0;  // makes everything applied durable; waits
-  // In key order, those that begin with `prefix`.
+  // Visits the rows whose keys begin with `prefix`, in key order.
   virtual absl::Status scan(
       std::string_view prefix,
       absl::FunctionRef<void(std::string_view key, std::string_view value)> each) const = 0;
-  // Replaces the whole content atomically (a snapshot, or nothing at index 0): it is written
-  // aside and switched, so that a crash leaves the old or the new one.
+  // Replaces the whole content atomically (with a snapshot, or with nothing at index 0). A crash
+  // leaves either the old or the new content.
   virtual absl::Status replace(const std::vector<StoreWrite>& content, LogIndex applied,
                                Term term) = 0;
 };
 
-// kDataLoss, here or from scan(): the store is damaged. Nothing is promised on it, so it may be set
-// aside and begun anew; the Raft log and its snapshots hold all of it (F39, F40).
+// kDataLoss, here or from scan(): the store is damaged. It may then be set aside and rebuilt,
+// because the Raft log and its snapshots hold all its content (F39, F40).
 absl::StatusOr<std::unique_ptr<MetadataStore>> open_rocksdb_store(const std::string& directory);
-// Renames it to end in ".damaged" (one is kept). Not while it is open.
+// Appends ".damaged" to the directory's name, replacing an older one. The store must be closed.
 absl::Status set_aside_store(const std::string& directory);
 
 }  // namespace barnabas::storage

@@ -2,20 +2,20 @@
 //
 //   <directory>/current        names the database in use: "store-<n>"
 //   <directory>/store-<n>/     a RocksDB
-//       "d" + key              what the caller stored
-//       "applied"              index i64, term i32, and of all rows: number u64, digest u64, all
+//       "d" + key              the caller's value
+//       "applied"              index i64, term i32, row count u64, digest of all rows u64, all
 //                              big-endian; in the same batch as the data (P17)
 //
-// The digest is what tells a store from a part of one: RocksDB opens a database whose MANIFEST has
-// lost its end without a word, and without the tables that were named there. It is the sum of the
-// rows' digests, so that it goes along with every write; those are kept in memory.
+// The digest detects missing rows: RocksDB silently opens a database with a truncated MANIFEST, and
+// omits the tables that the lost part named. The digest is the sum of the rows' digests, which are
+// kept in memory, so that each write can update it.
 //
-// Without space. This RocksDB aborts the process when it goes on with a file of which a write has
-// failed, and its own log is such a file. So nothing is written while hardly any space is left,
-// what it logs goes to ours, and a database that has failed is closed and opened anew.
+// Full disks: this RocksDB version aborts the process if it reuses a file after a failed write,
+// even its info log. So the store writes nothing while space is low, sends RocksDB's messages to
+// our log, and closes and reopens a database after a failure.
 //
 // replace() fills store-<n+1>, flushes it, and switches by replacing `current`: a crash leaves one
-// or the other. Whatever else is there at the next start is removed.
+// or the other. Startup removes all other stores.
 
 #include <absl/container/flat_hash_map.h>
 #include <absl/strings/numbers.h>
@@ -48,14 +48,14 @@ constexpr char kDataPrefix = 'd';
 constexpr char kAppliedKey[] = "applied";
 constexpr size_t kAppliedSize = 28;
 constexpr size_t kAppliedSizeWithoutDigest =
-    12;  // of stores that were written before there was one
+    12;  // in stores written by releases without the digest
 // Metadata is small, and is read once, at a start.
 constexpr size_t kBlockCacheBytes = size_t{4} << 20;
 constexpr size_t kWriteBufferBytes = size_t{4} << 20;
-// While one is written to a table, others take what comes: the caller's loop must not wait for it.
+// Spare memtables take the writes while one is flushed, so that the caller's loop does not wait.
 constexpr int kWriteBuffers = 6;
 constexpr size_t kReplaceBatchBytes = size_t{1} << 20;
-// While less is free, nothing is written: what was written before must still get into tables.
+// With less free space, writes are refused, so that earlier ones can still be flushed to tables.
 constexpr uint64_t kReserveBytes = uint64_t{8} << 20;
 
 absl::Status from_rocksdb(const rocksdb::Status& status, const std::string& tried) {
@@ -107,7 +107,7 @@ void add(rocksdb::WriteBatch& batch, const StoreWrite& write) {
   }
 }
 
-// FNV-1a, and a mixing step because sums of it are taken.
+// FNV-1a, plus a mixing step because the digests are summed.
 uint64_t digest_of(std::string_view bytes, uint64_t seed = 0xcbf29ce484222325ULL) {
   uint64_t hash = seed;
   for (const char byte : bytes) hash = (hash ^ static_cast<uint8_t>(byte)) * 0x100000001b3ULL;
@@ -115,7 +115,7 @@ uint64_t digest_of(std::string_view bytes, uint64_t seed = 0xcbf29ce484222325ULL
   return hash ^ (hash >> 33);
 }
 
-// What is known of all rows without reading them.
+// The count and digest of all rows, maintained without reading them.
 class Digests {
  public:
   void put(std::string_view key, std::string_view value) {
@@ -184,7 +184,7 @@ class RocksDbStore final : public MetadataStore {
     }
     RETURN_IF_ERROR(check_space());
     if (database_ == nullptr) RETURN_IF_ERROR(open_current());
-    // The write that failed is there all the same: the caller gives the same rows again.
+    // Reopening showed that the failed write took effect. The caller is retrying the same rows.
     if (applied <= applied_) return absl::OkStatus();
     rocksdb::WriteBatch batch;
     for (const StoreWrite& write : writes) {
@@ -218,7 +218,7 @@ class RocksDbStore final : public MetadataStore {
     }
     const absl::Status synced =
         from_rocksdb(database_->SyncWAL(), absl::StrCat("sync ", directory_));
-    // What a failed sync has lost a later one does not tell, also if it was space that lacked.
+    // A failed sync is fatal even on a full disk: a later sync would not report the lost data.
     if (absl::IsResourceExhausted(synced)) return absl::InternalError(synced.message());
     RETURN_IF_ERROR(synced);
     durable_ = applied_;
@@ -251,7 +251,7 @@ class RocksDbStore final : public MetadataStore {
     ASSIGN_OR_RETURN(std::unique_ptr<rocksdb::DB> fresh, open_database(next));
     const std::string tried = absl::StrCat("write ", directory_, "/", store_name(next));
     rocksdb::WriteOptions unlogged;
-    unlogged.disableWAL = true;  // it counts once it is flushed and pointed at, or not at all
+    unlogged.disableWAL = true;  // the store counts only once it is flushed and `current` names it
     rocksdb::WriteBatch batch;
     Digests digests;
     for (const StoreWrite& write : content) {
@@ -285,8 +285,8 @@ class RocksDbStore final : public MetadataStore {
                      " KiB that the store keeps in reserve"));
   }
 
-  // What the database found in its write-ahead log may only have been in the page cache (S18);
-  // opening has put it into table files, which are synced.
+  // The write-ahead log may have been only in the page cache (S18). Opening the database moves its
+  // content into table files, which are synced.
   absl::Status open_current() {
     ASSIGN_OR_RETURN(database_, open_database(number_));
     const absl::Status status = read_current();
@@ -317,7 +317,7 @@ class RocksDbStore final : public MetadataStore {
     return absl::OkStatus();
   }
 
-  // `value`: of the applied index; empty: there is none.
+  // Checks the rows against `value`, the content of the "applied" key; empty if it is missing.
   absl::Status check(const std::string& value) const {
     uint64_t rows = 0;
     uint64_t sum = 0;
@@ -339,7 +339,7 @@ class RocksDbStore final : public MetadataStore {
 
   absl::StatusOr<std::unique_ptr<rocksdb::DB>> open_database(uint64_t number) {
     const std::string path = absl::StrCat(directory_, "/", store_name(number));
-    RETURN_IF_ERROR(disk_.make_directories(path));  // it calls a missing one an error
+    RETURN_IF_ERROR(disk_.make_directories(path));  // RocksDB reports a missing one as an error
     rocksdb::DB* opened = nullptr;
     RETURN_IF_ERROR(
         from_rocksdb(rocksdb::DB::Open(database_options(), path, &opened), "open " + path));
@@ -356,9 +356,9 @@ class RocksDbStore final : public MetadataStore {
   }
 
   const std::string directory_;
-  PosixDisk disk_{nullptr};  // waits for its few syncs
+  PosixDisk disk_{nullptr};  // no sync loop: only sync_and_wait() is used
   uint64_t number_ = 0;
-  std::unique_ptr<rocksdb::DB> database_;  // none after a write that failed
+  std::unique_ptr<rocksdb::DB> database_;  // nullptr after a failed write
   Digests digests_;
   LogIndex applied_{0};
   LogIndex durable_{0};
