@@ -59,8 +59,8 @@ absl::Status check_identity(Disk& disk, const std::string& path, int32_t newest_
   return absl::OkStatus();
 }
 
-// Follows the rounds by their lengths. Behind the last one lie old records, which a client may
-// have made look like a round; the file's random key tells them apart.
+// Follows the rounds by their lengths. Old records follow the last round, and a client may have
+// made them look like one; the file's random key tells them apart.
 absl::Status check_journal(Disk& disk, const std::string& path, const JournalUse& use) {
   const absl::StatusOr<FilePtr> file = disk.open(path, OpenMode::kRead);
   if (!file.ok()) return absl::OkStatus();
@@ -86,7 +86,7 @@ absl::Status check_journal(Disk& disk, const std::string& path, const JournalUse
   return absl::OkStatus();
 }
 
-// Of segments and producer snapshots, a newer release would have written the last one.
+// Checks only the last segment and producer snapshot, which a newer release would have written.
 absl::Status check_partition(Disk& disk, const std::string& directory) {
   const absl::StatusOr<std::vector<std::string>> names = disk.list(directory);
   if (!names.ok()) return absl::OkStatus();
