@@ -1,5 +1,5 @@
 // A simulated thread that waits for a MemoryDisk. Its tasks run on `loop`, in order. After each it
-// stands still for as long as the task's disk calls take, while `loop` goes on with other work.
+// pauses for as long as the task's disk calls take, while `loop` goes on with other work.
 
 #pragma once
 

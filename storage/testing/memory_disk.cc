@@ -74,7 +74,7 @@ class MemoryDisk::OpenFile final : public File {
         std::min(kNoLimit, state_->capacity - std::min(state_->capacity, state_->used));
     const uint64_t fits = before + room > at ? before + room - at : 0;
     const bool full = bytes.size() > fits;
-    // What still fits is written, as a kernel does: the caller must not count on the old bytes.
+    // Write the part that fits, as a kernel does: the caller must not count on the old bytes.
     if (full) bytes.resize(std::min<uint64_t>(fits, bytes.size()));
     node_->content.write(at, bytes, state_->sequence);
     changed(before);
@@ -346,7 +346,7 @@ void MemoryDisk::overlap(size_t count, absl::FunctionRef<void(size_t)> call) {
   for (size_t i = 0; i < count; ++i) call(i);
 }
 
-// The sync that follows makes them durable.
+// Writes the set's blocks. The sync that follows makes them durable.
 absl::Status MemoryDisk::write_blocks(SyncSet& set) {
   if (!set.write.has_value()) return absl::OkStatus();
   const std::array<std::string_view, 1> blocks = {set.write->bytes};

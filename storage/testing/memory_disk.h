@@ -1,7 +1,7 @@
-// The Disk of the simulator and of tests: files in memory, with a model of what a machine may do
-// to them. Deterministic: what happens is fixed by the calls and by the Random passed in.
+// The Disk of the simulator and of tests: files in memory, with a fault model. Deterministic: the
+// behaviour depends only on the calls and on the Random passed in.
 //
-//   power cut     crash(): of everything that no completed sync has covered, any mixture survives:
+//   power cut     crash(): any subset of the changes that no completed sync has covered survives:
 //                 single sectors of writes, sizes without data, creations, renames, removals
 //   process kill  kill(): the page cache survives, handles and locks do not
 //   faults        failing, lying, slow and hung syncs; failing reads and writes; a full disk; bit
@@ -48,9 +48,9 @@ class MemoryDisk final : public Disk {
   absl::StatusOr<size_t> read_uncached(const std::string& path, uint64_t at,
                                        absl::Span<char> into) override;
 
-  // ---- The end of a machine or of a process ----
-  // Afterwards old handles fail, locks are free, syncs under way never complete, and the faults
-  // below are as they were but for the power, which is back.
+  // ---- Power cuts and process kills ----
+  // Afterwards old handles fail, locks are free, and syncs in progress never complete. Injected
+  // faults stay in effect, except that crash() restores the power.
   void crash(Random& random);
   void kill();
   // The power goes off with the n-th change (write, truncation, creation, rename, removal) from
@@ -58,14 +58,14 @@ class MemoryDisk final : public Disk {
   void power_off_after(uint64_t changes);
   uint64_t changes() const;  // so far
 
-  // ---- Copies of the whole medium, for a disk that goes back in time or is there twice ----
+  // ---- Images of the whole disk, to simulate a restored backup or a cloned disk ----
   using Image = std::shared_ptr<const MemoryNode>;
   Image image() const;
-  // As after crash(), with this on the medium instead.
+  // Like crash(), but the disk then holds `image`.
   void restore(const Image& image);
 
-  // What modified() says of all that is written from now on. It has no clock of its own: until this
-  // is called, nothing is ever old.
+  // Sets the modification time for all later writes. The disk has no clock: until this is called,
+  // no file is ever old.
   void set_wall(WallTime now);
 
   // ---- Faults ----
@@ -80,19 +80,19 @@ class MemoryDisk final : public Disk {
     set_sync_latency(sync);
     set_call_latency(sync / 16);
   }
-  // The total time of the calls that wait. They return at once, and a DiskThread then stands still.
+  // The total simulated time of blocking calls. They return at once, and a DiskThread then pauses.
   Duration waited() const;
-  // While held, a sync hangs; letting go lets it and those behind it complete.
+  // While held, syncs hang. Releasing lets all queued syncs complete.
   void hold_syncs(bool held);
   // The next `count` syncs fail and lose what they should have written; a negative count: all.
   void fail_syncs(int count);
-  void lie_about_syncs(bool lie);  // success, and nothing was done
+  void lie_about_syncs(bool lie);  // syncs report success but make nothing durable
   void set_capacity(uint64_t bytes);
   // Reads or writes of paths that contain `part` fail; empty: none.
   void fail_reads(std::string part);
   void fail_writes(std::string part);
-  // Nothing of paths that contain `part` is in memory until somebody waits for it. Meanwhile
-  // `meanwhile` runs.
+  // Paths that contain `part` miss the page cache until the next blocking read of one. That read
+  // calls `meanwhile`.
   void make_cold(std::string part, std::function<void()> meanwhile);
   // The next write to a path that contains `part` lands `shift` bytes further on.
   void misdirect_next_write(std::string part, uint64_t shift);

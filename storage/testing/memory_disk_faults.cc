@@ -1,4 +1,4 @@
-// What happens to a MemoryDisk: syncs, crashes and faults.
+// MemoryDisk: syncs, crashes and faults.
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
@@ -85,8 +85,8 @@ absl::Status MemoryDisk::State::make_durable(const Sync& sync, uint64_t began) {
     return absl::InternalError("sync: Input/output error");
   }
   for (const MemoryNodePtr& file : sync.files) file->content.make_durable(began);
-  // A change of names that is on the medium has all earlier ones of its directories there before
-  // it: a file that was renamed out of a directory does not come back into it.
+  // A durable name change implies that all earlier ones in its directories are durable too, so a
+  // file that was renamed out of a directory does not reappear there.
   std::set<MemoryNodePtr> directories;
   for (const std::string& path : sync.directories) {
     if (const MemoryNodePtr directory = find(path)) directories.insert(directory);
@@ -152,7 +152,7 @@ void MemoryDisk::State::finish_sync(uint64_t started_in, uint64_t began) {
     MutexLock lock(mutex);
     if (started_in != generation || !syncing) return;
     syncing = false;
-    if (held) return;  // hung: it begins anew when it is let go
+    if (held) return;  // hung: the sync starts again when it is released
     status = make_durable(queue.front(), began);
     ++activity.completed;
     activity.slowest = std::max(activity.slowest, latency + file_latency);

@@ -1,4 +1,4 @@
-// What is behind a MemoryDisk and the files opened on it. Every member is guarded by `mutex`.
+// The state that a MemoryDisk shares with its open files. Every member is guarded by `mutex`.
 
 #pragma once
 
@@ -68,7 +68,7 @@ struct MemoryDisk::State : std::enable_shared_from_this<MemoryDisk::State> {
   std::string failing_reads;
   std::string failing_writes;
   std::string cold;
-  std::function<void()> meanwhile;  // while somebody waits for what is cold
+  std::function<void()> meanwhile;  // see make_cold()
   std::string misdirected;
   uint64_t misdirection = 0;
 

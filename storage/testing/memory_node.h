@@ -1,7 +1,7 @@
-// A file or directory of the MemoryDisk, with what a power cut may do to it.
+// A file or directory of the MemoryDisk, with its behaviour in a power cut.
 //
-// A file is three things: what reads see (the page cache), what a sync has proved, and the writes
-// in between, in order. A crash keeps any mixture of the latter, sector by sector, so that a later
+// A file has three parts: the visible content (the page cache), the synced content, and the ordered
+// writes in between. A crash keeps any subset of those writes, sector by sector, so that a later
 // write may survive an earlier one and a long write may be torn.
 
 #pragma once
@@ -32,13 +32,13 @@ class MemoryContent {
   // A sync that began at `sequence` has failed: the pages are marked clean, reads still see them,
   // and no later sync writes them (P13).
   void lose(uint64_t sequence);
-  // Keeps a random part of what was not durable.
+  // Keeps a random part of the unsynced changes.
   void crash(Random& random);
-  // What the device holds once dirty pages are written back: differs from visible() after lose().
+  // The device's content once dirty pages are written back. Differs from visible() after lose().
   std::string medium() const;
-  // All of it durable.
+  // A file whose content is entirely durable.
   static MemoryContent holding(std::string bytes);
-  // Rot: changes the medium and what reads see.
+  // Corruption: these change both the durable and the visible content.
   void flip_bit(uint64_t at, int bit);
   void cut_tail(uint64_t bytes);
   void zero_tail(uint64_t bytes);
@@ -61,7 +61,7 @@ struct MemoryNode {
   explicit MemoryNode(bool is_directory) : directory(is_directory) {}
 
   const bool directory;
-  bool linked = true;  // false: removed, and counted by nobody; open handles still reach it
+  bool linked = true;  // false: removed, and not counted as used space; open handles still work
   MemoryContent content;
   WallTime modified = WallTime::max();
   std::map<std::string, std::shared_ptr<MemoryNode>> children;

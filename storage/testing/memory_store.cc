@@ -27,7 +27,7 @@ absl::Status MemoryStore::apply(const std::vector<StoreWrite>& writes, LogIndex 
                                 Term term) {
   if (applied <= now_.applied) return absl::FailedPreconditionError("the store went back");
   if (absl::Status status = may_write(); !status.ok()) return status;
-  // The name is production's, which makes the same mistake (storage/rocksdb_store).
+  // The same injected bug as in storage/kv/rocksdb_store.cc.
   if (planted("storage: the applied index is in another batch than the rows")) {
     since_.push_back({{}, applied, term});
   }
@@ -72,7 +72,7 @@ void MemoryStore::crash(Random& random) {
   const size_t kept = random.below(since_.size() + 1);
   now_ = durable_;
   for (size_t i = 0; i < kept; ++i) add(since_[i], now_);
-  // What survived is on disk now; what did not is gone for good.
+  // The surviving batches are durable now; the others are lost.
   settle();
 }
 

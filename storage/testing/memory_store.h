@@ -1,7 +1,6 @@
-// The metadata store of the simulator and of tests: a sorted map that a power cut throws back to
-// some batch at or after the last flush, as a database without a synced write-ahead log may be. A
-// process that is merely killed loses nothing of what the kernel had. metadata_store_test holds it
-// against the one on RocksDB.
+// The metadata store of the simulator and of tests. A power cut rolls it back to some batch at or
+// after the last flush, like a database with an unsynced write-ahead log. Killing the process loses
+// nothing. metadata_store_test compares it with the RocksDB store.
 //
 // Belongs to the machine, not to the process: it outlives its controller.
 //
@@ -32,7 +31,7 @@ class MemoryStore final : public MetadataStore {
   absl::Status replace(const std::vector<StoreWrite>& content, LogIndex applied,
                        Term term) override;
 
-  // Makes all that is there durable, as a process does that opens the store.
+  // Makes the current content durable, as opening the real store does.
   void settle();
   void crash(Random& random);
   void set_full(bool full) { full_ = full; }
@@ -60,7 +59,7 @@ class MemoryStore final : public MetadataStore {
   bool damaged_ = false;
   Content durable_;
   Content now_;
-  std::vector<Batch> since_;  // what lies between the two
+  std::vector<Batch> since_;  // the batches between durable_ and now_
 };
 
 }  // namespace barnabas::storage

@@ -1,4 +1,4 @@
-// What a log gives to a round when little was appended to it, for tests without logs.
+// The FlushWork of a small append, for tests without logs.
 
 #pragma once
 
