@@ -49,6 +49,16 @@ def new_producer(context: Context, transactional_id: str, timeout_ms: int) -> Pr
     return None
 
 
+def flush(producer: Producer) -> None:
+    try:
+        producer.flush(CALL_SECONDS)
+    except SystemError as error:
+        # confluent-kafka wraps a fatal error, such as a fenced producer, if a delivery callback runs after it.
+        if isinstance(error.__cause__, KafkaException):
+            raise error.__cause__ from None
+        raise
+
+
 def write_records(context: Context, writer: history.Writer, producer: Producer, first: int) -> dict[int, int]:
     """Begins a transaction. Returns the offsets of the records that were delivered, by value."""
     values, offsets = range(first, first + RECORDS), {}
@@ -63,7 +73,7 @@ def write_records(context: Context, writer: history.Writer, producer: Producer, 
         producer.produce(context.topic, payload, key, partition, headers=[("id", b"%d" % value)],
                          on_delivery=lambda error, message, value=value: error or offsets.update(
                              {value: message.offset()}))
-    producer.flush(CALL_SECONDS)
+    flush(producer)
     return offsets
 
 
