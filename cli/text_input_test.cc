@@ -8,6 +8,7 @@
 
 #include "cli/framework/shell_line.h"
 #include "cli/output/json_text.h"
+#include "common/utf8.h"
 
 namespace barnabas::cli {
 namespace {

@@ -10,6 +10,7 @@
 #include "cli/output/nearest.h"
 #include "cli/output/record_layout.h"
 #include "cli/output/table.h"
+#include "common/utf8.h"
 
 namespace barnabas::cli {
 namespace {

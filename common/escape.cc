@@ -13,24 +13,6 @@
 namespace barnabas {
 namespace {
 
-struct CodePoint {
-  uint32_t value;
-  size_t size;  // in bytes
-};
-
-// `text` is valid UTF-8 and not empty.
-CodePoint first_code_point(std::string_view text) {
-  const uint32_t lead = static_cast<uint8_t>(text[0]);
-  if (lead < 0x80) return {lead, 1};
-  size_t size = 2;
-  if (lead >= 0xe0) size = lead >= 0xf0 ? 4 : 3;
-  uint32_t value = lead & (0x7fU >> size);
-  for (const char c : text.substr(1, size - 1)) {
-    value = value << 6U | (static_cast<uint8_t>(c) & 0x3fU);
-  }
-  return {value, size};
-}
-
 bool is_unsafe(uint32_t c) {
   return c < 0x20 || (c >= 0x7f && c < 0xa0) || (c >= 0x2028 && c <= 0x202e) ||
          (c >= 0x2066 && c <= 0x2069);
@@ -51,14 +33,12 @@ std::string escape_unsafe(std::string_view text, std::string_view keep, bool nam
   if (std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c <= '~'; })) {
     return std::string(text);
   }
-  // Has the same length as `text`, and differs exactly at the invalid bytes.
-  const std::string valid = readable_utf8(text);
   std::string out;
   for (size_t at = 0; at < text.size();) {
-    const CodePoint point = first_code_point(std::string_view(valid).substr(at));
+    const CodePoint point = first_code_point(text.substr(at));
     const std::string_view bytes = text.substr(at, point.size);
     const bool kept = keep.find(text[at]) != std::string_view::npos;
-    if (valid[at] == text[at] && (kept || !is_unsafe(point.value))) {
+    if (point.valid && (kept || !is_unsafe(point.value))) {
       out += bytes;
     } else {
       for (const char c : bytes) append_byte_escape(c, named, out);
@@ -105,11 +85,11 @@ std::string escape_json_controls(std::string_view json) {
     const CodePoint point = first_code_point(json);
     // A C0 control in valid JSON is white space between tokens.
     if (point.value >= 0x20 && is_unsafe(point.value)) {
-      absl::StrAppend(&out, "\\u", absl::Hex(point.value, absl::kZeroPad4));
+      absl::StrAppend(&out, "\\u", absl::Hex(uint32_t{point.value}, absl::kZeroPad4));
     } else {
       out += json.substr(0, point.size);
     }
-    json.remove_prefix(std::min(point.size, json.size()));
+    json.remove_prefix(point.size);
   }
   return out;
 }

@@ -29,6 +29,19 @@ TEST(Utf8, WhatATerminalWouldObeyBecomesQuestionMarks) {
   EXPECT_EQ(printable_utf8("a\nb\tc", "\n"), "a\nb?c");
 }
 
+TEST(Utf8, DecodesExactlyTheEncodingsOfScalarValues) {
+  for (char32_t code = 0; code < 0x140000; code += code < 0x11000 ? 1 : 257) {
+    std::string text;
+    append_utf8(text, code);
+    const bool is_scalar = code < 0xD800 || (code > 0xDFFF && code <= 0x10FFFF);
+    const CodePoint point = first_code_point(text + "x");
+    ASSERT_EQ(point.valid, is_scalar) << uint32_t{code};
+    ASSERT_EQ(uint32_t{point.value}, uint32_t{is_scalar ? code : kReplacementCharacter});
+    ASSERT_EQ(point.size, is_scalar ? text.size() : 1) << uint32_t{code};
+    ASSERT_EQ(is_utf8(text.substr(0, text.size() - 1)), code < 0x80) << uint32_t{code};
+  }
+}
+
 TEST(Utf8, ItsLengthInJavaIsThatOfUtf16) {
   EXPECT_EQ(utf16_length(""), 0U);
   EXPECT_EQ(utf16_length("caf\xc3\xa9"), 4U);

@@ -55,7 +55,7 @@ absl::StatusOr<QuotaEntity> checked_quota_entity(QuotaEntity entity) {
       return invalid_quota("an ip entity cannot be combined with a user or a client id");
     }
     if (!name.has_value()) continue;
-    if (name->empty() || name->size() > kMaxQuotaNameBytes || readable_utf8(*name) != *name) {
+    if (name->empty() || name->size() > kMaxQuotaNameBytes || !is_utf8(*name)) {
       return invalid_quota("the ", type, " must be 1 to ", kMaxQuotaNameBytes, " bytes of UTF-8");
     }
     if (type != kQuotaIp) continue;

@@ -11,6 +11,8 @@
 #include <string_view>
 #include <system_error>
 
+#include "common/utf8.h"
+
 namespace barnabas::cli {
 namespace {
 
@@ -34,17 +36,6 @@ constexpr const char* kBadWideText =
     "the byte-order mark says UTF-16 or UTF-32, but the line is not";
 
 bool is_surrogate(uint32_t unit) { return unit >= 0xd800 && unit < 0xe000; }
-
-void append_utf8(uint32_t point, std::string& out) {
-  if (point < 0x80) {
-    out += static_cast<char>(point);
-    return;
-  }
-  uint32_t trailing = 1;
-  if (point >= 0x800) trailing = point >= 0x10000 ? 3 : 2;
-  out += static_cast<char>(0xff80U >> trailing | point >> (6 * trailing));
-  while (trailing-- > 0) out += static_cast<char>(0x80U | (point >> (6 * trailing) & 0x3fU));
-}
 
 }  // namespace
 
@@ -110,7 +101,7 @@ bool LineReader::read_wide_line(std::string& line) {
       fail(kBadWideText);
       return false;
     }
-    append_utf8(point, line);
+    append_utf8(line, point);
   }
   return !line.empty();
 }

@@ -11,7 +11,6 @@
 
 namespace barnabas::cli {
 
-bool is_utf8(std::string_view bytes);
 // With quotes; control characters, quotes and backslashes escaped. A byte that is no UTF-8
 // becomes U+FFFD.
 std::string json_string(std::string_view text);

@@ -60,7 +60,7 @@ std::string text_problem(const char* what, const std::string& text) {
     return absl::StrCat("The ", what, " has ", text.size(), " bytes; the limit is ",
                         kMaxAclTextBytes, ".");
   }
-  return readable_utf8(text) == text ? "" : absl::StrCat("The ", what, " is not valid UTF-8.");
+  return is_utf8(text) ? "" : absl::StrCat("The ", what, " is not valid UTF-8.");
 }
 
 bool applies_to(const Acl& acl, const std::string& name) {

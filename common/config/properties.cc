@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "common/config/text_file.h"
+#include "common/utf8.h"
 
 namespace barnabas {
 namespace {

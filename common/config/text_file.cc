@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/utf8.h"
+
 namespace barnabas {
 namespace {
 
@@ -9,7 +11,6 @@ constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 constexpr std::string_view kBlanks[] = {
     " ", "\t", "\f", "\xc2\xa0", "\xe2\x80\xaf", "\xe2\x80\x8b", "\xe3\x80\x80", kByteOrderMark,
 };
-constexpr char32_t kReplacementCharacter = 0xfffd;
 
 std::string from_utf16(std::string_view bytes, bool big_endian) {
   const auto unit = [&](size_t at) -> char32_t {
@@ -86,16 +87,6 @@ std::string_view without_trailing_blanks(std::string_view text) {
     }
   }
   return text;
-}
-
-void append_utf8(std::string& out, char32_t code) {
-  if (code < 0x80) return out.push_back(static_cast<char>(code));
-  constexpr char32_t kLeadBytes[] = {0xc0, 0xe0, 0xf0};
-  int following = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  out.push_back(static_cast<char>(kLeadBytes[following - 1] | (code >> (6 * following))));
-  while (following-- > 0) {
-    out.push_back(static_cast<char>(0x80 | ((code >> (6 * following)) & 0x3f)));
-  }
 }
 
 }  // namespace barnabas

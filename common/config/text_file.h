@@ -19,6 +19,4 @@ std::vector<std::string_view> split_lines(std::string_view text);
 std::string_view without_leading_blanks(std::string_view text);
 std::string_view without_trailing_blanks(std::string_view text);
 
-void append_utf8(std::string& out, char32_t code);
-
 }  // namespace barnabas

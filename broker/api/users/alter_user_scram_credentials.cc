@@ -29,8 +29,8 @@ class UserChanges {
     if (is_new) {
       names.push_back(name);
       // Protobuf strings must be UTF-8. Substitute a control character that the controller rejects.
-      const bool is_utf8 = readable_utf8(name) == name;
-      request.mutable_alter_users()->add_users()->set_name(is_utf8 ? std::string(name) : "\x7f");
+      request.mutable_alter_users()->add_users()->set_name(is_utf8(name) ? std::string(name)
+                                                                         : "\x7f");
     }
     return *request.mutable_alter_users()->mutable_users(place->second);
   }
