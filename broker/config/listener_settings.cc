@@ -3,7 +3,6 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
-#include <absl/strings/str_split.h>
 
 #include <algorithm>
 #include <map>
@@ -11,6 +10,7 @@
 #include <utility>
 
 #include "broker/config/listener_security.h"
+#include "common/config/listener_keys.h"
 #include "common/sasl/mechanism.h"
 #include "common/sasl/server_config.h"
 #include "common/tls/config.h"
@@ -57,18 +57,17 @@ std::map<std::string, std::string> protocol_map(ConfigReader& reader) {
   std::map<std::string, std::string> out;
   for (const char* own : {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}) out[own] = own;
   std::set<std::string> seen;
-  for (const std::string& entry : reader.list("listener.security.protocol.map")) {
-    const std::vector<std::string> parts = absl::StrSplit(entry, ':');
-    if (parts.size() != 2 || parts[0].empty()) {
-      reader.fail("listener.security.protocol.map",
-                  absl::StrCat("\"", entry, "\" is not of the form NAME:PROTOCOL"));
+  for (const ProtocolMapping& mapping : parse_protocol_map(reader.text(kProtocolMapKey, ""))) {
+    if (!mapping.well_formed) {
+      reader.fail(kProtocolMapKey,
+                  absl::StrCat("\"", mapping.text, "\" is not of the form NAME:PROTOCOL"));
       continue;
     }
-    if (!seen.insert(parts[0]).second) {
-      reader.fail("listener.security.protocol.map",
-                  absl::StrCat("the listener ", parts[0], " is there twice"));
+    if (!seen.insert(mapping.listener).second) {
+      reader.fail(kProtocolMapKey,
+                  absl::StrCat("the listener ", mapping.listener, " is there twice"));
     }
-    out[parts[0]] = parts[1];
+    out[mapping.listener] = mapping.protocol;
   }
   return out;
 }
@@ -117,7 +116,7 @@ void read_listeners(ConfigReader& reader, BrokerConfig& out) {
     const auto known = parse_security_protocol(protocol->second);
     if (!known.has_value()) {
       return reader.fail(
-          "listener.security.protocol.map",
+          kProtocolMapKey,
           absl::StrCat(protocol->second, " is not PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"));
     }
     listener.protocol = *known;

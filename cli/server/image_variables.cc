@@ -70,10 +70,8 @@ bool any_listener_uses(const NodeSettings& settings, const char* word) {
   for (const char* key : {"listeners", "advertised.listeners", "controller.listener.names"}) {
     for (const std::string& listener : items(key)) {
       const std::string name = listener.substr(0, listener.find(':'));
-      std::string protocol = name;
-      for (const std::string& entry : items("listener.security.protocol.map")) {
-        if (entry.starts_with(name + ":")) protocol = entry.substr(name.size() + 1);
-      }
+      const std::string protocol =
+          absl::AsciiStrToUpper(listener_protocol(settings.text(kProtocolMapKey), name));
       if (absl::StrContains(protocol, word)) return true;
     }
   }

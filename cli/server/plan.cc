@@ -118,12 +118,8 @@ class ControllerKeys {
         own_prefix_(listener_prefix(layout.controller_listener.name)),
         metrics_tls_(reader.text("metrics.security.protocol", "PLAINTEXT") != "PLAINTEXT" &&
                      (!shares_file_ || reader.has(kControllerMetricsKey))) {
-    const std::string& name = layout.controller_listener.name;
-    std::string protocol = name;
-    for (std::string& entry : reader.list("listener.security.protocol.map")) {
-      absl::AsciiStrToUpper(&entry);
-      if (entry.starts_with(name + ":")) protocol = entry.substr(name.size() + 1);
-    }
+    const std::string protocol = absl::AsciiStrToUpper(
+        listener_protocol(reader.text(kProtocolMapKey, ""), layout.controller_listener.name));
     uses_tls_ = metrics_tls_ || protocol.ends_with("SSL") ||
                 reader.boolean("controller.listener.mixed.protocols", false);
   }

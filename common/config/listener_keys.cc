@@ -1,6 +1,8 @@
 #include "common/config/listener_keys.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_split.h>
 
 namespace barnabas {
 namespace {
@@ -23,6 +25,29 @@ std::string_view without_listener_prefix(std::string_view key) {
   if (!key.starts_with(kListenerKeyPrefix)) return key;
   const size_t dot = key.find('.', kListenerKeyPrefix.size());
   return dot == std::string_view::npos ? key : key.substr(dot + 1);
+}
+
+std::vector<ProtocolMapping> parse_protocol_map(std::string_view map) {
+  std::vector<ProtocolMapping> out;
+  for (const absl::string_view entry :
+       absl::StrSplit(std::string(map), ',', absl::SkipWhitespace())) {
+    ProtocolMapping& mapping = out.emplace_back();
+    mapping.text = std::string(absl::StripAsciiWhitespace(entry));
+    const size_t colon = mapping.text.find(':');
+    if (colon == std::string::npos) continue;
+    mapping.listener = mapping.text.substr(0, colon);
+    mapping.protocol = mapping.text.substr(colon + 1);
+    mapping.well_formed = colon > 0 && !absl::StrContains(mapping.protocol, ':');
+  }
+  return out;
+}
+
+std::string listener_protocol(std::string_view map, const std::string& listener) {
+  std::string protocol = listener;
+  for (const ProtocolMapping& mapping : parse_protocol_map(map)) {
+    if (absl::EqualsIgnoreCase(mapping.listener, listener)) protocol = mapping.protocol;
+  }
+  return protocol;
 }
 
 }  // namespace barnabas

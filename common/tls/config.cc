@@ -17,7 +17,6 @@ namespace {
 
 constexpr char kMetricsProtocolKey[] = "metrics.security.protocol";
 constexpr char kMixedKey[] = "controller.listener.mixed.protocols";
-constexpr char kProtocolMapKey[] = "listener.security.protocol.map";
 constexpr char kPrincipalBuilderKey[] = "principal.builder.class";
 constexpr char kClientAuthKey[] = "ssl.client.auth";
 
@@ -100,11 +99,7 @@ bool has_ssl_keys(const ConfigReader& reader) {
 }
 
 SecurityProtocol mapped_protocol(const ConfigReader& reader, const std::string& listener) {
-  std::string protocol = listener;
-  for (const std::string& entry : reader.list(kProtocolMapKey)) {
-    if (absl::StartsWithIgnoreCase(entry, listener + ":"))
-      protocol = entry.substr(listener.size() + 1);
-  }
+  const std::string protocol = listener_protocol(reader.text(kProtocolMapKey, ""), listener);
   return parse_security_protocol(protocol).value_or(SecurityProtocol::kPlaintext);
 }
 

@@ -228,8 +228,8 @@ void read_sasl(ConfigReader& reader, ControllerConfig& config) {
   }
   names.resize(1, "CONTROLLER");
   bool requires_login = config.login.has_value() || absl::EqualsIgnoreCase(names[0], "SASL_SSL");
-  for (const std::string& entry : reader.list("listener.security.protocol.map")) {
-    requires_login |= absl::EqualsIgnoreCase(entry, names[0] + ":SASL_SSL");
+  for (const ProtocolMapping& mapping : parse_protocol_map(reader.text(kProtocolMapKey, ""))) {
+    requires_login |= absl::EqualsIgnoreCase(mapping.text, names[0] + ":SASL_SSL");
   }
   if (!requires_login) names.clear();
   config.sasl = sasl::read_server_settings(

@@ -1,14 +1,13 @@
 #include "cli/commands/acl/cluster_acls.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
-#include <absl/strings/str_split.h>
 
 #include <algorithm>
 #include <optional>
 
 #include "common/acl/acl_fields.h"
 #include "common/acl/authorizer.h"
+#include "common/config/listener_keys.h"
 
 namespace barnabas::cli {
 
@@ -55,15 +54,8 @@ BrokerAccess broker_access(const std::map<std::string, std::string>& settings) {
     const auto found = settings.find(key);
     return found == settings.end() ? std::string() : found->second;
   };
-  const std::string listener = value("inter.broker.listener.name");
-  std::string protocol = listener;
-  const std::string protocols = value("listener.security.protocol.map");
-  for (const absl::string_view entry : absl::StrSplit(protocols, ',')) {
-    const std::pair<absl::string_view, absl::string_view> parts = absl::StrSplit(entry, ':');
-    if (absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(parts.first), listener)) {
-      protocol = std::string(absl::StripAsciiWhitespace(parts.second));
-    }
-  }
+  const std::string protocol =
+      listener_protocol(value(kProtocolMapKey), value("inter.broker.listener.name"));
   return {{!value("authorizer.class.name").empty(), split_super_users(value("super.users")),
            absl::EqualsIgnoreCase(value("allow.everyone.if.no.acl.found"), "true"),
            absl::EqualsIgnoreCase(value(kStrictSecurityKey), "true")},
