@@ -41,7 +41,7 @@ std::vector<std::string> listener_names(const BrokerImage& broker) {
   return out;
 }
 
-bool may_stand_in_host(char c) {
+bool is_host_char(char c) {
   return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '.' || c == '-' || c == '_' ||
          c == ':' || c == '%';
 }
@@ -50,8 +50,7 @@ absl::Status check_endpoint(const std::string& entry, const Endpoint& at) {
   if (at.host.empty() || at.host == "0.0.0.0" || at.host == "::" || at.host == "*") {
     return wrong(entry, "no client can connect to that; name the host as clients see it.");
   }
-  if (at.host.size() > kHostMax ||
-      !std::all_of(at.host.begin(), at.host.end(), may_stand_in_host)) {
+  if (at.host.size() > kHostMax || !std::all_of(at.host.begin(), at.host.end(), is_host_char)) {
     return wrong(entry, "that cannot be the name or the address of a host.");
   }
   if (at.port == 0) return wrong(entry, "the port must be a number from 1 to 65535.");

@@ -281,7 +281,7 @@ const ConfigKey* find_controller_key(std::string_view name) {
   return find(controller_keys(), name);
 }
 
-std::string tidied(const ConfigKey& key, std::string_view value) {
+std::string normalized_value(const ConfigKey& key, std::string_view value) {
   if (key.type == KeyType::kList) return absl::StrJoin(split_list(value), ",");
   const std::string text(absl::StripAsciiWhitespace(absl_view(value)));
   return key.type == KeyType::kBool ? absl::AsciiStrToLower(text) : text;
@@ -336,7 +336,7 @@ absl::Status check_one_broker_config(std::string_view key, std::string_view valu
                    "with an empty name) or for a topic."));
 }
 
-absl::Status check_together(const TopicSettings& before, const TopicSettings& after) {
+absl::Status check_setting_conflicts(const TopicSettings& before, const TopicSettings& after) {
   const auto fits = [](const TopicSettings& settings) {
     return settings.min_compaction_lag_ms <= settings.max_compaction_lag_ms;
   };

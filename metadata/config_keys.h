@@ -46,7 +46,7 @@ std::string allowed_values(const ConfigKey& key);
 
 // Normalizes a value as Kafka does: trims the value and its list items, and lowercases booleans.
 // This form is stored, because clients compare DescribeConfigs responses as exact strings.
-std::string tidied(const ConfigKey& key, std::string_view value);
+std::string normalized_value(const ConfigKey& key, std::string_view value);
 
 absl::Span<const ConfigKey> topic_keys();
 const ConfigKey* find_topic_key(std::string_view name);
@@ -117,7 +117,7 @@ TopicSettings topic_settings(const Image& image, std::string_view topic, BrokerI
 TopicSettings topic_settings(const ConfigMap& own, const ConfigMap& defaults);
 // Fails if two settings in `after` contradict each other. A conflict that `before` already has, for
 // example after a change of the defaults, does not block other changes.
-absl::Status check_together(const TopicSettings& before, const TopicSettings& after);
+absl::Status check_setting_conflicts(const TopicSettings& before, const TopicSettings& after);
 // min.insync.replicas, capped at the partition's replica count.
 int32_t effective_min_in_sync(const TopicSettings& settings, size_t replicas);
 

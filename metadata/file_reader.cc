@@ -14,7 +14,7 @@ ConfigMap read_topic_defaults(ConfigReader& reader, ConfigMap& lines) {
   ConfigMap out;
   for (const ConfigKey& key : broker_keys()) {
     if (!key.has_effect || !reader.has(key.name)) continue;
-    const std::string value = tidied(key, reader.text(key.name, ""));
+    const std::string value = normalized_value(key, reader.text(key.name, ""));
     if (const absl::Status status = check_broker_config(key.name, value); !status.ok()) {
       reader.fail(key.name, std::string(status.message()));
     }

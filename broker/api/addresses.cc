@@ -75,7 +75,8 @@ bool has_listener(const metadata::BrokerImage& broker, std::string_view listener
                      [&](const metadata::ListenerAddress& one) { return one.name == listener; });
 }
 
-bool told_by_hand(const metadata::Image& image, std::string_view listener, const Options& options) {
+bool has_configured_address(const metadata::Image& image, std::string_view listener,
+                            const Options& options) {
   return !options.advertise_reached || !options.advertised_map.empty() ||
          metadata::advertised_address(image, options.self, listener).has_value();
 }
@@ -105,7 +106,8 @@ std::optional<Endpoint> address_for(const metadata::BrokerImage& broker,
   const bool is_outside = is_loopback(first->host) && !is_loopback(reached);
   const std::string_view peer = without_mapping(connection.peer.host);
   if (const auto* rule = rule_for(peer, options)) {
-    return told_by(*rule, broker.id, broker.host_name.empty() ? first->host : broker.host_name);
+    return expand_advertised_rule(*rule, broker.id,
+                                  broker.host_name.empty() ? first->host : broker.host_name);
   }
   if (uses_published_port(connection, options)) return Endpoint{"localhost", first->port};
   if (first->host.empty() || is_self || is_outside) return Endpoint{reached, first->port};
@@ -115,8 +117,8 @@ std::optional<Endpoint> address_for(const metadata::BrokerImage& broker,
   return Endpoint{first->host, first->port};
 }
 
-void tell_guess(const metadata::Image& image, const ConnectionFacts& connection,
-                const Options& options) {
+void log_advertised_address(const metadata::Image& image, const ConnectionFacts& connection,
+                            const Options& options) {
   if (!options.advertise_reached || options.guesses == nullptr) return;
   if (metadata::advertised_address(image, options.self, connection.listener)) return;
   const std::string_view peer = without_mapping(connection.peer.host);
@@ -127,7 +129,7 @@ void tell_guess(const metadata::Image& image, const ConnectionFacts& connection,
   Guess guess{connection.listener, network, std::string(reached), "the address by which they came"};
   const auto* rule = rule_for(peer, options);
   if (rule != nullptr) {
-    guess.told = to_string(told_by(*rule, options.self, options.host.name));
+    guess.told = to_string(expand_advertised_rule(*rule, options.self, options.host.name));
     guess.reason = "advertised.map";
   } else if (uses_published_port(connection, options)) {
     guess.told = "localhost";

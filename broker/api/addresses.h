@@ -41,11 +41,12 @@ std::optional<Endpoint> address_for(const metadata::BrokerImage& broker,
 bool has_listener(const metadata::BrokerImage& broker, std::string_view listener);
 
 // Whether this broker's advertised address for `listener` is configured rather than automatic.
-bool told_by_hand(const metadata::Image& image, std::string_view listener, const Options& options);
+bool has_configured_address(const metadata::Image& image, std::string_view listener,
+                            const Options& options);
 
 // Logs the address chosen for this client, once for each listener and client network.
-void tell_guess(const metadata::Image& image, const ConnectionFacts& connection,
-                const Options& options);
+void log_advertised_address(const metadata::Image& image, const ConnectionFacts& connection,
+                            const Options& options);
 
 // The broker reported to clients as the controller. All brokers report the same one while it is
 // live, and any broker forwards admin requests to the real controller. kNoBroker: none is live.

@@ -128,7 +128,7 @@ TEST_F(WhatWasSetWhileItRuns, IsToldByEveryBrokerAndGoesBeforeFileMapAndAuto) {
   options_.advertise_reached = true;
   options_.advertised_map = *broker::parse_advertised_map("* -> map.lan:1");
   EXPECT_EQ(told(1), (Endpoint{"one.lan", 1111}));
-  EXPECT_TRUE(told_by_hand(image_, "PLAINTEXT", options_));
+  EXPECT_TRUE(has_configured_address(image_, "PLAINTEXT", options_));
 }
 
 TEST_F(WhatWasSetWhileItRuns, EndsWhereItIsTakenBack) {
@@ -136,13 +136,13 @@ TEST_F(WhatWasSetWhileItRuns, EndsWhereItIsTakenBack) {
   options_.self = BrokerId{1};
   EXPECT_EQ(told(1), (Endpoint{"10.0.0.5", 9093}));
   EXPECT_EQ(told(2), (Endpoint{"fd00::2", 2222}));
-  EXPECT_FALSE(told_by_hand(image_, "PLAINTEXT", options_));
+  EXPECT_FALSE(has_configured_address(image_, "PLAINTEXT", options_));
 }
 
 TEST_F(WhatWasSetWhileItRuns, ConcernsTheListenerThatItNamesOnly) {
   connection_.listener = "OUTSIDE";
   EXPECT_EQ(told(2), (Endpoint{"10.0.0.6", 9093}));
-  EXPECT_FALSE(told_by_hand(image_, "OUTSIDE", options_));
+  EXPECT_FALSE(has_configured_address(image_, "OUTSIDE", options_));
   set("2", "GONE://gone.lan:1");
   connection_.listener = "GONE";  // set before the broker was started with other listeners
   EXPECT_EQ(told(2), std::nullopt);

@@ -6,35 +6,35 @@
 
 namespace barnabas::api {
 
-class SessionNews::Watcher final : public partition::Waiter {
+class SessionWakeups::Watcher final : public partition::Waiter {
  public:
-  Watcher(std::weak_ptr<SessionNews> news, const metadata::TopicPartition& id)
+  Watcher(std::weak_ptr<SessionWakeups> news, const metadata::TopicPartition& id)
       : news_(std::move(news)), id_(id) {}
   void wake() override {
-    if (const std::shared_ptr<SessionNews> news = news_.lock()) news->woken(id_);
+    if (const std::shared_ptr<SessionWakeups> news = news_.lock()) news->woken(id_);
   }
 
  private:
-  const std::weak_ptr<SessionNews> news_;
+  const std::weak_ptr<SessionWakeups> news_;
   const metadata::TopicPartition id_;
 };
 
-std::shared_ptr<partition::Waiter> SessionNews::watcher(const metadata::TopicPartition& id) {
+std::shared_ptr<partition::Waiter> SessionWakeups::watcher(const metadata::TopicPartition& id) {
   return std::make_shared<Watcher>(weak_from_this(), id);
 }
 
-std::vector<metadata::TopicPartition> SessionNews::take() {
+std::vector<metadata::TopicPartition> SessionWakeups::take() {
   MutexLock lock(mutex_);
   return std::exchange(woken_, {});
 }
 
-bool SessionNews::call(std::weak_ptr<partition::Waiter> waiter) {
+bool SessionWakeups::call(std::weak_ptr<partition::Waiter> waiter) {
   MutexLock lock(mutex_);
   waiter_ = std::move(waiter);
   return !woken_.empty();
 }
 
-void SessionNews::woken(const metadata::TopicPartition& id) {
+void SessionWakeups::woken(const metadata::TopicPartition& id) {
   std::shared_ptr<partition::Waiter> waiter;
   {
     MutexLock lock(mutex_);

@@ -36,7 +36,7 @@
 namespace barnabas::api {
 
 // Collects the partitions of a session that have changed. Watchers report from any thread.
-class SessionNews final : public std::enable_shared_from_this<SessionNews> {
+class SessionWakeups final : public std::enable_shared_from_this<SessionWakeups> {
  public:
   std::shared_ptr<partition::Waiter> watcher(const metadata::TopicPartition& id);
   // Returns the partitions that were woken since the last call.
@@ -95,7 +95,7 @@ class FetchSession {
   void recheck(const metadata::TopicPartition& id) { to_recheck_.insert(id); }
   // The indexes of the partitions that were woken since the last call.
   std::vector<size_t> woken();
-  SessionNews& news() { return *news_; }
+  SessionWakeups& news() { return *news_; }
 
  private:
   friend class FetchSessions;
@@ -108,7 +108,7 @@ class FetchSession {
   Instant recheck_at_;
   size_t next_recheck_ = 0;
   std::set<metadata::TopicPartition> to_recheck_;
-  const std::shared_ptr<SessionNews> news_ = std::make_shared<SessionNews>();
+  const std::shared_ptr<SessionWakeups> news_ = std::make_shared<SessionWakeups>();
   size_t start_ = 0;
   MemoryCharge charge_;
   std::string user_;  // never changes

@@ -15,7 +15,7 @@ namespace barnabas::api {
 namespace {
 
 // A request with a timeout of 0 still gets one round trip to the controller.
-constexpr Duration kLeastTime = std::chrono::milliseconds(100);
+constexpr Duration kMinForwardTimeout = std::chrono::milliseconds(100);
 // The longest that a response waits for this broker's image to include the change.
 constexpr Duration kApplyTime = std::chrono::seconds(2);
 
@@ -60,8 +60,9 @@ void forward(Services& services, const Request& request, proto::AdminRequest mes
   }
   message.set_principal(acl::forwarded_name(request.connection->principal));
   message.set_client_host(request.connection->peer.host);
-  const Duration time = std::clamp<Duration>(std::chrono::milliseconds(timeout_ms), kLeastTime,
-                                             services.options.request_timeout_max);
+  const Duration time =
+      std::clamp<Duration>(std::chrono::milliseconds(timeout_ms), kMinForwardTimeout,
+                           services.options.request_timeout_max);
   services.session.forward(
       std::move(message), time, request.connection->while_open,
       [&services, connection = request.connection, knows_quotas,

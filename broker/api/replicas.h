@@ -12,7 +12,7 @@
 
 namespace barnabas::api {
 
-struct Sought {
+struct ReplicaLookup {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   metadata::TopicPartition id;
   partition::LeaderHint leader;  // from the image
@@ -20,8 +20,8 @@ struct Sought {
 };
 
 // Call with the image's reader lock held. `topic` is null if the topic does not exist.
-inline Sought seek(const metadata::TopicImage* topic, int32_t index) {
-  Sought out;
+inline ReplicaLookup seek(const metadata::TopicImage* topic, int32_t index) {
+  ReplicaLookup out;
   if (topic == nullptr || index < 0 || static_cast<size_t>(index) >= topic->partitions.size()) {
     out.error = kafka::ErrorCode::kUnknownTopicOrPartition;
     return out;
@@ -33,7 +33,7 @@ inline Sought seek(const metadata::TopicImage* topic, int32_t index) {
 }
 
 // Call without the image's lock. Sets `replica`, or NOT_LEADER_OR_FOLLOWER if it is not here.
-inline void find_replica(Services& services, Sought& sought) {
+inline void find_replica(Services& services, ReplicaLookup& sought) {
   if (sought.error != kafka::ErrorCode::kNone) return;
   sought.replica = services.partitions.find(sought.id);
   if (sought.replica == nullptr) sought.error = kafka::ErrorCode::kNotLeaderOrFollower;

@@ -96,7 +96,8 @@ absl::StatusOr<std::vector<AdvertisedRule>> parse_advertised_map(std::string_vie
   return out;
 }
 
-Endpoint told_by(const AdvertisedRule& rule, BrokerId node, std::string_view host_name) {
+Endpoint expand_advertised_rule(const AdvertisedRule& rule, BrokerId node,
+                                std::string_view host_name) {
   const int64_t port = int64_t{rule.port} + (rule.add_node ? node.value() : 0);
   return {absl::StrReplaceAll(rule.host, {{"{node}", std::to_string(node.value())},
                                           {"{hostname}", std::string(host_name)}}),

@@ -38,6 +38,7 @@ absl::StatusOr<std::vector<AdvertisedRule>> parse_advertised_map(std::string_vie
 
 // Expands a rule that is not `auto` into the advertised address of broker `node`, which runs on
 // `host_name`. A port above 65535 becomes 0.
-Endpoint told_by(const AdvertisedRule& rule, BrokerId node, std::string_view host_name);
+Endpoint expand_advertised_rule(const AdvertisedRule& rule, BrokerId node,
+                                std::string_view host_name);
 
 }  // namespace barnabas::broker

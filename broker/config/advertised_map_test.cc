@@ -15,19 +15,21 @@ TEST(AdvertisedMap, NetworksAreMappedToAutoOrToAddresses) {
   EXPECT_EQ((*rules)[0].network, "172.16.0.0");
   EXPECT_EQ((*rules)[0].prefix, 12);
   EXPECT_EQ((*rules)[1].prefix, 32);
-  EXPECT_EQ(told_by((*rules)[1], BrokerId{7}, "m"), (Endpoint{"10.1.2.4", 9092}));
+  EXPECT_EQ(expand_advertised_rule((*rules)[1], BrokerId{7}, "m"), (Endpoint{"10.1.2.4", 9092}));
   EXPECT_EQ((*rules)[2].prefix, 8);
   EXPECT_TRUE((*rules)[3].network.empty());
-  EXPECT_EQ(told_by((*rules)[3], BrokerId{2}, "m"), (Endpoint{"k2.example.com", 9094}));
-  EXPECT_EQ(told_by((*rules)[3], BrokerId{60'000}, "m").port, 0);
+  EXPECT_EQ(expand_advertised_rule((*rules)[3], BrokerId{2}, "m"),
+            (Endpoint{"k2.example.com", 9094}));
+  EXPECT_EQ(expand_advertised_rule((*rules)[3], BrokerId{60'000}, "m").port, 0);
 }
 
 TEST(AdvertisedMap, HostnameIsWhatTheBrokersMachineIsCalled) {
   const auto rules =
       parse_advertised_map("172.16.0.0/12 -> {hostname}:9092, * -> {hostname}-{node}.lan:9");
   ASSERT_TRUE(rules.ok()) << rules.status();
-  EXPECT_EQ(told_by((*rules)[0], BrokerId{2}, "kafka-2"), (Endpoint{"kafka-2", 9092}));
-  EXPECT_EQ(told_by((*rules)[1], BrokerId{2}, "m"), (Endpoint{"m-2.lan", 9}));
+  EXPECT_EQ(expand_advertised_rule((*rules)[0], BrokerId{2}, "kafka-2"),
+            (Endpoint{"kafka-2", 9092}));
+  EXPECT_EQ(expand_advertised_rule((*rules)[1], BrokerId{2}, "m"), (Endpoint{"m-2.lan", 9}));
 }
 
 TEST(AdvertisedMap, NothingIsNoRule) {

@@ -278,7 +278,7 @@ void read_groups(ConfigReader& reader, BrokerConfig& out) {
 
 void check_topic_defaults(ConfigReader& reader, const BrokerConfig& out) {
   const metadata::TopicSettings settings = metadata::topic_settings({}, out.topic_defaults);
-  if (!metadata::check_together({}, settings).ok()) {
+  if (!metadata::check_setting_conflicts({}, settings).ok()) {
     const std::string low = "log.cleaner.min.compaction.lag.ms";
     const std::string high = "log.cleaner.max.compaction.lag.ms";
     if (reader.has(low) && reader.has(high)) {

@@ -75,7 +75,7 @@ std::string default_gateway() {
 
 }  // namespace
 
-HostFacts look_at_host() {
+HostFacts read_host_facts() {
   HostFacts out;
   out.name = name_of_host();
   ifaddrs* all = nullptr;

@@ -26,7 +26,7 @@ struct HostFacts {
 };
 
 // Queries the kernel. Facts that are not available stay empty.
-HostFacts look_at_host();
+HostFacts read_host_facts();
 
 // The local address of the route to the controllers. It is the first address that a listener bound
 // to all addresses registers. The route lookup sends no packets, but host names may be resolved.

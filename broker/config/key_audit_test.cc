@@ -135,7 +135,7 @@ TEST(KeyAudit, AnAdvertisedListenerWithoutAHostGetsTheBoundAddressOrTheHostName)
   const Audited open =
       audit(advertised + "listeners=PLAINTEXT://:9092\nallow.insecure.listener=true\n");
   EXPECT_FALSE(open.refused);
-  EXPECT_EQ(open.config.advertised.at(0).host, look_at_host().name);
+  EXPECT_EQ(open.config.advertised.at(0).host, read_host_facts().name);
 }
 
 }  // namespace

@@ -178,7 +178,7 @@ std::string default_host(const BrokerConfig& config, const std::string& name) {
     const std::string& host = listener.bind.host;
     if (listener.name == name && !host.empty() && host != "0.0.0.0" && host != "::") return host;
   }
-  return look_at_host().name;
+  return read_host_facts().name;
 }
 
 void read_advertised(ConfigReader& reader, BrokerConfig& out) {

@@ -22,7 +22,7 @@ bool is_container_id(const std::string& host) {
 
 }  // namespace
 
-std::vector<std::string> doubts_about(const BrokerConfig& config) {
+std::vector<std::string> advertised_address_warnings(const BrokerConfig& config) {
   std::vector<std::string> out;
   for (const metadata::ListenerAddress& told : config.advertised) {
     const std::string at = absl::StrCat("advertised.listeners tells clients to connect to ",
@@ -42,7 +42,7 @@ std::vector<std::string> doubts_about(const BrokerConfig& config) {
 }
 
 void check_advertised(const BrokerConfig& config, Transport& transport, Executor& loop) {
-  for (const std::string& doubt : doubts_about(config)) LOG(WARNING) << doubt;
+  for (const std::string& doubt : advertised_address_warnings(config)) LOG(WARNING) << doubt;
   for (const metadata::ListenerAddress& told : config.advertised) {
     if (told.port == 0) continue;
     const Endpoint at{told.host, told.port};

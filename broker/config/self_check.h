@@ -14,9 +14,10 @@
 namespace barnabas::broker {
 
 // The warnings that follow from the settings alone.
-std::vector<std::string> doubts_about(const BrokerConfig& config);
+std::vector<std::string> advertised_address_warnings(const BrokerConfig& config);
 
-// Logs doubts_about(), and tries on `loop` to connect to each address of advertised.listeners.
+// Logs advertised_address_warnings(), and tries on `loop` to connect to each address of
+// advertised.listeners.
 void check_advertised(const BrokerConfig& config, Transport& transport, Executor& loop);
 
 }  // namespace barnabas::broker

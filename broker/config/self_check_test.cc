@@ -11,7 +11,7 @@ std::vector<std::string> doubts(const std::string& bind, const std::string& told
   config.listeners = {{"PLAINTEXT", SecurityProtocol::kPlaintext, {bind, 9092}}};
   config.advertised = {{"PLAINTEXT", told, 9092, ""}};
   config.host.container_gateway = gateway;
-  return doubts_about(config);
+  return advertised_address_warnings(config);
 }
 
 TEST(SelfCheck, ALoopbackAddressForTheWholeWorldIsDoubted) {
@@ -33,7 +33,7 @@ TEST(SelfCheck, AContainersNameIsDoubted) {
 TEST(SelfCheck, AutoIsNotDoubted) {
   BrokerConfig config;
   config.listeners = {{"PLAINTEXT", SecurityProtocol::kPlaintext, {"0.0.0.0", 9092}}};
-  EXPECT_TRUE(doubts_about(config).empty());
+  EXPECT_TRUE(advertised_address_warnings(config).empty());
 }
 
 }  // namespace

@@ -78,7 +78,7 @@ class Runtime {
   using Shards = std::shared_ptr<LoopShards<Machine>>;  // shared with what is posted to its loop
 
   // Room for the batch header, and for the record's framing around its key and value.
-  static constexpr size_t kAroundRecords = 1024;
+  static constexpr size_t kBatchOverheadBytes = 1024;
   static constexpr Duration kBetweenLooks = std::chrono::seconds(1);
 
   // The last metrics snapshot of each loop.
@@ -101,7 +101,7 @@ class Runtime {
   const std::unique_ptr<Random> random_;
   InternalTopic topic_;
   std::vector<Shards> loops_;
-  const std::shared_ptr<Looks> looks_ = std::make_shared<Looks>();
+  const std::shared_ptr<Looks> snapshots_ = std::make_shared<Looks>();
   bool judged_ = false;
   std::set<int32_t> led_;  // on the metadata loop
 };
@@ -117,8 +117,8 @@ Runtime<Machine>::Runtime(const Options& options, broker::ControllerSession& ses
       topic_(Machine::kNames, options_.topic, session) {
   CHECK(!loops.empty()) << "a coordinator needs a loop";
   for (Executor* loop : loops) loops_.push_back(std::make_shared<LoopShards<Machine>>(*loop));
-  MutexLock lock(looks_->mutex);
-  looks_->of_loop.resize(loops.size());
+  MutexLock lock(snapshots_->mutex);
+  snapshots_->of_loop.resize(loops.size());
 }
 
 // ---- Leadership ----
@@ -175,7 +175,8 @@ void Runtime<Machine>::follow(const metadata::Image& image, const metadata::Topi
   options.conditions = session_.conditions();
   const auto most = static_cast<size_t>(
       metadata::topic_settings(image, topic.name, options_.self).max_message_bytes);
-  const size_t max_append_bytes = most > 2 * kAroundRecords ? most - kAroundRecords : most / 2;
+  const size_t max_append_bytes =
+      most > 2 * kBatchOverheadBytes ? most - kBatchOverheadBytes : most / 2;
   shards->loop().post(
       [shards, partition, epoch = state.leader_epoch, options, max_append_bytes,
        replica = std::move(replica),
@@ -276,17 +277,17 @@ typename Machine::Facts Runtime<Machine>::facts() {
   bool look = false;
   {
     const Instant now = loops_.front()->loop().now();
-    MutexLock lock(looks_->mutex);
-    for (const Facts& one : looks_->of_loop) out.add(one);
-    look = !looks_->ever || now - looks_->taken >= kBetweenLooks;
+    MutexLock lock(snapshots_->mutex);
+    for (const Facts& one : snapshots_->of_loop) out.add(one);
+    look = !snapshots_->ever || now - snapshots_->taken >= kBetweenLooks;
     if (look) {
-      looks_->ever = true;
-      looks_->taken = now;
+      snapshots_->ever = true;
+      snapshots_->taken = now;
     }
   }
   if (!look) return out;
   for (size_t i = 0; i < loops_.size(); ++i) {
-    loops_[i]->loop().post([shards = loops_[i], looks = looks_, i] {
+    loops_[i]->loop().post([shards = loops_[i], looks = snapshots_, i] {
       Facts facts = shards->facts();
       MutexLock lock(looks->mutex);
       looks->of_loop[i] = std::move(facts);

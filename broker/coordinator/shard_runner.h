@@ -87,10 +87,10 @@ class ShardRunner final : public partition::Waiter,
   static constexpr std::string_view kSubject = Machine::kNames.subject;
   // Bytes to load before yielding to the loop's other tasks.
   static constexpr size_t kLoadBytes = size_t{1} << 20;
-  static constexpr Duration kNotLeadingYet = std::chrono::milliseconds(20);
+  static constexpr Duration kLoadRetryDelay = std::chrono::milliseconds(20);
   static constexpr Duration kUnreadable = std::chrono::seconds(1);
-  static constexpr Duration kReloadFirst = std::chrono::milliseconds(20);
-  static constexpr Duration kReloadMost = std::chrono::seconds(1);
+  static constexpr Duration kMinReloadBackoff = std::chrono::milliseconds(20);
+  static constexpr Duration kMaxReloadBackoff = std::chrono::seconds(1);
 
   Now now() const { return {loop_.now(), loop_.clock().wall()}; }
   void begin_loading();
@@ -101,9 +101,9 @@ class ShardRunner final : public partition::Waiter,
   void append(const Append& append, Effects& consequences);
   void appended(AppendId id, kafka::ErrorCode error, const std::string& message,
                 Effects& consequences);
-  void hand_in(Command command, Done done);
+  void execute_command(Command command, Done done);
   // Runs the held-back commands whose appends have completed.
-  void let_in();
+  void run_held_back();
   void set_timer();
   std::string name() const;
   // An empty `detail` clears the condition.
@@ -126,12 +126,12 @@ class ShardRunner final : public partition::Waiter,
   std::unique_ptr<LogLoader> loader_;
   Instant loading_since_{};
   int failures_ = 0;  // in a row
-  std::vector<std::string> deleted_meanwhile_;
+  std::vector<std::string> topics_deleted_while_loading_;
 
   AppendId last_append_ = 0;
   AppendId last_committed_ = 0;
-  std::deque<Behind> behind_;
-  bool letting_in_ = false;
+  std::deque<Behind> held_back_;
+  bool running_held_back_ = false;
   Token last_token_ = 0;
   absl::flat_hash_map<Token, Done> waiting_;
   TimerId timer_ = 0;
@@ -224,11 +224,11 @@ void ShardRunner<Machine>::load() {
   }
   switch (*progress) {
     case LogLoader::Progress::kNotLeading:
-      return load_later(kNotLeadingYet);
+      return load_later(kLoadRetryDelay);
     case LogLoader::Progress::kMore:
       return wake();
     case LogLoader::Progress::kAwaiting:
-      if (loader_->watch(this->weak_from_this())) load_later(kNotLeadingYet);
+      if (loader_->watch(this->weak_from_this())) load_later(kLoadRetryDelay);
       return;
     case LogLoader::Progress::kLoaded:
       return loaded();
@@ -250,7 +250,7 @@ void ShardRunner<Machine>::loaded() {
   }
   Effects effects;
   shard_.loaded(now(), effects);
-  for (const std::string& topic : std::exchange(deleted_meanwhile_, {})) {
+  for (const std::string& topic : std::exchange(topics_deleted_while_loading_, {})) {
     shard_.topic_deleted(topic, now(), effects);
   }
   // After a failed append, wait for a successful one. If the log keeps rejecting appends,
@@ -265,14 +265,14 @@ template <class Machine>
 void ShardRunner<Machine>::ask(Command command, Done done) {
   const bool under_way = phase_ == Phase::kServing && last_committed_ < last_append_;
   if (under_way && shard_.waits_for_appends(command)) {
-    behind_.push_back({last_append_, std::move(command), std::move(done)});
+    held_back_.push_back({last_append_, std::move(command), std::move(done)});
     return;
   }
-  hand_in(std::move(command), std::move(done));
+  execute_command(std::move(command), std::move(done));
 }
 
 template <class Machine>
-void ShardRunner<Machine>::hand_in(Command command, Done done) {
+void ShardRunner<Machine>::execute_command(Command command, Done done) {
   const Token token = ++last_token_;
   waiting_.emplace(token, std::move(done));
   Effects effects;
@@ -281,23 +281,23 @@ void ShardRunner<Machine>::hand_in(Command command, Done done) {
 }
 
 template <class Machine>
-void ShardRunner<Machine>::let_in() {
-  if (letting_in_) return;  // each command re-enters here, and there may be thousands
-  letting_in_ = true;
-  while (!behind_.empty() &&
-         (phase_ != Phase::kServing || behind_.front().append <= last_committed_)) {
-    Behind next = std::move(behind_.front());
-    behind_.pop_front();
+void ShardRunner<Machine>::run_held_back() {
+  if (running_held_back_) return;  // each command re-enters here, and there may be thousands
+  running_held_back_ = true;
+  while (!held_back_.empty() &&
+         (phase_ != Phase::kServing || held_back_.front().append <= last_committed_)) {
+    Behind next = std::move(held_back_.front());
+    held_back_.pop_front();
     // Do not wait for appends issued after the command arrived: they may never stop coming.
-    hand_in(std::move(next.command), std::move(next.done));
+    execute_command(std::move(next.command), std::move(next.done));
   }
-  letting_in_ = false;
+  running_held_back_ = false;
 }
 
 template <class Machine>
 void ShardRunner<Machine>::topic_deleted(const std::string& topic) {
   if (phase_ == Phase::kLoading) {
-    deleted_meanwhile_.push_back(topic);
+    topics_deleted_while_loading_.push_back(topic);
     return;
   }
   Effects effects;
@@ -348,12 +348,13 @@ void ShardRunner<Machine>::carry_out(Effects effects) {
     reload |= effects.reload;
     effects = std::move(consequences);
   }
-  if (phase_ == Phase::kResigned) return let_in();
+  if (phase_ == Phase::kResigned) return run_held_back();
   if (reload) {
     phase_ = Phase::kLoading;
     last_committed_ = last_append_;
     loader_ = nullptr;
-    const Duration delay = std::min(kReloadFirst * (1 << std::min(failures_, 8)), kReloadMost);
+    const Duration delay =
+        std::min(kMinReloadBackoff * (1 << std::min(failures_, 8)), kMaxReloadBackoff);
     ++failures_;
     loop_.after(delay, [weak = this->weak_from_this()] {
       const auto self = weak.lock();
@@ -361,7 +362,7 @@ void ShardRunner<Machine>::carry_out(Effects effects) {
     });
   }
   set_timer();
-  let_in();
+  run_held_back();
 }
 
 template <class Machine>

@@ -151,7 +151,7 @@ class ShardRunnerTest : public testing::Test {
 
   Simulation simulation_{1};
   SimExecutor& loop_ = simulation_.start_node("broker");
-  std::shared_ptr<HandReplica> replica_ = std::make_shared<HandReplica>(LeaderEpoch{1});
+  std::shared_ptr<ManualReplica> replica_ = std::make_shared<ManualReplica>(LeaderEpoch{1});
   LoopShards<Store> shards_{loop_};
 };
 

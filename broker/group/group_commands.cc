@@ -105,7 +105,7 @@ ErrorCode GroupCommands::remove_one(const std::string& name, Now now, Effects& e
   group->record_committed = committed;
   ++table_.counted.deleted_groups;
   table_.append_changes(*group, std::move(offsets), stored, now, effects);
-  group->decided_on = group->last_append;
+  group->last_state_append = group->last_append;
   table_.erase_if_unused(*group);
   return ErrorCode::kNone;
 }

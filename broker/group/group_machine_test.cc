@@ -17,7 +17,7 @@
 namespace barnabas::group {
 namespace {
 
-using coordinator::HandReplica;
+using coordinator::ManualReplica;
 using partition::ProduceAnswer;
 using partition::ProduceDone;
 using ShardRunner = coordinator::ShardRunner<GroupMachine>;
@@ -72,7 +72,7 @@ class Runner : public testing::Test {
 
   Simulation simulation{1};
   SimExecutor& loop = simulation.start_node("broker");
-  std::shared_ptr<HandReplica> replica = std::make_shared<HandReplica>(kEpoch);
+  std::shared_ptr<ManualReplica> replica = std::make_shared<ManualReplica>(kEpoch);
   std::shared_ptr<ShardRunner> runner;
 };
 

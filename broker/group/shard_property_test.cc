@@ -352,7 +352,7 @@ class History {
     world_.commit_all();
     uncommitted_for_ = Duration::zero();
     learn();
-    checker_.look_at_rest();
+    checker_.check_when_committed();
   }
 
   // Nobody lies, dies or deletes any more: everything comes to an end.

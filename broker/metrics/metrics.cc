@@ -15,7 +15,7 @@ void BrokerMetrics::collect(const SessionFacts& facts, const http::MetricsQuery&
   show_idle(now, into);
   requests_.collect(sources_.requests, now, into);
   const std::vector<PartitionFacts> partitions =
-      look_at_partitions(sources_.session, sources_.partitions, sources_.self);
+      collect_partition_facts(sources_.session, sources_.partitions, sources_.self);
   partitions_.collect(partitions, sources_.self, query, into);
   const group::CoordinatorFacts groups = sources_.groups.facts();
   const ShareCollector shares(sources_.shares, sources_.session);

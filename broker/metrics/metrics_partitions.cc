@@ -115,9 +115,9 @@ bool matches(const std::string& asked, const std::string& name) {
   return name.compare(0, asked.size() - 1, asked, 0, asked.size() - 1) == 0;
 }
 
-std::vector<PartitionFacts> look_at_partitions(const ControllerSession& session,
-                                               const partition::Partitions& partitions,
-                                               BrokerId self) {
+std::vector<PartitionFacts> collect_partition_facts(const ControllerSession& session,
+                                                    const partition::Partitions& partitions,
+                                                    BrokerId self) {
   std::vector<PartitionFacts> out;
   session.with_image([&](const metadata::Image& image) {
     const std::vector<metadata::TopicPartition> ours = image.partitions_of(self);

@@ -30,9 +30,9 @@ struct PartitionFacts {
 };
 
 // Holds the image's lock only while it copies from the image.
-std::vector<PartitionFacts> look_at_partitions(const ControllerSession& session,
-                                               const partition::Partitions& partitions,
-                                               BrokerId self);
+std::vector<PartitionFacts> collect_partition_facts(const ControllerSession& session,
+                                                    const partition::Partitions& partitions,
+                                                    BrokerId self);
 
 class PartitionCollector {
  public:

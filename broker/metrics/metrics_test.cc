@@ -131,7 +131,7 @@ class CollectorTest : public testing::Test {
     return out.text();
   }
   std::vector<PartitionFacts> look() {
-    return look_at_partitions(port_.session, port_.partitions, BrokerId{1});
+    return collect_partition_facts(port_.session, port_.partitions, BrokerId{1});
   }
   void produce(const Uuid& topic, int count, std::optional<int64_t> timestamp = std::nullopt) {
     kafka::BatchBuilder builder(kafka::BatchOptions{});
@@ -267,7 +267,7 @@ TEST_F(CollectorTest, LeadersTellWhereTheirPartitionsEndForAsLongAsTheyLead) {
   EXPECT_EQ(known.begin()->second.high_watermark, Offset{10});
 
   produce(board, 5);
-  port_.simulation.run_for(RemoteOffsets::kBetweenQuestions);
+  port_.simulation.run_for(RemoteOffsets::kRefreshInterval);
   EXPECT_TRUE(port_.until([&] {
     known = remote->look(committed, port_.session);
     return known.size() == 1 && known.begin()->second.high_watermark == Offset{15};
@@ -309,7 +309,7 @@ TEST_F(CollectorTest, LeadersTellHowOldIsWhatWaitsElsewhere) {
 
   // Asked anew, the leader has to read nothing for a group that stands still.
   produce(board, 1);
-  port_.simulation.run_for(RemoteOffsets::kBetweenQuestions);
+  port_.simulation.run_for(RemoteOffsets::kRefreshInterval);
   ASSERT_TRUE(port_.until([&] {
     known = remote->look(facts.offsets, port_.session);
     return known[place].high_watermark == Offset{21};

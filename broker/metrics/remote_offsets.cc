@@ -185,7 +185,7 @@ RemoteOffsets::Ranges RemoteOffsets::look(const std::vector<group::OffsetFacts>&
   session.with_image([&](const metadata::Image& image) {
     size_t count = 0;
     for (const auto& [place, offsets] : places) {
-      const api::Sought sought = api::seek(image.topic_by_name(place.first), place.second);
+      const api::ReplicaLookup sought = api::seek(image.topic_by_name(place.first), place.second);
       if (sought.error != kafka::ErrorCode::kNone) continue;
       const metadata::BrokerImage* const leader = image.broker(sought.leader.leader);
       if (leader == nullptr || image.partition(sought.id)->has_replica(self_)) continue;
@@ -211,7 +211,7 @@ RemoteOffsets::Ranges RemoteOffsets::look(const std::vector<group::OffsetFacts>&
       if (found != told_.end() && found->second.leader == id) out[place] = found->second.range;
     }
   }
-  if (leaders.empty() || (asked_ != Instant{} && now - asked_ < kBetweenQuestions)) return out;
+  if (leaders.empty() || (asked_ != Instant{} && now - asked_ < kRefreshInterval)) return out;
   asked_ = now;
   loop_.post([weak = weak_from_this(), leaders = std::move(leaders)] {
     if (const auto self = weak.lock()) self->ask(leaders);

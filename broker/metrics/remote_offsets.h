@@ -34,7 +34,7 @@ class RemoteOffsets final : public std::enable_shared_from_this<RemoteOffsets> {
  public:
   // At most this many partitions are queried. Groups with offsets in the others export no lag.
   static constexpr size_t kMaxPartitions = 10'000;
-  static constexpr Duration kBetweenQuestions = std::chrono::seconds(5);
+  static constexpr Duration kRefreshInterval = std::chrono::seconds(5);
   // How long a cached response is kept. Longer than the interval between scrapes.
   static constexpr Duration kKeep = std::chrono::minutes(5);
   // One scrape fetches at most this many batches from each leader for their timestamps.

@@ -77,12 +77,12 @@ void Connection::notice(const api::Request& request) {
   const std::string& host = facts_->peer.host;
   if (request.api_key == api::kApiVersionsKey) return;
   if (request.api_key != kMetadata) {
-    has_worked_ = true;
+    sent_non_metadata_request_ = true;
     return clients.worked(host, request.received);
   }
   bool by_hand = false;
   services_.session.with_image([&](const metadata::Image& image) {
-    by_hand = api::told_by_hand(image, facts_->listener, services_.options);
+    by_hand = api::has_configured_address(image, facts_->listener, services_.options);
   });
   // An automatically advertised address is one that the client has already reached.
   if (!by_hand || !clients.asked(host, request.received)) return;
@@ -145,7 +145,7 @@ void Connection::frame(Buffer bytes) {
       api::refuse_coordinator_request(services_, request, responder)) {
     return set_mute();
   }
-  if (!has_worked_) notice(request);
+  if (!sent_non_metadata_request_) notice(request);
   if (!facts_->is_broker) facts_->is_broker = api::is_from_broker(services_, request);
   if (!memory_->admits(request)) {
     return close_because(absl::StrCat("a request of ", request.frame.size(),
@@ -181,7 +181,7 @@ void Connection::respond(uint64_t slot, BufferChain response, int16_t error) {
   mark_answered(*entry);
   entry->response = std::move(response);
   held_back_bytes_ += total_size(entry->response);
-  send_what_is_ready();
+  send_ready_responses();
 }
 
 void Connection::respond_nothing(uint64_t slot) {
@@ -189,14 +189,14 @@ void Connection::respond_nothing(uint64_t slot) {
   if (entry == nullptr) return;
   count_answer(*entry, 0, 0);
   mark_answered(*entry);
-  send_what_is_ready();
+  send_ready_responses();
 }
 
 void Connection::keep(uint64_t slot, std::shared_ptr<void> parked) {
   if (Slot* entry = find(slot)) entry->parked = std::move(parked);
 }
 
-void Connection::send_what_is_ready() {
+void Connection::send_ready_responses() {
   while (!slots_.empty() && slots_.front().answered) {
     // Dequeue first: `parked` may hold the last reference to a call, which then ends here.
     Slot done = std::move(slots_.front());

@@ -111,7 +111,7 @@ class Connection final : public LinkSink,
   void evict();
   // Detects a client that cannot reach the advertised addresses.
   void notice(const api::Request& request);
-  void send_what_is_ready();
+  void send_ready_responses();
   void set_mute();
   void count_answer(const Slot& slot, size_t bytes, int16_t error);
 
@@ -140,7 +140,8 @@ class Connection final : public LinkSink,
   bool output_full_ = false;
   bool muted_ = false;
   bool closing_ = false;
-  bool has_worked_ = false;  // the client has sent more than ApiVersions and Metadata
+  bool sent_non_metadata_request_ =
+      false;  // the client has sent more than ApiVersions and Metadata
 };
 
 }  // namespace barnabas::network

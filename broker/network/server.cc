@@ -7,7 +7,7 @@ namespace barnabas::network {
 namespace {
 
 // How long stop() waits for clients to read their queued responses.
-constexpr Duration kFarewell = std::chrono::milliseconds(200);
+constexpr Duration kStopDrainTimeout = std::chrono::milliseconds(200);
 
 }  // namespace
 
@@ -43,7 +43,7 @@ struct Server::Shard : std::enable_shared_from_this<Server::Shard> {
     stopping = true;
     when_empty = std::move(done);
     for (auto& [number, connection] : connections) connection->close();
-    timer = loop.after(kFarewell, [self = shared_from_this()] {
+    timer = loop.after(kStopDrainTimeout, [self = shared_from_this()] {
       self->timer = 0;
       self->connections.clear();
       self->tell_if_empty();

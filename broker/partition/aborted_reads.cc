@@ -8,7 +8,7 @@
 
 namespace barnabas::partition {
 
-absl::Status name_aborted(ProducerTracker& producers, FetchAnswer& answer) {
+absl::Status list_aborted_transactions(ProducerTracker& producers, FetchAnswer& answer) {
   Offset from = kNoOffset;
   Offset to = kNoOffset;
   for (kafka::BatchStream batches(answer.records.view()); const auto batch = batches.next();) {

@@ -14,6 +14,6 @@
 namespace barnabas::partition {
 
 // Sets `answer.aborted` for `answer.records`, which it may shorten.
-absl::Status name_aborted(ProducerTracker& producers, FetchAnswer& answer);
+absl::Status list_aborted_transactions(ProducerTracker& producers, FetchAnswer& answer);
 
 }  // namespace barnabas::partition

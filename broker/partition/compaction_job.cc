@@ -12,7 +12,7 @@ namespace barnabas::partition {
 
 std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTracker& producers,
                                                  Offset all_compacted_to, Outcome& outcome) {
-  if (replica.in_trouble() || !replica.settings().compacted) return std::nullopt;
+  if (replica.is_out_of_service() || !replica.settings().compacted) return std::nullopt;
   CompactionJob job;
   job.rules_ = {.dirty_share = replica.settings().min_cleanable_dirty_ratio,
                 .lag_min_ms = replica.settings().min_compaction_lag_ms,
@@ -68,14 +68,14 @@ absl::StatusOr<storage::CompactionResult> CompactionJob::run(
       storage::compact({.disk = disk,
                         .plan = plan_,
                         .rules = rules_,
-                        .now = context.surroundings.clock.wall(),
+                        .now = context.environment.clock.wall(),
                         .keys_bytes_max = keys_bytes_max,
                         .producer_ends = producer_ends_,
                         .replace = replace,
                         .stopped = stopped,
                         .aborted = &aborted_,
                         .all_compacted_to = all_compacted_to_,
-                        .tombstones_go_below = tombstones_go_below_});
+                        .remove_tombstones_below = tombstones_go_below_});
   if (!done.ok() || done->compacted_to == kNoOffset) return done;
   LOG(INFO) << context << " is compacted up to offset " << done->compacted_to << ": "
             << done->bytes_before << " bytes became " << done->bytes_after;
@@ -84,7 +84,7 @@ absl::StatusOr<storage::CompactionResult> CompactionJob::run(
 
 absl::StatusOr<bool> CompactionJob::replace_segment(Replica& replica,
                                                     const storage::ClosedSegment& segment) const {
-  if (replica.in_trouble()) return false;
+  if (replica.is_out_of_service()) return false;
   return replica.log().replace_segment(plan_, segment);
 }
 
@@ -93,12 +93,12 @@ void CompactionJob::succeeded(Replica& replica, ProducerTracker& producers,
   CHECK_NE(result.compacted_to, kNoOffset);
   if (!replica.has_log() || !replica.log().is_valid(plan_)) return;
   replica.log().compacted(plan_, result.compacted_to);
-  if (!replica.in_trouble()) producers.aborts_compacted(result.without_aborts);
+  if (!replica.is_out_of_service()) producers.aborts_compacted(result.without_aborts);
 }
 
 bool CompactionJob::failed(Replica& replica, const absl::Status& status, Outcome& outcome) const {
   // Retention, truncation and topic deletion may remove or shorten files during the job.
-  if (replica.in_trouble() || !replica.log().is_valid(plan_) || absl::IsNotFound(status)) {
+  if (replica.is_out_of_service() || !replica.log().is_valid(plan_) || absl::IsNotFound(status)) {
     return false;
   }
   for (const storage::ClosedSegment& segment : plan_.segments) {

@@ -19,7 +19,7 @@ constexpr Offset kBeyondEveryLog{INT64_MAX / 2};
 constexpr char kMayDiffer[] = "it cannot be continued after an unclean election or a move";
 
 // True for a single small batch, whose producer is probably waiting for the acknowledgement.
-bool came_alone(std::string_view records) {
+bool is_single_small_batch(std::string_view records) {
   constexpr size_t kSmall = 16 * 1024;
   if (records.empty() || records.size() > kSmall) return false;
   const absl::StatusOr<kafka::BatchView> first = kafka::BatchView::parse(records);
@@ -63,7 +63,7 @@ void FollowerSync::settle(Outcome& outcome) {
     seen_epoch_ = core_.partition_epoch();
     // The replica may have been removed and added again. Compaction did not wait for it meanwhile.
     if (outcome.effects.role_changed && missed_states &&
-        core_.state().is_adding(replica_.surroundings().self) &&
+        core_.state().is_adding(replica_.environment().self) &&
         !planted("partition: a replica that is added again keeps its log")) {
       maybe_added_again_ = true;
     }
@@ -73,7 +73,7 @@ void FollowerSync::settle(Outcome& outcome) {
 }
 
 bool FollowerSync::may_be_elected() const {
-  const BrokerId self = replica_.surroundings().self;
+  const BrokerId self = replica_.environment().self;
   return core_.state().is_in_sync(self) || std::ranges::count(core_.state().eligible, self) > 0;
 }
 
@@ -106,7 +106,7 @@ bool FollowerSync::must_find_divergence() const {
 std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const {
   if (!follows(leader)) return std::nullopt;
   // S20: a write to a full page cache would block the loop. The flush wakes the fetcher again.
-  if (flush_.unflushed_bytes() > replica_.surroundings().unflushed_bytes_max) return std::nullopt;
+  if (flush_.unflushed_bytes() > replica_.environment().unflushed_bytes_max) return std::nullopt;
   FetchPosition position{
       core_.leader_epoch(),   log().end(),       log().epoch_before(log().end()), log().start(),
       core_.high_watermark(), core_.has_agreed()};
@@ -225,7 +225,7 @@ absl::Status FollowerSync::truncate(Offset to, Outcome& outcome) {
 // False: the disk is below log.dirs.free.min.bytes. Markers and the coordinators' topics pass, as
 // they do on a leader.
 bool FollowerSync::take_room(std::string_view records) {
-  std::atomic<int64_t>* const room = replica_.surroundings().disk_room;
+  std::atomic<int64_t>* const room = replica_.environment().disk_room;
   if (room == nullptr || planted("partition: a follower ignores the free-space floor")) return true;
   if (room->load(std::memory_order_relaxed) <= 0) {
     return is_coordinator_topic(replica_.context().topic) || has_only_markers(records);
@@ -279,8 +279,8 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
   // if nothing is left to flush.
   if (!reported_.has_value() && core_.reports_durable_end()) outcome.follower_news = true;
   if (no_room) return AfterFetch::kWait;
-  return core_.durable() && came_alone(data.records) ? AfterFetch::kGoOnWhenFlushed
-                                                     : AfterFetch::kGoOn;
+  return core_.durable() && is_single_small_batch(data.records) ? AfterFetch::kContinueAfterFlush
+                                                                : AfterFetch::kGoOn;
 }
 
 // The leader cannot continue this log (must_start_again() in replica_reads.cc).

@@ -27,7 +27,7 @@ namespace barnabas::partition {
 using replication::AfterFetch;
 using replication::FetchedData;
 using replication::FetchPosition;
-using replication::FollowerNews;
+using replication::FollowerListener;
 
 class FollowerSync {
  public:
@@ -41,7 +41,7 @@ class FollowerSync {
         log_start_(log_start) {}
 
   // As in replication::Follower.
-  void set_news(std::weak_ptr<FollowerNews> news) { news_ = std::move(news); }
+  void set_flush_listener(std::weak_ptr<FollowerListener> news) { news_ = std::move(news); }
   std::optional<FetchPosition> fetch_position(BrokerId leader) const;
   std::optional<DurableReport> report_due(BrokerId leader) const;
   // These return nullopt and false if they ignored the response, for example as stale.
@@ -92,7 +92,7 @@ class FollowerSync {
   std::optional<DurableReport> reported_;
   Offset reported_compacted_to_{0};
   Offset all_compacted_to_{0};
-  std::weak_ptr<FollowerNews> news_;
+  std::weak_ptr<FollowerListener> news_;
 
   std::optional<PartitionEpoch> seen_epoch_;
   // Until the next agreement: compaction, here or on the leader, may have removed records that the

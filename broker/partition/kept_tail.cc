@@ -18,7 +18,7 @@ bool KeptTail::is_due() const {
   const storage::Log& log = replica_.log();
   const LeaderEpoch uncompared = replica_.core().state().uncompared_epoch;
   // A log with a batch of that epoch or a later one has already followed that leader.
-  return replica_.surroundings().disk != nullptr && uncompared != LeaderEpoch{0} &&
+  return replica_.environment().disk != nullptr && uncompared != LeaderEpoch{0} &&
          log.start() < log.end() && log.epoch_before(log.end()) < uncompared &&
          !planted("partition: truncates a longer copy without keeping it");
 }
@@ -26,7 +26,7 @@ bool KeptTail::is_due() const {
 Offset KeptTail::next_cut(Offset from) const {
   const storage::Log& log = replica_.log();
   if (!is_due()) return from;
-  const absl::StatusOr<storage::Space> space = replica_.surroundings().disk->space(log.directory());
+  const absl::StatusOr<storage::Space> space = replica_.environment().disk->space(log.directory());
   // Ignore errors here: the copy hits and reports the same ones.
   const auto fits = [&](Offset first) {
     return !space.ok() || log.bytes_between(std::max(first, log.start()), log.end()).value_or(0) <=
@@ -86,7 +86,7 @@ absl::Status KeptTail::copy_step() {
   }
   // The truncation that follows gives the space back, so the copy may go below the free-space
   // floor.
-  storage::Disk& disk = *replica_.surroundings().disk;
+  storage::Disk& disk = *replica_.environment().disk;
   ASSIGN_OR_RETURN(const uint64_t needed, log.bytes_between(next_, log.end()));
   ASSIGN_OR_RETURN(const storage::Space space, disk.space(log.directory()));
   if (needed > space.free_bytes / 2) {
@@ -108,7 +108,7 @@ absl::Status KeptTail::copy_step() {
         disk, absl::StrFormat("%s/%020d.log", path, base->value()), batches.view()));
     RETURN_IF_ERROR(
         disk.sync_and_wait({.files = {}, .directories = {storage::parent_directory(path)}}));
-    if (std::atomic<bool>* const kept = replica_.surroundings().tail_kept) *kept = true;
+    if (std::atomic<bool>* const kept = replica_.environment().tail_kept) *kept = true;
   }
   next_ = end;
   return absl::OkStatus();

@@ -34,7 +34,7 @@ std::optional<ProduceAnswer> LeaderAppender::reject_early(const Buffer& records,
 
 // Returns the error that prevents any append now, or kNone.
 ErrorCode LeaderAppender::refusal(int16_t acks, std::string& message) const {
-  if (replica_.in_trouble()) {
+  if (replica_.is_out_of_service()) {
     if (!replica_.has_log()) return ErrorCode::kUnknownTopicOrPartition;
     message = absl::StrCat("this replica is out of service: ", core_.trouble());
     return ErrorCode::kKafkaStorageError;
@@ -46,10 +46,10 @@ ErrorCode LeaderAppender::refusal(int16_t acks, std::string& message) const {
                            core_.min_in_sync());
     return ErrorCode::kNotEnoughReplicas;
   }
-  if (flush_.unflushed_bytes() > replica_.surroundings().unflushed_bytes_max) {
+  if (flush_.unflushed_bytes() > replica_.environment().unflushed_bytes_max) {
     message = absl::StrCat("the disk is behind: ", flush_.unflushed_bytes(),
                            " bytes wait to be made durable, the limit is ",
-                           replica_.surroundings().unflushed_bytes_max);
+                           replica_.environment().unflushed_bytes_max);
     return ErrorCode::kKafkaStorageError;
   }
   return ErrorCode::kNone;

@@ -55,7 +55,7 @@ std::optional<ProduceAnswer> LeaderAppender::reject(const MarkerArgs& args) cons
 std::optional<ProduceAnswer> LeaderAppender::append_marker(const MarkerArgs& args, Instant deadline,
                                                            Executor& loop, ProduceDone& done,
                                                            Outcome& outcome) {
-  if (!replica_.in_trouble()) {
+  if (!replica_.is_out_of_service()) {
     if (const absl::Status known = producers_.ensure_rebuilt(); !known.ok()) {
       replica_.log_failed(known, "reading what producers wrote", outcome);
       return failed_produce(ErrorCode::kKafkaStorageError, std::string(known.message()));

@@ -49,8 +49,8 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
         random_(random.fork("partitions")),
         file_random_(random_->fork("files")),
         checkpoints_(directory),
-        throttles_(options_.surroundings.self),
-        leaders_({options_.surroundings.self, options_.directory_id, options_.fetch_wait,
+        throttles_(options_.environment.self),
+        leaders_({options_.environment.self, options_.directory_id, options_.fetch_wait,
                   options_.fetch_bytes, options_.fetch_response_bytes, options_.lost_leaders,
                   options_.quiet_rechecks},
                  options_.inter_broker_listener, dialer, std::move(fetch_loops), *random_,
@@ -67,13 +67,13 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   std::vector<std::shared_ptr<Partition>> all() const override;
   replication::RateLimit* leader_throttle() override { return &throttles_.outgoing(); }
   SizeReporter* size_reporter() override { return &sizes_; }
-  bool lacks_replicas() const override { return !unmade_.empty(); }
+  bool lacks_replicas() const override { return !awaiting_creation_.empty(); }
   uint64_t restore_files() override;
   void tick() override;
   absl::Status stop() override;
   void stop_compaction() override { *no_compaction_ = true; }
   absl::Status failed() const override {
-    return failed_.ok() ? options_.surroundings.flusher.failed() : failed_;
+    return failed_.ok() ? options_.environment.flusher.failed() : failed_;
   }
 
  private:
@@ -114,10 +114,10 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
 
   static PartitionsOptions with_resources(PartitionsOptions options,
                                           const storage::DataDirectory& directory) {
-    options.surroundings.log_options.checksums = &directory.has_checksums();
-    options.surroundings.verified_data = &directory.has_checksums();
-    if (options.surroundings.log_options.resources == nullptr) {
-      options.surroundings.log_options.resources = std::make_shared<storage::LogResources>();
+    options.environment.log_options.checksums = &directory.has_checksums();
+    options.environment.verified_data = &directory.has_checksums();
+    if (options.environment.log_options.resources == nullptr) {
+      options.environment.log_options.resources = std::make_shared<storage::LogResources>();
     }
     return options;
   }
@@ -130,7 +130,7 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   bool was_sole_replica(const TopicPartition& id, const std::string& topic) const;
   // Corrects the ids in `found`, and adds the sole replicas whose directories are gone.
   absl::Status restore_identities(std::vector<Directory>& found);
-  void doubt_identities(const metadata::Image& image);
+  void verify_topic_ids(const metadata::Image& image);
   void check_last_epochs(const metadata::Image& image);
   void update_topics(const metadata::Image& image, const metadata::Delta& delta, bool all);
   void write_topics();
@@ -148,12 +148,12 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   void begin_creations();
   void begin_retirements();
   void created(const std::vector<NewReplica>& step);
-  void not_made(const Directory& directory, bool exists, const absl::Status& why);
+  void creation_failed(const Directory& directory, bool exists, const absl::Status& why);
   void run_settle_waiters();
   void retire(const TopicPartition& id, bool stray);
   void keep_unassigned(const metadata::Image& image);
   void retire_damaged(const metadata::Image& image, const metadata::Delta& delta);
-  void look_at_damage(const TopicPartition& id, const metadata::PartitionImage& state);
+  void handle_damaged_replica(const TopicPartition& id, const metadata::PartitionImage& state);
   // True if the partition may still need this replica, so an empty log must not replace it.
   bool is_counted_on(const metadata::PartitionImage& state) const;
   void find_lost(const metadata::Image& image);
@@ -167,7 +167,7 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   std::string kept_tail(const std::string& name) const {
     return absl::StrCat(directory_.path(), "/", name, "/journaled");
   }
-  void set_nameless_aside();
+  void retire_without_topic_id();
   void update_settings(const metadata::Image& image, const metadata::Delta& delta, bool all);
   void wanted(const TopicPartition& id) override;
   void add_active(std::shared_ptr<Partition> replica) override;
@@ -178,7 +178,7 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   void note_disk_failure(const absl::Status& status);
 
   // On the upkeep thread.
-  Upkeep keep_up(const std::vector<Shell>& here, bool leftovers);
+  Upkeep run_upkeep(const std::vector<Shell>& here, bool leftovers);
   std::vector<Shell> take_active();
   void remove_deleted(const std::vector<Shell>& active, Instant begun);
   void look_at_retention(const std::vector<Shell>& here, Instant now);
@@ -202,11 +202,11 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   // Metadata loop only.
   SizeReporter sizes_;
   std::map<TopicPartition, Directory> damaged_;  // offline: could not be opened
-  std::set<TopicPartition> unmade_;              // to be created, e.g. once there is space
+  std::set<TopicPartition> awaiting_creation_;   // to be created, e.g. once there is space
   storage::JournaledTails journaled_;            // from the last run; only during recovery
   std::set<Checkpoints::Name> missing_;  // had records at the last run, and no directory now
   std::map<TopicPartition, Checkpoints::Name> lost_;  // the missing ones still assigned here
-  std::vector<Directory> nameless_;                   // without a readable topic id
+  std::vector<Directory> without_topic_id_;           // without a readable topic id
   absl::Status failed_;                               // a disk that failed outside of a flush
   bool judged_ = false;                               // the first valid image has been applied
   Instant written_;                                   // time of the last checkpoint write
@@ -219,9 +219,9 @@ class LocalPartitions final : public Partitions, private LogStarts, private Acti
   std::deque<Retirement> to_retire_;
   std::map<TopicPartition, Fate> creating_;  // the ids in to_create_
   storage::TopicCheckpoint topics_;
-  bool topics_stale_ = false;   // `topics_` is to be written before the next creation
-  bool topics_owed_ = false;    // the last write failed
-  uint64_t damaged_files_ = 0;  // constant after recover()
+  bool topics_stale_ = false;         // `topics_` is to be written before the next creation
+  bool topics_write_failed_ = false;  // the last write failed
+  uint64_t damaged_files_ = 0;        // constant after recover()
   uint64_t queued_ = 0;
   std::deque<std::pair<uint64_t, Task>> settle_waiters_;
   bool stepping_ = false;  // this and the next two: such a job is running

@@ -32,13 +32,13 @@ void LogStartMover::ask_for_start(Outcome& outcome) {
 }
 
 std::optional<Offset> LogStartMover::due() const {
-  if (replica_.in_trouble()) return std::nullopt;
+  if (replica_.is_out_of_service()) return std::nullopt;
   const Offset due = wanted_start();
   return due > log().start() ? std::optional<Offset>(due) : std::nullopt;
 }
 
 bool LogStartMover::move(Offset to, Outcome& outcome) {
-  if (replica_.in_trouble()) return false;
+  if (replica_.is_out_of_service()) return false;
   // Check the target again: a new leader with a different log may have been elected meanwhile.
   to = std::min(to, wanted_start());
   if (to <= log().start()) return false;
@@ -49,7 +49,7 @@ bool LogStartMover::move(Offset to, Outcome& outcome) {
   absl::Status status = log().advance_start(to);
   producers_.log_start_moved();
   if (status.ok() && !planted("partition: a trim keeps the active segment"))
-    status = log().roll_if_spent();
+    status = log().roll_if_all_deleted();
   outcome.dirty = true;
   if (!status.ok()) replica_.log_failed(status, "dropping old records", outcome);
   // Consumers below the new start get an error, and followers learn the new start.
@@ -64,7 +64,7 @@ void LogStartMover::settle(Outcome& outcome) {
     wanted_start_ = asked_start_ = Offset{0};
   }
   answer_deletes(outcome);
-  if (!replica_.in_trouble()) ask_for_start(outcome);
+  if (!replica_.is_out_of_service()) ask_for_start(outcome);
 }
 
 void LogStartMover::tick(Instant now, Outcome& outcome) {
@@ -75,7 +75,7 @@ void LogStartMover::tick(Instant now, Outcome& outcome) {
 // ---- Retention ----
 
 void LogStartMover::look_at_retention(Outcome& outcome) {
-  absl::Status status = log().roll_if_spent();
+  absl::Status status = log().roll_if_all_deleted();
   if (status.ok()) status = log().drop_idle_index();
   if (!status.ok()) {
     replica_.log_failed(status, "closing a segment that is not written to", outcome);

@@ -22,7 +22,7 @@ struct Outcome {
   bool follower_news = false;  // the fetcher or the reporter may have work
   bool became_active = false;  // the replica was quiet, and needs its ticks again
   std::vector<LoopTask> tasks;
-  std::shared_ptr<replication::FollowerNews> news;  // the listener, if `follower_news` is set
+  std::shared_ptr<replication::FollowerListener> news;  // the listener, if `follower_news` is set
   // A timer for the earliest deadline is to be set on this loop.
   Executor* timer_loop = nullptr;
   Instant timer_at;

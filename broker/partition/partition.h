@@ -163,7 +163,7 @@ class Proposer {
   // invariant (S13). Another ISR member must lead.
   virtual void out_of_service(const metadata::TopicPartition& /*id*/, const std::string& /*why*/) {}
   // A replica that was reported out of service, e.g. for lack of space, has now been created.
-  virtual void in_service_after_all(const metadata::TopicPartition& /*id*/) {}
+  virtual void back_in_service(const metadata::TopicPartition& /*id*/) {}
 };
 
 struct PartitionView {  // for tools and metrics
@@ -228,7 +228,7 @@ class ActiveReplicas {
 };
 
 // The services and limits that a partition gets from its broker.
-struct Surroundings {
+struct PartitionEnvironment {
   BrokerId self;
   const Clock& clock;
   storage::FlushScheduler& flusher;
@@ -262,7 +262,7 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   // Takes a recovered log. `high_watermark`: from the checkpoint, a lower bound.
   // Rebuilds the producer state from snapshot and log.
   static absl::StatusOr<std::shared_ptr<Partition>> open(
-      Surroundings surroundings, metadata::TopicPartition id, std::string topic,
+      PartitionEnvironment environment, metadata::TopicPartition id, std::string topic,
       std::unique_ptr<storage::Log> log, Offset high_watermark, metadata::TopicSettings settings);
   ~Partition() override = default;
 

@@ -32,7 +32,7 @@ TEST_F(PartitionFetch, ConsumersNeverReadPastTheHighWatermark) {
 TEST_F(PartitionFetch, S16_AFetchThatSaysSoIsADurableReport) {
   lead(kSelf);
   a.produce({});
-  EXPECT_EQ(copy(a, b), AfterFetch::kGoOnWhenFlushed);
+  EXPECT_EQ(copy(a, b), AfterFetch::kContinueAfterFlush);
   EXPECT_FALSE(b.partition->fetch_position(kSelf)->on_disk);
   run();
   EXPECT_TRUE(b.partition->fetch_position(kSelf)->on_disk);

@@ -74,7 +74,7 @@ TEST_F(PartitionFollow, ProducersAreRememberedWhereACompactedGapReachesBack) {
 }
 
 TEST_F(PartitionFollow, S11_WhenDisksBeginToCountAnIdleFollowerSpeaksOfIts) {
-  struct News final : replication::FollowerNews {
+  struct News final : replication::FollowerListener {
     void flushed(const std::shared_ptr<Follower>&) override { ++heard; }
     int heard = 0;
   };
@@ -83,7 +83,7 @@ TEST_F(PartitionFollow, S11_WhenDisksBeginToCountAnIdleFollowerSpeaksOfIts) {
   lead(kSelf);
   a.produce({.count = 5});
   replicate(a, b);
-  b.partition->set_news(news);
+  b.partition->set_flush_listener(news);
   EXPECT_FALSE(b.partition->report_due(kSelf).has_value());
   image.durability_wanted = metadata::Durability::kDurable;
   commit();

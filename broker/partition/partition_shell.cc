@@ -14,31 +14,31 @@ namespace barnabas::partition {
 using kafka::ErrorCode;
 
 absl::StatusOr<std::shared_ptr<Partition>> Partition::open(
-    Surroundings surroundings, metadata::TopicPartition id, std::string topic,
+    PartitionEnvironment environment, metadata::TopicPartition id, std::string topic,
     std::unique_ptr<storage::Log> log, Offset high_watermark, metadata::TopicSettings settings) {
-  return PartitionShell::open(surroundings, id, std::move(topic), std::move(log), high_watermark,
+  return PartitionShell::open(environment, id, std::move(topic), std::move(log), high_watermark,
                               std::nullopt, std::move(settings));
 }
 
 absl::StatusOr<std::shared_ptr<PartitionShell>> PartitionShell::open(
-    Surroundings surroundings, metadata::TopicPartition id, std::string topic,
+    PartitionEnvironment environment, metadata::TopicPartition id, std::string topic,
     std::unique_ptr<storage::Log> log, Offset high_watermark, std::optional<Lineage> lineage,
     metadata::TopicSettings settings) {
   // The checkpoint is only a past high watermark, so clamp it to the log's range. Records lost in
   // an unclean stop must be replicated again.
   const Offset mark = std::clamp(high_watermark, log->start(), log->end());
-  auto shell = std::make_shared<PartitionShell>(surroundings, id, std::move(topic), std::move(log),
+  auto shell = std::make_shared<PartitionShell>(environment, id, std::move(topic), std::move(log),
                                                 mark, lineage, std::move(settings));
   MutexLock lock(shell->mutex_);
   RETURN_IF_ERROR(shell->producers_.rebuild());
   return shell;
 }
 
-PartitionShell::PartitionShell(Surroundings surroundings, metadata::TopicPartition id,
+PartitionShell::PartitionShell(PartitionEnvironment environment, metadata::TopicPartition id,
                                std::string topic, std::unique_ptr<storage::Log> log,
                                Offset high_watermark, std::optional<Lineage> lineage,
                                metadata::TopicSettings settings)
-    : context_{surroundings, id, std::move(topic)},
+    : context_{environment, id, std::move(topic)},
       replica_(context_, std::move(log), high_watermark, lineage, std::move(settings)),
       flush_(replica_),
       recovery_point_(replica_),
@@ -64,10 +64,10 @@ void PartitionShell::settle(Outcome& outcome) {
 
 void PartitionShell::carry_out(Outcome outcome) {
   std::shared_ptr<Partition> self = shared_from_this();
-  if (outcome.became_active && context_.surroundings.active != nullptr) {
-    context_.surroundings.active->add_active(self);
+  if (outcome.became_active && context_.environment.active != nullptr) {
+    context_.environment.active->add_active(self);
   }
-  if (outcome.dirty) context_.surroundings.flusher.dirty(self);
+  if (outcome.dirty) context_.environment.flusher.dirty(self);
   for (const Delivery& late : outcome.deliveries) count_failure(late.answer);
   if (!outcome.deliveries.empty()) deliver(std::move(outcome.deliveries));
   for (auto& [loop, task] : outcome.tasks) loop->post(std::move(task));
@@ -75,15 +75,15 @@ void PartitionShell::carry_out(Outcome outcome) {
     if (std::shared_ptr<Waiter> alive = waiter.lock()) alive->wake();
   }
   if (outcome.effects.propose.has_value()) {
-    context_.surroundings.proposer.propose(std::move(*outcome.effects.propose));
+    context_.environment.proposer.propose(std::move(*outcome.effects.propose));
   }
   if (outcome.news != nullptr) {
     outcome.news->flushed(std::static_pointer_cast<PartitionShell>(self));
   }
   if (outcome.timer_loop != nullptr) set_deadline_timer(*outcome.timer_loop, outcome.timer_at);
   if (!outcome.start_due) return;
-  if (context_.surroundings.log_starts != nullptr) {
-    context_.surroundings.log_starts->wanted(context_.id);
+  if (context_.environment.log_starts != nullptr) {
+    context_.environment.log_starts->wanted(context_.id);
   } else if (const std::optional<Offset> to = start_due()) {
     move_log_start(*to);
   }
@@ -125,7 +125,7 @@ void PartitionShell::proposal_answered(const InSyncProposal& proposal,
   Outcome outcome;
   {
     MutexLock lock(mutex_);
-    if (replica_.in_trouble()) return;
+    if (replica_.is_out_of_service()) return;
     replica_.core().answered(proposal, error, replica_.log_view(), replica_.clock().now(),
                              outcome.effects);
     settle(outcome);
@@ -172,7 +172,7 @@ std::optional<ProduceAnswer> PartitionShell::take(WorkAllowance& allowance, cons
   }
 
   CheckedBatch checked;
-  const WallTime now = context_.surroundings.clock.wall();
+  const WallTime now = context_.environment.clock.wall();
   if (auto error = validate_produce(records.view(), *settings, now, checked, &allowance)) {
     if (allowance.is_exceeded) return std::nullopt;
     const auto batch = kafka::BatchView::parse(records.view());
@@ -329,9 +329,9 @@ std::optional<int64_t> PartitionShell::timestamp_near(Offset offset) {
 
 // ---- Following ----
 
-void PartitionShell::set_news(std::weak_ptr<FollowerNews> news) {
+void PartitionShell::set_flush_listener(std::weak_ptr<FollowerListener> news) {
   MutexLock lock(mutex_);
-  follower_.set_news(std::move(news));
+  follower_.set_flush_listener(std::move(news));
 }
 
 std::optional<FetchPosition> PartitionShell::fetch_position(BrokerId leader) {
@@ -393,13 +393,13 @@ CheckpointView PartitionShell::checkpoint() {
   const CheckpointView out = recovery_point_.checkpoint(flush_.restart_pending());
   producers_.at_checkpoint(flush_.appended_bytes());
   // The index only speeds up the next start, and the next checkpoint retries.
-  if (!replica_.in_trouble()) {
-    replica_.log().save_index(context_.surroundings.rescan_bytes).IgnoreError();
+  if (!replica_.is_out_of_service()) {
+    replica_.log().save_index(context_.environment.rescan_bytes).IgnoreError();
   }
   return out;
 }
 
-void PartitionShell::set_promised(Offset recovery_point) {
+void PartitionShell::set_recovery_point(Offset recovery_point) {
   MutexLock lock(mutex_);
   recovery_point_.set(recovery_point);
 }
@@ -408,14 +408,14 @@ void PartitionShell::set_promised(Offset recovery_point) {
 
 void PartitionShell::with_log(absl::FunctionRef<void(storage::Log&)> use) {
   MutexLock lock(mutex_);
-  if (!replica_.in_trouble()) use(replica_.log());
+  if (!replica_.is_out_of_service()) use(replica_.log());
 }
 
 void PartitionShell::change_log(absl::FunctionRef<absl::Status(storage::Log&)> use) {
   Outcome outcome;
   {
     MutexLock lock(mutex_);
-    if (replica_.in_trouble()) return;
+    if (replica_.is_out_of_service()) return;
     const absl::Status status = use(replica_.log());
     if (!status.ok()) replica_.log_failed(status, "repairing", outcome);
     read_repaired(outcome);
@@ -430,7 +430,7 @@ uint64_t PartitionShell::restore_derived_files(Offset segment, bool whole_log) {
   absl::StatusOr<uint64_t> restored;
   {
     MutexLock lock(mutex_);
-    if (replica_.in_trouble()) return 0;
+    if (replica_.is_out_of_service()) return 0;
     restored = producers_.restore_files(segment, whole_log);
     if (!restored.ok()) replica_.read_failed(restored.status(), "checking files", outcome);
     outcome.dirty = whole_log || restored.value_or(0) > 0;
@@ -448,7 +448,8 @@ absl::Status PartitionShell::close() {
   {
     MutexLock lock(mutex_);
     if (!replica_.has_log()) return absl::OkStatus();
-    if (replica_.in_trouble()) return absl::FailedPreconditionError(replica_.core().trouble());
+    if (replica_.is_out_of_service())
+      return absl::FailedPreconditionError(replica_.core().trouble());
     producers_.before_close();
     status = replica_.log().close();
     replica_.core().fence("closed", outcome.effects);

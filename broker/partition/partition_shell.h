@@ -49,7 +49,7 @@ class PartitionShell final : public Partition, public Follower {
  public:
   // As Partition::open(); `lineage`: the one that the checkpointed high watermark belongs to.
   static absl::StatusOr<std::shared_ptr<PartitionShell>> open(
-      Surroundings surroundings, metadata::TopicPartition id, std::string topic,
+      PartitionEnvironment environment, metadata::TopicPartition id, std::string topic,
       std::unique_ptr<storage::Log> log, Offset high_watermark, std::optional<Lineage> lineage,
       metadata::TopicSettings settings);
 
@@ -58,7 +58,8 @@ class PartitionShell final : public Partition, public Follower {
               const std::map<BrokerId, BrokerEpoch>& epochs) override;
   void update_settings(const metadata::TopicSettings& settings) override;
   void tick() override;
-  // As tick(). False: the replica is quiet, and Surroundings::active is told when that ends.
+  // As tick(). False: the replica is quiet, and PartitionEnvironment::active is told when that
+  // ends.
   bool tick_active();
   bool quiet() const;
   // Removes one more deleted file whose delay has passed, as tick() does. False if none is due.
@@ -108,7 +109,7 @@ class PartitionShell final : public Partition, public Follower {
   void flushed(const storage::FlushTicket& ticket, const absl::Status& status) override;
 
   // ---- Follower ----
-  void set_news(std::weak_ptr<FollowerNews> news) override;
+  void set_flush_listener(std::weak_ptr<FollowerListener> news) override;
   std::optional<FetchPosition> fetch_position(BrokerId leader) override;
   AfterFetch fetched(BrokerId leader, const FetchPosition& asked, const FetchedData& data) override;
   std::optional<DurableReport> report_due(BrokerId leader) override;
@@ -135,7 +136,7 @@ class PartitionShell final : public Partition, public Follower {
   // The values to checkpoint now. `valid` is false if the replica has no log.
   CheckpointView checkpoint();
   // Sets the recovery point that was loaded at startup. It holds until it is lowered.
-  void set_promised(Offset recovery_point);
+  void set_recovery_point(Offset recovery_point);
 
   // ---- For the broker ----
   // Not OK if a write or an fsync has failed, which affects the whole data directory.
@@ -146,7 +147,7 @@ class PartitionShell final : public Partition, public Follower {
   metadata::PartitionImage committed() const;
   BrokerId leader() const;
 
-  PartitionShell(Surroundings surroundings, metadata::TopicPartition id, std::string topic,
+  PartitionShell(PartitionEnvironment environment, metadata::TopicPartition id, std::string topic,
                  std::unique_ptr<storage::Log> log, Offset high_watermark,
                  std::optional<Lineage> lineage, metadata::TopicSettings settings);
 

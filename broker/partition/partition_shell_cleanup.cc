@@ -18,7 +18,7 @@ void PartitionShell::tick() {
   std::vector<storage::DeletedFile> deleted;
   {
     MutexLock lock(mutex_);
-    if (replica_.in_trouble()) return;
+    if (replica_.is_out_of_service()) return;
     const Instant now = replica_.clock().now();
     deleted = replica_.tick(now, outcome);
     if (const absl::Status status = producers_.tick(); !status.ok()) {
@@ -52,7 +52,7 @@ bool PartitionShell::quiet() const {
 }
 
 bool PartitionShell::has_upkeep_work() const {
-  return replica_.in_trouble() || replica_.core().needs_ticks(replica_.log_view()) ||
+  return replica_.is_out_of_service() || replica_.core().needs_ticks(replica_.log_view()) ||
          flush_.unflushed_bytes() > 0 || replica_.log().has_deletions() ||
          log_start_.due().has_value();
 }
@@ -61,7 +61,7 @@ bool PartitionShell::remove_deleted() {
   std::vector<storage::DeletedFile> deleted;
   {
     MutexLock lock(mutex_);
-    if (replica_.in_trouble()) return false;
+    if (replica_.is_out_of_service()) return false;
     deleted = replica_.take_deleted();
   }
   for (const storage::DeletedFile& file : deleted) remove(file);
@@ -74,7 +74,7 @@ void PartitionShell::remove(const storage::DeletedFile& file) {
   Outcome outcome;
   {
     MutexLock lock(mutex_);
-    if (replica_.in_trouble()) return;
+    if (replica_.is_out_of_service()) return;
     replica_.log_failed(status, "removing deleted files", outcome);
     settle(outcome);
   }
@@ -87,7 +87,7 @@ void PartitionShell::look_at_retention() {
   Outcome outcome;
   {
     MutexLock lock(mutex_);
-    if (replica_.in_trouble()) return;
+    if (replica_.is_out_of_service()) return;
     log_start_.look_at_retention(outcome);
     settle(outcome);
   }

@@ -50,7 +50,7 @@ ErrorCode PartitionShell::check_marker(const MarkerArgs& args) {
 ActiveProducers PartitionShell::describe_producers() {
   MutexLock lock(mutex_);
   if (!replica_.has_log()) return {.error = ErrorCode::kUnknownTopicOrPartition};
-  if (replica_.in_trouble()) return {.error = ErrorCode::kKafkaStorageError};
+  if (replica_.is_out_of_service()) return {.error = ErrorCode::kKafkaStorageError};
   return {.producers = producers_.state().describe()};
 }
 
@@ -60,12 +60,12 @@ void PartitionShell::patch_log(bool transactional,
   Outcome outcome;
   {
     MutexLock lock(mutex_);
-    if (replica_.in_trouble()) return;
+    if (replica_.is_out_of_service()) return;
     const bool affected = producers_.is_affected_by_patch(transactional);
     absl::Status status = affected ? replica_.log().drop_snapshots() : absl::OkStatus();
     if (status.ok()) status = use(replica_.log());
     if (!status.ok()) replica_.log_failed(status, "repairing", outcome);
-    if (affected && !replica_.in_trouble()) {
+    if (affected && !replica_.is_out_of_service()) {
       status = producers_.reread_transactions();
       if (!status.ok()) replica_.read_failed(status, "reading transactions", outcome);
       waiters_.wake_consumers(outcome);
@@ -79,7 +79,7 @@ void PartitionShell::patch_log(bool transactional,
 }
 
 void PartitionShell::read_repaired(Outcome& outcome) {
-  if (replica_.in_trouble()) return;
+  if (replica_.is_out_of_service()) return;
   const absl::StatusOr<bool> looked = producers_.read_repaired();
   if (!looked.ok()) replica_.read_failed(looked.status(), "reading transactions", outcome);
   // The last stable offset may have moved.

@@ -19,10 +19,10 @@ absl::StatusOr<LocalPartitions::Shell> LocalPartitions::open(
     const TopicPartition& id, const std::string& topic, const std::string& path, Origin origin,
     Checkpoints::Known known, const metadata::TopicSettings& settings) {
   const bool clean = origin == Origin::kCleanStop;
-  storage::LogOptions log_options = options_.surroundings.log_options;
+  storage::LogOptions log_options = options_.environment.log_options;
   storage::RecoveryHints hints{clean, known.recovery_point, known.log_start.value_or(Offset{0})};
-  hints.keep_gaps = options_.surroundings.damage != nullptr;
-  hints.least_skipped_bytes = options_.surroundings.rescan_bytes;
+  hints.keep_gaps = options_.environment.damage != nullptr;
+  hints.least_skipped_bytes = options_.environment.rescan_bytes;
   hints.just_created = origin == Origin::kJustCreated;
   hints.sole_replica = was_sole_replica(id, topic) && !hints.just_created;
   const auto journaled = journaled_.find({id.topic, id.index});
@@ -44,14 +44,14 @@ absl::StatusOr<LocalPartitions::Shell> LocalPartitions::open(
       << path << ": the last stop left " << report.cut_bytes << " bytes behind offset "
       << report.cut_at << " that do not hold together; nothing of them was committed here"
       << (report.sound_batches_cut ? ", though some were whole" : "");
-  Surroundings around = options_.surroundings;
+  PartitionEnvironment around = options_.environment;
   around.recovery_points = &checkpoints_;
   around.log_starts = this;
   around.active = this;
   ASSIGN_OR_RETURN(Shell shell,
                    PartitionShell::open(around, id, topic, std::move(log), known.high_watermark,
                                         known.lineage, settings));
-  shell->set_promised(known.recovery_point);
+  shell->set_recovery_point(known.recovery_point);
   return shell;
 }
 
@@ -80,7 +80,7 @@ absl::Status LocalPartitions::recover(bool clean) {
     const Directory& directory = found[i];
     // A power cut came before the topic id was on disk, and so before any of the records were.
     if (directory.topic_id.is_none()) {
-      nameless_.push_back(directory);
+      without_topic_id_.push_back(directory);
       continue;
     }
     missing_.erase({directory.topic, directory.partition});
@@ -96,7 +96,7 @@ absl::Status LocalPartitions::recover(bool clean) {
                  << ". This replica is offline; the others of its partition go on. If one of them"
                  << " leads, this one is set aside and copied anew from there.";
       damaged_[id] = directory;
-      options_.surroundings.proposer.out_of_service(id, std::string(opened.status().message()));
+      options_.environment.proposer.out_of_service(id, std::string(opened.status().message()));
       continue;
     }
     set_shell(id, *std::move(opened));
@@ -151,12 +151,12 @@ absl::Status LocalPartitions::settle_journals() {
 
 std::set<TopicPartition> LocalPartitions::concerned(const metadata::Image& image,
                                                     const metadata::Delta& delta, bool all) const {
-  const BrokerId self = options_.surroundings.self;
+  const BrokerId self = options_.environment.self;
   if (all || !delta.brokers.empty()) {
     const std::vector<TopicPartition> assigned = image.partitions_of(self);
     return {assigned.begin(), assigned.end()};
   }
-  std::set<TopicPartition> out = unmade_;
+  std::set<TopicPartition> out = awaiting_creation_;
   for (const TopicPartition& id : delta.partitions) {
     const metadata::PartitionImage* state = image.partition(id);
     const bool assigned = state != nullptr && state->has_replica(self);
@@ -177,9 +177,9 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
   // The first valid image is applied in full, since all earlier ones were skipped.
   const bool all = delta.whole || !judged_;
   if (!std::exchange(judged_, true)) {
-    doubt_identities(image);
+    verify_topic_ids(image);
     check_last_epochs(image);
-    set_nameless_aside();
+    retire_without_topic_id();
     find_lost(image);
     keep_unassigned(image);
   }
@@ -192,7 +192,7 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
   }
   for (const TopicPartition& id : changed) {
     const metadata::PartitionImage* state = image.partition(id);
-    if (state != nullptr && state->has_replica(options_.surroundings.self)) continue;
+    if (state != nullptr && state->has_replica(options_.environment.self)) continue;
     // A topic counts as deleted only if the deletion was seen. A whole image that lacks the topic
     // may belong to another cluster, or may have been restored (S8).
     retire(id, /*stray=*/!delta.removed_topics.contains(id.topic) && state == nullptr);
@@ -202,7 +202,7 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
     if (!all && !delta.removed_topics.contains(id.topic) && !delta.partitions.contains(id))
       continue;
     const metadata::PartitionImage* state = image.partition(id);
-    if (state != nullptr && state->has_replica(options_.surroundings.self)) {
+    if (state != nullptr && state->has_replica(options_.environment.self)) {
       fate = Fate::kWanted;
     } else if (state != nullptr || delta.removed_topics.contains(id.topic)) {
       fate = Fate::kDeleted;
@@ -218,8 +218,8 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
   const bool throttles_changed = throttles_.read_settings(image, delta, all);
   for (const TopicPartition& id : concerned(image, delta, all || throttles_changed)) {
     const metadata::PartitionImage* state = image.partition(id);
-    if (state == nullptr || !state->has_replica(options_.surroundings.self)) continue;
-    look_at_damage(id, *state);
+    if (state == nullptr || !state->has_replica(options_.environment.self)) continue;
+    handle_damaged_replica(id, *state);
     const Shell here = shell(id);
     if (here == nullptr) {
       if (!is_lost(id, *state)) queue_creation(id);
@@ -230,9 +230,9 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
   }
   const auto not_ours = [&](const TopicPartition& id) {
     const metadata::PartitionImage* state = image.partition(id);
-    return state == nullptr || !state->has_replica(options_.surroundings.self);
+    return state == nullptr || !state->has_replica(options_.environment.self);
   };
-  std::erase_if(unmade_, not_ours);
+  std::erase_if(awaiting_creation_, not_ours);
   std::erase_if(lost_, [&](const auto& lost) { return not_ours(lost.first); });
   leaders_.commit(image, own_epoch);
   next_step();
@@ -266,7 +266,7 @@ void LocalPartitions::retire_damaged(const metadata::Image& image, const metadat
   for (auto entry = damaged_.begin(); entry != damaged_.end();) {
     const auto& [id, directory] = *entry;
     const metadata::PartitionImage* state = image.partition(id);
-    if (state != nullptr && state->has_replica(options_.surroundings.self)) {
+    if (state != nullptr && state->has_replica(options_.environment.self)) {
       ++entry;
       continue;
     }
@@ -285,8 +285,8 @@ void LocalPartitions::retire_damaged(const metadata::Image& image, const metadat
 // incarnation that could prove it in sync. A replica found damaged later waits for the next start,
 // because the leader may be about to propose it for the ISR based on its earlier reports, and an
 // empty log would then count as in sync.
-void LocalPartitions::look_at_damage(const TopicPartition& id,
-                                     const metadata::PartitionImage& state) {
+void LocalPartitions::handle_damaged_replica(const TopicPartition& id,
+                                             const metadata::PartitionImage& state) {
   const auto unopened = damaged_.find(id);
   const Shell here = shell(id);
   if (unopened == damaged_.end() && (here == nullptr || !here->damaged())) return;
@@ -306,11 +306,11 @@ void LocalPartitions::look_at_damage(const TopicPartition& id,
   queue_retirement(unopened->second, /*stray=*/true);
   damaged_.erase(unopened);
   // Recreate it like a replica that lacked space, which also reports it back in service.
-  unmade_.insert(id);
+  awaiting_creation_.insert(id);
 }
 
 bool LocalPartitions::is_counted_on(const metadata::PartitionImage& state) const {
-  const BrokerId self = options_.surroundings.self;
+  const BrokerId self = options_.environment.self;
   const auto names_self = [self](const std::vector<BrokerId>& brokers) {
     return std::find(brokers.begin(), brokers.end(), self) != brokers.end();
   };
@@ -323,7 +323,7 @@ bool LocalPartitions::is_counted_on(const metadata::PartitionImage& state) const
 void LocalPartitions::find_lost(const metadata::Image& image) {
   const std::set<Checkpoints::Name> missing = std::exchange(missing_, {});
   if (missing.empty()) return;
-  for (const TopicPartition& id : image.partitions_of(options_.surroundings.self)) {
+  for (const TopicPartition& id : image.partitions_of(options_.environment.self)) {
     const Checkpoints::Name name{image.topic(id.topic)->name, id.index.value()};
     const metadata::PartitionImage& state = *image.partition(id);
     // In `replicated` mode, a power cut may lose a directory that held committed records. A sole
@@ -336,7 +336,7 @@ void LocalPartitions::find_lost(const metadata::Image& image) {
                << " is gone, and held committed records; usual cause: a file system that was "
                   "repaired, or files that were removed by hand. This replica is offline until "
                   "another one leads, and is then copied anew from there";
-    options_.surroundings.proposer.out_of_service(id, absl::StrCat(lost, " is gone"));
+    options_.environment.proposer.out_of_service(id, absl::StrCat(lost, " is gone"));
   }
 }
 
@@ -346,7 +346,7 @@ bool LocalPartitions::is_lost(const TopicPartition& id, const metadata::Partitio
   if (is_counted_on(state)) return true;
   lost_.erase(id);
   // Recreate it like a replica that lacked space, which also reports it back in service.
-  unmade_.insert(id);
+  awaiting_creation_.insert(id);
   return false;
 }
 
@@ -360,8 +360,8 @@ std::set<Checkpoints::Name> LocalPartitions::without_log() const {
   return names;
 }
 
-void LocalPartitions::set_nameless_aside() {
-  for (const Directory& directory : std::exchange(nameless_, {})) {
+void LocalPartitions::retire_without_topic_id() {
+  for (const Directory& directory : std::exchange(without_topic_id_, {})) {
     LOG(WARNING) << directory.name << " does not say which topic it belongs to: it is set aside";
     queue_retirement(directory, /*stray=*/true);
   }
@@ -386,7 +386,7 @@ void LocalPartitions::update_settings(const metadata::Image& image, const metada
     if (known == settings.end()) {
       known = settings
                   .emplace(shell->topic(), metadata::topic_settings(image, shell->topic(),
-                                                                    options_.surroundings.self,
+                                                                    options_.environment.self,
                                                                     options_.topic_defaults))
                   .first;
     }

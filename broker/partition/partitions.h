@@ -36,7 +36,7 @@ struct RecoveryProgress {
 };
 
 struct PartitionsOptions {
-  Surroundings surroundings;  // for each partition
+  PartitionEnvironment environment;  // for each partition
   Uuid directory_id;
   std::string inter_broker_listener;  // which listener name of another broker to dial
   Duration fetch_wait{std::chrono::milliseconds(500)};  // replica.fetch.wait.max.ms

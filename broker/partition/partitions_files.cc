@@ -74,7 +74,7 @@ void LocalPartitions::next_step() {
 // Recovered metadata may be older than this directory, so a replica that it does not assign to this
 // broker may be the only copy of its records.
 void LocalPartitions::keep_unassigned(const metadata::Image& image) {
-  const BrokerId self = options_.surroundings.self;
+  const BrokerId self = options_.environment.self;
   if (!metadata::may_hold_unknown_replicas(image, self)) return;
   const auto keep = [&](const TopicPartition& id, const Directory& directory) {
     const metadata::PartitionImage* state = image.partition(id);
@@ -143,7 +143,7 @@ void LocalPartitions::begin_creations() {
     const bool same_topic = !step.empty() && step.back().id.topic == creation.id.topic;
     metadata::TopicSettings settings =
         same_topic ? step.back().settings
-                   : metadata::topic_settings(*image_, topic, options_.surroundings.self,
+                   : metadata::topic_settings(*image_, topic, options_.environment.self,
                                               options_.topic_defaults);
     step.push_back({.id = creation.id, .topic = topic, .settings = std::move(settings)});
   }
@@ -168,7 +168,7 @@ void LocalPartitions::create_directories(std::vector<NewReplica>& step) {
     replica.has_directory = true;
     return open(replica.id, replica.topic, path, Origin::kJustCreated, {}, replica.settings);
   };
-  const Clock& clock = options_.surroundings.clock;
+  const Clock& clock = options_.environment.clock;
   const Instant begun = clock.now();
   auto next = step.begin();
   do {
@@ -194,21 +194,21 @@ void LocalPartitions::created(const std::vector<NewReplica>& step) {
       continue;
     }
     if (!replica.opened.ok()) {
-      not_made(directory, replica.has_directory, replica.opened.status());
+      creation_failed(directory, replica.has_directory, replica.opened.status());
       continue;
     }
     const Shell& here = *replica.opened;
     const auto [known, is_new] = settings.try_emplace(replica.id.topic);
     if (is_new) {
-      known->second = metadata::topic_settings(image, replica.topic, options_.surroundings.self,
+      known->second = metadata::topic_settings(image, replica.topic, options_.environment.self,
                                                options_.topic_defaults);
     }
     const metadata::PartitionImage& state = *image.partition(replica.id);
     here->update_settings(known->second);
     here->update(state, own_epoch_, epochs_);
     leaders_.follow(here, state, throttles_.update(image, replica.id, state));
-    if (unmade_.erase(replica.id) > 0) {
-      options_.surroundings.proposer.in_service_after_all(replica.id);
+    if (awaiting_creation_.erase(replica.id) > 0) {
+      options_.environment.proposer.back_in_service(replica.id);
     }
     published.partitions.insert(replica.id);
     set_shell(replica.id, here);
@@ -221,16 +221,17 @@ void LocalPartitions::created(const std::vector<NewReplica>& step) {
 }
 
 // Retries the creation after a full disk. Other errors do not go away by themselves.
-void LocalPartitions::not_made(const Directory& directory, bool exists, const absl::Status& why) {
+void LocalPartitions::creation_failed(const Directory& directory, bool exists,
+                                      const absl::Status& why) {
   const TopicPartition id{directory.topic_id, PartitionIndex(directory.partition)};
   const bool no_space = absl::IsResourceExhausted(why);
   if (no_space && exists) queue_retirement(directory, /*stray=*/false);
   if (is_disk_failure(why)) {
     failed_ = why;
   } else {
-    options_.surroundings.proposer.out_of_service(id, std::string(why.message()));
+    options_.environment.proposer.out_of_service(id, std::string(why.message()));
   }
-  if (no_space && !unmade_.insert(id).second) return;  // already logged
+  if (no_space && !awaiting_creation_.insert(id).second) return;  // already logged
   LOG(ERROR) << "cannot make the replica " << directory.name << " in " << directory_.path() << ": "
              << why.message()
              << (no_space ? "; it is made once there is room"

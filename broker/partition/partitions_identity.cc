@@ -62,7 +62,7 @@ absl::Status LocalPartitions::restore_identities(std::vector<Directory>& found) 
 // ---- At the first image ----
 
 // Without a topic checkpoint, only the metadata shows that a directory's id is damaged.
-void LocalPartitions::doubt_identities(const metadata::Image& image) {
+void LocalPartitions::verify_topic_ids(const metadata::Image& image) {
   const auto doubt = [&](Directory directory) {
     const metadata::TopicImage* topic = image.topic_by_name(directory.topic);
     if (topic == nullptr || !storage::is_damaged_id(directory.topic_id, topic->id) ||
@@ -71,7 +71,7 @@ void LocalPartitions::doubt_identities(const metadata::Image& image) {
     }
     const TopicPartition id{topic->id, PartitionIndex(directory.partition)};
     const metadata::PartitionImage* state = image.partition(id);
-    if (state == nullptr || !state->has_replica(options_.surroundings.self)) return false;
+    if (state == nullptr || !state->has_replica(options_.environment.self)) return false;
     // A power cut may lose the topic id of a new replica, or of any in `replicated` mode.
     const bool had_records = missing_.contains({directory.topic, directory.partition}) &&
                              state->durability == metadata::Durability::kDurable;
@@ -80,13 +80,13 @@ void LocalPartitions::doubt_identities(const metadata::Image& image) {
                << " is damaged: it should name the topic id " << topic->id
                << ". This replica is offline until another one leads, and is then copied from "
                   "there. If it is the only one, correct the file and restart the broker";
-    options_.surroundings.proposer.out_of_service(id, "its partition.metadata is damaged");
+    options_.environment.proposer.out_of_service(id, "its partition.metadata is damaged");
     missing_.erase({directory.topic, directory.partition});
     directory.topic_id = topic->id;
     damaged_[id] = std::move(directory);
     return true;
   };
-  std::erase_if(nameless_, doubt);
+  std::erase_if(without_topic_id_, doubt);
   for (const Shells all = shells(); const Shell& here : *all) {
     const TopicPartition& id = here->id();
     if (image.topic(id.topic) != nullptr || !doubt({directory_name(here->topic(), id.index),
@@ -99,7 +99,7 @@ void LocalPartitions::doubt_identities(const metadata::Image& image) {
 }
 
 void LocalPartitions::check_last_epochs(const metadata::Image& image) {
-  const BrokerId self = options_.surroundings.self;
+  const BrokerId self = options_.environment.self;
   if (metadata::may_hold_unknown_replicas(image, self)) return;
   for (const Shells all = shells(); const Shell& here : *all) {
     const metadata::PartitionImage* state = image.partition(here->id());
@@ -117,7 +117,7 @@ void LocalPartitions::check_last_epochs(const metadata::Image& image) {
 void LocalPartitions::update_topics(const metadata::Image& image, const metadata::Delta& delta,
                                     bool all) {
   if (!metadata::is_finalized(image, metadata::Level::kVerifiedData)) return;
-  const BrokerId self = options_.surroundings.self;
+  const BrokerId self = options_.environment.self;
   std::set<Uuid> changed;
   const auto note = [&](const auto& partitions) {
     for (const TopicPartition& id : partitions) changed.insert(changed.end(), id.topic);
@@ -156,7 +156,7 @@ void LocalPartitions::write_topics() {
   topics_stale_ = false;
   files_.run([this, topics = topics_]() -> Task {
     return [this, status = directory_.write_topics(topics)] {
-      topics_owed_ = !status.ok();
+      topics_write_failed_ = !status.ok();
       note_disk_failure(status);
       stepping_ = false;
       next_step();

@@ -203,10 +203,10 @@ TEST_F(PartitionsTest, S18_ADiskThatFailsDuringRecoveryIsAFailedDiskAndNotADamag
   transport = std::make_unique<SimTransport>(network, "broker");
   directory = *storage::DataDirectory::open(disk, kPath, 1, *random);
   flusher = std::make_unique<storage::FlushScheduler>(disk, *loop);
-  partitions = Partitions::make({.surroundings = {.self = kSelf,
-                                                  .clock = loop->clock(),
-                                                  .flusher = *flusher,
-                                                  .proposer = proposer},
+  partitions = Partitions::make({.environment = {.self = kSelf,
+                                                 .clock = loop->clock(),
+                                                 .flusher = *flusher,
+                                                 .proposer = proposer},
                                  .directory_id = directory->identity().directory_id,
                                  .inter_broker_listener = "INTERNAL"},
                                 disk, *directory, *transport, *loop, {loop}, *random);

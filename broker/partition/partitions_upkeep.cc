@@ -33,20 +33,21 @@ void report_upkeep(const PartitionsOptions& options, const char* job, const absl
 
 void LocalPartitions::tick() {
   const Shells here = shells();
-  const Instant now = options_.surroundings.clock.now();
+  const Instant now = options_.environment.clock.now();
   if (now - leftovers_at_ >= kLeftoversEvery) {
     leftovers_at_ = now;
     leftovers_ = true;
   }
   if (!std::exchange(keeping_up_, true)) {
     upkeep_.run([this, here, leftovers = std::exchange(leftovers_, false)]() -> Task {
-      return [this, result = keep_up(*here, leftovers)] {
+      return [this, result = run_upkeep(*here, leftovers)] {
         keeping_up_ = false;
         checkpoints_stale_ |= result.any_active;
         leftovers_ |= result.leftovers;
         if (failed_.ok()) failed_ = result.disk_failure;
         // If the replica was already dispensable, no further metadata change triggers this check.
-        for (const Shell& shell : result.damaged) look_at_damage(shell->id(), shell->committed());
+        for (const Shell& shell : result.damaged)
+          handle_damaged_replica(shell->id(), shell->committed());
         for (const auto& [id, bytes] : result.sizes) {
           if (sizes_.size(id) != bytes && shell(id) != nullptr) sizes_.set_size(id, bytes);
         }
@@ -54,7 +55,7 @@ void LocalPartitions::tick() {
       };
     });
   }
-  if (std::exchange(topics_owed_, false)) {
+  if (std::exchange(topics_write_failed_, false)) {
     topics_stale_ = true;
     next_step();
   }
@@ -78,7 +79,8 @@ std::vector<LocalPartitions::Shell> LocalPartitions::take_active() {
   return taken;
 }
 
-LocalPartitions::Upkeep LocalPartitions::keep_up(const std::vector<Shell>& here, bool leftovers) {
+LocalPartitions::Upkeep LocalPartitions::run_upkeep(const std::vector<Shell>& here,
+                                                    bool leftovers) {
   Upkeep result;
   for (size_t i = 0; i < std::min(here.size(), options_.quiet_rechecks); ++i) {
     const Shell& shell = here[next_quiet_++ % here.size()];
@@ -94,7 +96,7 @@ LocalPartitions::Upkeep LocalPartitions::keep_up(const std::vector<Shell>& here,
   ticked_ += active.size();
   result.measured_all = ticked_ >= here.size();
   result.any_active = !active.empty();
-  const Instant now = options_.surroundings.clock.now();
+  const Instant now = options_.environment.clock.now();
   remove_deleted(active, now);
   look_at_retention(here, now);
   if (!leftovers) return result;
@@ -114,7 +116,7 @@ void LocalPartitions::write_checkpoints(Shells here, Instant now) {
       checkpoints_stale_ |= !status.ok();
       checkpointing_ = false;
       // On a very slow disk the files thread still gets a pause for its other jobs.
-      written_ = std::max(now, options_.surroundings.clock.now() - kCheckpointsEvery / 2);
+      written_ = std::max(now, options_.environment.clock.now() - kCheckpointsEvery / 2);
       note_disk_failure(status);
       report_upkeep(options_, "writing checkpoints", status);
     };
@@ -128,7 +130,7 @@ void LocalPartitions::note_disk_failure(const absl::Status& status) {
 // Removes the files that retention has marked as deleted, for at most kMoment: the next tick must
 // check follower lag on time.
 void LocalPartitions::remove_deleted(const std::vector<Shell>& active, Instant begun) {
-  const Clock& clock = options_.surroundings.clock;
+  const Clock& clock = options_.environment.clock;
   for (size_t i = 0; i < active.size(); ++i) {
     const Shell& shell = active[next_deleted_ % active.size()];
     while (shell->remove_deleted()) {
@@ -142,7 +144,7 @@ void LocalPartitions::remove_deleted(const std::vector<Shell>& active, Instant b
 // Works for about kMoment, and leaves the rest to the next tick.
 absl::StatusOr<bool> LocalPartitions::remove_leftovers() {
   constexpr size_t kFilesAtOnce = 64;
-  const Clock& clock = options_.surroundings.clock;
+  const Clock& clock = options_.environment.clock;
   const Instant begun = clock.now();
   bool more = false;
   do {
@@ -209,7 +211,7 @@ void LocalPartitions::look_at_compaction(Shells here, Instant now) {
       const std::chrono::seconds throttle(
           io_bytes / static_cast<uint64_t>(options_.compaction_bytes_per_second));
       const Duration pause = next == 0 ? options_.compaction_pause : Duration::zero();
-      compaction_at_ = std::max<Instant>(options_.surroundings.clock.now() + pause,
+      compaction_at_ = std::max<Instant>(options_.environment.clock.now() + pause,
                                          now + std::min(throttle, kLongestThrottle));
     });
   };

@@ -13,7 +13,7 @@ namespace barnabas::partition {
 
 ProducerTracker::ProducerTracker(const Replica& replica)
     : replica_(replica),
-      derived_(static_cast<size_t>(replica.surroundings().producers_max)),
+      derived_(static_cast<size_t>(replica.environment().producers_max)),
       snapshot_base_(log().active_segment_base()),
       snapshot_at_(log().end()) {}
 
@@ -39,23 +39,23 @@ absl::Status ProducerTracker::rebuild() {
   while ((absl::IsDataLoss(rebuilt) || (rebuilt.ok() && has_skipped_damage())) &&
          !planted("partition: unknown damage stops the replay") &&
          log().locate_damage().value_or(false)) {
-    if (DamageListener* listener = replica_.surroundings().damage) {
+    if (DamageListener* listener = replica_.environment().damage) {
       listener->read_failed(replica_.context().id);
     }
     rebuilt = recover();
   }
-  producers_owed_ = !rebuilt.ok();
+  rebuild_pending_ = !rebuilt.ok();
   return rebuilt;
 }
 
 absl::StatusOr<bool> ProducerTracker::read_repaired() {
-  if (!producers_owed_ && !derived_.has_skipped_damage()) return false;
-  if (producers_owed_) {
+  if (!rebuild_pending_ && !derived_.has_skipped_damage()) return false;
+  if (rebuild_pending_) {
     RETURN_IF_ERROR(rebuild());
     return true;
   }
   const absl::Status read = derived_.read_repaired(log(), replica_.clock().wall());
-  producers_owed_ = !read.ok();
+  rebuild_pending_ = !read.ok();
   RETURN_IF_ERROR(read);
   return true;
 }
@@ -70,7 +70,7 @@ bool ProducerTracker::is_affected_by_patch(bool transactional) const {
 absl::Status ProducerTracker::reread_transactions() {
   log_truncated();
   const ProducerState before = state();
-  const bool complete = !producers_owed_ && !derived_.has_skipped_damage();
+  const bool complete = !rebuild_pending_ && !derived_.has_skipped_damage();
   RETURN_IF_ERROR(rebuild());
   derived_.producers().keep_from(before, /*open_transactions=*/complete);
   snapshot(log().end());
@@ -78,7 +78,7 @@ absl::Status ProducerTracker::reread_transactions() {
 }
 
 absl::StatusOr<uint64_t> ProducerTracker::restore_files(Offset segment, bool whole_log) {
-  if (producers_owed_) return 0;
+  if (rebuild_pending_) return 0;
   std::vector<std::string> damaged;
   if (whole_log) {
     ASSIGN_OR_RETURN(damaged, log().restore_side_files());
@@ -96,7 +96,7 @@ absl::StatusOr<uint64_t> ProducerTracker::restore_files(Offset segment, bool who
 absl::Status ProducerTracker::tick() {
   derived_.producers().expire(replica_.clock().wall(),
                               std::chrono::duration_cast<std::chrono::milliseconds>(
-                                  replica_.surroundings().producer_expiry));
+                                  replica_.environment().producer_expiry));
   derived_.aborted().drop_below(log().start());
   // The newest part of the index stays in memory, and is written whole.
   const bool large =
@@ -107,7 +107,7 @@ absl::Status ProducerTracker::tick() {
 // ---- Transactions ----
 
 Offset ProducerTracker::last_stable(Offset committed) const {
-  if (producers_owed_) return std::min(committed, log().start());
+  if (rebuild_pending_) return std::min(committed, log().start());
   return derived_.last_stable(log(), committed);
 }
 
@@ -149,7 +149,7 @@ void ProducerTracker::add_to(PartitionView& view) const {
 // ---- Snapshots ----
 
 uint64_t ProducerTracker::appended(std::string_view batches, Offset first, bool copied) {
-  CHECK(!producers_owed_) << "append without producer state";
+  CHECK(!rebuild_pending_) << "append without producer state";
   uint64_t bytes = 0;
   const Offset active = log().active_segment_base();
   kafka::BatchStream stream(batches);
@@ -170,7 +170,7 @@ uint64_t ProducerTracker::appended(std::string_view batches, Offset first, bool 
 
 void ProducerTracker::log_restarted() {
   derived_.clear();
-  producers_owed_ = false;
+  rebuild_pending_ = false;
   newest_snapshot_ = Offset{0};
   snapshot_base_ = log().active_segment_base();
 }
@@ -186,14 +186,14 @@ void ProducerTracker::before_close() {
 
 void ProducerTracker::at_checkpoint(uint64_t appended_bytes) {
   CHECK_GE(appended_bytes, snapshot_bytes_);
-  if (replica_.in_trouble()) return;
-  if (appended_bytes - snapshot_bytes_ < replica_.surroundings().rescan_bytes) return;
+  if (replica_.is_out_of_service()) return;
+  if (appended_bytes - snapshot_bytes_ < replica_.environment().rescan_bytes) return;
   snapshot_bytes_ = appended_bytes;
   snapshot(log().end());
 }
 
 void ProducerTracker::snapshot(Offset at) {
-  if (producers_owed_) return;
+  if (rebuild_pending_) return;
   snapshot_base_ = log().active_segment_base();
   snapshot_at_ = newest_snapshot_ = at;
   // A snapshot only speeds up the next start, so a failure is only logged.

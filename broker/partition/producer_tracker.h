@@ -31,7 +31,7 @@ class ProducerTracker {
   // Reads the state from the newest snapshot and the log after it.
   absl::Status rebuild();
   // Retries a failed rebuild(). It must succeed before any append.
-  absl::Status ensure_rebuilt() { return producers_owed_ ? rebuild() : absl::OkStatus(); }
+  absl::Status ensure_rebuilt() { return rebuild_pending_ ? rebuild() : absl::OkStatus(); }
   bool has_skipped_damage() const { return derived_.has_skipped_damage(); }
   // As in DerivedState.
   bool expects_repair() const { return derived_.expects_repair(log()); }
@@ -89,7 +89,7 @@ class ProducerTracker {
   Offset newest_snapshot_{0};  // the newest snapshot that this process wrote
   uint64_t snapshot_bytes_ = 0;
   // A rebuild failed, e.g. for lack of file descriptors. It must be retried before any append.
-  bool producers_owed_ = false;
+  bool rebuild_pending_ = false;
 };
 
 }  // namespace barnabas::partition

@@ -23,7 +23,7 @@ CheckpointView RecoveryPoint::checkpoint(bool restart_pending) {
 absl::Status RecoveryPoint::lower_for_truncation(Offset to) {
   if (to >= std::max(promised_, promised_start_)) return absl::OkStatus();
   const Offset end = begin_of_batch(to);
-  if (RecoveryPoints* points = replica_.surroundings().recovery_points; points != nullptr) {
+  if (RecoveryPoints* points = replica_.environment().recovery_points; points != nullptr) {
     RETURN_IF_ERROR(points->lower(replica_.context().topic, replica_.context().id.index, end));
   }
   promised_ = std::min(promised_, end);
@@ -34,7 +34,7 @@ absl::Status RecoveryPoint::lower_for_truncation(Offset to) {
 absl::Status RecoveryPoint::lower_for_restart(Offset at) {
   // A crash during the restart may leave any part of the old log.
   const Offset least = std::min(log().start(), at);
-  RecoveryPoints* points = replica_.surroundings().recovery_points;
+  RecoveryPoints* points = replica_.environment().recovery_points;
   if (points != nullptr && (promised_ > least || at < std::max(log().start(), promised_start_))) {
     RETURN_IF_ERROR(points->lower(replica_.context().topic, replica_.context().id.index, least));
     promised_ = std::min(promised_, least);

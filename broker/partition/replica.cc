@@ -20,8 +20,8 @@ Replica::Replica(const PartitionContext& context, std::unique_ptr<storage::Log> 
                  metadata::TopicSettings settings)
     : context_(context),
       log_(std::move(log)),
-      core_(surroundings().self, context.id, high_watermark, lineage,
-            {surroundings().replica_lag_max, surroundings().flush_lag_max}),
+      core_(environment().self, context.id, high_watermark, lineage,
+            {environment().replica_lag_max, environment().flush_lag_max}),
       settings_(std::make_shared<const metadata::TopicSettings>(std::move(settings))) {
   CHECK(has_log());
   CHECK_LE(high_watermark, log_->end());
@@ -70,7 +70,7 @@ void Replica::update_settings(const metadata::TopicSettings& settings, Outcome& 
 }
 
 void Replica::set_log_options() {
-  storage::LogOptions options = context_.surroundings.log_options;
+  storage::LogOptions options = context_.environment.log_options;
   options.segment_bytes = settings_->segment_bytes;
   // Only closed segments are compacted.
   options.segment_age = std::chrono::milliseconds(
@@ -147,16 +147,16 @@ void Replica::fence(const std::string& trouble, Outcome& outcome) {
   core_.fence(trouble, outcome.effects);
   // A disk failure stops the whole broker but does not affect data that was already synced, so the
   // next incarnation is trusted as after any crash.
-  if (disk_failure_.ok()) context_.surroundings.proposer.out_of_service(context_.id, trouble);
+  if (disk_failure_.ok()) context_.environment.proposer.out_of_service(context_.id, trouble);
 }
 
 void Replica::log_failed(const absl::Status& status, const char* doing, Outcome& outcome) {
   if (storage::action_of(status) == storage::DiskAction::kWaitForSpace) {
-    if (!full_said_) {
+    if (!full_disk_logged_) {
       LOG(WARNING) << context_ << ": " << doing << ": " << status.message()
                    << "; goes on by itself once there is room";
     }
-    full_said_ = true;
+    full_disk_logged_ = true;
     return;
   }
   if (storage::action_of(status) == storage::DiskAction::kGiveUp) disk_failure_ = status;
@@ -168,14 +168,14 @@ void Replica::log_failed(const absl::Status& status, const char* doing, Outcome&
 }
 
 ErrorCode Replica::read_failed(const absl::Status& status, const char* doing, Outcome& outcome) {
-  if (!absl::IsDataLoss(status) || surroundings().damage == nullptr) {
+  if (!absl::IsDataLoss(status) || environment().damage == nullptr) {
     log_failed(status, doing, outcome);
     return ErrorCode::kKafkaStorageError;
   }
   reached("partition: a read found damage");
   // Clients retry KAFKA_STORAGE_ERROR silently, and report CORRUPT_MESSAGE.
   if (storage::is_lost(status)) return ErrorCode::kCorruptMessage;
-  surroundings().damage->read_failed(context_.id);
+  environment().damage->read_failed(context_.id);
   return ErrorCode::kKafkaStorageError;
 }
 

@@ -23,7 +23,7 @@ namespace barnabas::partition {
 
 // Immutable, so it may be read without the lock.
 struct PartitionContext {
-  Surroundings surroundings;
+  PartitionEnvironment environment;
   metadata::TopicPartition id;
   std::string topic;
 };
@@ -36,8 +36,8 @@ class Replica {
           std::optional<Lineage> lineage, metadata::TopicSettings settings);
 
   const PartitionContext& context() const { return context_; }
-  const Surroundings& surroundings() const { return context_.surroundings; }
-  const Clock& clock() const { return context_.surroundings.clock; }
+  const PartitionEnvironment& environment() const { return context_.environment; }
+  const Clock& clock() const { return context_.environment.clock; }
   PartitionCore& core() { return core_; }
   const PartitionCore& core() const { return core_; }
   const metadata::TopicSettings& settings() const { return *settings_; }
@@ -47,13 +47,13 @@ class Replica {
 
   // True if the data directory records the feature level that allows transactional batches.
   bool transactions_enabled() const {
-    const std::atomic<bool>* const enabled = surroundings().transactions_enabled;
+    const std::atomic<bool>* const enabled = environment().transactions_enabled;
     return enabled == nullptr || enabled->load(std::memory_order_acquire);
   }
 
   // The same for checksums of data files and merges of segments.
   bool verified_data() const {
-    const std::atomic<bool>* const enabled = surroundings().verified_data;
+    const std::atomic<bool>* const enabled = environment().verified_data;
     return enabled == nullptr || enabled->load(std::memory_order_acquire);
   }
 
@@ -91,7 +91,7 @@ class Replica {
   PartitionView view() const;
 
   // ---- Failures ----
-  bool in_trouble() const { return log_ == nullptr || core_.role() == Role::kFenced; }
+  bool is_out_of_service() const { return log_ == nullptr || core_.role() == Role::kFenced; }
   void fence(const std::string& trouble, Outcome& outcome);
   // Handles a failed log operation. A full disk is transient; any other error fences the replica.
   void log_failed(const absl::Status& status, const char* doing, Outcome& outcome);
@@ -99,7 +99,7 @@ class Replica {
   kafka::ErrorCode read_failed(const absl::Status& status, const char* doing, Outcome& outcome);
   void flush_failed(const absl::Status& status, Outcome& outcome);
   // The disk has space, so the next full disk is logged again.
-  void append_succeeded() { full_said_ = false; }
+  void append_succeeded() { full_disk_logged_ = false; }
   const absl::Status& disk_failure() const { return disk_failure_; }
   bool damaged() const { return damaged_; }
 
@@ -113,7 +113,7 @@ class Replica {
   std::shared_ptr<const metadata::TopicSettings> settings_;
   absl::Status disk_failure_;
   uint32_t settings_version_ = 0;
-  bool full_said_ = false;  // a full disk is logged once until it has space
+  bool full_disk_logged_ = false;  // a full disk is logged once until it has space
   bool damaged_ = false;
 };
 

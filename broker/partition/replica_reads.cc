@@ -113,8 +113,9 @@ Buffer with_records(const Buffer& bytes, Offset from) {
 // Skips batches without records, which clients handle badly: librdkafka assumes its limits are too
 // small, kafkajs repeats the fetch, and kafka-go gives up at two in a row. If nothing else follows,
 // returns the last empty batch, so that the consumer reaches the end.
-absl::StatusOr<Buffer> read_filled(const storage::Log& log, Offset from, size_t max_bytes,
-                                   Offset below, bool at_least_one, storage::ColdBytes* cold) {
+absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, Offset from, size_t max_bytes,
+                                             Offset below, bool at_least_one,
+                                             storage::ColdBytes* cold) {
   constexpr int kReadsAtMost = 1000;  // each read may find a segment with several empty batches
   Buffer last;
   for (int i = 0; i < kReadsAtMost && from < below; ++i) {
@@ -140,11 +141,11 @@ absl::Status look_into_log(const storage::Log& log, const FetchArgs& args, Offse
   if (args.count_from != kNoOffset) {
     ASSIGN_OR_RETURN(answer.counted_bytes, log.bytes_between(args.count_from, below));
   } else if (args.offset < below && (args.max_bytes > 0 || args.at_least_one)) {
-    ASSIGN_OR_RETURN(
-        answer.records,
-        args.replica.has_value() || args.with_emptied
-            ? log.read(args.offset, args.max_bytes, below, args.at_least_one, cold)
-            : read_filled(log, args.offset, args.max_bytes, below, args.at_least_one, cold));
+    ASSIGN_OR_RETURN(answer.records,
+                     args.replica.has_value() || args.with_emptied
+                         ? log.read(args.offset, args.max_bytes, below, args.at_least_one, cold)
+                         : read_nonempty_batches(log, args.offset, args.max_bytes, below,
+                                                 args.at_least_one, cold));
   }
   return absl::OkStatus();
 }
@@ -203,7 +204,7 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   absl::Status status = look_into_log(log, args, answer.readable_end, answer, cold);
   if (cold != nullptr && cold->file != nullptr) return false;  // cold read: the caller retries
   if (status.ok() && read_committed && producers.has_aborted()) {
-    status = name_aborted(producers, answer);
+    status = list_aborted_transactions(producers, answer);
   }
   if (!status.ok()) {
     // A member of the ISR or ELR lacks these records, so they are not committed and a new leader
@@ -333,7 +334,7 @@ absl::StatusOr<Buffer> serve_read_log(Replica& replica, Offset from, size_t max_
   absl::StatusOr<Buffer> got =
       replica.log().read(from, max_bytes, below, /*at_least_one=*/true, cold);
   // A coordinator loads nothing from damaged batches (S25). It retries until they are repaired.
-  if (absl::IsDataLoss(got.status()) && !replica.in_trouble()) {
+  if (absl::IsDataLoss(got.status()) && !replica.is_out_of_service()) {
     replica.read_failed(got.status(), "reading", outcome);
   }
   return got;

@@ -27,11 +27,11 @@ bool same_place(const FetchPosition& a, const FetchPosition& b) {
 }  // namespace
 
 Fetcher::Fetcher(FetcherOptions options, BrokerId leader, const peer::Dialer& dialer,
-                 Executor& loop, Random& random, Untold untold)
+                 Executor& loop, Random& random, UnreportedCallback untold)
     : options_(options),
       leader_(leader),
       loop_(loop),
-      untold_(std::move(untold)),
+      on_unreported_(std::move(untold)),
       link_(dialer, loop, Channel::kFetch, random, *this) {}
 
 Fetcher::~Fetcher() {
@@ -114,7 +114,7 @@ void Fetcher::link_closed_by_peer() {
 void Fetcher::reset_session() {
   session_id_ = 0;
   session_epoch_ = 0;
-  leader_listens_ = false;
+  leader_accepts_on_disk_ = false;
   forgotten_.clear();
   in_request_.clear();
   std::vector<metadata::TopicPartition> untold;
@@ -122,7 +122,7 @@ void Fetcher::reset_session() {
     if (entry.sent.has_value() && entry.sent->on_disk) untold.push_back(id);
     set_sent(entry, std::nullopt);
   }
-  if (!untold.empty()) untold_(untold);
+  if (!untold.empty()) on_unreported_(untold);
 }
 
 void Fetcher::poll_at(Instant when) {
@@ -147,11 +147,11 @@ void Fetcher::look_at(const metadata::TopicPartition& id, Entry& entry, Look& lo
     unsettled_.insert(id);
     return;
   }
-  position->on_disk &= leader_listens_;
+  position->on_disk &= leader_accepts_on_disk_;
   if (planted("broker: what is flushed is not reported at once")) position->on_disk = false;
   if (!position->agreed) look.wait = Duration::zero();
   const bool behind = position->high_watermark < position->offset;
-  if (behind) look.wait = std::min(look.wait, news_wait_);
+  if (behind) look.wait = std::min(look.wait, high_watermark_wait_);
   if (behind || !position->agreed) unsettled_.insert(id);
   // A log that restarts at the same offset needs another response to become `agreed`.
   if (session_id_ != 0 && position->agreed && entry.sent.has_value() &&
@@ -268,9 +268,9 @@ void Fetcher::answered(absl::Status status, const kafka::FetchResponse& response
   }
   refused_backoff_ = kFirstBackoff;
   link_.clear_refusal();
-  const bool alone = brought_ == 1 && alone_ == 1;
-  if (alone && leader_listens_ && loop_.now() >= may_hold_from_) {
-    return poll_at(loop_.now() + kFlushPatience);
+  const bool alone = partitions_with_records_ == 1 && partitions_with_one_batch_ == 1;
+  if (alone && leader_accepts_on_disk_ && loop_.now() >= may_hold_from_) {
+    return poll_at(loop_.now() + kMaxFlushHold);
   }
   // Avoid a busy loop if the leader returns empty responses early.
   if (quiet_ && loop_.now() - sent_at_ < asked_wait_ / 2) {
@@ -288,11 +288,12 @@ absl::Status Fetcher::read_answer(const kafka::FetchResponse& response) {
   if (error != ErrorCode::kNone) {
     return absl::UnavailableError(absl::StrCat("error ", std::string(kafka::error_name(error))));
   }
-  if (session_id_ == 0) leader_listens_ = kafka::says_listening(response.unknown_tags);
+  if (session_id_ == 0) leader_accepts_on_disk_ = kafka::says_listening(response.unknown_tags);
   std::set<metadata::TopicPartition> answered;
   quiet_ = response.responses.empty();
-  brought_ = alone_ = 0;
-  news_wait_ = quiet_ ? std::min(news_wait_ * 2, options_.wait) : kFirstNewsWait;
+  partitions_with_records_ = partitions_with_one_batch_ = 0;
+  high_watermark_wait_ =
+      quiet_ ? std::min(high_watermark_wait_ * 2, options_.wait) : kFirstHighWatermarkWait;
   for (const auto& topic : response.responses) {
     for (const auto& line : topic.partitions) {
       FetchedData data;
@@ -336,12 +337,12 @@ void Fetcher::bring(const metadata::TopicPartition& id, const FetchedData& data)
   Entry& entry = found->second;
   unsettled_.insert(id);
   switch (entry.follower->fetched(leader_, *entry.sent, data)) {
-    case AfterFetch::kGoOnWhenFlushed:
-      ++alone_;
+    case AfterFetch::kContinueAfterFlush:
+      ++partitions_with_one_batch_;
       [[fallthrough]];
     case AfterFetch::kGoOn:
       if (!data.records.empty()) {
-        ++brought_;
+        ++partitions_with_records_;
         if (!entry.sent->durable) may_hold_from_ = loop_.now() + kMemoryPause;
       }
       entry.backoff = kFirstBackoff;

@@ -61,13 +61,13 @@ class Fetcher final : private peer::RequestLinkEvents {
   static constexpr Duration kLastBackoff = std::chrono::seconds(1);
   // The longest that a request is held for the flush that it will report. Records that reach the
   // leader meanwhile would wait for that flush anyway: a disk runs one flush round at a time.
-  static constexpr Duration kFlushPatience = std::chrono::milliseconds(10);
+  static constexpr Duration kMaxFlushHold = std::chrono::milliseconds(10);
   // No request is held for this long after records arrive for a partition in `replicated` mode. Its
   // producers wait for the next fetch, not for the disk.
   static constexpr Duration kMemoryPause = std::chrono::milliseconds(100);
   // The initial max wait while the high watermark is below the log end. A new high watermark alone
   // does not wake a parked fetch, and consumers may be reading from this follower (KIP-392).
-  static constexpr Duration kFirstNewsWait = std::chrono::milliseconds(10);
+  static constexpr Duration kFirstHighWatermarkWait = std::chrono::milliseconds(10);
   // The interval between two rechecks of a few settled partitions.
   static constexpr Duration kRecheckEvery = std::chrono::milliseconds(500);
   // How long an outstanding request may still bring data before an assignment cuts it short.
@@ -78,10 +78,10 @@ class Fetcher final : private peer::RequestLinkEvents {
   static constexpr Duration kAssignmentBurst = std::chrono::seconds(2);
 
   // Receives the partitions whose on-disk report was in an unanswered fetch, to report them again.
-  using Untold = absl::AnyInvocable<void(const std::vector<metadata::TopicPartition>&)>;
+  using UnreportedCallback = absl::AnyInvocable<void(const std::vector<metadata::TopicPartition>&)>;
 
   Fetcher(FetcherOptions options, BrokerId leader, const peer::Dialer& dialer, Executor& loop,
-          Random& random, Untold untold);
+          Random& random, UnreportedCallback untold);
   ~Fetcher();
 
   void set_epoch(BrokerEpoch own) { own_epoch_ = own; }
@@ -131,7 +131,7 @@ class Fetcher final : private peer::RequestLinkEvents {
   const FetcherOptions options_;
   const BrokerId leader_;
   Executor& loop_;
-  Untold untold_;
+  UnreportedCallback on_unreported_;
   peer::RequestLink link_;
   BrokerEpoch own_epoch_ = kNoBrokerEpoch;
   Entries entries_;
@@ -151,11 +151,11 @@ class Fetcher final : private peer::RequestLinkEvents {
   Duration refused_backoff_ = kFirstBackoff;
   bool quiet_ = false;  // the last response was empty
   // The partitions in the last response that had records, and that had just one small batch.
-  int brought_ = 0;
-  int alone_ = 0;
-  bool leader_listens_ = false;          // the leader accepts on-disk reports in a fetch
+  int partitions_with_records_ = 0;
+  int partitions_with_one_batch_ = 0;
+  bool leader_accepts_on_disk_ = false;  // the leader accepts on-disk reports in a fetch
   Instant may_hold_from_;                // no request is held for a flush before this time
-  Duration news_wait_ = kFirstNewsWait;  // doubles with each empty response
+  Duration high_watermark_wait_ = kFirstHighWatermarkWait;  // doubles with each empty response
   TimerId timer_ = 0;
   Instant timer_at_;
   bool unasked_ = false;  // a partition was assigned after the outstanding request was sent

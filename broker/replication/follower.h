@@ -53,7 +53,7 @@ enum class AfterFetch {
   kGoOn,  // fetch again from the current position
   // Like kGoOn, but preferably after the flush: the response held one small batch, and the leader
   // is waiting for that batch to be on disk.
-  kGoOnWhenFlushed,
+  kContinueAfterFlush,
   kWait,  // back off: the leader cannot serve the partition now, or the disk is full
 };
 
@@ -61,9 +61,9 @@ class Follower;
 
 // Notified when a follower has new work. Called from any thread with no lock held. An
 // implementation must only post a task.
-class FollowerNews {
+class FollowerListener {
  public:
-  virtual ~FollowerNews() = default;
+  virtual ~FollowerListener() = default;
   // The durable end has advanced: a report is due, and a paused fetch may resume.
   virtual void flushed(const std::shared_ptr<Follower>& follower) = 0;
 };
@@ -74,7 +74,7 @@ class Follower {
   virtual const metadata::TopicPartition& id() const = 0;
 
   // Sets the listener. Events before the first call are not delivered.
-  virtual void set_news(std::weak_ptr<FollowerNews> news) = 0;
+  virtual void set_flush_listener(std::weak_ptr<FollowerListener> news) = 0;
 
   // nullopt: the replica does not follow `leader` now, or has too much unflushed data (S20).
   virtual std::optional<FetchPosition> fetch_position(BrokerId leader) = 0;

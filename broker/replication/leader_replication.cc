@@ -38,7 +38,8 @@ void LeaderReplication::connect(const Endpoint& leader) {
 
 void LeaderReplication::assign(std::vector<std::shared_ptr<Follower>> followers) {
   // Not posted, to keep the order of the calls: tasks on the loops of two leaders are unordered.
-  for (const std::shared_ptr<Follower>& follower : followers) follower->set_news(weak_from_this());
+  for (const std::shared_ptr<Follower>& follower : followers)
+    follower->set_flush_listener(weak_from_this());
   post([followers = std::move(followers)](Fetcher& fetcher, Reporter& reporter) {
     fetcher.assign(followers);
     reporter.assign(followers);
@@ -66,10 +67,10 @@ void LeaderReplication::flushed(const std::shared_ptr<Follower>& follower) {
     news_.push_back(follower->id());
     if (std::exchange(posted_, true)) return;
   }
-  loop_.post([self = shared_from_this()] { self->drain_news(); });
+  loop_.post([self = shared_from_this()] { self->drain_flushed(); });
 }
 
-void LeaderReplication::drain_news() {
+void LeaderReplication::drain_flushed() {
   std::vector<metadata::TopicPartition> news;
   {
     MutexLock lock(mutex_);

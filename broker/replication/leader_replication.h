@@ -16,7 +16,7 @@
 
 namespace barnabas::replication {
 
-class LeaderReplication final : public FollowerNews,
+class LeaderReplication final : public FollowerListener,
                                 public std::enable_shared_from_this<LeaderReplication> {
  public:
   LeaderReplication(const FetcherOptions& options, BrokerId leader, const peer::Dialer& dialer,
@@ -35,7 +35,7 @@ class LeaderReplication final : public FollowerNews,
 
  private:
   void post(absl::AnyInvocable<void(Fetcher&, Reporter&)> what);
-  void drain_news();
+  void drain_flushed();
 
   Executor& loop_;
   const std::unique_ptr<Random> random_;

@@ -32,7 +32,7 @@ class PlainFollower final : public Follower {
  public:
   explicit PlainFollower(int32_t index) : id_{kTopic, PartitionIndex{index}} {}
   const metadata::TopicPartition& id() const override { return id_; }
-  void set_news(std::weak_ptr<FollowerNews> to) override { news = to; }
+  void set_flush_listener(std::weak_ptr<FollowerListener> to) override { news = to; }
   std::optional<FetchPosition> fetch_position(BrokerId leader) override {
     EXPECT_EQ(leader, kLeader);
     ++looked_at;
@@ -46,7 +46,7 @@ class PlainFollower final : public Follower {
     if (data.records.empty()) return AfterFetch::kGoOn;
     position.offset = position.offset.next();
     position.on_disk = false;
-    return AfterFetch::kGoOnWhenFlushed;
+    return AfterFetch::kContinueAfterFlush;
   }
   std::optional<DurableReport> report_due(BrokerId) override {
     if (reported == durable) return std::nullopt;
@@ -60,7 +60,7 @@ class PlainFollower final : public Follower {
   }
 
   const metadata::TopicPartition id_;
-  std::weak_ptr<FollowerNews> news;
+  std::weak_ptr<FollowerListener> news;
   FetchPosition position{LeaderEpoch{1}, Offset{0}, kNoLeaderEpoch, Offset{0}, Offset{0}, true};
   bool paused = false;
   int looked_at = 0;
@@ -351,7 +351,7 @@ TEST_F(ReplicationTest, S16_AFetchDoesNotWaitLongForAFlush) {
   leader.answer_fetch(77, {{0, ErrorCode::kNone}, {1, ErrorCode::kNone}});
   run();
   leader.answer_fetch_with_record(77, {0});
-  run(Fetcher::kFlushPatience + milliseconds(2));
+  run(Fetcher::kMaxFlushHold + milliseconds(2));
   ASSERT_EQ(leader.fetches.size(), 3u);
   EXPECT_FALSE(kafka::says_on_disk(leader.fetches[2].topics.at(0).partitions.at(0).unknown_tags));
   a->position.on_disk = true;
@@ -381,7 +381,7 @@ TEST_F(ReplicationTest, AFetchWaitsForNoFlushWhereSomebodyElseWaitsForTheFetch) 
   leader.answer_fetch_with_record(77, {0});
   run(milliseconds(1));
   EXPECT_EQ(leader.fetches.size(), 6u);
-  run(Fetcher::kFlushPatience);
+  run(Fetcher::kMaxFlushHold);
   EXPECT_EQ(leader.fetches.size(), 7u);
 }
 

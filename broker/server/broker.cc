@@ -28,7 +28,8 @@ namespace {
 constexpr Duration kTick = std::chrono::seconds(1);
 constexpr Duration kOfferTime = std::chrono::seconds(2);
 constexpr int kOffersPerWarning = 60;
-constexpr uint64_t kJournalPart = 64;  // a journal file takes at most 1/64 of the file system
+constexpr uint64_t kJournalDiskDivisor =
+    64;  // a journal file takes at most 1/64 of the file system
 
 // Free space is checked once a second, so the reserve must outlast one second of full load.
 uint64_t least_free(const BrokerConfig& config, const storage::Space& space) {
@@ -142,7 +143,8 @@ absl::Status Broker::begin_journal() {
   storage::JournalOptions options;
   options.directory = directory_->path();
   ASSIGN_OR_RETURN(const storage::Space space, seams_.disk.space(directory_->path()));
-  options.file_bytes = std::min<uint64_t>(config_.journal_bytes, space.total_bytes / kJournalPart);
+  options.file_bytes =
+      std::min<uint64_t>(config_.journal_bytes, space.total_bytes / kJournalDiskDivisor);
   ASSIGN_OR_RETURN(auto journal, storage::Journal::open(seams_.disk, *random_, std::move(options)));
   flusher_->use(std::move(journal),
                 seams_.background_loop != nullptr ? *seams_.background_loop : seams_.disk_loop);
@@ -169,7 +171,7 @@ absl::Status Broker::check_listeners() {
 
 absl::Status Broker::registered(const std::string& cluster_id, BrokerEpoch epoch) {
   epoch_ = epoch;
-  image_counts_ = false;
+  image_is_usable_ = false;
   // Writes nothing: it only refuses the directory of another cluster.
   if (!options_.cluster_id.empty()) RETURN_IF_ERROR(directory_->join_cluster(cluster_id));
   options_.cluster_id = cluster_id;
@@ -185,7 +187,7 @@ absl::Status Broker::registered(const std::string& cluster_id, BrokerEpoch epoch
 void Broker::epoch_written(const absl::Status& status) {
   if (!status.ok()) return end(status);
   epoch_durable_ = true;
-  if (image_reached_) {
+  if (image_has_registration_) {
     metadata::Delta everything;
     everything.whole = true;
     image_changed(session_->image(), everything, /*own=*/true);
@@ -193,7 +195,7 @@ void Broker::epoch_written(const absl::Status& status) {
   for (Task& then : std::exchange(awaiting_epoch_, {})) when_replicas_open(std::move(then));
 }
 
-void Broker::controllers_told(const std::vector<Endpoint>& controllers) {
+void Broker::controllers_changed(const std::vector<Endpoint>& controllers) {
   // A failure only warns: the list matters only after a restart with an outdated configuration.
   files_.run([this, controllers]() -> Task {
     const absl::Status kept = directory_->set_controllers(controllers);
@@ -205,27 +207,27 @@ void Broker::controllers_told(const std::vector<Endpoint>& controllers) {
 void Broker::image_changed(const metadata::Image& image, const metadata::Delta& delta, bool own) {
   if (phase_ == Phase::kEnded) return;
   if (own && seams_.authenticator != nullptr) {
-    delta.whole || !image_reached_
+    delta.whole || !image_has_registration_
         ? seams_.authenticator->replace_users(image.users(), options_.cluster_id)
         : seams_.authenticator->update_users(image.users(), delta.users);
   }
-  image_reached_ = own;
+  image_has_registration_ = own;
   // An image from before this registration may lack ACLs.
   if (own && seams_.authorizer != nullptr) seams_.authorizer->publish(image.acls());
-  image_counts_ = own && epoch_durable_;
-  if (image_counts_) recorded_level_.update(image, *directory_, files_);
-  partitions_->apply(image, delta, epoch_, image_counts_);
-  if (image_counts_) log_reporter_.image_changed(image, delta);
+  image_is_usable_ = own && epoch_durable_;
+  if (image_is_usable_) recorded_level_.update(image, *directory_, files_);
+  partitions_->apply(image, delta, epoch_, image_is_usable_);
+  if (image_is_usable_) log_reporter_.image_changed(image, delta);
   if (own && image.broker(config_.node) == nullptr &&
       metadata::is_retired_directory(image, config_.node, directory_->identity().directory_id)) {
     LOG(INFO) << "stopping: broker " << config_.node << " has been decommissioned";
     return close_connections();
   }
-  if (image_counts_) catalog_.image_changed(image, delta);
-  groups_->image_changed(image, delta, image_counts_);
+  if (image_is_usable_) catalog_.image_changed(image, delta);
+  groups_->image_changed(image, delta, image_is_usable_);
   quotas_->image_changed(image, delta);
-  transactions().image_changed(image, delta, image_counts_);
-  shares_->image_changed(image, delta, image_counts_);
+  transactions().image_changed(image, delta, image_is_usable_);
+  shares_->image_changed(image, delta, image_is_usable_);
   if (delta.whole || delta.features ||
       (!delta.configs.empty() && delta.configs.rbegin()->first != metadata::ResourceType::kTopic)) {
     defaults_due_ = true;
@@ -237,11 +239,11 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
     const std::string* setting = metadata::advertised_setting(image, config_.node);
     if (advertised_ == (setting == nullptr ? "" : *setting)) return;
     LOG_IF(INFO, setting == nullptr) << "clients are told again what the file says, or auto finds";
-    look_at_advertised(image);
+    check_advertised_addresses(image);
   }
 }
 
-void Broker::look_at_advertised(const metadata::Image& image) {
+void Broker::check_advertised_addresses(const metadata::Image& image) {
   BrokerConfig told = config_;
   const std::string* setting = metadata::advertised_setting(image, config_.node);
   advertised_ = setting == nullptr ? std::string() : *setting;
@@ -328,7 +330,7 @@ void Broker::fenced(bool fenced) {
       LOG(INFO) << "broker " << config_.node << " serves " << config_.listeners[i].name << " at "
                 << endpoints_[i] << " in cluster " << options_.cluster_id;
     }
-    look_at_advertised(session_->image());
+    check_advertised_addresses(session_->image());
     events_.serving();
   } else if (phase_ == Phase::kServing) {
     LOG(WARNING) << (fenced ? "this broker was fenced: the controller had not heard of it in time; "
@@ -384,7 +386,7 @@ void Broker::watch_disk(Instant now) {
       << "the disk of " << config_.directory << " is no longer slow";
 }
 
-void Broker::look_at_space() {
+void Broker::check_free_space() {
   seams_.disk_loop.post([&disk = seams_.disk, state = disk_state_, config = config_] {
     const auto space = disk.space(config.directory);
     if (!space.ok()) return;
@@ -431,13 +433,13 @@ void Broker::tick() {
   if (phase_ == Phase::kStopping || phase_ == Phase::kEnded) return;
   watch_disk(seams_.metadata_loop.now());
   if (absl::Status trouble = disk_trouble(); !trouble.ok()) return end(std::move(trouble));
-  look_at_space();
+  check_free_space();
   if (tail_kept_.exchange(false) || disk_state_->kept_replicas > 0) look_for_kept_replicas();
   if (defaults_due_ && phase_ == Phase::kServing) offer_defaults([] {});
-  if (image_counts_ && partitions_->lacks_replicas()) {
+  if (image_is_usable_ && partitions_->lacks_replicas()) {
     partitions_->apply(session_->image(), {}, epoch_, /*registered=*/true);
   }
-  if (image_counts_) recorded_level_.update(session_->image(), *directory_, files_);
+  if (image_is_usable_) recorded_level_.update(session_->image(), *directory_, files_);
   seams_.conditions->set(Condition::kLevelNotRecorded, "", recorded_level_.trouble());
   partitions_->tick();
   shares_->tick();

@@ -136,7 +136,7 @@ class Broker final : public SessionEvents {
   void epoch_written(const absl::Status& status);
 
   absl::Status registered(const std::string& cluster_id, BrokerEpoch epoch) override;
-  void controllers_told(const std::vector<Endpoint>& controllers) override;
+  void controllers_changed(const std::vector<Endpoint>& controllers) override;
   void image_changed(const metadata::Image& image, const metadata::Delta& delta, bool own) override;
   void when_replicas_open(Task then) override;
   void caught_up() override;
@@ -148,11 +148,11 @@ class Broker final : public SessionEvents {
 
   // Logs warnings about this broker's advertised addresses. Runs when the broker starts to serve,
   // and when the dynamic setting changes (metadata/advertised.h).
-  void look_at_advertised(const metadata::Image& image);
+  void check_advertised_addresses(const metadata::Image& image);
   void tick();
   absl::Status disk_trouble() const;
   void watch_disk(Instant now);
-  void look_at_space();
+  void check_free_space();
   void look_for_kept_replicas();
   void look_for_damaged_files(Instant now);
   void close_connections();
@@ -166,9 +166,9 @@ class Broker final : public SessionEvents {
   std::unique_ptr<Random> random_;
   std::shared_ptr<char> alive_ = std::make_shared<char>();
   Phase phase_ = Phase::kStarting;
-  bool image_reached_ = false;  // the image includes this registration (S8)
+  bool image_has_registration_ = false;  // the image includes this registration (S8)
   bool epoch_durable_ = false;
-  bool image_counts_ = false;  // image_reached_ && epoch_durable_
+  bool image_is_usable_ = false;  // image_has_registration_ && epoch_durable_
   std::vector<Task> awaiting_epoch_;
   bool fenced_ = true;
   bool defaults_due_ = false;          // the file's topic defaults may need publishing

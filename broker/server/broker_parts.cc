@@ -15,8 +15,8 @@ namespace barnabas::broker {
 namespace {
 
 constexpr Duration kSessionIdle = std::chrono::minutes(2);
-constexpr size_t kGuessesTold = 8;    // in each heartbeat
-constexpr size_t kUnreachedTold = 4;  // likewise
+constexpr size_t kMaxGuessesPerHeartbeat = 8;    // in each heartbeat
+constexpr size_t kMaxUnreachedPerHeartbeat = 4;  // likewise
 
 group::CoordinatorOptions group_options(const BrokerConfig& config) {
   group::CoordinatorOptions out;
@@ -90,10 +90,10 @@ void Broker::make_parts() {
       seams_.conditions->add_to(*out.mutable_conditions());
       log_reporter_.add_to(out, session_->image(), *partitions_);
     }
-    for (std::string& host : unreached->unreached(kUnreachedTold, clock->now())) {
+    for (std::string& host : unreached->unreached(kMaxUnreachedPerHeartbeat, clock->now())) {
       out.add_unreached(std::move(host));
     }
-    for (api::Guess& guess : guesses->first(kGuessesTold)) {
+    for (api::Guess& guess : guesses->first(kMaxGuessesPerHeartbeat)) {
       proto::ToldAddress& told = *out.add_told();
       told.set_listener(std::move(guess.listener));
       told.set_network(std::move(guess.network));
@@ -113,19 +113,20 @@ void Broker::make_parts() {
         *loop);
   }
   partition::PartitionsOptions partitions{
-      partition::Surroundings{config_.node, seams_.metadata_loop.clock(), *flusher_, *session_},
+      partition::PartitionEnvironment{config_.node, seams_.metadata_loop.clock(), *flusher_,
+                                      *session_},
       directory_->identity().directory_id, config_.inter_broker_listener};
-  partitions.surroundings.replica_lag_max = config_.replica_lag_max;
-  partitions.surroundings.flush_lag_max = config_.flush_lag_max;
-  partitions.surroundings.unflushed_bytes_max = config_.unflushed_bytes_max;
-  partitions.surroundings.producer_expiry = config_.producer_expiry;
-  partitions.surroundings.disk_room = &disk_state_->room;
-  partitions.surroundings.damage = scrubber_.get();
-  partitions.surroundings.disk = &seams_.disk;
-  partitions.surroundings.tail_kept = &tail_kept_;
-  partitions.surroundings.transactions_enabled = &recorded_level_.transactions();
-  partitions.surroundings.rescan_bytes =
-      config_.rescan_bytes.value_or(partitions.surroundings.rescan_bytes);
+  partitions.environment.replica_lag_max = config_.replica_lag_max;
+  partitions.environment.flush_lag_max = config_.flush_lag_max;
+  partitions.environment.unflushed_bytes_max = config_.unflushed_bytes_max;
+  partitions.environment.producer_expiry = config_.producer_expiry;
+  partitions.environment.disk_room = &disk_state_->room;
+  partitions.environment.damage = scrubber_.get();
+  partitions.environment.disk = &seams_.disk;
+  partitions.environment.tail_kept = &tail_kept_;
+  partitions.environment.transactions_enabled = &recorded_level_.transactions();
+  partitions.environment.rescan_bytes =
+      config_.rescan_bytes.value_or(partitions.environment.rescan_bytes);
   const size_t quiet_rechecks = config_.quiet_rechecks.value_or(partitions.quiet_rechecks);
   partitions.quiet_rechecks = quiet_rechecks;
   partitions.fetch_wait = config_.replica_fetch_wait;

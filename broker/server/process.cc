@@ -20,9 +20,9 @@ namespace {
 
 // This many file descriptors, or half of the limit if that is less, are never used for client
 // connections. An eighth of them may be used for connections from other brokers.
-constexpr size_t kOtherFiles = 8192;
-// Below this open-file limit, fewer than kOtherFiles descriptors are reserved.
-constexpr size_t kAdvisedFiles = 2 * kOtherFiles;
+constexpr size_t kReservedDescriptors = 8192;
+// Below this open-file limit, fewer than kReservedDescriptors descriptors are reserved.
+constexpr size_t kAdvisedFiles = 2 * kReservedDescriptors;
 // Limits how many uncached reads wait for the disk at the same time.
 constexpr int kReadThreads = 8;
 
@@ -38,7 +38,7 @@ TcpOptions tcp_options(const BrokerConfig& config, const MemoryBudget& memory,
   }
   // `others` are reserved for files on disk.
   const size_t files = raise_file_limit();
-  const size_t others = std::min(files / 2, kOtherFiles);
+  const size_t others = std::min(files / 2, kReservedDescriptors);
   tcp.max_connections = std::min(config.max_connections, files - others);
   tcp.reserved_connections = others / 8;
   tcp.max_connections_per_ip = config.max_connections_per_ip;
@@ -97,7 +97,7 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
     metadata_.loop().post([this, status] { events_.ended(status); });
     return;
   }
-  config.host = look_at_host();
+  config.host = read_host_facts();
   std::string host = reachable_host(config.controllers);
   metadata_.loop().post([this, config = std::move(config), host = std::move(host)]() mutable {
     start(std::move(config), host);

@@ -112,7 +112,7 @@ void Session::ask_learned() {
 
 void Session::search() {
   searching_since_ = loop_.now();
-  said_that_it_searches_ = false;
+  search_warning_logged_ = false;
   for (auto& [endpoint, candidate] : candidates_) {
     candidate.backoff = options_.backoff_min;
     if (candidate.link == nullptr) dial(endpoint);
@@ -132,7 +132,7 @@ void Session::dial(const Endpoint& to) {
 
 void Session::retry_later(const Endpoint& to) {
   if (stopped_ || active_ != nullptr) return;
-  say_if_it_takes_long();
+  warn_if_search_is_slow();
   Candidate& candidate = candidates_[to];
   candidate.failed = true;
   if (!unasked_.empty() &&
@@ -150,9 +150,9 @@ void Session::retry_later(const Endpoint& to) {
 }
 
 // A starting broker blocks until it finds the active controller, so tell the operator why.
-void Session::say_if_it_takes_long() {
-  if (said_that_it_searches_ || loop_.now() - searching_since_ < options_.search_limit) return;
-  said_that_it_searches_ = true;
+void Session::warn_if_search_is_slow() {
+  if (search_warning_logged_ || loop_.now() - searching_since_ < options_.search_limit) return;
+  search_warning_logged_ = true;
   LOG(WARNING) << "found no active controller within " << options_.search_limit.count() / 1000000
                << " s, asked "
                << absl::StrJoin(candidates_, ", ",
@@ -262,7 +262,7 @@ void Session::attach(ControllerLink& link, const proto::Registered& registered) 
     epoch_ = epoch;
     registered_at_ = LogIndex{registered.index()};
   }
-  controllers_are(registered.controllers());
+  update_known_controllers(registered.controllers());
   follower_.begin_stream();
   lag_target_ = LogIndex{0};
   answered_at_ = loop_.now();
@@ -292,7 +292,7 @@ void Session::refuse(const proto::Refused& refused) {
   const bool final = refused.final() || is_final(error, epoch_ != kNoBrokerEpoch);
   if (!final) {
     inventory_wanted_ = refused.wants_inventory();
-    said_that_it_searches_ |= inventory_wanted_;
+    search_warning_logged_ |= inventory_wanted_;
     if (error == ErrorCode::kClusterAuthorizationFailed && options_.conditions != nullptr) {
       const std::string text = "the controller refuses this broker: " + refused.error().message();
       const bool is_new = options_.conditions->set_for_a_while(Condition::kNodeLoginFailing,
@@ -325,14 +325,15 @@ void Session::stop() {
 }
 
 // Call only while attached, when no candidate has a link or a timer.
-void Session::controllers_are(const google::protobuf::RepeatedPtrField<std::string>& endpoints) {
+void Session::update_known_controllers(
+    const google::protobuf::RepeatedPtrField<std::string>& endpoints) {
   if (endpoints.empty()) return;  // this controller does not report the voters
   std::vector<Endpoint> told;
   for (const std::string& text : endpoints) {
     if (const auto endpoint = parse_endpoint(text); endpoint.ok()) told.push_back(*endpoint);
   }
   std::sort(told.begin(), told.end());
-  if (told != learned_) events_.controllers_told(told);
+  if (told != learned_) events_.controllers_changed(told);
   learned_ = std::move(told);
   std::set<Endpoint> known(options_.controllers.begin(), options_.controllers.end());
   known.insert(learned_.begin(), learned_.end());
@@ -484,7 +485,7 @@ void Session::out_of_service(const metadata::TopicPartition& id, const std::stri
   });
 }
 
-void Session::in_service_after_all(const metadata::TopicPartition& id) {
+void Session::back_in_service(const metadata::TopicPartition& id) {
   post([this, id] {
     if (offline_replicas_.erase(id) > 0) heartbeat();
   });

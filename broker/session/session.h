@@ -87,7 +87,7 @@ class SessionEvents {
   // Registration committed. Persist the epoch before any replica uses it (S10). Errors are fatal.
   virtual absl::Status registered(const std::string& cluster_id, BrokerEpoch epoch) = 0;
   // The active controller has reported a different set of voters.
-  virtual void controllers_told(const std::vector<Endpoint>& controllers) = 0;
+  virtual void controllers_changed(const std::vector<Endpoint>& controllers) = 0;
   // `own`: the image has reached this broker's own registration (S8).
   virtual void image_changed(const metadata::Image& image, const metadata::Delta& delta,
                              bool own) = 0;
@@ -131,7 +131,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   // ---- ControllerSession ----
   void propose(partition::InSyncProposal proposal) override;
   void out_of_service(const metadata::TopicPartition& id, const std::string& why) override;
-  void in_service_after_all(const metadata::TopicPartition& id) override;
+  void back_in_service(const metadata::TopicPartition& id) override;
   void admin(proto::AdminRequest request, Duration deadline, AdminDone done) override;
   void forward(proto::AdminRequest&& request, Duration deadline, std::weak_ptr<const void> client,
                AdminDone done) override;
@@ -159,7 +159,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   void search();
   void dial(const Endpoint& to);
   void retry_later(const Endpoint& to);
-  void say_if_it_takes_long();
+  void warn_if_search_is_slow();
   void give_up_searching();
   void retire(std::unique_ptr<ControllerLink> link);
   proto::BrokerMessage introduction() const;
@@ -173,7 +173,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   void heartbeat();
   void send_heartbeat();
   void heartbeat_answered(const proto::HeartbeatAnswer& answer);
-  void controllers_are(const google::protobuf::RepeatedPtrField<std::string>& endpoints);
+  void update_known_controllers(const google::protobuf::RepeatedPtrField<std::string>& endpoints);
   bool eager() const;
   bool urgent() const { return options_.urgent != nullptr && options_.urgent(); }
   void ask_producer_ids(uint64_t correlation);
@@ -195,7 +195,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   std::vector<Endpoint> unasked_;  // learned controllers that have not been tried yet
   TimerId unasked_timer_ = 0;
   Instant searching_since_{};
-  bool said_that_it_searches_ = false;
+  bool search_warning_logged_ = false;
   std::unique_ptr<ControllerLink> active_;
   std::vector<std::unique_ptr<ControllerLink>> retired_;
 

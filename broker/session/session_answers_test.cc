@@ -348,7 +348,7 @@ TEST_F(SessionAnswers, S13_AReplicaIsOutOfServiceUntilItServesOrItsTopicGoes) {
   ASSERT_TRUE(until([&] { return offline() == 2; }, milliseconds(20)));
   EXPECT_EQ(active().last(Message::kHeartbeat)->heartbeat().offline_replicas(0).reason().size(),
             300u);
-  session_->in_service_after_all({kTopic, PartitionIndex{1}});
+  session_->back_in_service({kTopic, PartitionIndex{1}});
   ASSERT_TRUE(until([&] { return offline() == 1; }, milliseconds(20)));
   proto::Decision removal;
   removal.add_records()->mutable_remove_topic()->set_id(kTopic.bytes());

@@ -60,7 +60,7 @@ void Session::heartbeat_answered(const proto::HeartbeatAnswer& answer) {
         " ", answer.error().code(), ": ", answer.error().message())));
   }
   if (error != ErrorCode::kNone) return;
-  controllers_are(answer.controllers());
+  update_known_controllers(answer.controllers());
   const LogIndex commit{answer.commit()};
   if (lag_target_ > LogIndex{0} && follower_.applied() >= lag_target_) lag_target_ = LogIndex{0};
   if (lag_target_ == LogIndex{0} && commit > follower_.applied()) {

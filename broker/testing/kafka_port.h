@@ -319,7 +319,7 @@ class KafkaPort {
     auto log =
         storage::Log::open(disk, "/data/" + name + "-" + std::to_string(id.index.value()), {}, {});
     ASSERT_TRUE(log.ok()) << log.status();
-    partition::Surroundings around{BrokerId{1}, broker.clock(), flusher, session};
+    partition::PartitionEnvironment around{BrokerId{1}, broker.clock(), flusher, session};
     auto replica = partition::PartitionShell::open(around, id, name, *std::move(log), Offset{0},
                                                    std::nullopt, {});
     ASSERT_TRUE(replica.ok()) << replica.status();

@@ -24,7 +24,7 @@ struct HandEvents final : broker::SessionEvents {
     log.push_back("registered " + cluster_id + " " + std::to_string(epoch.value()));
     return cannot_keep_epoch;
   }
-  void controllers_told(const std::vector<Endpoint>& controllers) override {
+  void controllers_changed(const std::vector<Endpoint>& controllers) override {
     log.push_back("told");
     told = controllers;
   }

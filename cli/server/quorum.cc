@@ -36,7 +36,7 @@ bool is_this_controller(const Endpoint& server, const NodeLayout& layout) {
   if (server == bound || server == layout.controller_advertised) return true;
   std::set<std::string> own;
   if (is_wildcard(bound.host)) {
-    const broker::HostFacts host = broker::look_at_host();
+    const broker::HostFacts host = broker::read_host_facts();
     if (server.host == host.name) return true;
     own = {"127.0.0.1", "::1"};
     for (const broker::InterfaceAddress& interface : host.interfaces) own.insert(interface.host);
@@ -58,7 +58,7 @@ Endpoint controller_address(const NodeLayout& layout, const controller::VoterAdd
   for (const Endpoint& server : layout.bootstrap_servers) {
     if (is_this_controller(server, layout)) return server;
   }
-  return {broker::look_at_host().name, bound.port};
+  return {broker::read_host_facts().name, bound.port};
 }
 
 controller::VoterAddresses choose_voters(const NodeLayout& layout,

@@ -248,7 +248,7 @@ void Brokers::change(Incarnation who, const proto::Heartbeat& heartbeat) {
   const BrokerImage* broker = ledger_.working().broker(who.broker);
   if (broker == nullptr || broker->epoch != who.epoch) return;
   if (heartbeat.offline_replicas_size() > 0) {
-    take_out_of_service(who, heartbeat);
+    handle_offline_replicas(who, heartbeat);
     if (!ledger_.is_active()) return;
     broker = ledger_.working().broker(who.broker);
   }
@@ -272,7 +272,7 @@ void Brokers::change(Incarnation who, const proto::Heartbeat& heartbeat) {
 }
 
 // Runs before the broker is unfenced, so that a replica that it has lost is not elected.
-void Brokers::take_out_of_service(Incarnation who, const proto::Heartbeat& heartbeat) {
+void Brokers::handle_offline_replicas(Incarnation who, const proto::Heartbeat& heartbeat) {
   const proto::Decision decision =
       decide_offline_replicas(ledger_.working(), who, heartbeat.offline_replicas(), limits_);
   if (decision.records().empty()) return;

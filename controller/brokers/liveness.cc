@@ -103,7 +103,7 @@ bool Liveness::probed(Incarnation who, Probe result, Instant now) {
     entry->probe_at = now + options_.probe_again;
     return false;
   }
-  if (!missed_until(now)) return true;
+  if (!earliest_overdue_deadline(now)) return true;
   entry->deadline = now;  // the broker is dead; its fence waits only for the overdue broker
   return false;
 }
@@ -114,16 +114,16 @@ void Liveness::stalled(Duration time) {
   }
 }
 
-bool Liveness::is_as_good_as_over(BrokerId broker, const Entry& entry, Instant now) const {
+bool Liveness::is_about_to_be_fenced(BrokerId broker, const Entry& entry, Instant now) const {
   if (*entry.deadline <= now) return true;
   return !entry.attached &&
          (refused_.count(broker) > 0 || *entry.deadline - now <= options_.refusal_window);
 }
 
-std::optional<Instant> Liveness::missed_until(Instant now) const {
+std::optional<Instant> Liveness::earliest_overdue_deadline(Instant now) const {
   std::optional<Instant> out;
   for (const auto& [broker, entry] : entries_) {
-    if (!entry.deadline || is_as_good_as_over(broker, entry, now)) continue;
+    if (!entry.deadline || is_about_to_be_fenced(broker, entry, now)) continue;
     if (now - entry.heard.value_or(entry.since) <= options_.overdue) continue;
     out = out ? std::min(*out, *entry.deadline) : *entry.deadline;
   }
@@ -139,9 +139,9 @@ Liveness::Due Liveness::due(Instant now) {
     at_once |= now - *entry.deadline >= options_.session_timeout;
   }
   postponed_.reset();
-  if (any && !at_once) postponed_ = missed_until(now);
+  if (any && !at_once) postponed_ = earliest_overdue_deadline(now);
   for (auto& [broker, entry] : entries_) {
-    if (any && !postponed_ && entry.deadline && is_as_good_as_over(broker, entry, now)) {
+    if (any && !postponed_ && entry.deadline && is_about_to_be_fenced(broker, entry, now)) {
       entry.deadline.reset();
       entry.probe_at.reset();
       out.fence.push_back({broker, entry.epoch});

@@ -89,9 +89,9 @@ class Liveness {
     Instant closed_at;
   };
 
-  bool is_as_good_as_over(BrokerId broker, const Entry& entry, Instant now) const;
+  bool is_about_to_be_fenced(BrokerId broker, const Entry& entry, Instant now) const;
   // The earliest deadline among the brokers that are overdue and not about to be fenced.
-  std::optional<Instant> missed_until(Instant now) const;
+  std::optional<Instant> earliest_overdue_deadline(Instant now) const;
   Entry* find(Incarnation who);
   const Entry* find(Incarnation who) const;
 

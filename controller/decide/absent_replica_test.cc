@@ -93,10 +93,10 @@ TEST_F(AbsentReplicaTest, S10_ADirectoryIsNotTrustedAfterAnotherReplicaHasLed) {
 TEST_F(AbsentReplicaTest, S10_ANewDirectoryThatHasLedKeepsItsPlaceAcrossARestart) {
   start_all_empty();
   cluster_.allow_unclean_elections();
-  PartitionWish wish;
+  PartitionIntent wish;
   wish.unclean = true;
   proto::Decision election;
-  const auto standing = standings_in(cluster_.image());
+  const auto standing = eligibility_in(cluster_.image());
   PartitionSweep(cluster_.image(), standing, 1, election).add(cluster_.id("one"), wish);
   cluster_.commit(election);
   start(empty_[1]);

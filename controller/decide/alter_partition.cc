@@ -132,7 +132,7 @@ class Proposals {
  private:
   void change(const TopicPartition& id, const PartitionImage& now,
               const proto::AlterPartition& asked, proto::AlteredPartition& answer) {
-    PartitionWish wish;
+    PartitionIntent wish;
     wish.in_sync.emplace();
     for (const proto::InSyncMember& member : asked.in_sync()) {
       wish.in_sync->push_back(BrokerId{member.broker()});
@@ -140,7 +140,7 @@ class Proposals {
     }
     wish.recovered = asked.recovered();
     wish.durable = asked.durable();
-    const auto standing = standings_in(image_);
+    const auto standing = eligibility_in(image_);
     const metadata::TopicSettings settings =
         metadata::topic_settings(image_, image_.topic(id.topic)->name);
     const std::optional<proto::PartitionChange> change =

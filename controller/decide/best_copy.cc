@@ -54,17 +54,17 @@ std::vector<BrokerId> BestCopyElections::best_of(const std::vector<Copy>& copies
 }
 
 // nullopt: the election waits.
-std::optional<PartitionWish> BestCopyElections::outcome(const metadata::Image& image,
-                                                        const metadata::PartitionImage& partition,
-                                                        const PartitionRules& rules, Instant now,
-                                                        Election& election) {
+std::optional<PartitionIntent> BestCopyElections::outcome(const metadata::Image& image,
+                                                          const metadata::PartitionImage& partition,
+                                                          const PartitionRules& rules, Instant now,
+                                                          Election& election) {
   std::vector<Copy> usable;
   std::ranges::copy_if(election.copies, std::back_inserter(usable), [&](const Copy& copy) {
     const metadata::BrokerImage* broker = image.broker(copy.who.broker);
     return broker != nullptr && broker->epoch == copy.who.epoch && broker->may_lead() &&
            partition.is_unconfirmed(copy.who.broker);
   });
-  PartitionWish wish;
+  PartitionIntent wish;
   if (usable.size() >= 2) {
     reached("controller: two logs are compared");
     wish.confirmed = best_of(usable);
@@ -90,7 +90,7 @@ proto::Decision BestCopyElections::decide(const metadata::Image& image, Instant 
   const bool expired = next_deadline_.has_value() && now >= *next_deadline_;
   if (idle_at_ == image.index() && !expired) return decision;
   next_deadline_.reset();
-  const auto standing = standings_in(image);
+  const auto standing = eligibility_in(image);
   PartitionSweep sweep(image, standing, limits.max_changes, decision);
   for (auto entry = elections_.begin(); entry != elections_.end();) {
     const metadata::TopicPartition id = entry->first;
@@ -99,7 +99,7 @@ proto::Decision BestCopyElections::decide(const metadata::Image& image, Instant 
       entry = elections_.erase(entry);
       continue;
     }
-    const std::optional<PartitionWish> wish =
+    const std::optional<PartitionIntent> wish =
         outcome(image, *partition, sweep.rules(id), now, entry->second);
     if (wish.has_value() && !sweep.add(id, *wish)) break;
     ++entry;

@@ -53,10 +53,10 @@ class BestCopyElections {
   };
 
   static std::vector<BrokerId> best_of(const std::vector<Copy>& copies);
-  std::optional<PartitionWish> outcome(const metadata::Image& image,
-                                       const metadata::PartitionImage& partition,
-                                       const PartitionRules& rules, Instant now,
-                                       Election& election);
+  std::optional<PartitionIntent> outcome(const metadata::Image& image,
+                                         const metadata::PartitionImage& partition,
+                                         const PartitionRules& rules, Instant now,
+                                         Election& election);
 
   absl::btree_map<metadata::TopicPartition, Election> elections_;
   // Nothing is due while the image is at index `idle_at_` and `next_deadline_` has not passed.

@@ -67,7 +67,7 @@ Failure check(const Resource& resource, const std::string& key, const std::strin
 
 // Checks advertised listeners against the broker's registered listeners, and rewrites `value` in
 // the normalized form that all brokers read.
-Failure settle_advertised(const Image& image, const std::string& broker, std::string& value) {
+Failure normalize_advertised(const Image& image, const std::string& broker, std::string& value) {
   int32_t id = -1;
   static_cast<void>(absl::SimpleAtoi(broker, &id));
   const auto text = metadata::checked_advertised(value, *image.broker(BrokerId{id}));
@@ -105,7 +105,7 @@ Failure check_resource(const Image& image, const proto::ConfigResource& asked) {
 }
 
 std::vector<std::string> list_of(const ConfigKey& key, const std::string& value) {
-  return absl::StrSplit(metadata::tidied(key, value), ',', absl::SkipEmpty());
+  return absl::StrSplit(metadata::normalized_value(key, value), ',', absl::SkipEmpty());
 }
 
 // Applies an APPEND or SUBTRACT to a list setting. An unset list starts from its default.
@@ -151,7 +151,7 @@ Failure apply(const Image& image, const proto::ConfigResource& asked, bool repla
       continue;
     if (change.operation() == proto::ConfigChange::SET ||
         change.operation() == proto::ConfigChange::OFFER) {
-      values[change.key()] = metadata::tidied(*key, change.value());
+      values[change.key()] = metadata::normalized_value(*key, change.value());
     } else if (Failure failure = change_list(*key, change, values); failure.failed()) {
       return failure;
     }
@@ -170,7 +170,7 @@ Failure apply(const Image& image, const proto::ConfigResource& asked, bool repla
     std::string& value = values[change.key()];
     Failure failure = check(resource, change.key(), value);
     if (!failure.failed() && change.key() == metadata::kAdvertisedListeners) {
-      failure = settle_advertised(image, resource.second, value);
+      failure = normalize_advertised(image, resource.second, value);
     }
     if (failure.failed()) return failure;
   }
@@ -205,7 +205,8 @@ absl::Status check_inherited_by_dead_letters(const Image& image, const ConfigMap
 }
 
 // Checks the combination of topic settings that results from the resource's new `values`.
-Failure check_together(const Image& image, const Resource& resource, const ConfigMap& values) {
+Failure check_setting_conflicts(const Image& image, const Resource& resource,
+                                const ConfigMap& values) {
   const bool of_topic = resource.first == ResourceType::kTopic;
   const ConfigMap defaults = metadata::cluster_defaults(image.all_configs());
   const auto settings = [&](const ConfigMap& of_resource) {
@@ -213,7 +214,7 @@ Failure check_together(const Image& image, const Resource& resource, const Confi
                     : metadata::topic_settings({}, of_resource);
   };
   absl::Status status =
-      metadata::check_together(settings(current(image, resource)), settings(values));
+      metadata::check_setting_conflicts(settings(current(image, resource)), settings(values));
   if (status.ok() && of_topic) {
     status = metadata::check_dead_letters_of_topic(image, resource.second, values);
   } else if (status.ok() && resource == Resource{ResourceType::kBroker, ""}) {
@@ -242,9 +243,10 @@ void add_difference(const Resource& resource, const ConfigMap& before, const Con
 }
 
 // Changes the partitions of all topics whose rules change.
-class Consequences {
+class ConfigChangeEffects {
  public:
-  Consequences(const Image& image, const std::map<Resource, ConfigMap>& after, const Limits& limits)
+  ConfigChangeEffects(const Image& image, const std::map<Resource, ConfigMap>& after,
+                      const Limits& limits)
       : image_(image),
         after_(after),
         defaults_before_(metadata::cluster_defaults(image.all_configs())),
@@ -276,13 +278,13 @@ class Consequences {
     const Resource own{ResourceType::kTopic, name};
     const TopicSettings was = metadata::topic_settings(current(image_, own), defaults_before_);
     const TopicSettings is = metadata::topic_settings(after(own), defaults_after_);
-    PartitionWish wish;
+    PartitionIntent wish;
     wish.min_in_sync_changed = was.min_in_sync_replicas != is.min_in_sync_replicas;
     if (!wish.min_in_sync_changed && was.durability == is.durability &&
         was.unclean_leader_election == is.unclean_leader_election) {
       return;
     }
-    const auto standing = standings_in(image_);
+    const auto standing = eligibility_in(image_);
     const metadata::TopicImage& topic = *image_.topic(id);
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
       const metadata::PartitionImage& now = topic.partitions[i];
@@ -315,7 +317,7 @@ bool replace_file_values(const Image& image, const std::string& name, const Conf
   const Resource resource{ResourceType::kBrokerFile, name};
   add_difference(resource, current(image, resource), values, decision);
   const std::map<Resource, ConfigMap> after = {{resource, values}};
-  return Consequences(image, after, limits).add_to(decision);
+  return ConfigChangeEffects(image, after, limits).add_to(decision);
 }
 
 Decided<proto::AlterConfigsAnswer> decide_alter_configs(const Image& image,
@@ -336,8 +338,9 @@ Decided<proto::AlterConfigsAnswer> decide_alter_configs(const Image& image,
     ConfigMap values = current(image, resource);
     if (!failure.failed()) failure = apply(image, asked, command.replace(), values);
     if (!failure.failed()) {
-      failure = resource.first == ResourceType::kGroup ? groups.admit(asked.name(), values)
-                                                       : check_together(image, resource, values);
+      failure = resource.first == ResourceType::kGroup
+                    ? groups.admit(asked.name(), values)
+                    : check_setting_conflicts(image, resource, values);
     }
     if (failure.failed()) {
       set_error(answer->mutable_error(), failure);
@@ -349,7 +352,7 @@ Decided<proto::AlterConfigsAnswer> decide_alter_configs(const Image& image,
     add_difference(resource, current(image, resource), values, out.decision);
   }
   const bool fits = static_cast<size_t>(out.decision.records_size()) <= limits.max_changes &&
-                    Consequences(image, after, limits).add_to(out.decision);
+                    ConfigChangeEffects(image, after, limits).add_to(out.decision);
   if (!fits) {
     for (proto::AlteredResource& answer : *out.answer.mutable_resources()) {
       if (answer.error().code() != 0) continue;

@@ -50,8 +50,8 @@ Failure check_assignments(const Image& image, const TopicImage& topic,
   }
   const size_t wanted = topic.partitions.front().final_replicas().size();
   for (int32_t i = 0; i < more; ++i) {
-    if (Failure failure =
-            check_by_hand(image, present + i, asked.assignments(i).brokers(), wanted, out);
+    if (Failure failure = check_manual_assignment(image, present + i,
+                                                  asked.assignments(i).brokers(), wanted, out);
         failure.failed()) {
       return failure;
     }

@@ -41,7 +41,8 @@ Failure check_manual(const Image& image, const proto::NewTopic& asked, Assignmen
   }
   for (const proto::ReplicaAssignment* one : by_index) {
     const size_t wanted = out.empty() ? 0 : out.front().size();
-    if (Failure failure = check_by_hand(image, one->partition(), one->brokers(), wanted, out);
+    if (Failure failure =
+            check_manual_assignment(image, one->partition(), one->brokers(), wanted, out);
         failure.failed()) {
       return failure;
     }
@@ -84,7 +85,7 @@ Failure check_configs(const Image& image, const proto::NewTopic& asked, ConfigMa
               absl::StrCat("Null value not supported for topic config '", entry.key(), "'.")};
     }
     const metadata::ConfigKey* const key = metadata::find_topic_key(entry.key());
-    const std::string value = key == nullptr ? "" : metadata::tidied(*key, entry.value());
+    const std::string value = key == nullptr ? "" : metadata::normalized_value(*key, entry.value());
     if (const absl::Status status = metadata::check_topic_config(entry.key(), value);
         !status.ok()) {
       return {ErrorCode::kInvalidConfig, std::string(status.message())};
@@ -100,8 +101,8 @@ Failure check_configs(const Image& image, const proto::NewTopic& asked, ConfigMa
     out[entry.key()] = value;
   }
   const ConfigMap defaults = metadata::cluster_defaults(image.all_configs());
-  absl::Status status = metadata::check_together(metadata::topic_settings({}, defaults),
-                                                 metadata::topic_settings(out, defaults));
+  absl::Status status = metadata::check_setting_conflicts(metadata::topic_settings({}, defaults),
+                                                          metadata::topic_settings(out, defaults));
   if (status.ok()) status = metadata::check_dead_letters_of_topic(image, asked.name(), out);
   if (!status.ok()) return {ErrorCode::kInvalidConfig, std::string(status.message())};
   return {};

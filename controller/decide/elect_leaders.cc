@@ -89,10 +89,10 @@ class Elections {
                     absl::StrCat("One request elects at most ", limits_.max_changes,
                                  " leaders. Ask again for the rest."));
     }
-    PartitionWish wish;
+    PartitionIntent wish;
     wish.prefer = !unclean_;
     wish.unclean = unclean_;
-    const auto standing = standings_in(image_);
+    const auto standing = eligibility_in(image_);
     const auto change = partition_change(
         id, now,
         rules_of(metadata::topic_settings(image_, topic), now.replication_factor(), standing),

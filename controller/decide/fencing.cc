@@ -36,7 +36,7 @@ proto::BrokerChange* change_of(const BrokerImage& broker, proto::Decision& decis
 // The broker records come first, then the partitions that need a leader. So if not everything fits,
 // the decision is still safe, and clients do not wait for the remaining changes.
 void sweep_partitions_of(const Image& image, const std::vector<const BrokerImage*>& changed,
-                         Standing after, const Limits& limits, proto::Decision& decision) {
+                         BrokerEligibility after, const Limits& limits, proto::Decision& decision) {
   if (planted("controller: elects in another decision than it fences")) return;
   absl::btree_set<BrokerId> ids;
   for (const BrokerImage* broker : changed) ids.insert(broker->id);
@@ -49,7 +49,7 @@ void sweep_partitions_of(const Image& image, const std::vector<const BrokerImage
     });
   }
   const auto standing = [&](BrokerId id) {
-    Standing out = standings_in(image)(id);
+    BrokerEligibility out = eligibility_in(image)(id);
     if (ids.contains(id)) {
       out.may_lead = after.may_lead;
       out.may_be_in_sync = after.may_be_in_sync;
@@ -88,7 +88,7 @@ proto::Decision decide_fences(const Image& image, const std::vector<Incarnation>
     fenced.push_back(broker);
     change_of(*broker, decision)->set_fenced(true);
   }
-  if (!fenced.empty()) sweep_partitions_of(image, fenced, Standing(), limits, decision);
+  if (!fenced.empty()) sweep_partitions_of(image, fenced, BrokerEligibility(), limits, decision);
   return decision;
 }
 
@@ -108,7 +108,7 @@ proto::Decision decide_controlled_shutdown(const Image& image, Incarnation who,
   const BrokerImage* broker = find(image, who);
   if (broker == nullptr || broker->in_controlled_shutdown) return decision;
   change_of(*broker, decision)->set_in_controlled_shutdown(true);
-  sweep_partitions_of(image, {broker}, Standing(), limits, decision);
+  sweep_partitions_of(image, {broker}, BrokerEligibility(), limits, decision);
   return decision;
 }
 

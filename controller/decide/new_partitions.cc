@@ -14,9 +14,9 @@ using metadata::BrokerImage;
 using metadata::Image;
 using metadata::PartitionImage;
 
-Failure check_by_hand(const Image& image, int32_t partition,
-                      const google::protobuf::RepeatedField<int32_t>& brokers, size_t wanted,
-                      Assignment& out) {
+Failure check_manual_assignment(const Image& image, int32_t partition,
+                                const google::protobuf::RepeatedField<int32_t>& brokers,
+                                size_t wanted, Assignment& out) {
   const auto wrong = [&](auto... what) -> Failure {
     return {ErrorCode::kInvalidReplicaAssignment,
             absl::StrCat("The manual assignment of partition ", partition, what...)};

@@ -19,9 +19,9 @@ using Assignment = std::vector<std::vector<BrokerId>>;
 
 // Checks one partition of a manual assignment and appends it to `out`. The brokers must be
 // registered and distinct, one must be able to lead, and there must be `wanted` (0: any number).
-Failure check_by_hand(const metadata::Image& image, int32_t partition,
-                      const google::protobuf::RepeatedField<int32_t>& brokers, size_t wanted,
-                      Assignment& out);
+Failure check_manual_assignment(const metadata::Image& image, int32_t partition,
+                                const google::protobuf::RepeatedField<int32_t>& brokers,
+                                size_t wanted, Assignment& out);
 
 // Lists the brokers that can take new replicas. Fails if there are too few, or none can lead.
 Failure brokers_for(const metadata::Image& image, int32_t replication_factor,

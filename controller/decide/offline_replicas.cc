@@ -33,9 +33,9 @@ proto::Decision decide_offline_replicas(
   proto::Decision decision;
   const metadata::BrokerImage* broker = image.broker(who.broker);
   if (broker == nullptr || broker->epoch != who.epoch) return decision;
-  const auto standing = standings_in(image);
+  const auto standing = eligibility_in(image);
   PartitionSweep sweep(image, standing, limits.max_changes, decision);
-  PartitionWish wish;
+  PartitionIntent wish;
   wish.distrusted = who.broker;
   std::set<TopicPartition> seen;
   for (const proto::OfflineReplica& replica : replicas) {

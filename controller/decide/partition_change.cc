@@ -20,7 +20,7 @@ bool contains(const Brokers& list, BrokerId broker) {
 
 class Builder {
  public:
-  Builder(const PartitionImage& now, const PartitionRules& rules, const PartitionWish& wish)
+  Builder(const PartitionImage& now, const PartitionRules& rules, const PartitionIntent& wish)
       : now_(now), rules_(rules), wish_(wish), next_(now) {}
 
   PartitionImage build() {
@@ -54,7 +54,7 @@ class Builder {
     return broker != wish_.distrusted && rules_.standing(broker).may_lead;
   }
   bool may_lead(BrokerId broker) const { return runs(broker) && !next_.is_unconfirmed(broker); }
-  bool leads_gladly(BrokerId broker) const {
+  bool may_lead_and_not_draining(BrokerId broker) const {
     return may_lead(broker) && !rules_.standing(broker).draining;
   }
 
@@ -69,7 +69,7 @@ class Builder {
     BrokerId reluctant = kNoBroker;
     for (BrokerId broker : next_.replicas) {
       if (!contains(among, broker) || !may_lead(broker)) continue;
-      if (leads_gladly(broker)) return broker;
+      if (may_lead_and_not_draining(broker)) return broker;
       if (reluctant == kNoBroker) reluctant = broker;
     }
     return reluctant;
@@ -132,7 +132,7 @@ class Builder {
       next_.durability = Durability::kReplicated;
     } else if (wish_.durable && asked_before && now_.durability == Durability::kReplicated) {
       next_.durability = Durability::kDurable;
-      vouched_ = true;
+      became_durable_ = true;
     }
   }
 
@@ -201,7 +201,7 @@ class Builder {
   void elect() {
     const BrokerId preferred = next_.replicas.front();
     const auto serves = [&](BrokerId broker) {
-      return contains(next_.in_sync, broker) && leads_gladly(broker);
+      return contains(next_.in_sync, broker) && may_lead_and_not_draining(broker);
     };
     if (wish_.prefer && serves(preferred)) {
       next_.leader = preferred;
@@ -209,7 +209,7 @@ class Builder {
       next_.leader = now_.leader;
     } else if (const BrokerId member = first_that_may_lead(next_.in_sync); member != kNoBroker) {
       const bool stay = contains(next_.in_sync, now_.leader) && may_lead(now_.leader);
-      next_.leader = stay && !leads_gladly(member) ? now_.leader : member;
+      next_.leader = stay && !may_lead_and_not_draining(member) ? now_.leader : member;
     } else if (const BrokerId heir = first_that_may_lead(now_.eligible); heir != kNoBroker) {
       reached("controller: an eligible replica leads");
       lead_with_in_sync(heir);
@@ -247,8 +247,8 @@ class Builder {
     // The leader confirms durable mode only for the ISR. Without a leader the high watermark cannot
     // advance, so the ELR stays valid under a new min ISR (decision 0004).
     const bool doubtful =
-        vouched_ || (wish_.min_in_sync_changed && next_.leader != kNoBroker &&
-                     !planted("controller: keeps the eligible when min in sync changes"));
+        became_durable_ || (wish_.min_in_sync_changed && next_.leader != kNoBroker &&
+                            !planted("controller: keeps the eligible when min in sync changes"));
     if (unclean_ || enough || doubtful) {
       next_.eligible.clear();
       next_.last_known_eligible.clear();
@@ -275,16 +275,16 @@ class Builder {
 
   const PartitionImage& now_;
   const PartitionRules& rules_;
-  const PartitionWish& wish_;
+  const PartitionIntent& wish_;
   PartitionImage next_;
   bool unclean_ = false;
-  bool vouched_ = false;
+  bool became_durable_ = false;
   bool uncompared_ = false;
 };
 
 // True if the wish is empty, or only distrusts a broker that is not in the ISR.
-bool asks_nothing_of(const PartitionImage& now, const PartitionWish& wish) {
-  PartitionWish nothing;
+bool is_noop_for(const PartitionImage& now, const PartitionIntent& wish) {
+  PartitionIntent nothing;
   nothing.distrusted = wish.distrusted;
   return wish == nothing && (!wish.distrusted || !contains(now.in_sync, *wish.distrusted));
 }
@@ -292,7 +292,7 @@ bool asks_nothing_of(const PartitionImage& now, const PartitionWish& wish) {
 }  // namespace
 
 PartitionRules rules_of(const metadata::TopicSettings& settings, size_t replicas,
-                        Standings standing) {
+                        EligibilityLookup standing) {
   return {metadata::effective_min_in_sync(settings, replicas), settings.unclean_leader_election,
           settings.durability, standing, settings.min_in_sync_replicas};
 }
@@ -311,7 +311,7 @@ bool is_settled(const PartitionImage& now, const PartitionRules& rules) {
   for (auto replica = now.replicas.begin();
        replica != now.replicas.end() && member != now.in_sync.end(); ++replica) {
     if (*replica != *member) continue;
-    const Standing standing = rules.standing(*member);
+    const BrokerEligibility standing = rules.standing(*member);
     if (!standing.may_be_in_sync) return false;
     if (*member == now.leader) led = standing.may_lead && !standing.draining;
     ++member;
@@ -322,8 +322,8 @@ bool is_settled(const PartitionImage& now, const PartitionRules& rules) {
 std::optional<proto::PartitionChange> partition_change(const metadata::TopicPartition& id,
                                                        const PartitionImage& now,
                                                        const PartitionRules& rules,
-                                                       const PartitionWish& wish) {
-  if (asks_nothing_of(now, wish) && is_settled(now, rules)) return std::nullopt;
+                                                       const PartitionIntent& wish) {
+  if (is_noop_for(now, wish) && is_settled(now, rules)) return std::nullopt;
   const PartitionImage next = Builder(now, rules, wish).build();
   if (next == now) return std::nullopt;
   proto::PartitionChange change;

@@ -32,29 +32,29 @@
 
 namespace barnabas::controller {
 
-struct Standing {
+struct BrokerEligibility {
   bool may_lead = false;
   bool may_be_in_sync = false;  // true with may_lead, and for a broker about to be unfenced
   bool draining = false;        // leads only if no other replica can
 };
-using Standings = absl::FunctionRef<Standing(BrokerId)>;
+using EligibilityLookup = absl::FunctionRef<BrokerEligibility(BrokerId)>;
 
 struct PartitionRules {
   int32_t min_in_sync = 1;  // capped at the number of replicas
   bool unclean_election = false;
   metadata::Durability durability_wanted = metadata::Durability::kDurable;
-  Standings standing;
+  EligibilityLookup standing;
   int32_t min_in_sync_setting = 1;  // not capped: a move can change the number of replicas
 };
 PartitionRules rules_of(const metadata::TopicSettings& settings, size_t replicas,
-                        Standings standing);
+                        EligibilityLookup standing);
 
 // True if the wait for a second log has no time limit. Otherwise the topic prefers availability.
 inline bool requires_comparison(const PartitionRules& rules) {
   return rules.min_in_sync > 1 && !rules.unclean_election;
 }
 
-struct PartitionWish {
+struct PartitionIntent {
   std::optional<std::vector<BrokerId>> in_sync;  // the leader's proposal
   bool prefer = false;                           // elect the preferred leader if it may lead
   bool unclean = false;                          // allow an unclean election
@@ -81,14 +81,14 @@ struct PartitionWish {
   bool durable = false;                 // the ISR has synced past the switch to durable mode (S11)
   std::optional<MoveRequest> move;
 
-  friend bool operator==(const PartitionWish&, const PartitionWish&) = default;
+  friend bool operator==(const PartitionIntent&, const PartitionIntent&) = default;
 };
 
 // Returns nullopt if the partition needs no change.
 std::optional<proto::PartitionChange> partition_change(const metadata::TopicPartition& id,
                                                        const metadata::PartitionImage& now,
                                                        const PartitionRules& rules,
-                                                       const PartitionWish& wish);
+                                                       const PartitionIntent& wish);
 
 // A fast check that covers most partitions. True: an empty wish would change nothing. False is
 // inconclusive.

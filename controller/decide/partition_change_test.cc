@@ -28,10 +28,11 @@ PartitionImage three_replicas() {
 
 class PartitionChangeTest : public ::testing::Test {
  protected:
-  PartitionImage after(const PartitionImage& now, const PartitionWish& wish = {}) {
+  PartitionImage after(const PartitionImage& now, const PartitionIntent& wish = {}) {
     const auto standing = [this](BrokerId broker) {
       const bool there = gone_.count(broker) == 0;
-      return Standing{there, there || returning_.count(broker) > 0, draining_.count(broker) > 0};
+      return BrokerEligibility{there, there || returning_.count(broker) > 0,
+                               draining_.count(broker) > 0};
     };
     const PartitionRules rules{min_in_sync_, unclean_, wanted_, standing};
     const auto change = partition_change({}, now, rules, wish);
@@ -94,7 +95,7 @@ TEST_F(PartitionChangeTest, EnoughMembersClearTheEligibleSet) {
   gone_ = {kOne, kTwo};
   const PartitionImage thin = after(three_replicas());
   gone_ = {kOne};
-  PartitionWish wish;
+  PartitionIntent wish;
   wish.in_sync = brokers({2, 3});
   const PartitionImage next = after(thin, wish);
   EXPECT_EQ(next.in_sync, brokers({2, 3}));
@@ -104,7 +105,7 @@ TEST_F(PartitionChangeTest, EnoughMembersClearTheEligibleSet) {
 TEST_F(PartitionChangeTest, S10_ADistrustedReplicaIsNeitherInSyncNorEligible) {
   gone_ = {kOne, kTwo, kThree};
   const PartitionImage dark = after(three_replicas());
-  PartitionWish wish;
+  PartitionIntent wish;
   wish.distrusted = kTwo;
   EXPECT_EQ(after(dark, wish).eligible, brokers({1, 3}));
   EXPECT_EQ(after(three_replicas(), wish).eligible, brokers({1, 3}));
@@ -155,7 +156,7 @@ TEST_F(PartitionChangeTest, ADrainingReplicaLeadsOnlyWhatNobodyElseCan) {
   const PartitionImage next = after(three_replicas());
   EXPECT_EQ(next.leader, kTwo);
   EXPECT_EQ(next.in_sync, brokers({1, 2, 3}));
-  PartitionWish prefer;
+  PartitionIntent prefer;
   prefer.prefer = true;
   EXPECT_EQ(after(next, prefer).leader, kTwo);
   gone_ = {kTwo, kThree};
@@ -163,7 +164,7 @@ TEST_F(PartitionChangeTest, ADrainingReplicaLeadsOnlyWhatNobodyElseCan) {
   EXPECT_EQ(alone.leader, kOne);
   // It hands on as soon as it can.
   gone_ = {};
-  PartitionWish joined;
+  PartitionIntent joined;
   joined.in_sync = brokers({1, 3});
   EXPECT_EQ(after(alone, joined).leader, kThree);
 }
@@ -179,7 +180,7 @@ TEST_F(PartitionChangeTest, S13_AnOperatorMayAskForAnUncleanElection) {
   PartitionImage dark = three_replicas();
   dark.in_sync.clear();
   dark.leader = kNoBroker;
-  PartitionWish wish;
+  PartitionIntent wish;
   EXPECT_EQ(after(dark, wish).leader, kNoBroker);
   wish.unclean = true;
   EXPECT_EQ(after(dark, wish).leader, kOne);
@@ -223,7 +224,7 @@ TEST_F(PartitionChangeTest, AnOnlyReplicaLeadsAgainAfterAnUncleanStartAndTheLine
   alone.directories.resize(1);
   alone.leader = kOne;
   gone_ = {kOne};
-  PartitionWish wish;
+  PartitionIntent wish;
   wish.distrusted = kOne;
   const PartitionImage dark = after(alone, wish);
   EXPECT_EQ(dark.last_known_eligible, brokers({1}));
@@ -239,7 +240,7 @@ TEST_F(PartitionChangeTest, AnOnlyReplicaWithANewDirectoryHoldsNothingAndDoesNot
   alone.directories.resize(1);
   alone.leader = kOne;
   gone_ = {kOne};
-  PartitionWish wish;
+  PartitionIntent wish;
   wish.distrusted = kOne;
   wish.new_directory = Uuid({7});
   const PartitionImage dark = after(alone, wish);
@@ -251,7 +252,7 @@ TEST_F(PartitionChangeTest, AnOnlyReplicaWithANewDirectoryHoldsNothingAndDoesNot
 TEST_F(PartitionChangeTest, S11_FromReplicatedToDurableCountsOnlyOnTheLeadersWord) {
   PartitionImage partition = three_replicas();
   partition.durability = partition.durability_wanted = Durability::kReplicated;
-  PartitionWish report;
+  PartitionIntent report;
   report.durable = true;
   // The switch and a report that cannot know of it.
   const PartitionImage asked = after(partition, report);
@@ -271,7 +272,7 @@ TEST_F(PartitionChangeTest, S11_TheLeadersWordSaysNothingOfEligibleReplicas) {
   partition.in_sync = {kOne};
   partition.eligible = {kTwo};
   partition.durability = Durability::kReplicated;
-  PartitionWish report;
+  PartitionIntent report;
   report.durable = true;
   EXPECT_TRUE(after(partition, report).eligible.empty());
 }
@@ -281,7 +282,7 @@ TEST_F(PartitionChangeTest, S19_ANewMinInSyncClearsTheEligibleSetOfALedPartition
   partition.in_sync = {kOne};
   partition.eligible = {kTwo};
   min_in_sync_ = 3;
-  PartitionWish wish;
+  PartitionIntent wish;
   EXPECT_EQ(after(partition, wish).eligible, brokers({2}));
   wish.min_in_sync_changed = true;
   EXPECT_TRUE(after(partition, wish).eligible.empty());
@@ -295,7 +296,7 @@ TEST_F(PartitionChangeTest, S19_ANewMinInSyncLeavesALeaderlessPartitionItsEligib
   dark.leader = kNoBroker;
   dark.eligible = brokers({2, 3});
   gone_ = {kOne, kTwo, kThree};
-  PartitionWish wish;
+  PartitionIntent wish;
   wish.min_in_sync_changed = true;
   EXPECT_EQ(after(dark, wish).eligible, brokers({2, 3}));
   // With min ISR 1 the first that comes back is enough by itself, and may leave the other behind.
@@ -309,7 +310,7 @@ TEST_F(PartitionChangeTest, ThePreferredLeaderComesBackOnlyWhenAsked) {
   PartitionImage partition = three_replicas();
   partition.leader = kTwo;
   EXPECT_EQ(after(partition).leader, kTwo);
-  PartitionWish wish;
+  PartitionIntent wish;
   wish.prefer = true;
   EXPECT_EQ(after(partition, wish).leader, kOne);
   gone_ = {kOne};
@@ -352,7 +353,7 @@ TEST_F(PartitionChangeTest, AgreesWithThePlainDefinitionInEveryStateOfThreeRepli
                     returning_ = as_set(subset(returning));
                     draining_.clear();
                     if (draining != 0) draining_ = {BrokerId{draining}};
-                    PartitionWish wish;
+                    PartitionIntent wish;
                     if (distrusted != 0) wish.distrusted = BrokerId{distrusted};
                     const PartitionImage next = after(now, wish);
                     ++checked;
@@ -452,10 +453,11 @@ TEST_F(PartitionChangeTest, WhatTheShortLookFindsSettledTheRulesWouldNotChange) 
     }
     const auto standing = [this](BrokerId broker) {
       const bool there = gone_.count(broker) == 0;
-      return Standing{there, there || returning_.count(broker) > 0, draining_.count(broker) > 0};
+      return BrokerEligibility{there, there || returning_.count(broker) > 0,
+                               draining_.count(broker) > 0};
     };
     const PartitionRules rules{min_in_sync_, unclean_, wanted_, standing};
-    PartitionWish nothing;
+    PartitionIntent nothing;
     nothing.in_sync = partition.in_sync;
     const bool unchanged = after(partition, nothing) == partition;
     if (is_settled(partition, rules)) {

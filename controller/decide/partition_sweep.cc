@@ -16,7 +16,7 @@ PartitionRules PartitionSweep::rules(const TopicPartition& id) {
   return rules_of(settings_, now.replication_factor(), standing_);
 }
 
-bool PartitionSweep::add(const TopicPartition& id, const PartitionWish& wish) {
+bool PartitionSweep::add(const TopicPartition& id, const PartitionIntent& wish) {
   look_at(id.topic);
   const metadata::PartitionImage& now = topic_->partitions[static_cast<size_t>(id.index.value())];
   std::optional<proto::PartitionChange> change =
@@ -52,7 +52,7 @@ bool Repair::walk(const metadata::Image& image, PartitionSweep& sweep) {
 
 proto::Decision Repair::next(const metadata::Image& image, const Limits& limits) {
   proto::Decision decision;
-  const auto standing = standings_in(image);
+  const auto standing = eligibility_in(image);
   PartitionSweep sweep(image, standing, limits.max_changes, decision);
   while (at_.pass != Pass::kIdle && walk(image, sweep)) {
     at_ = {at_.pass == Pass::kLeaders ? Pass::kEverything : Pass::kIdle, {}, 0};

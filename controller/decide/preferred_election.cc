@@ -11,7 +11,7 @@ bool prefers_another_leader(const metadata::Image& image, const PartitionImage& 
   const BrokerId preferred = partition.replicas.front();
   if (partition.leader == preferred || !partition.is_in_sync(preferred)) return false;
   if (partition.is_unconfirmed(preferred)) return false;
-  const Standing standing = standings_in(image)(preferred);
+  const BrokerEligibility standing = eligibility_in(image)(preferred);
   return standing.may_lead && !standing.draining;
 }
 
@@ -24,9 +24,9 @@ proto::Decision decide_preferred_election(const metadata::Image& image,
                                           const std::set<TopicPartition>& candidates,
                                           const Limits& limits) {
   proto::Decision decision;
-  const auto standing = standings_in(image);
+  const auto standing = eligibility_in(image);
   PartitionSweep sweep(image, standing, limits.max_preferred_elections, decision);
-  PartitionWish wish;
+  PartitionIntent wish;
   wish.prefer = true;
   for (const TopicPartition& id : candidates) {
     if (prefers_another_leader(image, id) && !sweep.add(id, wish)) break;

@@ -80,8 +80,8 @@ class Trust {
     }
   }
 
-  PartitionWish wish(const PartitionImage& partition, BrokerId broker) const {
-    PartitionWish wish;
+  PartitionIntent wish(const PartitionImage& partition, BrokerId broker) const {
+    PartitionIntent wish;
     const Uuid& entry = directory_entry(partition, broker);
     // An entry can be an outdated marker. The replica is then where the broker last registered.
     const bool there =
@@ -115,13 +115,14 @@ class Trust {
   }
 
   // Set if the partition remembers one of this broker's directories.
-  std::optional<PartitionWish::Returned> returned(const PartitionImage& partition,
-                                                  BrokerId broker) const {
+  std::optional<PartitionIntent::Returned> returned(const PartitionImage& partition,
+                                                    BrokerId broker) const {
     if (!remembers_ || partition.leader != kNoBroker) return std::nullopt;
     for (const Uuid& directory : directories_) {
       const std::optional<BrokerEpoch> served = read_absence_marker(
           directory_entry(partition, broker), directory, partition.leader_epoch);
-      if (served) return PartitionWish::Returned{broker, directory, is_intact(partition, *served)};
+      if (served)
+        return PartitionIntent::Returned{broker, directory, is_intact(partition, *served)};
     }
     return std::nullopt;
   }
@@ -161,10 +162,10 @@ Failure check_history(const Image& image, const proto::Register& command) {
 proto::Decision take_back_replicas(const Image& image, const Trust& trust, BrokerId id,
                                    const Limits& limits) {
   proto::Decision decision;
-  const auto standing = standings_in(image);
+  const auto standing = eligibility_in(image);
   PartitionSweep sweep(image, standing, limits.max_changes, decision);
   for (const TopicPartition& partition : image.partitions_of(id)) {
-    PartitionWish wish;
+    PartitionIntent wish;
     const PartitionImage& state = *image.partition(partition);
     wish.returned = trust.returned(state, id);
     if (!wish.returned) continue;
@@ -239,8 +240,8 @@ Registration decide_registration(const Image& image, const proto::Register& comm
   }
   const auto standing = [&](BrokerId broker) {
     const bool keeps = planted("controller: a new incarnation keeps its leaderships");
-    return broker == id ? Standing{.may_lead = keeps, .may_be_in_sync = true}
-                        : standings_in(image)(broker);
+    return broker == id ? BrokerEligibility{.may_lead = keeps, .may_be_in_sync = true}
+                        : eligibility_in(image)(broker);
   };
   PartitionSweep sweep(image, standing, limits.max_changes, out.decision);
   for (const TopicPartition& partition : image.partitions_of(id)) {

@@ -53,7 +53,7 @@ DecidedOrRefused<proto::DrainBrokerAnswer> decide_drain_broker(
   }
   if (drain) {
     const auto standing = [&](BrokerId other) {
-      Standing of = standings_in(image)(other);
+      BrokerEligibility of = eligibility_in(image)(other);
       if (other == id) of.draining = true;
       return of;
     };

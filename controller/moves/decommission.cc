@@ -94,11 +94,11 @@ void update_moves(const Image& image, const std::set<BrokerId>& brokers,
       if (!absl::c_linear_search(state.final_replicas(), broker)) moves.insert(id);
     });
   }
-  const auto standing = standings_in(image);
+  const auto standing = eligibility_in(image);
   PartitionSweep sweep(image, standing, limits.max_changes, decision);
   for (const TopicPartition& id : moves) {
     const PartitionImage& state = *image.partition(id);
-    const PartitionWish wish =
+    const PartitionIntent wish =
         request.cancel() ? cancel_wish(image, state)
                          : move_wish(image, state.target, request.throttle(), /*queue=*/true);
     if (!sweep.add(id, wish)) break;
@@ -160,7 +160,7 @@ proto::Decision decide_evacuation(const Image& image, const StorageUsage& usage,
   const std::set<BrokerId> leaving = decommissioning_brokers(image);
   if (check_sizes_known(image, usage, leaving).failed()) return decision;
   const ClusterLayout cluster = cluster_layout(image, usage, leaving, Purpose::kEvacuation);
-  const auto standing = standings_in(image);
+  const auto standing = eligibility_in(image);
   PartitionSweep sweep(image, standing, max_moves, decision);
   for (const plan::Move& move : plan::plan_evacuation(cluster.layout).moves) {
     const TopicPartition& id = cluster.ids[move.partition];

@@ -50,7 +50,7 @@ proto::Decision decide_move_starts(const Image& image, const StorageUsage& usage
                                    const absl::btree_set<TopicPartition>& moves,
                                    int64_t max_per_broker, const Limits& limits) {
   proto::Decision decision;
-  const auto standing = standings_in(image);
+  const auto standing = eligibility_in(image);
   PartitionSweep sweep(image, standing, limits.max_changes, decision);
   std::map<BrokerId, Incoming> incoming = running_copies(image, usage, moves);
   const auto is_gone = [&](BrokerId id) {
@@ -76,7 +76,7 @@ proto::Decision decide_move_starts(const Image& image, const StorageUsage& usage
     };
     if (!usage.disk(partition->leader).sizes_complete && !is_gone(partition->leader)) continue;
     if (!absl::c_all_of(added, has_room)) continue;
-    const PartitionWish start =
+    const PartitionIntent start =
         move_wish(image, partition->target, partition->move_throttle, /*queue=*/false);
     if (!sweep.add(id, start)) break;
     for (const BrokerId replica : added) {
@@ -98,10 +98,10 @@ proto::Decision decide_continuous_balance(const Image& image, const StorageUsage
   }
   const ClusterLayout cluster = cluster_layout(image, usage, {}, Purpose::kBalance);
   if (cluster.moves_in_progress > 0) return decision;
-  const auto standing = standings_in(image);
+  const auto standing = eligibility_in(image);
   PartitionSweep sweep(image, standing, limits.max_changes, decision);
   for (const plan::Move& move : plan::plan_balance(cluster.layout, kContinuousIgnoredBytes).moves) {
-    const PartitionWish wish =
+    const PartitionIntent wish =
         move_wish(image, {move.replicas.begin(), move.replicas.end()}, throttle, /*queue=*/true);
     if (!sweep.add(cluster.ids[move.partition], wish)) break;
   }

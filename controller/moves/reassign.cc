@@ -109,9 +109,9 @@ Failure check_throttle(int64_t throttle) {
           absl::StrCat("The throttle is in bytes per second and cannot be ", throttle, ".")};
 }
 
-PartitionWish move_wish(const Image& image, std::vector<BrokerId> target, int64_t throttle,
-                        bool queue) {
-  PartitionWish wish;
+PartitionIntent move_wish(const Image& image, std::vector<BrokerId> target, int64_t throttle,
+                          bool queue) {
+  PartitionIntent wish;
   wish.prefer = queue;
   MoveRequest& move = wish.move.emplace();
   for (const BrokerId id : target) {
@@ -124,7 +124,7 @@ PartitionWish move_wish(const Image& image, std::vector<BrokerId> target, int64_
   return wish;
 }
 
-PartitionWish cancel_wish(const Image& image, const PartitionImage& partition) {
+PartitionIntent cancel_wish(const Image& image, const PartitionImage& partition) {
   return move_wish(image, partition.original_replicas(), /*throttle=*/0, /*queue=*/false);
 }
 
@@ -139,7 +139,7 @@ DecidedOrRefused<proto::AlterReassignmentsAnswer> decide_alter_reassignments(
                                 " partitions, not ", request.partitions_size(), ".")};
   }
   if (out.failure.failed()) return out;
-  const auto standing = standings_in(image);
+  const auto standing = eligibility_in(image);
   PartitionSweep sweep(image, standing, limits.max_changes, out.decision);
   Reassignments reassignments(image, request, sweep);
   for (const proto::Reassignment& asked : request.partitions()) {

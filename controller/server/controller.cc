@@ -98,7 +98,7 @@ void Controller::batch_committed() {
       if (!alive.expired() && is_active()) publish_file();
     });
   }
-  repair_what_is_unfinished();
+  schedule_repair();
 }
 
 std::optional<Duration> Controller::silence(BrokerId broker) const {
@@ -145,8 +145,8 @@ void Controller::active(Term) {
   if (!first.records().empty()) ledger_.commit(first, [](Fate) {});
   publish_file();
   // Complete any work that an earlier active controller left unfinished (S1).
-  ledger_.suspect_unfinished();
-  repair_what_is_unfinished();
+  ledger_.mark_unfinished();
+  schedule_repair();
   if (options_.balance_leaders) balance_.active();
   if (is_active()) mover_.active();
 }
@@ -185,7 +185,7 @@ void Controller::publish_file() {
 }
 
 // Makes one decision per loop turn, so that heartbeats and responses can run in between.
-void Controller::repair_what_is_unfinished() {
+void Controller::schedule_repair() {
   if (ledger_.take_unfinished()) repair_.begin();
   if (repair_.is_idle() || repairing_) return;
   repairing_ = true;
@@ -209,19 +209,19 @@ void Controller::repair_next() {
     repair_.begin();
     repair_later();
   } else {
-    repair_what_is_unfinished();
+    schedule_repair();
   }
 }
 
 // Retries a refused repair: too much was in flight, or a leadership transfer was running, which may
 // be aborted. The timer is needed because no later commit is sure to trigger a retry.
 void Controller::repair_later() {
-  if (repairs_later_) return;
-  repairs_later_ = true;
+  if (repair_retry_pending_) return;
+  repair_retry_pending_ = true;
   loop_.after(std::chrono::milliseconds(100), [this, alive = std::weak_ptr(alive_)] {
     if (alive.expired()) return;
-    repairs_later_ = false;
-    if (is_active()) repair_what_is_unfinished();
+    repair_retry_pending_ = false;
+    if (is_active()) schedule_repair();
   });
 }
 

@@ -98,7 +98,7 @@ class Controller final : private Ledger::Watcher {
   void publish_acls();
   void compare_voters();
   void publish_file();
-  void repair_what_is_unfinished();
+  void schedule_repair();
   void repair_next();
   void repair_later();
 
@@ -113,9 +113,9 @@ class Controller final : private Ledger::Watcher {
   Admin admin_;
   Sessions sessions_;
   Repair repair_;
-  bool file_due_ = false;       // the feature level has changed since publish_file()
-  bool repairing_ = false;      // a call of repair_next() is posted
-  bool repairs_later_ = false;  // a repair was refused, and the retry timer is running
+  bool file_due_ = false;              // the feature level has changed since publish_file()
+  bool repairing_ = false;             // a call of repair_next() is posted
+  bool repair_retry_pending_ = false;  // a repair was refused, and the retry timer is running
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -56,7 +56,7 @@ void show_moves(const proto::ListReassignmentsAnswer& moves, Exposition& into) {
 
 }  // namespace
 
-ClusterFacts look_at_cluster(const metadata::Image& image) {
+ClusterFacts collect_cluster_facts(const metadata::Image& image) {
   ClusterFacts out;
   out.topics = static_cast<int64_t>(image.topics_by_name().size());
   out.partitions = static_cast<int64_t>(image.partition_count());

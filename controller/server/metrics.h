@@ -30,7 +30,7 @@ struct ClusterFacts {
 };
 
 // Scans the whole image. Call it on the loop that owns the image.
-ClusterFacts look_at_cluster(const metadata::Image& image);
+ClusterFacts collect_cluster_facts(const metadata::Image& image);
 
 // Counts unclean elections since the first scan. Each one increments its partition's lineage, so
 // the image shows those of every controller. Deleting a topic does not lower the count.

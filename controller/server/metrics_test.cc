@@ -42,7 +42,7 @@ TEST_F(ControllerMetricsTest, TheClusterIsCountedFromItsImage) {
   cluster_.create("board", {{1, 2}, {2, 1}});
   cluster_.create("alone", {{2}});
   cluster_.fence(2);
-  const ClusterFacts facts = look_at_cluster(cluster_.image());
+  const ClusterFacts facts = collect_cluster_facts(cluster_.image());
   EXPECT_EQ(facts.topics, 2);
   EXPECT_EQ(facts.partitions, 3);
   EXPECT_EQ(facts.leaderless, 1);     // alone-0

@@ -18,7 +18,7 @@ void ControllerObservation::look() {
   facts.started = true;
   facts.active = controller_->is_active();
   facts.sessions = static_cast<int64_t>(controller_->sessions());
-  facts.cluster = look_at_cluster(controller_->committed_image());
+  facts.cluster = collect_cluster_facts(controller_->committed_image());
   facts.moves = controller_->move_totals();
   unclean_elections_.look(controller_->committed_image());
   facts.unclean_elections = unclean_elections_.count();

@@ -88,7 +88,7 @@ bool requires_logins(const metadata::Image& image) {
 
 // The Raft log, the snapshots and the store hold the users' SCRAM keys. Other local users may still
 // read the process's logs and the files beside them.
-void close_to_others(const std::string& directory, Conditions& conditions) {
+void remove_world_permissions(const std::string& directory, Conditions& conditions) {
   namespace fs = std::filesystem;
   std::error_code error;
   for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
@@ -219,7 +219,7 @@ absl::Status ControllerProcess::start() {
   ASSIGN_OR_RETURN(
       node_, raft::Node::start(raft_options(config_, *directory_, bootstrap), disk_, transport(),
                                thread_.loop(), *random_, controller_->machine()));
-  close_to_others(config_.directory, *conditions_);
+  remove_world_permissions(config_.directory, *conditions_);
   node_->on_fatal([this](const absl::Status& status) { events_.fatal(status); });
   controller_->attach(*node_);
   serve_admin();

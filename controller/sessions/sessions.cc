@@ -21,7 +21,7 @@ using proto::ControllerMessage;
 namespace {
 
 // Two links that a broker dialled at the same time arrive less than this far apart.
-constexpr Duration kOneMoment = std::chrono::milliseconds(300);
+constexpr Duration kDuplicateLinkWindow = std::chrono::milliseconds(300);
 
 }  // namespace
 
@@ -267,7 +267,7 @@ void Sessions::join(Session& session, Incarnation who) {
                {ErrorCode::kDuplicateBrokerRegistration,
                 absl::StrCat("Another process has registered as broker ", who.broker.value(), ".")},
                /*final=*/true);
-      } else if (loop_.now() - old->joined < kOneMoment) {
+      } else if (loop_.now() - old->joined < kDuplicateLinkWindow) {
         // Brokers dial all controller addresses at once, and two may lead here. Keep the older
         // link: the broker drops the newer one, and would start again if both were closed.
         session.closing = true;
@@ -320,11 +320,11 @@ void Sessions::heartbeat(Session& session, const proto::Heartbeat& command) {
     }
   }
   send(session, message);
-  tell_who_may_stop();
+  notify_stoppable_brokers();
 }
 
 // Tells brokers in controlled shutdown that they may stop, ahead of their next heartbeat.
-void Sessions::tell_who_may_stop() {
+void Sessions::notify_stoppable_brokers() {
   for (const auto& [id, session] : sessions_) {
     if (!session->stopping || session->closing || !brokers_.may_stop(*session->who)) continue;
     session->stopping = false;
@@ -393,7 +393,7 @@ void Sessions::committed() {
   for (const auto& [id, session] : sessions_) {
     if (authorize(*session)) push(*session);
   }
-  tell_who_may_stop();
+  notify_stoppable_brokers();
 }
 
 void Sessions::push(Session& session) {

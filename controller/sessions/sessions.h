@@ -55,7 +55,7 @@ class Sessions {
   void alter_partitions(Session& session, const proto::AlterPartitions& command);
   void allocate_producer_ids(Session& session, const proto::AllocateProducerIds& command);
   void forward_admin(Session& session, const proto::ForwardedAdmin& command);
-  void tell_who_may_stop();
+  void notify_stoppable_brokers();
   // The voters' addresses. Cached for a short time, because they rarely change.
   const std::vector<std::string>& controllers();
   void push(Session& session);

@@ -106,7 +106,7 @@ void Ledger::release_waiting() {
 }
 
 void Ledger::apply(LogIndex index, Term term, std::string_view payload) {
-  if (met_newer_) return;
+  if (found_newer_entry_) return;
   if (payload.empty()) {
     committed_term_ = term;
     committed_.advance_to(index);
@@ -117,7 +117,7 @@ void Ledger::apply(LogIndex index, Term term, std::string_view payload) {
   const proto::Decision* decision = metadata::parse_decision(payload, arena);
   CHECK(decision != nullptr) << "entry " << index << " is no decision";
   if (const absl::Status newer = metadata::check_supported(decision->records()); !newer.ok()) {
-    met_newer_ = true;
+    found_newer_entry_ = true;
     CHECK(fatal_) << newer;
     return fatal_(newer);
   }
@@ -141,16 +141,16 @@ void Ledger::store_after(Duration delay) {
   loop_.after(delay, [this, alive = std::weak_ptr(alive_)] {
     if (alive.expired()) return;
     storing_ = false;
-    store_what_is_applied().IgnoreError();  // on error it has scheduled a retry or called fatal_
+    write_applied_to_store().IgnoreError();  // on error it has scheduled a retry or called fatal_
   });
 }
 
-absl::Status Ledger::store_what_is_applied() {
+absl::Status Ledger::write_applied_to_store() {
   if (committed_.index() <= store_.applied()) return absl::OkStatus();
   absl::Status status = store_.apply(rows_.made(committed_), committed_.index(), committed_term_);
   if (status.ok()) {
     rows_.clear();
-    store_works();
+    clear_store_trouble();
     return status;
   }
   absl::Status why = annotate(status, "the metadata store cannot be written");
@@ -169,7 +169,7 @@ absl::Status Ledger::store_what_is_applied() {
   return why;
 }
 
-void Ledger::store_works() {
+void Ledger::clear_store_trouble() {
   if (trouble_.empty()) return;
   reached("controller: the store had no space for a while");
   trouble_.clear();
@@ -178,12 +178,12 @@ void Ledger::store_works() {
 }
 
 absl::Status Ledger::flush() {
-  RETURN_IF_ERROR(store_what_is_applied());
+  RETURN_IF_ERROR(write_applied_to_store());
   return store_.flush();
 }
 
 void Ledger::leading(Term term) {
-  if (met_newer_) return;
+  if (found_newer_entry_) return;
   working_ = committed_;
   LOG(INFO) << "active controller of term " << term << ", metadata index " << committed_.index();
   watcher_.active(term);
@@ -212,7 +212,7 @@ absl::Status Ledger::restore(LogIndex index, Term term, std::string_view snapsho
   committed_ = std::move(restored);
   committed_term_ = term;
   rows_.clear();
-  store_works();
+  clear_store_trouble();
   watcher_.replaced();
   return absl::OkStatus();
 }

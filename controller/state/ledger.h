@@ -79,7 +79,7 @@ class Ledger final : public raft::StateMachine {
 
   // True if a decision since the last call has left work for Repair.
   bool take_unfinished() { return std::exchange(unfinished_, false); }
-  void suspect_unfinished() { unfinished_ = true; }
+  void mark_unfinished() { unfinished_ = true; }
 
   using Settled = absl::AnyInvocable<void(Fate)>;
   // An empty decision appends nothing (S3). `settled` never runs before this call returns.
@@ -108,8 +108,8 @@ class Ledger final : public raft::StateMachine {
 
   void release_waiting();
   void store_after(Duration delay);
-  absl::Status store_what_is_applied();
-  void store_works();
+  absl::Status write_applied_to_store();
+  void clear_store_trouble();
 
   storage::MetadataStore& store_;
   Watcher& watcher_;
@@ -120,9 +120,9 @@ class Ledger final : public raft::StateMachine {
   Term committed_term_{0};
   std::optional<metadata::Image> working_;
   bool unfinished_ = false;
-  bool met_newer_ = false;  // found an entry of a newer release; nothing more is applied
-  StoreRows rows_;          // applied, but not in the store yet
-  bool storing_ = false;    // a write to the store is scheduled
+  bool found_newer_entry_ = false;  // found an entry of a newer release; nothing more is applied
+  StoreRows rows_;                  // applied, but not in the store yet
+  bool storing_ = false;            // a write to the store is scheduled
   std::string trouble_;
   std::deque<Waiting> waiting_;  // by index, ascending
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

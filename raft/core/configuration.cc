@@ -29,7 +29,7 @@ Configuration Configuration::together_with(const Configuration& other) const {
   return out;
 }
 
-size_t voters_apart(const Configuration& one, const Configuration& other) {
+size_t count_differing_voters(const Configuration& one, const Configuration& other) {
   size_t apart = 0;
   for (const auto& [voter, endpoint] : one.voters) apart += other.contains(voter) ? 0 : 1;
   for (const auto& [voter, endpoint] : other.voters) apart += one.contains(voter) ? 0 : 1;

@@ -40,7 +40,7 @@ struct Configuration {
 };
 
 // The number of voters that are in only one of the two configurations.
-size_t voters_apart(const Configuration& one, const Configuration& other);
+size_t count_differing_voters(const Configuration& one, const Configuration& other);
 
 // A configuration and the index of its entry. Index 0: the founding configuration.
 struct ConfigurationAt {

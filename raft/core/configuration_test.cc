@@ -51,7 +51,7 @@ TEST(Configuration, I15_MajoritiesOfConfigurationsOneVoterApartAlwaysIntersect) 
     for (int32_t id = 1; id <= 6; ++id) {
       const Configuration other = one.contains(voter_of(id)) ? one.without(voter_of(id))
                                                              : one.with(voter_of(id), Endpoint());
-      ASSERT_EQ(voters_apart(one, other), 1U);
+      ASSERT_EQ(count_differing_voters(one, other), 1U);
       for (unsigned set = 0; set < kAll; ++set) {
         const Configuration rest = voters_of(~set & (kAll - 1));
         ASSERT_FALSE(commits(one, voters_of(set)) && elects(other, rest))
@@ -64,7 +64,7 @@ TEST(Configuration, I15_MajoritiesOfConfigurationsOneVoterApartAlwaysIntersect) 
 TEST(Configuration, TwoVotersApartThereAreMajoritiesWithNobodyInCommon) {
   const Configuration before = voters({1, 2, 3});
   const Configuration after = before.with(voter_of(4), Endpoint()).with(voter_of(5), Endpoint());
-  EXPECT_EQ(voters_apart(before, after), 2U);
+  EXPECT_EQ(count_differing_voters(before, after), 2U);
   EXPECT_TRUE(commits(before, voters({1, 2})));
   EXPECT_TRUE(elects(after, voters({3, 4, 5})));
 }

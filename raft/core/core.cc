@@ -53,7 +53,7 @@ Core::Core(CoreOptions options, Recovered recovered, const EntrySource& source,
   }
   // The log can also have a newer configuration than the vote file. It was never acknowledged.
   hard_.remembered = voters_to_remember();
-  settles_at_start_ = hard_ != durable_hard_;
+  persist_on_first_step_ = hard_ != durable_hard_;
   hasten_election();
 }
 
@@ -70,7 +70,7 @@ void Core::step(Event event, Instant now, Effects& out) {
   }
   now_ = std::max(now_, now);
   out_ = &out;
-  if (std::exchange(settles_at_start_, false)) set_hard_state(hard_);
+  if (std::exchange(persist_on_first_step_, false)) set_hard_state(hard_);
   std::visit([this](auto&& what) { on(std::forward<decltype(what)>(what)); }, std::move(event));
   leave_if_removed();
   end_abstention();
@@ -97,7 +97,7 @@ void Core::on(TimerFired) {
       consider_handover();
     }
   } else if (now_ >= election_at_) {
-    ask_before_campaign();
+    start_pre_vote();
   }
 }
 

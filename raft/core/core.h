@@ -156,7 +156,7 @@ class Core {
   void count(const VoterId& voter, bool granted, bool conditional,
              const RememberedVoters& remembered);
   bool won() const;
-  void ask_before_campaign();
+  void start_pre_vote();
   void campaign(bool transfer);
   void become_follower(Term term, std::optional<VoterId> leader);
   void become_leader();
@@ -175,7 +175,7 @@ class Core {
   void acknowledged(const VoterId& peer, Progress& progress, LogIndex match);
   void append_own(Buffer payload, bool configures);
   void feed(const VoterId& peer, Progress& progress);
-  void feed_all();
+  void replicate_to_all();
   void offer(const VoterId& peer, Progress& progress);
   void send_heartbeats();
   Heartbeat heartbeat_to(const Progress& progress, uint64_t round) const;
@@ -240,14 +240,14 @@ class Core {
   Instant leader_heard_;
   bool leader_link_closed_ = false;
   LogIndex verified_;
-  std::optional<LogIndex> whole_at_;  // abstention ends once the log is durable up to here
+  std::optional<LogIndex> abstain_until_;  // abstention ends once the log is durable up to here
   bool installing_ = false;
   Instant election_at_;
   int staggered_left_ = 0;
   // When this node last refused a pre-vote to a less up-to-date log. Reset on hearing a leader.
-  std::optional<Instant> asked_with_less_;
+  std::optional<Instant> refused_stale_candidate_at_;
   Votes votes_;
-  bool takes_over_ = false;  // this election is a leadership transfer
+  bool is_transfer_election_ = false;  // this election is a leadership transfer
 
   std::map<VoterId, Progress> progress_;
   std::optional<Learner> learner_;
@@ -267,7 +267,7 @@ class Core {
   Instant heartbeat_at_;
   Instant quorum_at_;
   std::optional<Instant> unsynced_since_;  // start of the wait for the next log sync
-  bool settles_at_start_ = false;          // the first step must persist the hard state
+  bool persist_on_first_step_ = false;     // the first step must persist the hard state
 };
 
 }  // namespace barnabas::raft

@@ -52,8 +52,8 @@ bool Core::own_disk_hangs() const {
 // that refused a pre-vote to a less up-to-date log can never grant that vote, which may be needed.
 bool Core::may_campaign() const {
   if (configuration().contains(options_.self)) return true;
-  if (asked_with_less_.has_value() &&
-      now_ - *asked_with_less_ <= 2 * options_.election_timeout_max) {
+  if (refused_stale_candidate_at_.has_value() &&
+      now_ - *refused_stale_candidate_at_ <= 2 * options_.election_timeout_max) {
     return true;
   }
   return change_pending() && history_.before_latest().configuration.contains(options_.self);
@@ -77,7 +77,7 @@ void Core::ask_electorate() {
     if (role_ == Role::kPreCandidate) {
       send(voter, PreVoteRequest{hard_.term.next(), log_.last()});
     } else {
-      send(voter, VoteRequest{log_.last(), takes_over_});
+      send(voter, VoteRequest{log_.last(), is_transfer_election_});
     }
   }
 }
@@ -104,7 +104,7 @@ bool Core::won() const {
                     change_pending() ? history_.before_latest().configuration : configuration());
 }
 
-void Core::ask_before_campaign() {
+void Core::start_pre_vote() {
   if (!may_campaign() || installing_ || own_disk_hangs()) {
     election_at_ = now_ + ordinary_timeout();
     return;
@@ -124,10 +124,10 @@ void Core::campaign(bool transfer) {
   state.vote = options_.self;
   set_hard_state(state);
   role_ = Role::kCandidate;
-  takes_over_ = transfer;
+  is_transfer_election_ = transfer;
   leader_.reset();
   verified_ = commit_;
-  whole_at_.reset();
+  abstain_until_.reset();
   votes_.clear();
   election_at_ = now_ + retry_timeout();
   ask_electorate();
@@ -140,7 +140,7 @@ void Core::become_follower(Term term, std::optional<VoterId> leader) {
     state.term = term;
     state.vote.reset();
     set_hard_state(state);
-    whole_at_.reset();
+    abstain_until_.reset();
   }
   role_ = Role::kFollower;
   // Only the committed entries are known to be in every later leader's log.
@@ -160,7 +160,7 @@ void Core::heard_leader(const VoterId& leader) {
   leader_heard_ = now_;
   leader_link_closed_ = false;
   staggered_left_ = 0;
-  asked_with_less_.reset();
+  refused_stale_candidate_at_.reset();
   election_at_ = now_ + ordinary_timeout();
 }
 
@@ -182,7 +182,7 @@ void Core::become_leader() {
   quorum_at_ = now_ + options_.election_timeout_max;
   term_start_ = log_.last_index().next();
   append_own(Buffer(), false);  // the no-op commits earlier terms (P1) and announces the leader
-  feed_all();
+  replicate_to_all();
   if (planted("raft: decides before its own term is applied")) ready_ = out_->ready = true;
 }
 
@@ -213,7 +213,7 @@ void Core::check_quorum() {
 void Core::handle(const Message& message, const PreVoteRequest& request) {
   const bool could = request.campaign > hard_.term && !sticky();
   const bool granted = could && log_is_up_to_date(request.last);
-  if (could && !granted) asked_with_less_ = now_;
+  if (could && !granted) refused_stale_candidate_at_ = now_;
   send(message.from, PreVoteReply{request.campaign, granted, hard_.abstaining, remembered()});
 }
 

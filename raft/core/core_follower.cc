@@ -73,7 +73,7 @@ void Core::handle(const Message& message, const AppendRequest& request) {
 }
 
 void Core::refuse_append(const Message& message, const AppendRequest& request) {
-  const EntryId hint = log_.last_not_above(request.previous.index, request.previous.term);
+  const EntryId hint = log_.find_conflict_by_term(request.previous.index, request.previous.term);
   send(message.from, AppendReply{false, {}, request.previous.index, hint});
 }
 
@@ -137,7 +137,7 @@ void Core::on(SnapshotInstalled event) {
 void Core::leader_has_committed(LogIndex commit, uint64_t receiver_boot) {
   if (receiver_boot == 0 || receiver_boot != options_.boot) return;
   leader_commit_ = commit;
-  if (hard_.abstaining && !whole_at_.has_value()) whole_at_ = commit;
+  if (hard_.abstaining && !abstain_until_.has_value()) abstain_until_ = commit;
 }
 
 // Abstention ends once this node has verified and synced everything that the current leader had
@@ -146,13 +146,14 @@ void Core::leader_has_committed(LogIndex commit, uint64_t receiver_boot) {
 // discards those. A weaker condition would be safe only if the lost tail were from earlier terms.
 void Core::end_abstention() {
   if (!hard_.abstaining) return;
-  if (planted("raft: whole before it has what it lost")) whole_at_ = commit_;
+  if (planted("raft: whole before it has what it lost")) abstain_until_ = commit_;
   if (role_ == Role::kLeader) {
     if (commit_ < term_start_ || log_.durable() < commit_) return;
   } else {
-    if (!leader_.has_value() || !whole_at_.has_value() || acknowledgeable() < *whole_at_) return;
-    const bool own_term = log_.term_at(*whole_at_) == hard_.term;
-    whole_at_.reset();  // the leader's next message sets a new target if needed
+    if (!leader_.has_value() || !abstain_until_.has_value() || acknowledgeable() < *abstain_until_)
+      return;
+    const bool own_term = log_.term_at(*abstain_until_) == hard_.term;
+    abstain_until_.reset();  // the leader's next message sets a new target if needed
     if (!own_term) return;
   }
   HardState state = hard_;

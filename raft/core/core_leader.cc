@@ -33,7 +33,7 @@ void Core::on(Propose event) {
   } else {
     append_own(std::move(event.payload), false);
     out_->proposed = log_.last_index();
-    feed_all();
+    replicate_to_all();
   }
 }
 
@@ -48,7 +48,7 @@ void Core::append_own(Buffer payload, bool configures) {
   if (planted("raft: acknowledges before the sync")) advance_commit();
 }
 
-void Core::feed_all() {
+void Core::replicate_to_all() {
   for (auto& [peer, progress] : progress_) feed(peer, progress);
 }
 
@@ -91,7 +91,7 @@ LogIndex Core::needed_above() const {
   LogIndex needed = log_.last_index();
   for (const auto& [peer, progress] : progress_) {
     const bool learns = learner_.has_value() && learner_->voter == peer;
-    if (learns || works(peer)) needed = std::min(needed, progress.goes_on_behind());
+    if (learns || works(peer)) needed = std::min(needed, progress.needs_entries_above());
   }
   return needed;
 }
@@ -136,7 +136,7 @@ void Core::handle(const Message& message, const AppendReply& reply) {
     acknowledged(message.from, *progress, reply.match);
     return;
   }
-  const LogIndex agree = log_.last_not_above(reply.hint.index, reply.hint.term).index;
+  const LogIndex agree = log_.find_conflict_by_term(reply.hint.index, reply.hint.term).index;
   if (progress->refused(reply.refused, agree)) {
     progress->made_progress(now_);
     feed(message.from, *progress);

@@ -144,10 +144,11 @@ LogIndex Core::own_match() const {
 }
 
 LogIndex Core::append_configuration(const Configuration& next) {
-  CHECK(voters_apart(configuration(), next) == 1) << "I15: more than one voter changes at once";
+  CHECK(count_differing_voters(configuration(), next) == 1)
+      << "I15: more than one voter changes at once";
   append_own(Buffer::own(encode_configuration(next)), true);
   const LogIndex index = log_.last_index();
-  feed_all();
+  replicate_to_all();
   return index;
 }
 

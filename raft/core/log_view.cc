@@ -34,7 +34,7 @@ std::optional<Term> LogView::term_at(LogIndex index) const {
   return std::prev(after)->term;
 }
 
-EntryId LogView::last_not_above(LogIndex index, Term term) const {
+EntryId LogView::find_conflict_by_term(LogIndex index, Term term) const {
   LogIndex at = std::min(index, last_);
   while (at > base_.index) {
     const Term here = *term_at(at);

@@ -56,7 +56,7 @@ class LogView {
   bool matches(const EntryId& entry) const { return term_at(entry.index) == entry.term; }
   // The highest entry at or below `index` whose term is not above `term` (base if there is none):
   // nothing above it can agree with a log that holds (index, term).
-  EntryId last_not_above(LogIndex index, Term term) const;
+  EntryId find_conflict_by_term(LogIndex index, Term term) const;
 
   void append(Entry entry);  // at last + 1
   void truncate_above(LogIndex keep);

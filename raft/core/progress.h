@@ -63,7 +63,7 @@ class Progress {
   // The follower requested this snapshot from `position`. False: a repeated request, not progress.
   bool asked_for(const EntryId& snapshot, uint64_t position);
   // The follower needs only entries above this index. It has the rest or is fetching a snapshot.
-  LogIndex goes_on_behind() const { return std::max(match_, fetches_.index); }
+  LogIndex needs_entries_above() const { return std::max(match_, fetches_.index); }
 
   LogIndex told_commit;          // the commit index last sent to the follower
   uint64_t confirmed_round = 0;  // the latest heartbeat round that it answered

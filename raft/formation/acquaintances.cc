@@ -28,7 +28,7 @@ void Words::add(const Words& other) {
   }
 }
 
-bool Acquaintances::heard(const VoterId& from, const Life& life) {
+bool PeerRecords::heard(const VoterId& from, const Life& life) {
   const auto found = known_.find(from);
   if (found == known_.end()) {
     if (known_.size() >= kMost) known_.clear();
@@ -44,17 +44,17 @@ bool Acquaintances::heard(const VoterId& from, const Life& life) {
   return true;
 }
 
-void Acquaintances::spoke(const VoterId& from, Term term) {
+void PeerRecords::spoke(const VoterId& from, Term term) {
   const auto found = known_.find(from);
   if (found != known_.end()) found->second.since.add({term, {}, {}});
 }
 
-void Acquaintances::acknowledged(const VoterId& from, LogIndex match, Term term) {
+void PeerRecords::acknowledged(const VoterId& from, LogIndex match, Term term) {
   const auto found = known_.find(from);
   if (found != known_.end()) found->second.since.add({term, match, term});
 }
 
-void Acquaintances::learned(const Acquaintance& news) {
+void PeerRecords::learned(const Acquaintance& news) {
   const Recollection& said = news.remembered;
   const bool newest = heard(news.voter, said.life);
   Recollection& known = known_[news.voter];
@@ -66,7 +66,7 @@ void Acquaintances::learned(const Acquaintance& news) {
   }
 }
 
-std::optional<Recollection> Acquaintances::of(const VoterId& voter) const {
+std::optional<Recollection> PeerRecords::of(const VoterId& voter) const {
   const auto found = known_.find(voter);
   if (found == known_.end()) return std::nullopt;
   return found->second;

@@ -57,7 +57,7 @@ struct Acquaintance {
   Recollection remembered;
 };
 
-class Acquaintances {
+class PeerRecords {
  public:
   // Call for every frame. False: the sender is not the newest process of its directory.
   bool heard(const VoterId& from, const Life& life);

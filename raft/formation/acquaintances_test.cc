@@ -23,7 +23,7 @@ class AcquaintancesTest : public ::testing::Test {
   VoterId peer_;
   VoterId wiped_;
   FoundAtStart found_;
-  Acquaintances known_;
+  PeerRecords known_;
 };
 
 TEST_F(AcquaintancesTest, TheNewestStartOfADirectoryIsTheOneThatIsHeard) {

@@ -9,7 +9,7 @@
 namespace barnabas::raft {
 
 void FrameRouter::link_opened(ControllerId peer) {
-  sender_.tell_memories(peer);
+  sender_.send_peer_records(peer);
   formation_.link_opened(peer);
   if (driver_.running()) {
     driver_.feed(LinkOpened{directory_.voter(peer)});
@@ -81,7 +81,7 @@ PeerLinks::Listener::Heard FrameRouter::route_formation(const VoterId& from,
   const auto* said = std::get_if<Introduction>(&body);
   if (persistence_.formed() && said != nullptr && said->state == FormationState::kFormed &&
       said->founding.cluster_id != persistence_.record().founding.cluster_id) {
-    const absl::Status wrong = identity_.met_stranger(from.id, said->founding.cluster_id);
+    const absl::Status wrong = identity_.check_foreign_cluster(from.id, said->founding.cluster_id);
     if (!wrong.ok()) trouble_.storage_failed(wrong);
     if (trouble_.is_fatal()) return {};
   }
@@ -90,7 +90,7 @@ PeerLinks::Listener::Heard FrameRouter::route_formation(const VoterId& from,
 
 void FrameRouter::route_transfer(const VoterId& from, const TransferBody& body) {
   if (const auto* wanted = std::get_if<StateWanted>(&body)) {
-    provider_.look_for_state(from, *wanted);
+    provider_.offer_state(from, *wanted);
   } else if (const auto* found = std::get_if<StateFound>(&body)) {
     receiver_.state_found(from, *found);
   } else if (const auto* request = std::get_if<SnapshotChunkRequest>(&body)) {

@@ -39,7 +39,7 @@ void IdentityChecks::recovered() {
 
 // Detects a directory of another cluster: a majority of the configured peers agree on a different
 // cluster id while this node's cluster has no leader. A few reassigned addresses are not enough.
-absl::Status IdentityChecks::met_stranger(ControllerId who, const std::string& cluster) {
+absl::Status IdentityChecks::check_foreign_cluster(ControllerId who, const std::string& cluster) {
   const absl::Status wrong = absl::FailedPreconditionError(
       absl::StrCat("the directory ", options_.directory, " belongs to cluster ",
                    persistence_.record().founding.cluster_id, ", but controller ", who.value(),
@@ -74,7 +74,7 @@ void IdentityChecks::remember(const Message& message, const std::vector<Acquaint
 
 // The leader attaches its records of the voters to heartbeats, so that they survive its failure.
 // This is rate-limited, because reads cause many heartbeats.
-std::vector<Acquaintance> IdentityChecks::memories_with(const Message& message) {
+std::vector<Acquaintance> IdentityChecks::records_to_attach(const Message& message) {
   const auto* beat = std::get_if<Heartbeat>(&message.body);
   if (beat == nullptr || beat->round == 0) return {};
   if (driver_.core().role() != Role::kLeader || driver_.core().term() != message.term) return {};

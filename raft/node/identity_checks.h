@@ -24,7 +24,7 @@ class IdentityChecks {
 
   // Identifies this process in every frame.
   uint64_t session() const { return session_; }
-  const Acquaintances& acquaintances() const { return acquaintances_; }
+  const PeerRecords& acquaintances() const { return acquaintances_; }
   // Records the state of the disk. Call after each recovery, before the core starts.
   void recovered();
 
@@ -32,7 +32,7 @@ class IdentityChecks {
   absl::Status check_own_disk(const VoterId& from, const Recollection& remembered) const {
     return contradiction(found_, from, remembered);
   }
-  absl::Status met_stranger(ControllerId who, const std::string& cluster);
+  absl::Status check_foreign_cluster(ControllerId who, const std::string& cluster);
 
   // False: the sender is not the newest process of its directory.
   bool heard(const FrameHead& head) {
@@ -41,7 +41,7 @@ class IdentityChecks {
   // Records a received message, and the leader's records of the voters that came with it.
   void remember(const Message& message, const std::vector<Acquaintance>& memories);
   // The records of the voters to attach to an outgoing message.
-  std::vector<Acquaintance> memories_with(const Message& message);
+  std::vector<Acquaintance> records_to_attach(const Message& message);
 
  private:
   const Options& options_;
@@ -50,7 +50,7 @@ class IdentityChecks {
   const Persistence& persistence_;
   const uint64_t session_;
   FoundAtStart found_;
-  Acquaintances acquaintances_;
+  PeerRecords acquaintances_;
   std::map<ControllerId, Instant> memories_told_;  // leader: when records last went to a follower
   struct Stranger {
     std::string cluster;

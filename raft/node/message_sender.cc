@@ -59,9 +59,9 @@ void MessageSender::transmit(const Message& message) {
   // Resend the peer's record, which may be newer now: a restored disk must not vote.
   const bool about_a_vote = std::holds_alternative<VoteRequest>(message.body) ||
                             std::holds_alternative<VoteReply>(message.body);
-  if (about_a_vote) tell_memories(message.to.id);
+  if (about_a_vote) send_peer_records(message.to.id);
   std::string frame = encode(connections_.head_to(message.to, message.term), message.body,
-                             identity_.memories_with(message));
+                             identity_.records_to_attach(message));
   ++sent_messages_;
   sent_bytes_ += static_cast<int64_t>(frame.size());
   // The receiver may be a leader or candidate from a configuration that this log does not have yet.
@@ -70,7 +70,7 @@ void MessageSender::transmit(const Message& message) {
 }
 
 // Must come first on a link, because the peer may be asked for its vote next.
-void MessageSender::tell_memories(ControllerId peer) {
+void MessageSender::send_peer_records(ControllerId peer) {
   for (const auto& [voter, remembered] : identity_.acquaintances().all()) {
     if (voter.id != peer) continue;
     connections_.send(peer, Channel::kRaft,

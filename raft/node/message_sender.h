@@ -31,7 +31,7 @@ class MessageSender {
   void hard_state_durable(uint64_t hard_version);
   void drop_unsent();
   // Sends `peer` what this node remembers of it (acquaintances.h).
-  void tell_memories(ControllerId peer);
+  void send_peer_records(ControllerId peer);
 
   int64_t sent_messages() const { return sent_messages_; }
   int64_t sent_bytes() const { return sent_bytes_; }

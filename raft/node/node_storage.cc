@@ -24,7 +24,7 @@ class Recovery {
     RETURN_IF_ERROR(disk_.make_directories(options_.directory));
     RETURN_IF_ERROR(open_votes());
     ASSIGN_OR_RETURN(out_.snapshots, SnapshotStore::open(disk_, loop_, path("snapshots")));
-    if (is_switch(out_.record.last_round)) {
+    if (is_install_marker(out_.record.last_round)) {
       const absl::Status dropped = drop_log();
       if (out_.wanted.has_value()) return wait_for_state(dropped);
       RETURN_IF_ERROR(dropped);
@@ -81,7 +81,7 @@ class Recovery {
 
   absl::Status open_log() {
     const SyncedRound claimed =
-        is_switch(out_.record.last_round) ? SyncedRound() : out_.record.last_round;
+        is_install_marker(out_.record.last_round) ? SyncedRound() : out_.record.last_round;
     ASSIGN_OR_RETURN(LogScan scan, scan_log(disk_, path("log"), claimed));
     if (scan.bytes_behind_end) {
       LOG(WARNING) << "the Raft log in " << path("log") << " ends in a torn tail, at entry "
@@ -107,7 +107,7 @@ class Recovery {
   absl::Status find_state() {
     RETURN_IF_ERROR(find_base());
     RETURN_IF_ERROR(finish_install());
-    return bound_state_machine();
+    return reconcile_state_machine();
   }
 
   // Reports state that only another voter can supply. Any snapshot that reaches `at_least` will do.
@@ -135,7 +135,7 @@ class Recovery {
   absl::StatusOr<NodeStorage> wait_for_state(const absl::Status& why) {
     LOG(WARNING) << why;
     out_.why_wanted = std::string(why.message());
-    if (is_switch(out_.record.last_round)) {
+    if (is_install_marker(out_.record.last_round)) {
       shape_.base.index = shape_.last = *out_.wanted;  // the log as it will be after the install
     } else {
       out_.record.last_round = out_.log->round();
@@ -206,7 +206,7 @@ class Recovery {
     const auto snapshot = out_.snapshots->latest();
     if (!snapshot.has_value() || log_holds(snapshot->last)) return absl::OkStatus();
     const absl::StatusOr<std::string> loaded = out_.snapshots->load(snapshot->last);
-    if (absl::IsDataLoss(loaded.status()) && is_switch(out_.record.last_round)) {
+    if (absl::IsDataLoss(loaded.status()) && is_install_marker(out_.record.last_round)) {
       return missing(switched_to(), loaded.status());
     }
     // The installation had not begun and nothing was acknowledged, so the leader sends it again.
@@ -217,7 +217,7 @@ class Recovery {
     }
     if (!loaded.ok()) return loaded.status();
     const std::string& content = *loaded;
-    out_.record.last_round = switching_behind(snapshot->last.index);
+    out_.record.last_round = install_marker(snapshot->last.index);
     if (snapshot->configuration.index > out_.record.configuration.index) {
       out_.record.configuration = snapshot->configuration;  // snapshots can be lost
     }
@@ -230,7 +230,7 @@ class Recovery {
   }
 
   // S4: rebuilds applied state that is outside the log or belongs to a different log.
-  absl::Status bound_state_machine() {
+  absl::Status reconcile_state_machine() {
     const LogIndex applied = machine_.applied();
     const bool inside = applied >= shape_.base.index && applied <= shape_.last;
     if (inside && (applied.value() == 0 || log_holds({applied, machine_.applied_term()}))) {

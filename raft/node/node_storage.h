@@ -24,8 +24,8 @@ namespace barnabas::raft {
 
 // Stored as the vote file's last round while a snapshot that ends with `last` replaces the log.
 // After a crash in between, the next start discards the old log and completes the installation.
-inline SyncedRound switching_behind(LogIndex last) { return {last.next(), LogIndex{0}, 0}; }
-inline bool is_switch(const SyncedRound& round) { return round.begin > round.end; }
+inline SyncedRound install_marker(LogIndex last) { return {last.next(), LogIndex{0}, 0}; }
+inline bool is_install_marker(const SyncedRound& round) { return round.begin > round.end; }
 
 struct NodeStorage {
   // Set if the applied state is lost, along with every snapshot that the log continues from. The

@@ -18,7 +18,7 @@ constexpr size_t kSoughtLimit = 16;
 }  // namespace
 
 bool PeerDirectory::introduced(const VoterId& node, const Introduction& introduction, bool here) {
-  if (driver_.running() && is_in_anothers_place(node, introduction, here)) return false;
+  if (driver_.running() && conflicts_with_voter(node, introduction, here)) return false;
   const auto known = introduced_.find(node.id);
   if (known == introduced_.end() && introduced_.size() >= kIntroducedLimit) {
     std::erase_if(introduced_, [this](const auto& other) {
@@ -39,7 +39,7 @@ bool PeerDirectory::introduced(const VoterId& node, const Introduction& introduc
 // True if `node` uses a voter's id but is a replaced voter that has returned unaware, or belongs to
 // another cluster. Accepting its introduction would send the real voter's traffic to its address. A
 // legitimate replacement has never been a voter.
-bool PeerDirectory::is_in_anothers_place(const VoterId& node, const Introduction& introduction,
+bool PeerDirectory::conflicts_with_voter(const VoterId& node, const Introduction& introduction,
                                          bool here) const {
   const ConfigurationAt& present = driver_.core().configurations().latest();
   const auto& voters = present.configuration.voters;

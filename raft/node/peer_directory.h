@@ -41,7 +41,7 @@ class PeerDirectory {
   std::vector<ProgressView> members() const;
 
  private:
-  bool is_in_anothers_place(const VoterId& node, const Introduction& introduction, bool here) const;
+  bool conflicts_with_voter(const VoterId& node, const Introduction& introduction, bool here) const;
   bool is_observed(const VoterId& node) const;
   ProgressView view_of(const VoterId& node, const Endpoint& endpoint, MemberKind kind) const;
 

@@ -43,7 +43,7 @@ bool Persistence::write(const Effects& effects) {
   }
   absl::Status status;
   if (effects.truncate_above.has_value()) {
-    status = lower_claim(*effects.truncate_above);
+    status = prepare_vote_file_for_truncation(*effects.truncate_above);
     if (status.ok()) status = storage_.log->truncate_above(*effects.truncate_above);
   }
   if (status.ok() && !effects.append.empty()) {
@@ -66,7 +66,7 @@ void Persistence::write_formation(FormationState state, const FoundingConfigurat
 
 // Before a truncation, the vote file must drop any round that reaches past `keep`. It must also
 // have the current term: peers may remember acknowledgements from an older one (acquaintances.h).
-absl::Status Persistence::lower_claim(LogIndex keep) {
+absl::Status Persistence::prepare_vote_file_for_truncation(LogIndex keep) {
   const bool term_is_durable = hard_durable_version_ == hard_version_;
   if (storage_.record.last_round.end <= keep.next() && term_is_durable) return absl::OkStatus();
   if (storage_.record.last_round.end <= keep.next()) {
@@ -153,7 +153,7 @@ absl::StatusOr<LogIndex> Persistence::drop_log_through(LogIndex target,
 // installation (node_storage.cc), because the log lacks the newest snapshot's last entry.
 absl::Status Persistence::install(const SnapshotOffer& snapshot) {
   ASSIGN_OR_RETURN(const std::string content, storage_.snapshots->load(snapshot.last));
-  storage_.record.last_round = switching_behind(snapshot.last.index);
+  storage_.record.last_round = install_marker(snapshot.last.index);
   RETURN_IF_ERROR(storage_.votes->write_and_wait(storage_.record));
   RETURN_IF_ERROR(machine_.restore(snapshot.last.index, snapshot.last.term, content));
   RETURN_IF_ERROR(machine_.flush());

@@ -71,7 +71,7 @@ class Persistence {
   absl::Status install(const SnapshotOffer& snapshot);
 
  private:
-  absl::Status lower_claim(LogIndex keep);
+  absl::Status prepare_vote_file_for_truncation(LogIndex keep);
   void write_votes();
   void votes_written(uint64_t hard_version, uint64_t formation_version);
   void remember_round();

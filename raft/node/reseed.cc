@@ -17,7 +17,7 @@ absl::Status reseed(storage::Disk& disk, const std::string& directory, const Vot
   record.formation = FormationState::kFormed;
   record.founding = {cluster_id, {voter}};
   // The first start completes this like an interrupted snapshot installation.
-  record.last_round = switching_behind(last.index);
+  record.last_round = install_marker(last.index);
   VoteFile::Found found;
   ASSIGN_OR_RETURN(const auto votes, VoteFile::open(disk, directory + "/vote", found));
   return votes->write_and_wait(record);

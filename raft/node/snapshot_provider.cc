@@ -90,7 +90,7 @@ void SnapshotProvider::compact(LogIndex behind) {
 void SnapshotProvider::send_chunk(const VoterId& to, const SnapshotChunkRequest& request) {
   if (!driver_.running()) return;
   // A corrupt snapshot would be fetched and rejected forever (F41).
-  if (request.position == 0) look_whether_sound(request.last);
+  if (request.position == 0) verify_snapshot(request.last);
   absl::StatusOr<std::string> bytes =
       persistence_.snapshots().read(request.last, request.position, options_.snapshot_chunk_bytes);
   SnapshotChunk chunk{request.last, request.position, {}, !bytes.ok()};
@@ -100,14 +100,14 @@ void SnapshotProvider::send_chunk(const VoterId& to, const SnapshotChunkRequest&
   if (!gone) driver_.feed(SnapshotRead{to, request.last, request.position});
 }
 
-void SnapshotProvider::look_whether_sound(const EntryId& snapshot) {
+void SnapshotProvider::verify_snapshot(const EntryId& snapshot) {
   const absl::Status status = persistence_.snapshots().load(snapshot).status();
   if (!absl::IsDataLoss(status)) return;
   LOG(ERROR) << status << ". Another one is made";
   consider_snapshot(/*wanted=*/true);
 }
 
-void SnapshotProvider::look_for_state(const VoterId& to, const StateWanted& wanted) {
+void SnapshotProvider::offer_state(const VoterId& to, const StateWanted& wanted) {
   if (!driver_.running()) return;
   const auto latest = persistence_.snapshots().latest();
   if (latest.has_value() && latest->last.index >= wanted.at_least) {

@@ -32,12 +32,12 @@ class SnapshotProvider {
   void consider_snapshot(bool wanted = false);
   void send_chunk(const VoterId& to, const SnapshotChunkRequest& request);
   // Offers a snapshot to a peer that has lost its applied state.
-  void look_for_state(const VoterId& to, const StateWanted& wanted);
+  void offer_state(const VoterId& to, const StateWanted& wanted);
 
  private:
   void snapshot_saved(const SnapshotOffer& snapshot);
   void compact(LogIndex behind);
-  void look_whether_sound(const EntryId& snapshot);
+  void verify_snapshot(const EntryId& snapshot);
 
   const Options& options_;
   const Clock& clock_;

@@ -34,8 +34,8 @@ absl::StatusOr<std::unique_ptr<LogStore>> LogStore::open(storage::Disk& disk, Ex
   options.segment_bytes = segment_bytes;
   options.segment_age = std::chrono::hours(24 * 365 * 100);
   options.one_batch_per_append = true;
-  options.segments_go_in_order = true;
-  options.spare_bytes = 0;  // any bytes after the last entry would count as a torn tail (S6)
+  options.sync_each_segment_deletion = true;
+  options.preallocate_bytes = 0;  // any bytes after the last entry would count as a torn tail (S6)
   storage::RecoveryHints hints;
   hints.recovery_point = offset_of(scan.proven_end);
   hints.log_start = Offset{1};

@@ -94,7 +94,7 @@ void Checker::appended(const Entry& entry, Term previous) {
     return;
   }
   const Configuration& now = held.index.value() > 0 ? configurations_.at(held) : founding_;
-  if (voters_apart(now, *next) != 1) {
+  if (count_differing_voters(now, *next) != 1) {
     fail(absl::StrCat("I15: ", describe(entry.id()), " changes more than one voter"));
   } else if (held.index > highest_commit_.index) {
     fail(absl::StrCat("I15: ", describe(entry.id()), " changes the voters before ", describe(held),

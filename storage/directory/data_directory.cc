@@ -46,7 +46,7 @@ class RealDataDirectory final : public DataDirectory {
     ASSIGN_OR_RETURN(lock_, disk_.lock(file(kLockName)));
     // Recovery's writes bypass using_reserve(), so release the reserve now if the disk is full.
     const absl::StatusOr<Space> space = disk_.space(path_);
-    if (space.ok() && space->free_bytes < kReserveBytes) give_reserve_up();
+    if (space.ok() && space->free_bytes < kReserveBytes) release_reserve();
     RETURN_IF_ERROR(load_identity(node_id, random));
     RETURN_IF_ERROR(load(kRecoveryPointsName, parse_offset_checkpoint, recovery_points_).status());
     RETURN_IF_ERROR(load(kLogStartsName, parse_offset_checkpoint, log_starts_).status());
@@ -227,13 +227,13 @@ class RealDataDirectory final : public DataDirectory {
   // the log start offsets before segments are deleted, and the epoch of a restarted broker.
   absl::Status using_reserve(absl::FunctionRef<absl::Status()> attempt) {
     absl::Status written = attempt();
-    if (!lacks_room(written) || !give_reserve_up()) return written;
+    if (!lacks_room(written) || !release_reserve()) return written;
     return attempt();
   }
   absl::Status replace(const char* name, const std::string& text) {
     return using_reserve([&] { return files_.write(name, text); });
   }
-  bool give_reserve_up() {
+  bool release_reserve() {
     if (!disk_.exists(file(kReserveName)) || !disk_.unlink(file(kReserveName)).ok()) return false;
     reserve_owed_ = true;
     return true;

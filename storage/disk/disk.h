@@ -44,7 +44,7 @@ class File {
   // A hint: start writing dirty pages to disk now, ahead of a sync.
   virtual void begin_write_back() const {}
   // A hint: these bytes will not be read soon and may be evicted. Dirty pages stay in memory.
-  virtual void need_not_stay_in_memory(uint64_t /*from*/, uint64_t /*to*/) const {}
+  virtual void evict_from_page_cache(uint64_t /*from*/, uint64_t /*to*/) const {}
   // The size at open, updated by writes and truncations through this handle. Changes through
   // another handle are not seen.
   virtual uint64_t size() const = 0;

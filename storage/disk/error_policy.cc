@@ -28,7 +28,7 @@ const char* to_string(DiskCall call) {
 
 const char* to_string(DiskAction action) {
   switch (action) {
-    case DiskAction::kCallersBusiness:
+    case DiskAction::kCallerHandles:
       return "caller's business";
     case DiskAction::kWaitForSpace:
       return "wait for space";
@@ -85,7 +85,7 @@ DiskAction action_of(const absl::Status& status) {
     case absl::StatusCode::kDataLoss:
       return DiskAction::kRefuse;
     default:
-      return DiskAction::kCallersBusiness;
+      return DiskAction::kCallerHandles;
   }
 }
 

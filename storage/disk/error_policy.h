@@ -29,7 +29,7 @@ const char* to_string(DiskCall call);
 
 enum class DiskAction {
   // An ordinary result that the caller handles: not found, already exists, locked by another.
-  kCallersBusiness,
+  kCallerHandles,
   // The failed call had no effect. Reject writes, keep serving requests that need no space, and
   // resume without a restart. A controller steps down and keeps its term and vote.
   kWaitForSpace,

@@ -19,7 +19,7 @@
 namespace barnabas::storage {
 namespace {
 
-constexpr DiskAction kCaller = DiskAction::kCallersBusiness;
+constexpr DiskAction kCaller = DiskAction::kCallerHandles;
 constexpr DiskAction kWait = DiskAction::kWaitForSpace;
 constexpr DiskAction kGiveUp = DiskAction::kGiveUp;
 

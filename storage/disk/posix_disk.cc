@@ -378,7 +378,7 @@ void PosixDisk::sync(SyncSet set, Executor& loop, SyncDone done) {
       if (owner == &loop) return write(*ring, std::move(set), loop, std::move(done));
     }
   }
-  sync_elsewhere(std::move(set), loop, std::move(done));
+  sync_on_sync_thread(std::move(set), loop, std::move(done));
 }
 
 void PosixDisk::write(WriteRing& ring, SyncSet set, Executor& loop, SyncDone done) {
@@ -392,11 +392,11 @@ void PosixDisk::write(WriteRing& ring, SyncSet set, Executor& loop, SyncDone don
                syncs_->completed(begun, /*waiting=*/false);
                if (written == all) return done(absl::OkStatus());
                // Retry on the sync thread, which may block and which records a failure.
-               sync_elsewhere(std::move(set), loop, std::move(done));
+               sync_on_sync_thread(std::move(set), loop, std::move(done));
              });
 }
 
-void PosixDisk::sync_elsewhere(SyncSet set, Executor& loop, SyncDone done) {
+void PosixDisk::sync_on_sync_thread(SyncSet set, Executor& loop, SyncDone done) {
   if (sync_thread_ != nullptr) return sync_thread_->add(std::move(set), loop, std::move(done));
   auto run = [syncs = syncs_, set = std::move(set), &loop, done = std::move(done)]() mutable {
     absl::Status status = syncs->run(set);

@@ -51,7 +51,7 @@ class PosixDisk final : public Disk {
   class Syncs;
   class SyncThread;
 
-  void sync_elsewhere(SyncSet set, Executor& loop, SyncDone done);
+  void sync_on_sync_thread(SyncSet set, Executor& loop, SyncDone done);
   void write(WriteRing& ring, SyncSet set, Executor& loop, SyncDone done);
 
   Executor* const sync_loop_;

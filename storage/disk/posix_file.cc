@@ -121,7 +121,7 @@ void PosixFile::begin_write_back() const {
   (void)::sync_file_range(descriptor_, 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
-void PosixFile::need_not_stay_in_memory(uint64_t from, uint64_t to) const {
+void PosixFile::evict_from_page_cache(uint64_t from, uint64_t to) const {
   (void)::posix_fadvise(descriptor_, static_cast<off_t>(from), static_cast<off_t>(to - from),
                         POSIX_FADV_DONTNEED);
 }

@@ -32,7 +32,7 @@ class PosixFile final : public File {
 
   int descriptor() const { return descriptor_; }
   void begin_write_back() const override;
-  void need_not_stay_in_memory(uint64_t from, uint64_t to) const override;
+  void evict_from_page_cache(uint64_t from, uint64_t to) const override;
   absl::Status sync_data() const;
 
  private:

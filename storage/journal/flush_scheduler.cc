@@ -41,7 +41,7 @@ struct FlushScheduler::State : std::enable_shared_from_this<FlushScheduler::Stat
   void advise(Round round, const Executor& here);
   void end_round(std::vector<Participant> round, const absl::Status& status) EXCLUDES(mutex);
   void look_for_files();
-  void look_at_journal_after(Duration age);
+  void schedule_journal_check(Duration age);
 
   Disk& disk;
   Executor& loop;
@@ -143,7 +143,7 @@ void FlushScheduler::State::advise(Round round, const Executor& here) {
   if (round.write_back.empty() && round.unread.empty()) return;
   auto advise = [write_back = std::move(round.write_back), unread = std::move(round.unread)] {
     for (const FilePtr& file : write_back) file->begin_write_back();
-    for (const auto& [file, from, to] : unread) file->need_not_stay_in_memory(from, to);
+    for (const auto& [file, from, to] : unread) file->evict_from_page_cache(from, to);
   };
   if (&here == &loop) {
     advise();
@@ -246,11 +246,11 @@ void FlushScheduler::State::end_round(std::vector<Participant> round, const absl
       look_again = journal->next_look();
     }
   }
-  if (look_again.has_value()) look_at_journal_after(*look_again);
+  if (look_again.has_value()) schedule_journal_check(*look_again);
 }
 
 // Runs a round on a timer, so that journaled logs are synced even when appends have stopped.
-void FlushScheduler::State::look_at_journal_after(Duration age) {
+void FlushScheduler::State::schedule_journal_check(Duration age) {
   loop.post([weak = weak_from_this(), &loop = loop, age] {
     loop.after(age, [weak] {
       const std::shared_ptr<State> self = weak.lock();

@@ -255,9 +255,9 @@ class Compactor {
     if (record.value.has_value()) return true;
     // Remove a tombstone only long after the records that it deleted. Its own timestamp may be
     // years old when it is written, so the batch's delete horizon decides (KIP-534).
-    const bool spent = record.offset < std::min(job_.plan.compacted_to, job_.tombstones_go_below) &&
-                       batch.has_delete_horizon() &&
-                       batch.base_timestamp() <= milliseconds(job_.now);
+    const bool spent =
+        record.offset < std::min(job_.plan.compacted_to, job_.remove_tombstones_below) &&
+        batch.has_delete_horizon() && batch.base_timestamp() <= milliseconds(job_.now);
     return !spent;
   }
 
@@ -285,7 +285,7 @@ class Compactor {
     ClosedSegment segment = group.front();
     segment.end = group.back().end;
     for (const ClosedSegment& absorbed : group.subspan(1)) segment.size += absorbed.size;
-    absl::StatusOr<bool> valid = write_anew(group, segment);
+    absl::StatusOr<bool> valid = rewrite_segments(group, segment);
     const std::string stem = segment.path.substr(0, segment.path.size() - kLogSuffix.size());
     for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
       const std::string copy =
@@ -297,7 +297,7 @@ class Compactor {
   }
 
   // `segment` spans the whole group.
-  absl::StatusOr<bool> write_anew(Group group, const ClosedSegment& segment) {
+  absl::StatusOr<bool> rewrite_segments(Group group, const ClosedSegment& segment) {
     ASSIGN_OR_RETURN(SegmentWriter out, SegmentWriter::create(job_, segment));
     for (const ClosedSegment& part : group) {
       ASSIGN_OR_RETURN(SegmentReader batches, SegmentReader::open(job_.disk, part));
@@ -305,7 +305,8 @@ class Compactor {
         if (job_.stopped()) return false;
         ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, batches.next());
         if (!batch.has_value()) break;
-        RETURN_IF_ERROR(batch->control() ? add_marker(*batch, out) : add_what_stays(*batch, out));
+        RETURN_IF_ERROR(batch->control() ? add_marker(*batch, out)
+                                         : add_retained_records(*batch, out));
       }
       if (!std::exchange(kept_abort_, false)) result_.without_aborts.push_back(part.base);
     }
@@ -358,7 +359,7 @@ class Compactor {
     return out.add(rewritten(batch, {&contents.records().front()}, new_horizon()));
   }
 
-  absl::Status add_what_stays(const kafka::BatchView& batch, SegmentWriter& out) {
+  absl::Status add_retained_records(const kafka::BatchView& batch, SegmentWriter& out) {
     const Contents contents(batch);
     const bool aborted = is_aborted(batch);
     if (aborted) reached("transactions: compaction removed an aborted batch");

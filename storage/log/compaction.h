@@ -70,7 +70,7 @@ struct CompactionJob {
   absl::FunctionRef<bool()> stopped;
   const AbortedLookup* aborted = nullptr;  // of the plan's segments; nullptr: none
   Offset all_compacted_to{0};              // every replica has compacted up to here
-  Offset tombstones_go_below{INT64_MAX};
+  Offset remove_tombstones_below{INT64_MAX};
 };
 
 struct CompactionResult {

@@ -364,7 +364,7 @@ TEST_F(CompactedLogs, ASpentSegmentIsDeletedOnAFullDisk) {
   put("k", std::string(900, 'v'));
   disk_.set_capacity(0);
   ASSERT_TRUE(log_->advance_start(log_->end()).ok());
-  ASSERT_TRUE(log_->roll_if_spent().ok());
+  ASSERT_TRUE(log_->roll_if_all_deleted().ok());
   flush();
   EXPECT_EQ(remove_deleted(10), 1U);
   disk_.set_capacity(1 << 20);
@@ -380,7 +380,7 @@ TEST_F(CompactedLogs, ATrimFreesTheSegmentBeforeOneThatATruncationHasEmptied) {
   ASSERT_TRUE(log_->truncate(Offset{1}).ok());
   flush();
   ASSERT_TRUE(log_->advance_start(log_->end()).ok());
-  ASSERT_TRUE(log_->roll_if_spent().ok());
+  ASSERT_TRUE(log_->roll_if_all_deleted().ok());
   flush();
   remove_deleted(10);
   EXPECT_EQ(log_->size_bytes(), 0U);

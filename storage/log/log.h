@@ -49,7 +49,7 @@ class LogResources;  // storage/log/resources.h: descriptors and tail caches und
 
 struct LogOptions {
   // A segment grows beyond this only while too many segments are unflushed or, with
-  // segments_go_in_order, while none of its records has been flushed.
+  // sync_each_segment_deletion, while none of its records has been flushed.
   int64_t segment_bytes = int64_t{1} << 30;
   // segment.ms: roll when a new record is this much newer than the segment's first. Without a new
   // record or without timestamps, the wall clock decides.
@@ -64,12 +64,12 @@ struct LogOptions {
   // Named limit: zeros preallocated after the log end while appends are small. An fsync costs half
   // as much if the file does not grow (docs/reference/performance.md). Use 0 if recovery must tell
   // a torn tail from unwritten space.
-  uint64_t spare_bytes = uint64_t{64} << 10;
+  uint64_t preallocate_bytes = uint64_t{64} << 10;
   // For the Raft log, which keeps its own hash chain: each append must be exactly one batch.
   bool one_batch_per_append = false;
   // For a log without a log start checkpoint, where a missing segment is damage: each segment's
   // deletion is durable before the next begins. Waits for one fsync per segment.
-  bool segments_go_in_order = false;
+  bool sync_each_segment_deletion = false;
   // Shared by the logs of one disk; nullptr: the log creates its own.
   std::shared_ptr<LogResources> resources = nullptr;
   // True once the epoch checkpoint may get a checksum; nullptr: never. Outlives the log.
@@ -215,7 +215,7 @@ class Log {
                                                  WallTime now) = 0;
   // Rolls the active segment if all of it is below the log start offset. Its file can be deleted
   // once a flush round has made the new segment's name durable.
-  virtual absl::Status roll_if_spent() = 0;
+  virtual absl::Status roll_if_all_deleted() = 0;
   // Returns up to `at_most` files that truncation or advance_start() renamed to `.deleted` at least
   // delete_delay ago. The caller must remove them.
   virtual absl::StatusOr<std::vector<DeletedFile>> take_deleted(size_t at_most, Instant now) = 0;

@@ -17,7 +17,7 @@ absl::StatusOr<int64_t> SegmentedLog::newest_record_ms(Segment& segment) const {
   ASSIGN_OR_RETURN(const LargestTimestamp newest, segment.largest_timestamp());
   if (newest.timestamp >= 0) return newest.timestamp;
   ASSIGN_OR_RETURN(const Segment::Head first, segment.head());
-  if (first.records == 0 && first.is_all) return -1;
+  if (first.records == 0 && first.is_only_batch) return -1;
   ASSIGN_OR_RETURN(const WallTime written, disk_.modified(segment.path(kLogSuffix)));
   return written.time_since_epoch().count();
 }

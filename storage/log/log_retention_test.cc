@@ -81,7 +81,7 @@ TEST_F(LogRetention, TheLastFileGoesOnceTheNextNameIsOnDisk) {
   append_dated(2);
   ASSERT_TRUE(log_->advance_start(start_by(0, -1, 1'000'000)).ok());
   EXPECT_EQ(log_->start(), log_->end());
-  ASSERT_TRUE(log_->roll_if_spent().ok());
+  ASSERT_TRUE(log_->roll_if_all_deleted().ok());
   EXPECT_EQ(remove_deleted(9), 1u);
   EXPECT_EQ(count(kLogSuffix), 2u) << "the name of the new one may yet be lost";
   flush();
@@ -101,7 +101,7 @@ TEST_F(LogRetention, ALogThatLostAllItsRecordsGoesOnWhereItWasAfterACrash) {
     const Offset end = log_->end();
     ASSERT_TRUE(log_->advance_start(end).ok());
     if (crash_after > 0) {
-      ASSERT_TRUE(log_->roll_if_spent().ok());
+      ASSERT_TRUE(log_->roll_if_all_deleted().ok());
     }
     if (crash_after > 1) flush();
     if (crash_after > 2) remove_deleted(9);
@@ -116,7 +116,7 @@ TEST_F(LogRetention, ALogThatLostAllItsRecordsGoesOnWhereItWasAfterACrash) {
 TEST_F(LogRetention, AnActiveSegmentThatCanStillBeReadIsNotRolled) {
   append_dated(1);
   ASSERT_TRUE(log_->advance_start(Offset{1}).ok());
-  ASSERT_TRUE(log_->roll_if_spent().ok());
+  ASSERT_TRUE(log_->roll_if_all_deleted().ok());
   EXPECT_EQ(last_segment(), 0);
 }
 

@@ -1,5 +1,5 @@
 // Room that is written ahead of records that come one at a time, so that their syncs need not make
-// the file grow (LogOptions::spare_bytes).
+// the file grow (LogOptions::preallocate_bytes).
 
 #include <gtest/gtest.h>
 
@@ -44,7 +44,7 @@ TEST_F(LogRoom, LargeRoundsAndTheRaftLogHaveNone) {
   append(1, 5000);
   ASSERT_TRUE(flush());
   EXPECT_EQ(file_size(), log_->size_bytes());
-  options_.spare_bytes = 0;
+  options_.preallocate_bytes = 0;
   log_->set_options(options_);
   append_one_by_one(100);
   EXPECT_EQ(file_size(), log_->size_bytes());

@@ -160,13 +160,13 @@ absl::StatusOr<Offset> SegmentedLog::retention_start(const RetentionRules& rules
       // A segment emptied by compaction has no meaningful age. It is deleted with the next one.
       if (facts.newest_ms < 0 && i + 1 < segments_.size()) continue;
     }
-    if (!retention.may_go(facts)) break;
+    if (!retention.may_delete(facts)) break;
     to = std::max(to, facts.end);
   }
   return to;
 }
 
-absl::Status SegmentedLog::roll_if_spent() {
+absl::Status SegmentedLog::roll_if_all_deleted() {
   RETURN_IF_ERROR(usable());
   if (start_ < end_) return absl::OkStatus();
   if (active().size() == 0) {
@@ -212,7 +212,7 @@ absl::Status SegmentedLog::set_aside(const Segment& segment) {
   }
   RETURN_IF_ERROR(remove_txn_index(segment.base()));
   directory_dirty_ = true;
-  if (!options_.segments_go_in_order) return absl::OkStatus();
+  if (!options_.sync_each_segment_deletion) return absl::OkStatus();
   return disk_.sync_and_wait({.files = {}, .directories = {directory()}});
 }
 

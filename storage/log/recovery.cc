@@ -29,7 +29,7 @@ class Recovery {
 
   absl::StatusOr<RecoveredLog> run() {
     RETURN_IF_ERROR(list_files());
-    if (!hints_.clean && !hints_.just_created) RETURN_IF_ERROR(write_identity_again());
+    if (!hints_.clean && !hints_.just_created) RETURN_IF_ERROR(rewrite_partition_metadata());
     RETURN_IF_ERROR(load_epochs());
     // A clean stop syncs everything, and usually leaves a snapshot at the log end.
     if (hints_.clean && hints_.keep_gaps && !log_.snapshots.empty()) {
@@ -157,7 +157,7 @@ class Recovery {
   // After a failed sync, partition.metadata may exist only in the page cache, and no later sync
   // would write it (P13). A power cut would then lose the whole log, with all records acknowledged
   // since.
-  absl::Status write_identity_again() {
+  absl::Status rewrite_partition_metadata() {
     const absl::StatusOr<std::string> seen = read_file(home_.disk, identity_path(home_.directory));
     if (absl::IsNotFound(seen.status())) return absl::OkStatus();
     if (!seen.ok()) return seen.status();
@@ -345,7 +345,7 @@ class Recovery {
     reached("storage: recovery cut a torn tail");
     log_.report.cut_at = log_.end;
     log_.report.cut_bytes = segment.size() - good_bytes;
-    log_.report.sound_batches_cut = sound_batch_behind(batches);
+    log_.report.sound_batches_cut = has_valid_batch_after(batches);
     RETURN_IF_ERROR(segment.cut_file(good_bytes));
     return false;
   }
@@ -426,7 +426,7 @@ class Recovery {
     ASSIGN_OR_RETURN(const std::optional<Boundary> intact,
                      begin.offset < synced_end_
                          ? find_intact_batch(read, begin, segment.size(), fits)
-                         : find_batch_behind(read, begin, segment.size(), fits));
+                         : find_batch_after(read, begin, segment.size(), fits));
     if (intact.has_value()) return Resumption{*intact, epoch, /*at_batch=*/true};
     const bool goes_on = end <= synced_end_ || (keeps_all && has_batches_from(end));
     if (next != nullptr && goes_on) {
@@ -619,7 +619,7 @@ class Recovery {
   }
 
   // Whether one of the two batches after the rejected one has a valid checksum.
-  static bool sound_batch_behind(BatchScanner& batches) {
+  static bool has_valid_batch_after(BatchScanner& batches) {
     for (int i = 0; i < 2; ++i) {
       if (i == 0 && batches.next_position() == batches.position()) return false;
       const absl::StatusOr<std::optional<kafka::BatchView>> batch = batches.next();

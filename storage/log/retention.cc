@@ -2,7 +2,7 @@
 
 namespace barnabas::storage {
 
-bool Retention::may_go(const SegmentFacts& segment) {
+bool Retention::may_delete(const SegmentFacts& segment) {
   if (ended_) return false;
   const bool out_of_reach = segment.end <= log_start_;
   const bool too_old = rules_.keep_ms >= 0 && segment.newest_ms >= 0 &&

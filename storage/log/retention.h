@@ -39,7 +39,7 @@ class Retention {
   // Does the age of segments matter? Looking it up may cost a read.
   bool asks_for_age() const { return rules_.keep_ms >= 0; }
   // Whether `segment` may be deleted. Call for each segment in order, oldest first.
-  bool may_go(const SegmentFacts& segment);
+  bool may_delete(const SegmentFacts& segment);
 
  private:
   const RetentionRules rules_;

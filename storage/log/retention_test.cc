@@ -30,7 +30,7 @@ size_t decided(const Case& given) {
                       WallTime(std::chrono::milliseconds(kNow)));
   size_t gone = 0;
   // Asked on behind the first that stays, on purpose: nothing may follow it.
-  for (const SegmentFacts& segment : given.segments) gone += retention.may_go(segment) ? 1 : 0;
+  for (const SegmentFacts& segment : given.segments) gone += retention.may_delete(segment) ? 1 : 0;
   return gone;
 }
 

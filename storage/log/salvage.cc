@@ -112,7 +112,7 @@ absl::StatusOr<std::optional<UncheckedHeader>> measure_damaged_batch(ReadAt read
   return suspect.measure();
 }
 
-absl::StatusOr<std::optional<Boundary>> find_batch_behind(
+absl::StatusOr<std::optional<Boundary>> find_batch_after(
     ReadAt read, Boundary damaged, uint64_t size,
     absl::FunctionRef<bool(Offset base, LeaderEpoch epoch)> fits) {
   ASSIGN_OR_RETURN(const auto found, find_intact_batch(read, damaged, size, fits));

@@ -22,7 +22,7 @@ absl::StatusOr<std::optional<UncheckedHeader>> measure_damaged_batch(ReadAt read
                                                                      uint64_t size);
 
 // As find_intact_batch(), but never a batch inside a record of the batch at `damaged`.
-absl::StatusOr<std::optional<Boundary>> find_batch_behind(
+absl::StatusOr<std::optional<Boundary>> find_batch_after(
     ReadAt read, Boundary damaged, uint64_t size,
     absl::FunctionRef<bool(Offset base, LeaderEpoch epoch)> fits);
 

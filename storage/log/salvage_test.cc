@@ -53,8 +53,8 @@ TEST(Salvage, ABatchInsideATornRecordDoesNotContinueTheLog) {
   const std::string inner = stored(client_batch(1, "inner"), 11, 0);
   std::string bytes = stored(client_batch(1, inner + std::string(100, '\0')), 10, 0);
   bytes.resize(bytes.size() - 50);
-  const auto found = find_batch_behind(reader_of(bytes), {0, Offset{10}}, bytes.size(),
-                                       [](Offset, LeaderEpoch) { return true; });
+  const auto found = find_batch_after(reader_of(bytes), {0, Offset{10}}, bytes.size(),
+                                      [](Offset, LeaderEpoch) { return true; });
   EXPECT_FALSE(found->has_value());
 }
 

@@ -128,8 +128,8 @@ class Segment {
   // Fields from the first batch's header.
   struct Head {
     int64_t max_timestamp = -1;
-    int32_t records = 0;  // 0: compaction has removed all its records
-    bool is_all = false;  // it is the segment's only batch
+    int32_t records = 0;         // 0: compaction has removed all its records
+    bool is_only_batch = false;  // it is the segment's only batch
   };
   absl::StatusOr<Head> head() const;  // the segment must not be empty
   // The first call checks the time index against up to kQuickCheckBytes of batches.

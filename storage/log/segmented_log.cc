@@ -24,7 +24,7 @@ constexpr uint64_t kMaxSegmentBytes = std::numeric_limits<int32_t>::max();
 // Each unflushed segment holds three descriptors. Beyond this limit the active segment grows.
 constexpr size_t kMaxUnflushedSegments = 128;
 
-bool can_name(Offset base, Offset last) {
+bool fits_relative_offset(Offset base, Offset last) {
   return distance(base, last) <= std::numeric_limits<int32_t>::max();
 }
 
@@ -41,7 +41,7 @@ uint64_t next_incarnation() {
 
 // Whether `batch` is empty (only a header) and straddles `end`. Compaction merges emptied batches,
 // and a follower's log may end between two of the original ones.
-bool begins_in(const kafka::BatchView& batch, Offset end) {
+bool is_empty_batch_across(const kafka::BatchView& batch, Offset end) {
   return batch.base_offset() < end && end < batch.next_offset() &&
          batch.size() == kafka::kBatchHeaderSize && !batch.has_producer() && batch.crc_matches();
 }
@@ -155,7 +155,7 @@ absl::StatusOr<Appended> SegmentedLog::append_as_leader(std::string_view bytes, 
     pieces.push_back(kafka::view(stamps[i]));
     pieces.push_back(batches[i].bytes().substr(kafka::kBatchStampSize));
     next = advance(next, int64_t{batches[i].last_offset_delta()});
-    if (!can_name(end_, next)) {
+    if (!fits_relative_offset(end_, next)) {
       return absl::InvalidArgumentError("append of more offsets than one segment can name");
     }
     next = next.next();
@@ -178,7 +178,7 @@ absl::StatusOr<Appended> SegmentedLog::append_as_follower(std::string_view bytes
   LeaderEpoch epoch = epoch_before(end_);
   std::string cut;
   while (auto batch = stream.next()) {
-    if (batches.empty() && begins_in(*batch, next)) {
+    if (batches.empty() && is_empty_batch_across(*batch, next)) {
       cut = kafka::empty_batch(next, batch->next_offset(), batch->leader_epoch());
       ASSIGN_OR_RETURN(*batch, kafka::BatchView::parse(cut));
     }
@@ -195,7 +195,7 @@ absl::StatusOr<Appended> SegmentedLog::append_as_follower(std::string_view bytes
       return absl::InvalidArgumentError(
           absl::StrCat("a batch at offset ", next.value(), " whose checksum does not match"));
     }
-    if (!can_name(end_, batch->last_offset())) break;
+    if (!fits_relative_offset(end_, batch->last_offset())) break;
     next = batch->next_offset();
     epoch = batch->leader_epoch();
     size += batch->size();
@@ -319,7 +319,7 @@ absl::Status SegmentedLog::roll_before(const Batches& batches, size_t bytes, Wal
   const uint64_t limit =
       std::min<uint64_t>(static_cast<uint64_t>(options_.segment_bytes), kMaxSegmentBytes);
   const bool full = segment.size() + bytes > limit;
-  const bool far = !can_name(segment.base(), advance(next, int64_t{-1}));
+  const bool far = !fits_relative_offset(segment.base(), advance(next, int64_t{-1}));
   // Use record timestamps, as Kafka does, so that copying old records does not roll on each append.
   const int64_t first_timestamp = segment.first_timestamp().value_or(-1);
   const auto age = first_timestamp >= 0
@@ -327,7 +327,7 @@ absl::Status SegmentedLog::roll_before(const Batches& batches, size_t bytes, Wal
                        : now - active_since(now);
   if (!full && !far && !is_old(age)) return absl::OkStatus();
   const bool may_roll =
-      options_.segments_go_in_order
+      options_.sync_each_segment_deletion
           ? name_is_durable(segment)
           : segments_.size() - segment_index(durable_end_) <= kMaxUnflushedSegments;
   if (may_roll) return roll();

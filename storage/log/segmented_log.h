@@ -64,7 +64,7 @@ class SegmentedLog final : public Log {
   absl::Status advance_start(Offset to) override;
   absl::StatusOr<Offset> retention_start(const RetentionRules& rules, Offset limit,
                                          WallTime now) override;
-  absl::Status roll_if_spent() override;
+  absl::Status roll_if_all_deleted() override;
   absl::StatusOr<std::vector<DeletedFile>> take_deleted(size_t at_most, Instant now) override;
   bool has_deletions() const override;
   absl::Status roll_if_old(WallTime now) override;
@@ -141,7 +141,7 @@ class SegmentedLog final : public Log {
   absl::Status publish_staged();
   Offset published_end() const;
   WallTime active_since(WallTime now);
-  std::optional<FlushWork> for_the_journal(size_t room);
+  std::optional<FlushWork> make_journal_work(size_t room);
   FlushWork::Pages take_unread_pages();
   bool is_old(std::chrono::milliseconds age) const;
   std::chrono::milliseconds jitter_of(const Segment& segment) const;
@@ -203,7 +203,8 @@ class SegmentedLog final : public Log {
   std::optional<BatchLink> last_;
   std::optional<BatchLink> last_durable_;
   uint64_t written_back_ = 0;  // bytes of the active segment whose writeback has been started
-  uint64_t looked_to_ = 0;     // bytes of the active segment that take_unread_pages() has handled
+  uint64_t eviction_checked_to_ =
+      0;                       // bytes of the active segment that take_unread_pages() has handled
   bool copied_ = false;        // the last append was as a follower
   mutable bool read_ = false;  // a segment was read since take_unread_pages() last decided
   // From this offset on, the journal may hold batches that are no longer part of this log.

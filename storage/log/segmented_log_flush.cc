@@ -11,7 +11,7 @@
 namespace barnabas::storage {
 
 // Never used for a new file's first records: replay needs their predecessor in the segment.
-std::optional<FlushWork> SegmentedLog::for_the_journal(size_t room) {
+std::optional<FlushWork> SegmentedLog::make_journal_work(size_t room) {
   FlushWork work;
   work.ticket = {.incarnation = incarnation_,
                  .generation = generation_,
@@ -47,11 +47,11 @@ FlushWork::Pages SegmentedLog::take_unread_pages() {
   // The page cache uses aligned folios up to this size, and keeps one that a range covers partly.
   constexpr uint64_t kAtOnce = uint64_t{2} << 20;
   const uint64_t size = active().size();
-  if (size < looked_to_) looked_to_ = 0;  // another segment, or a shorter one
-  if (size < looked_to_ + kKept + kAtOnce) return {};
-  const uint64_t from = std::exchange(looked_to_, (size - kKept) / kAtOnce * kAtOnce);
+  if (size < eviction_checked_to_) eviction_checked_to_ = 0;  // another segment, or a shorter one
+  if (size < eviction_checked_to_ + kKept + kAtOnce) return {};
+  const uint64_t from = std::exchange(eviction_checked_to_, (size - kKept) / kAtOnce * kAtOnce);
   if (std::exchange(read_, false) || !copied_) return {};
-  return {active().file().value_or(nullptr), from, looked_to_};
+  return {active().file().value_or(nullptr), from, eviction_checked_to_};
 }
 
 // Queues partition.metadata for a sync. It is not kept open, because very many logs may stay empty.
@@ -82,10 +82,10 @@ std::optional<FlushWork> SegmentedLog::begin_flush(size_t journal_room) {
       failure_.ok()) {
     if (durable_end_ == end_) return std::nullopt;  // the journal already has every batch
     if (last_durable_.has_value()) {
-      if (std::optional<FlushWork> work = for_the_journal(journal_room)) return work;
+      if (std::optional<FlushWork> work = make_journal_work(journal_room)) return work;
     }
   }
-  if (active().active()) (void)failed_with(active().write_ahead(options_.spare_bytes));
+  if (active().active()) (void)failed_with(active().write_ahead(options_.preallocate_bytes));
   FlushWork work;
   work.set.files = std::exchange(dirty_files_, {});
   if (std::exchange(directory_dirty_, false)) work.set.directories.push_back(directory());

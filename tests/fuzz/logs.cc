@@ -27,7 +27,7 @@ absl::StatusOr<std::unique_ptr<storage::Log>> open_log(storage::Disk& disk,
   storage::LogOptions options;
   options.segment_bytes = 600;
   options.index_interval_bytes = 100;
-  options.spare_bytes = 0;
+  options.preallocate_bytes = 0;
   return storage::Log::open(disk, kFuzzDirectory, options, hints);
 }
 

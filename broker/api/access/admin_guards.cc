@@ -33,8 +33,8 @@ Denial check_group_settings(GuardedCall& call, const Group& group) {
         constexpr int8_t kDelete = 1;
         if (config.config_operation == kDelete) continue;
       }
-      const std::string topic =
-          metadata::tidied(*metadata::find_group_key(config.name), config.value.value_or(""));
+      const std::string topic = metadata::normalized_value(*metadata::find_group_key(config.name),
+                                                           config.value.value_or(""));
       if (topic.empty() || call.access().check(Operation::kWrite, Resource::kTopic, topic))
         continue;
       return {code(kafka::ErrorCode::kTopicAuthorizationFailed),

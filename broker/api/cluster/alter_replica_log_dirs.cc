@@ -31,7 +31,7 @@ void handle_alter_replica_log_dirs(Services& services, Request request, Responde
         auto& result = response.results.emplace_back();
         result.topic_name = topic.name;
         for (const int32_t index : topic.partitions) {
-          const Sought sought = seek(image.topic_by_name(topic.name), index);
+          const ReplicaLookup sought = seek(image.topic_by_name(topic.name), index);
           const bool is_replica = sought.error == kafka::ErrorCode::kNone &&
                                   image.partition(sought.id)->has_replica(services.options.self);
           auto& out = result.partitions.emplace_back();

@@ -36,7 +36,7 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
         responder_(std::move(responder)) {}
 
   void run(const DeleteRecordsRequest& message) {
-    std::vector<std::vector<Sought>> sought(message.topics.size());
+    std::vector<std::vector<ReplicaLookup>> sought(message.topics.size());
     services_.session.with_image([&](const metadata::Image& image) {
       for (size_t t = 0; t < message.topics.size(); ++t) {
         const metadata::TopicImage* topic = image.topic_by_name(message.topics[t].name);
@@ -65,7 +65,7 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
   }
 
  private:
-  void ask(size_t topic, size_t index, const Sought& at, Offset to, Instant deadline) {
+  void ask(size_t topic, size_t index, const ReplicaLookup& at, Offset to, Instant deadline) {
     std::optional<DeleteRecordsAnswer> answer;
     if (at.error != ErrorCode::kNone) {
       answer = DeleteRecordsAnswer{at.error, kNoOffset};

@@ -38,7 +38,7 @@ void handle_describe_producers(Services& services, Request request, Responder re
     auto& topic_out = response.topics.emplace_back();
     topic_out.name = topic.name;
     for (const int32_t index : topic.partition_indexes) {
-      Sought at;
+      ReplicaLookup at;
       services.session.with_image(
           [&](const metadata::Image& image) { at = seek(image.topic_by_name(topic.name), index); });
       find_replica(services, at);

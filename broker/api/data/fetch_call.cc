@@ -140,7 +140,7 @@ int32_t FetchCall::charge_throttle() {
 
 void FetchCall::go_on() {
   if (done_ || on_reader_) return;
-  take_news();
+  add_woken_partitions();
   if (!worth_reading()) return wait_for_records();
   total_bytes_ = 0;
   urgent_ = false;
@@ -177,9 +177,9 @@ void FetchCall::wait_for_records() {
   if (!watch_all()) return park();
   // A partition changed between the read and the watch. That is constant on busy partitions, so
   // post the next pass to let other tasks of this loop run.
-  if (std::exchange(goes_on_, true)) return;
+  if (std::exchange(pass_posted_, true)) return;
   connection_->loop->post([self = shared_from_this()] {
-    self->goes_on_ = false;
+    self->pass_posted_ = false;
     self->go_on();
   });
 }
@@ -193,13 +193,13 @@ bool FetchCall::worth_reading() {
                                 [](const FetchItem& item) { return item.at.replica == nullptr; });
   if (lost) return true;
   for (FetchItem& item : items_) {
-    item.answer = count_on(item);
-    urgent_ |= must_tell_now(item);
+    item.answer = count_new_bytes(item);
+    urgent_ |= needs_immediate_response(item);
   }
   return enough();
 }
 
-partition::FetchAnswer FetchCall::count_on(FetchItem& item) {
+partition::FetchAnswer FetchCall::count_new_bytes(FetchItem& item) {
   partition::FetchArgs args = item.args;
   args.count_from = item.counted;
   partition::FetchAnswer answer = item.at.replica->fetch(args);
@@ -245,13 +245,13 @@ void FetchCall::read_from(size_t first) {
 bool FetchCall::is_still_empty(size_t place) const {
   if (waiter_ == nullptr || incremental_ || replica_.has_value()) return false;
   const FetchItem& item = items_[place];
-  return item.args.offset >= item.answer.readable_end && !must_tell_now(item) &&
+  return item.args.offset >= item.answer.readable_end && !needs_immediate_response(item) &&
          !waiter_->item(place).woken;
 }
 
 void FetchCall::count_read(const FetchItem& item) {
   total_bytes_ += item.answer.records.size();
-  urgent_ |= must_tell_now(item);
+  urgent_ |= needs_immediate_response(item);
 }
 
 // The reader thread gets copies, so the call is destroyed on its own loop if the client disconnects
@@ -288,7 +288,7 @@ void FetchCall::count_the_rest() {
   for (FetchItem& item : items_) {
     item.limit_left = item.max_bytes - std::min(item.max_bytes, item.answer.records.size());
     item.counted = behind(item.answer.records, item.args.offset);
-    if (item.counted < item.answer.readable_end) count_on(item);
+    if (item.counted < item.answer.readable_end) count_new_bytes(item);
   }
 }
 
@@ -299,9 +299,10 @@ void FetchCall::forget_records() {
   hold_records(0);
 }
 
-bool FetchCall::must_tell_now(const FetchItem& item) const {
+bool FetchCall::needs_immediate_response(const FetchItem& item) const {
   return item.answer.error != ErrorCode::kNone || item.answer.diverging.has_value() ||
-         item.answer.preferred != kNoBroker || item.answer.in_older_segment || must_follow(item);
+         item.answer.preferred != kNoBroker || item.answer.in_older_segment ||
+         log_start_advanced(item);
 }
 
 bool FetchCall::nothing_asked() const {
@@ -309,7 +310,7 @@ bool FetchCall::nothing_asked() const {
 }
 
 // Adds the session's quiet partitions that have been woken to this call.
-void FetchCall::take_news() {
+void FetchCall::add_woken_partitions() {
   if (!incremental_) return;
   const size_t known = items_.size();
   const std::vector<size_t> woken = session_->woken();
@@ -380,7 +381,7 @@ void FetchCall::park() {
 }
 
 // Whether the log start offset has advanced since it was last sent to this follower.
-bool FetchCall::must_follow(const FetchItem& item) const {
+bool FetchCall::log_start_advanced(const FetchItem& item) const {
   if (!replica_.has_value() || !incremental_) return false;
   const SessionPartition& told = session_->partitions()[item.place];
   return told.told_log_start != kNoOffset && told.told_log_start < item.answer.log_start;

@@ -37,7 +37,7 @@ class FetchWaiter;
 
 struct FetchItem {
   size_t place = 0;  // the index in the session's partitions
-  Sought at;
+  ReplicaLookup at;
   std::string_view topic;  // up to version 12; it borrows from FetchCall::texts_
   Uuid topic_id;
   int32_t index = 0;
@@ -76,7 +76,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
 
   bool worth_reading();
   // Adds the bytes after `item.counted` to total_bytes_, without reading them.
-  partition::FetchAnswer count_on(FetchItem& item);
+  partition::FetchAnswer count_new_bytes(FetchItem& item);
   // False: the user holds too much memory, and the fetch retries shortly.
   bool has_room_to_read();
   // Reads the items from position `first` of this pass on, and then responds or waits for more.
@@ -88,18 +88,18 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   void wait_for_records();
   void count_the_rest();
   void forget_records();
-  bool must_tell_now(const FetchItem& item) const;
+  bool needs_immediate_response(const FetchItem& item) const;
   bool enough() const;
   bool watch_all();  // true: a partition has already changed
   bool watch_session();
-  void take_news();
+  void add_woken_partitions();
   bool nothing_asked() const;
   void go_on();
   void park();
   void finish();
   void answer_item(FetchItem& item, kafka::FetchResponse::PartitionData& out);
   bool has_news(const FetchItem& item);
-  bool must_follow(const FetchItem& item) const;
+  bool log_start_advanced(const FetchItem& item) const;
   void refuse(kafka::ErrorCode error, const kafka::FetchRequest& message);
   void count(kafka::ErrorCode error) const;
 
@@ -129,11 +129,11 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   std::shared_ptr<FetchWaiter> waiter_;
   TimerId timer_ = 0;
   TimerId room_timer_ = 0;
-  RecordsRoom room_;        // in this pass over the items
-  size_t held_bytes_ = 0;   // as last reported to the connection
-  Instant parked_{};        // when the fetch was parked
-  bool goes_on_ = false;    // a call of go_on() is already posted
-  bool on_reader_ = false;  // an item is being read from the disk, on another thread
+  RecordsRoom room_;          // in this pass over the items
+  size_t held_bytes_ = 0;     // as last reported to the connection
+  Instant parked_{};          // when the fetch was parked
+  bool pass_posted_ = false;  // a call of go_on() is already posted
+  bool on_reader_ = false;    // an item is being read from the disk, on another thread
   bool done_ = false;
 
   std::deque<std::string> texts_;

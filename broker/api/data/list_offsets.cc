@@ -77,7 +77,7 @@ std::set<Place> named_twice(const ListOffsetsRequest& request) {
   return out;
 }
 
-ListOffsetsAnswer ask(Sought& at, const ListOffsetsRequest& request,
+ListOffsetsAnswer ask(ReplicaLookup& at, const ListOffsetsRequest& request,
                       const ListOffsetsRequest::ListOffsetsPartition& asked, int16_t version) {
   ListOffsetsAnswer answer;
   answer.error = at.error;
@@ -128,7 +128,7 @@ struct OffsetsLookup {
 };
 
 void OffsetsLookup::run(Services& services) {
-  std::vector<std::vector<Sought>> sought(message.topics.size());
+  std::vector<std::vector<ReplicaLookup>> sought(message.topics.size());
   services.session.with_image([&](const metadata::Image& image) {
     for (size_t t = 0; t < message.topics.size(); ++t) {
       const metadata::TopicImage* topic = image.topic_by_name(message.topics[t].name);

@@ -67,7 +67,7 @@ class MetadataAnswer {
 // coordinator while it is listed. If all brokers are fenced, all are listed: after an empty list,
 // librdkafka (2.10 to 2.16) never connects again.
 void MetadataAnswer::add_brokers() {
-  tell_guess(*image_, *request_.connection, services_.options);
+  log_advertised_address(*image_, *request_.connection, services_.options);
   const std::vector<BrokerId> lost = services_.lost_leaders.recent(services_.clock.now());
   const bool all_fenced =
       std::ranges::all_of(image_->brokers(), [](const auto& known) { return known.second.fenced; });
@@ -193,13 +193,13 @@ void MetadataAnswer::build(const metadata::Image& image) {
 }
 
 // Builds and sends the response. If topics should be created first, returns their names instead.
-std::vector<std::string> answer_or_wish(Services& services, const Request& request,
-                                        const MetadataRequest& message, bool may_wish,
-                                        Responder& responder) {
+std::vector<std::string> respond_or_list_missing(Services& services, const Request& request,
+                                                 const MetadataRequest& message,
+                                                 bool may_auto_create, Responder& responder) {
   MetadataAnswer answer(services, request, message);
   services.session.with_image([&](const metadata::Image& image) {
     answer.build(image);
-    if (may_wish && !answer.wished().empty()) return;
+    if (may_auto_create && !answer.wished().empty()) return;
     answer.wished().clear();
     responder.send(answer.response(), code(answer.first_error()),
                    256 + 64 * answer.response().topics.size());
@@ -209,9 +209,9 @@ std::vector<std::string> answer_or_wish(Services& services, const Request& reque
 
 constexpr Duration kLookAgain = std::chrono::milliseconds(2);
 // A dead process's connections close one by one, so its clients may notice before this broker.
-constexpr Duration kToHearOfIt = std::chrono::milliseconds(5);
+constexpr Duration kMetadataRefreshDelay = std::chrono::milliseconds(5);
 // A request on a connection older than this is a refresh: periodic, or after losing a leader.
-constexpr Duration kFirstQuestions = std::chrono::milliseconds(100);
+constexpr Duration kBootstrapPeriod = std::chrono::milliseconds(100);
 
 // Whether this is the only live broker, so that there is no other broker's failure to wait for.
 bool alone(Services& services) {
@@ -225,7 +225,7 @@ bool alone(Services& services) {
 }
 
 // Whether a leader that this broker replicates from is probably dead, but not yet fenced.
-bool news_are_near(Services& services) {
+bool is_fencing_pending(Services& services) {
   const std::vector<BrokerId> lost = services.lost_leaders.recent(services.clock.now());
   if (lost.empty()) return false;
   bool near = false;
@@ -241,15 +241,15 @@ bool news_are_near(Services& services) {
 void answer(Services& services, Request request, MetadataRequest message, Responder responder);
 
 // Delays the response until the controller fences a lost leader, for at most LostLeaders::kMoment.
-void answer_after_news(Duration wait, Services& services, Request request, MetadataRequest message,
-                       Responder responder) {
+void respond_after_fencing(Duration wait, Services& services, Request request,
+                           MetadataRequest message, Responder responder) {
   Executor& loop = *request.connection->loop;
   loop.after(wait, [&services, request = std::move(request), message = std::move(message),
                     responder = std::move(responder)]() mutable {
     if (responder.abandoned()) return;
-    if (news_are_near(services)) {
-      return answer_after_news(kLookAgain, services, std::move(request), std::move(message),
-                               std::move(responder));
+    if (is_fencing_pending(services)) {
+      return respond_after_fencing(kLookAgain, services, std::move(request), std::move(message),
+                                   std::move(responder));
     }
     answer(services, std::move(request), std::move(message), std::move(responder));
   });
@@ -257,11 +257,11 @@ void answer_after_news(Duration wait, Services& services, Request request, Metad
 
 void answer(Services& services, Request request, MetadataRequest message, Responder responder) {
   std::vector<std::string> wished =
-      answer_or_wish(services, request, message, /*may_wish=*/true, responder);
+      respond_or_list_missing(services, request, message, /*may_auto_create=*/true, responder);
   if (wished.empty()) return;
   wished.resize(std::min(wished.size(), AutoCreation::kMaxUnderWay));
   if (!admit_auto_creation(services, *request.connection, wished.size())) {
-    answer_or_wish(services, request, message, /*may_wish=*/false, responder);
+    respond_or_list_missing(services, request, message, /*may_auto_create=*/false, responder);
     return;
   }
   // `message` borrows from the frame, which `request` holds.
@@ -270,8 +270,8 @@ void answer(Services& services, Request request, MetadataRequest message, Respon
                                 [&services, request, message = std::move(message),
                                  responder = std::move(responder)]() mutable {
                                   if (responder.abandoned()) return;
-                                  answer_or_wish(services, request, message, /*may_wish=*/false,
-                                                 responder);
+                                  respond_or_list_missing(services, request, message,
+                                                          /*may_auto_create=*/false, responder);
                                 });
 }
 
@@ -283,10 +283,10 @@ void handle_metadata(Services& services, Request request, Responder responder) {
   const bool brokers_only =
       message.topics.has_value() && message.topics->empty() && request.version > 0;
   const bool asks_again =
-      request.received - request.connection->opened > kFirstQuestions && !alone(services);
-  if (!brokers_only && (asks_again || news_are_near(services))) {
-    return answer_after_news(asks_again ? kToHearOfIt : kLookAgain, services, std::move(request),
-                             std::move(message), std::move(responder));
+      request.received - request.connection->opened > kBootstrapPeriod && !alone(services);
+  if (!brokers_only && (asks_again || is_fencing_pending(services))) {
+    return respond_after_fencing(asks_again ? kMetadataRefreshDelay : kLookAgain, services,
+                                 std::move(request), std::move(message), std::move(responder));
   }
   answer(services, std::move(request), std::move(message), std::move(responder));
 }

@@ -103,7 +103,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
  private:
   // Finds the partitions in the image and lays out the response. Fills in the names of topics that
   // the request gives by id; the name stays empty if the id is unknown.
-  std::vector<std::vector<Sought>> look_up(ProduceRequest& message);
+  std::vector<std::vector<ReplicaLookup>> look_up(ProduceRequest& message);
   bool by_id() const { return version_ >= kFirstProduceByTopicId; }
   // Validates a batch before it reaches its partition. kNone: the batch may proceed.
   ProduceAnswer check(const Request& request, const ProduceRequest& message,
@@ -115,7 +115,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                   const ProduceRequest::PartitionProduceData& data, partition::Partition* replica,
                   ErrorCode error) const;
   // Adds to a size error where the exceeded limit is configured.
-  void name_limit(std::string_view topic, ProduceAnswer& answer) const;
+  void append_limit_source(std::string_view topic, ProduceAnswer& answer) const;
   void answered(size_t topic, size_t partition, ProduceAnswer answer);
   void finish();
 
@@ -187,8 +187,8 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
   return answer;
 }
 
-std::vector<std::vector<Sought>> ProduceCall::look_up(ProduceRequest& message) {
-  std::vector<std::vector<Sought>> sought(message.topic_data.size());
+std::vector<std::vector<ReplicaLookup>> ProduceCall::look_up(ProduceRequest& message) {
+  std::vector<std::vector<ReplicaLookup>> sought(message.topic_data.size());
   services_.session.with_image([&](const metadata::Image& image) {
     transactions_finalized_ = message.transactional_id.has_value() &&
                               metadata::is_finalized(image, metadata::Level::kTransactions);
@@ -220,7 +220,7 @@ std::vector<std::vector<Sought>> ProduceCall::look_up(ProduceRequest& message) {
 
 void ProduceCall::run(const Request& request, ProduceRequest& message) {
   acks_ = message.acks;
-  std::vector<std::vector<Sought>> sought = look_up(message);
+  std::vector<std::vector<ReplicaLookup>> sought = look_up(message);
   const Duration timeout =
       std::clamp<Duration>(std::chrono::milliseconds(message.timeout_ms), Duration::zero(),
                            services_.options.request_timeout_max);
@@ -242,7 +242,7 @@ void ProduceCall::run(const Request& request, ProduceRequest& message) {
       refusal.error = denied;
       if (denied == ErrorCode::kNone)
         refusal = check(request, message, message.topic_data[t], data);
-      Sought& at = sought[t][p];
+      ReplicaLookup& at = sought[t][p];
       if (refusal.error == ErrorCode::kNone) {
         find_replica(services_, at);
         refusal.error = at.error;
@@ -302,7 +302,7 @@ void ProduceCall::keep_order(const Request& request, const ProduceRequest::Topic
   }
 }
 
-void ProduceCall::name_limit(std::string_view topic, ProduceAnswer& answer) const {
+void ProduceCall::append_limit_source(std::string_view topic, ProduceAnswer& answer) const {
   const char* const key =
       answer.error == ErrorCode::kMessageTooLarge ? "max.message.bytes" : "segment.bytes";
   services_.session.with_image([&](const metadata::Image& image) {
@@ -317,7 +317,7 @@ void ProduceCall::answered(size_t topic, size_t partition, ProduceAnswer answer)
   if (answer.error == ErrorCode::kUnknownServerError) answer.error = ErrorCode::kKafkaStorageError;
   if (answer.error == ErrorCode::kMessageTooLarge ||
       answer.error == ErrorCode::kRecordListTooLarge) {
-    name_limit(response_.responses[topic].name, answer);
+    append_limit_source(response_.responses[topic].name, answer);
   }
   out.error_code = code(answer.error);
   out.base_offset = answer.base_offset.value();

@@ -35,7 +35,7 @@ class MarkersCall : public std::enable_shared_from_this<MarkersCall> {
   struct Write {
     partition::MarkerArgs args;
     std::string_view topic;
-    Sought at;
+    ReplicaLookup at;
     int16_t* error_code;  // in the response
   };
 
@@ -90,7 +90,7 @@ std::vector<MarkersCall::Write> MarkersCall::find_partitions(const WriteTxnMarke
       for (size_t p = 0; p < topic.partition_indexes.size(); ++p) {
         topic_result.partitions[p].partition_index = topic.partition_indexes[p];
         args.leader_epoch = kafka::read_leader_epoch(topic.unknown_tags, p);
-        Sought at = seek(known, topic.partition_indexes[p]);
+        ReplicaLookup at = seek(known, topic.partition_indexes[p]);
         if (!supported) at.error = ErrorCode::kUnsupportedVersion;
         if (marker.producer_id < 0 || marker.producer_epoch < 0) {
           at.error = ErrorCode::kInvalidRequest;

@@ -52,7 +52,7 @@ group::CommitOffsetsCommand CommitCall::sort(const metadata::Image& image) {
   out.member_id = message_.member_id;
   if (message_.group_instance_id.has_value()) out.instance_id = *message_.group_instance_id;
   out.retention_ms = message_.retention_time_ms;
-  out.knows_group_id_not_found = request_.version >= kGroupIdNotFound;
+  out.is_v9_or_later = request_.version >= kGroupIdNotFound;
   response_.topics.resize(message_.topics.size());
   for (size_t t = 0; t < message_.topics.size(); ++t) {
     const OffsetCommitRequest::OffsetCommitRequestTopic& topic = message_.topics[t];

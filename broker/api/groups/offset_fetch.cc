@@ -101,7 +101,7 @@ using Partitions = absl::btree_set<std::tuple<Uuid, std::string_view, int32_t>>;
 
 // Removes duplicate partitions, because the metadata committed with an offset may be large.
 template <class Topics>
-void once_each(std::optional<Topics>& topics, Partitions& seen) {
+void drop_repeated_partitions(std::optional<Topics>& topics, Partitions& seen) {
   if (!topics.has_value()) return;
   for (auto& topic : *topics) {
     Uuid id;
@@ -114,13 +114,14 @@ void once_each(std::optional<Topics>& topics, Partitions& seen) {
 void FetchOffsetsCall::run() {
   if (!decode(request_, message_, responder_)) return;
   Partitions seen;
-  once_each(message_.topics, seen);
+  drop_repeated_partitions(message_.topics, seen);
   std::map<std::string_view, Partitions> of_groups;
   std::set<std::string_view> whole;
   std::erase_if(message_.groups, [&](const auto& group) {
     return !group.topics.has_value() && !whole.insert(group.group_id).second;
   });
-  for (auto& group : message_.groups) once_each(group.topics, of_groups[group.group_id]);
+  for (auto& group : message_.groups)
+    drop_repeated_partitions(group.topics, of_groups[group.group_id]);
   std::vector<group::Command> all;
   services_.session.with_image([&](const metadata::Image& image) { all = commands(image); });
   services_.groups.ask_all(std::move(all), *request_.connection->loop,
@@ -201,14 +202,15 @@ void FetchOffsetsCall::fill_group(const OffsetFetchRequest::OffsetFetchRequestGr
 
 // Older clients do not expect COORDINATOR_NOT_AVAILABLE here, but NOT_COORDINATOR makes them look
 // for the coordinator again.
-void tell_as_moved(group::FetchOffsetsAnswer& answer) {
+void map_to_not_coordinator(group::FetchOffsetsAnswer& answer) {
   if (answer.error == ErrorCode::kCoordinatorNotAvailable) {
     answer.error = ErrorCode::kNotCoordinator;
   }
 }
 
 void FetchOffsetsCall::answered(std::vector<group::Result> results) {
-  for (group::Result& result : results) tell_as_moved(std::get<group::FetchOffsetsAnswer>(result));
+  for (group::Result& result : results)
+    map_to_not_coordinator(std::get<group::FetchOffsetsAnswer>(result));
   if (request_.version < kManyGroups) {
     fill_one(std::get<group::FetchOffsetsAnswer>(results[0]));
   } else {

@@ -180,7 +180,7 @@ std::vector<LeaderEpoch> ShareCall::check_items() {
       if (topic != nullptr && std::exchange(checked, topic) != topic) {
         allowed = access.check(acl::Operation::kRead, acl::Resource::kTopic, topic->name);
       }
-      const Sought at = seek(topic, item.id.index.value());
+      const ReplicaLookup at = seek(topic, item.id.index.value());
       epochs.push_back(at.leader.epoch);
       item.error = topic == nullptr               ? ErrorCode::kUnknownTopicId
                    : !allowed                     ? ErrorCode::kTopicAuthorizationFailed

@@ -17,9 +17,9 @@
 
 namespace barnabas::coordinator {
 
-class HandReplica final : public partition::Partition {
+class ManualReplica final : public partition::Partition {
  public:
-  explicit HandReplica(LeaderEpoch leader_epoch) : epoch(leader_epoch) {}
+  explicit ManualReplica(LeaderEpoch leader_epoch) : epoch(leader_epoch) {}
 
   // Adds the batch to the log, uncommitted.
   void store(const Buffer& batch) {

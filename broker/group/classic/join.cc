@@ -42,7 +42,7 @@ void tidy(JoinCommand& command) {
   if (command.rebalance_timeout_ms < 0) command.rebalance_timeout_ms = command.session_timeout_ms;
   command.client_id = cut_utf8(command.client_id, kMaxStoredText);
   command.client_host = cut_utf8(command.client_host, kMaxStoredText);
-  command.reason = cut_utf8(command.reason, kReasonShown);
+  command.reason = cut_utf8(command.reason, kMaxShownTextBytes);
   // If a protocol is listed twice, keep the first.
   absl::btree_set<std::string> seen;
   std::erase_if(command.protocols,

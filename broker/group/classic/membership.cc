@@ -70,8 +70,8 @@ void Membership::leave(Token token, const LeaveCommand& command, Now now, Effect
       gone =
           absl::StrCat("member ", member_id, removed ? " was removed by its instance id" : " left");
       if (!leaving.reason.empty()) {
-        absl::StrAppend(&gone,
-                        "; client reason: ", std::string(cut_utf8(leaving.reason, kReasonShown)));
+        absl::StrAppend(
+            &gone, "; client reason: ", std::string(cut_utf8(leaving.reason, kMaxShownTextBytes)));
       }
     }
     remove_member(*group, member_id, effects);

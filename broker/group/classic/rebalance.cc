@@ -18,7 +18,7 @@ namespace {
 
 // How long the first rebalance of an empty group waits for pending member ids to join, if there is
 // no initial rebalance delay.
-constexpr Duration kNewcomersTime = std::chrono::seconds(1);
+constexpr Duration kPendingJoinWait = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -57,7 +57,7 @@ void Membership::prepare(Group& group, RebalanceKind kind, std::string text, Now
   // The deadline is fixed now, so a late member cannot delay the waiting ones. A group that was
   // empty gets a short deadline, so that a client that got an id and died cannot delay it either.
   set_phase(group.join_phase, Due::Kind::kJoinPhase, group,
-            now.steady + (fresh ? std::min(kNewcomersTime, group.rebalance_timeout())
+            now.steady + (fresh ? std::min(kPendingJoinWait, group.rebalance_timeout())
                                 : group.rebalance_timeout()));
   maybe_complete_join(group, now, effects);
 }
@@ -123,7 +123,7 @@ void Membership::became_empty(Group& group, Now now, Effects& effects) {
       {group_record(group.id(), group.to_store(nullptr))}, now.wall,
       [&group](Now, Effects&) { group.record_committed = true; }, effects);
   group.last_append = id;
-  group.decided_on = id;
+  group.last_state_append = id;
 }
 
 // Removes members that joined the generation but never sent SyncGroup, even if they send

@@ -80,7 +80,7 @@ bool Membership::take_over(Group& group, Member& member, Token token, bool can_s
     answer.leader = leader_before;
     answer.members.clear();
   }
-  group.last_append = group.decided_on = table_.uncommitted.append(
+  group.last_append = group.last_state_append = table_.uncommitted.append(
       {std::move(record)}, now.wall,
       [this, &group, token, answer = std::move(answer)](Now at, Effects& out) mutable {
         group.record_committed = true;

@@ -7,6 +7,6 @@
 namespace barnabas::group {
 
 // The most bytes of a client's reason or id that are shown.
-inline constexpr size_t kReasonShown = 255;
+inline constexpr size_t kMaxShownTextBytes = 255;
 
 }  // namespace barnabas::group

@@ -162,7 +162,7 @@ ErrorCode ConsumerGroup::check_commit(const CommitOffsetsCommand& command,
   const Consumer* member = find(command.member_id);
   if (member == nullptr) return ErrorCode::kUnknownMemberId;
   const bool expects_generation = member->classic != nullptr || command.transaction.has_value();
-  if (!expects_generation && !command.knows_group_id_not_found) {
+  if (!expects_generation && !command.is_v9_or_later) {
     return ErrorCode::kUnsupportedVersion;
   }
   const ErrorCode stale =

@@ -198,7 +198,8 @@ void ConsumerProtocol::append(Group& base, std::vector<LogRecord> records, Now n
   base.record_appended = true;
   base.last_append = table_.append_records(
       std::move(records), now, effects, [&base](Now, Effects&) { base.record_committed = true; });
-  if (!planted("group: sends an assignment before its commit")) base.decided_on = base.last_append;
+  if (!planted("group: sends an assignment before its commit"))
+    base.last_state_append = base.last_append;
 }
 
 }  // namespace barnabas::group

@@ -34,7 +34,7 @@ namespace barnabas::group {
 
 // An id that a client chose, shortened for messages.
 inline std::string shown_id(std::string_view id) {
-  return readable_utf8(cut_utf8(id, kReasonShown));
+  return readable_utf8(cut_utf8(id, kMaxShownTextBytes));
 }
 
 class ConsumerProtocol {

@@ -52,7 +52,7 @@ class ConsumerProtocolTest : public testing::Test {
     command.group = "g";
     command.member_id = member;
     command.generation = epoch;
-    command.knows_group_id_not_found = v9;
+    command.is_v9_or_later = v9;
     command.topics = {{"t", {{partition, 7, -1, ""}}}};
     command.transaction = transaction;
     return world.commit_error(world.commit_offsets(command));

@@ -158,7 +158,7 @@ class ConsumerHistory {
     command.group = "g";
     command.member_id = commit.member_id;
     command.generation = commit.epoch;
-    command.knows_group_id_not_found = true;
+    command.is_v9_or_later = true;
     command.topics = {{world_.catalog.topic(commit.partition.topic).value_or(TopicInfo()).name,
                        {{commit.partition.index, 1, -1, ""}}}};
     const Token token = world_.commit_offsets(std::move(command));

@@ -62,8 +62,7 @@ ErrorCode OffsetCommands::check_commit(const CommitOffsetsCommand& command, Grou
   if (group == nullptr) {
     if (table_.kind_of(command.group) != nullptr) return ErrorCode::kGroupIdNotFound;
     if (command.generation < 0) return ErrorCode::kNone;
-    return command.knows_group_id_not_found ? ErrorCode::kGroupIdNotFound
-                                            : ErrorCode::kIllegalGeneration;
+    return command.is_v9_or_later ? ErrorCode::kGroupIdNotFound : ErrorCode::kIllegalGeneration;
   }
   const bool empty = group->state == GroupState::kEmpty;
   if (command.generation < 0 && empty) return ErrorCode::kNone;

@@ -118,7 +118,7 @@ TEST_F(Offsets, AGenerationOfAnUnknownGroupIsRefused) {
   command.group = "g";
   command.generation = 4;
   command.member_id = "x";
-  command.knows_group_id_not_found = true;
+  command.is_v9_or_later = true;
   command.topics = {{"t", {{0, 1, -1, ""}}}};
   EXPECT_EQ(world.commit_error(world.commit_offsets(command)), ErrorCode::kGroupIdNotFound);
 }

@@ -98,7 +98,7 @@ class Group {
   GroupOffsets offsets;
   // The newest append that changed the group, apart from its offsets. Responses that depend on the
   // group's state wait for it. 0: none.
-  AppendId decided_on = 0;
+  AppendId last_state_append = 0;
   AppendId last_append = 0;
   // The assignment of this generation is appended; the group is stable when that is committed.
   std::optional<AppendId> storing;

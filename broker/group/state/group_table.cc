@@ -57,7 +57,7 @@ GroupKind* GroupTable::kind_of(std::string_view name) const {
 }
 
 void GroupTable::reply(const Group* group, Token token, Result result, Effects& effects) {
-  const AppendId after = group == nullptr ? 0 : group->decided_on;
+  const AppendId after = group == nullptr ? 0 : group->last_state_append;
   uncommitted.answer_after(after, {token, std::move(result)}, effects);
 }
 
@@ -118,7 +118,7 @@ AppendId GroupTable::append_offsets(Group& group, std::vector<OffsetChange> chan
   const AppendId id = uncommitted.next();
   for (const OffsetChange& change : changes) group.offsets.append(change, id);
   group.last_append = id;
-  if (whole_group) group.decided_on = id;
+  if (whole_group) group.last_state_append = id;
   return uncommitted.append(
       std::move(records), now.wall,
       [this, &group, id, whole_group, changes = std::move(changes)](Now, Effects&) mutable {

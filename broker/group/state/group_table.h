@@ -59,7 +59,7 @@ class GroupTable {
     return find(name) != nullptr || pending_offsets.contains(name);
   }
 
-  // Responds once `group->decided_on` is committed, or at once if `group` is null.
+  // Responds once `group->last_state_append` is committed, or at once if `group` is null.
   void reply(const Group* group, Token token, Result result, Effects& effects);
   // Restarts the member's session timeout, as a heartbeat does.
   void keep_alive(Member& member, Now now);

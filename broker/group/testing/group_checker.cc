@@ -194,7 +194,7 @@ void GroupChecker::look() {
   }
 }
 
-void GroupChecker::look_at_rest() {
+void GroupChecker::check_when_committed() {
   for (const auto& [token, sent] : sent_) {
     if (!sent.may_wait) violated("a request waits though everything is committed");
   }

@@ -43,7 +43,7 @@ class GroupChecker {
   // Call after each step. Checks that no join or sync is overdue.
   void look();
   // Call when all appends are committed, so that requests can only be waiting for other members.
-  void look_at_rest();
+  void check_when_committed();
 
   const std::vector<std::string>& violations() const { return violations_; }
 

@@ -191,25 +191,25 @@ TEST_F(GroupCheckerTest, SeesAJoinThatIsNotAnsweredInTime) {
 
 TEST_F(GroupCheckerTest, SeesARequestThatWaitsForNothing) {
   ask(join());  // for the other members
-  checker_.look_at_rest();
+  checker_.check_when_committed();
   expect_sound();
   ask(heartbeat(1));
-  checker_.look_at_rest();
+  checker_.check_when_committed();
   expect("a request waits though everything is committed");
 }
 
 TEST_F(GroupCheckerTest, SeesAShardThatForgetsWhatIsInTheLog) {
   log(offset_is(5));
-  checker_.look_at_rest();
+  checker_.check_when_committed();
   expect("a load would also give: offset g t-0 5");
 }
 
 TEST_F(GroupCheckerTest, SeesAShardThatKeepsWhatIsNoLongerInTheLog) {
   world_.commit_one(5);
-  checker_.look_at_rest();
+  checker_.check_when_committed();
   expect_sound();
   log(offset_is(std::nullopt));
-  checker_.look_at_rest();
+  checker_.check_when_committed();
   expect("a load would not give: offset g t-0 5");
 }
 

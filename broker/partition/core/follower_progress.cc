@@ -60,7 +60,7 @@ bool FollowerProgress::flush_is_stuck(Instant now) const {
   return awaited_.has_value() && now - awaited_since_ > flush_lag_max_;
 }
 
-bool FollowerProgress::is_well(Instant now) const {
+bool FollowerProgress::disk_is_healthy(Instant now) const {
   if (!barred_) return true;
   return !flush_is_stuck(now) && well_since_.has_value() && now - *well_since_ >= flush_lag_max_;
 }

@@ -119,7 +119,7 @@ class FollowerProgress {
     well_since_.reset();
   }
   // Whether the follower's disk is healthy enough to rejoin the ISR.
-  bool is_well(Instant now) const;
+  bool disk_is_healthy(Instant now) const;
 
  private:
   void renew_flush_watch(Instant now);

@@ -79,10 +79,10 @@ TEST(FollowerProgress, S20_AfterBeingStuckItMustBeWellForAsLongBeforeItReturns) 
   FollowerProgress progress = follower();
   progress.fetched(Offset{10}, kStart);
   progress.bar();
-  EXPECT_FALSE(progress.is_well(kStart + seconds(100)));
+  EXPECT_FALSE(progress.disk_is_healthy(kStart + seconds(100)));
   progress.reported(Offset{10}, kStart + seconds(100));
-  EXPECT_FALSE(progress.is_well(kStart + seconds(109)));
-  EXPECT_TRUE(progress.is_well(kStart + seconds(110)));
+  EXPECT_FALSE(progress.disk_is_healthy(kStart + seconds(109)));
+  EXPECT_TRUE(progress.disk_is_healthy(kStart + seconds(110)));
 }
 
 TEST(FollowerProgress, S20_AnotherFitStartsTheWaitAnew) {
@@ -91,10 +91,10 @@ TEST(FollowerProgress, S20_AnotherFitStartsTheWaitAnew) {
   progress.bar();
   progress.reported(Offset{10}, kStart);
   progress.fetched(Offset{20}, kStart + seconds(1));
-  EXPECT_FALSE(progress.is_well(kStart + seconds(15)));  // stuck again
+  EXPECT_FALSE(progress.disk_is_healthy(kStart + seconds(15)));  // stuck again
   progress.reported(Offset{20}, kStart + seconds(20));
-  EXPECT_FALSE(progress.is_well(kStart + seconds(29)));
-  EXPECT_TRUE(progress.is_well(kStart + seconds(30)));
+  EXPECT_FALSE(progress.disk_is_healthy(kStart + seconds(29)));
+  EXPECT_TRUE(progress.disk_is_healthy(kStart + seconds(30)));
 }
 
 }  // namespace

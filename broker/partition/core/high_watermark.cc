@@ -17,7 +17,7 @@ bool counts(const InSyncView& in_sync, BrokerId replica) {
 }
 
 // The progress of every member must be known, or the minimum would cover too few replicas.
-bool all_have_spoken(absl::Span<const BrokerId> set, absl::Span<const ReplicaProgress> progress) {
+bool all_have_progress(absl::Span<const BrokerId> set, absl::Span<const ReplicaProgress> progress) {
   return std::all_of(set.begin(), set.end(), [&](BrokerId member) {
     return std::any_of(progress.begin(), progress.end(),
                        [&](const ReplicaProgress& p) { return p.replica == member; });
@@ -27,8 +27,8 @@ bool all_have_spoken(absl::Span<const BrokerId> set, absl::Span<const ReplicaPro
 }  // namespace
 
 bool HighWatermark::advance(const InSyncView& in_sync, absl::Span<const ReplicaProgress> progress) {
-  if (!all_have_spoken(in_sync.committed, progress)) return false;
-  if (in_sync.proposed.has_value() && !all_have_spoken(*in_sync.proposed, progress)) return false;
+  if (!all_have_progress(in_sync.committed, progress)) return false;
+  if (in_sync.proposed.has_value() && !all_have_progress(*in_sync.proposed, progress)) return false;
 
   std::optional<Offset> slowest;
   for (const ReplicaProgress& p : progress) {

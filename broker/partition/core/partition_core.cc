@@ -327,7 +327,7 @@ void PartitionCore::look(Instant now) {
 void PartitionCore::consequences(const LogView& log, Instant now, Effects& effects) {
   if (role_ != Role::kLeading) return;
   look(now);
-  wish_for_changes(log, now, effects);
+  propose_isr_changes(log, now, effects);
   advance_high_watermark(log, effects);
 }
 
@@ -381,7 +381,7 @@ bool PartitionCore::has_caught_up(const FollowerProgress& follower, const LogVie
   const bool by_disk = durable() && !planted("partition: admits by the end of the log");
   const std::optional<Offset> end = follower.end(by_disk);
   return end.has_value() && *end >= high_watermark_.value() && *end >= epoch_start_ &&
-         (!durable() || follower.is_well(now));
+         (!durable() || follower.disk_is_healthy(now));
 }
 
 bool PartitionCore::must_leave(const FollowerProgress& follower, const LogView& log,
@@ -412,7 +412,7 @@ bool PartitionCore::switch_has_passed(const LogView& log) const {
   });
 }
 
-void PartitionCore::wish_for_changes(const LogView& log, Instant now, Effects& effects) {
+void PartitionCore::propose_isr_changes(const LogView& log, Instant now, Effects& effects) {
   if (!in_sync_.settled() || now < hold_proposals_until_) return;
   // The new ISR, in replica preference order. Only one replica joins per proposal: the controller
   // rejects a fenced broker, and that must not block another replica.

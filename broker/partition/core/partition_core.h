@@ -163,7 +163,7 @@ class PartitionCore {
   // Runs after any change: proposes ISR changes, then advances the high watermark.
   void consequences(const LogView& log, Instant now, Effects& effects);
   void advance_high_watermark(const LogView& log, Effects& effects);
-  void wish_for_changes(const LogView& log, Instant now, Effects& effects);
+  void propose_isr_changes(const LogView& log, Instant now, Effects& effects);
   bool may_join(const FollowerProgress& follower, const LogView& log, Instant now) const;
   bool has_caught_up(const FollowerProgress& follower, const LogView& log, Instant now) const;
   bool may_confirm(const FollowerProgress& follower, const LogView& log, Instant now) const;

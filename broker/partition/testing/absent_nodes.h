@@ -115,7 +115,7 @@ class AbsentNodes : public TransactionalNodes {
     node.hints.log_start = written.log_start;
     node.lineage = written.lineage;
     node.reopen(/*clean=*/false, written.high_watermark);
-    if (node.partition != nullptr) node.partition->set_promised(written.recovery_point);
+    if (node.partition != nullptr) node.partition->set_recovery_point(written.recovery_point);
   }
   // One round of replication, after which the controller grants a proposal to grow the ISR.
   void exchange() {

@@ -31,7 +31,7 @@ struct NoProposer : Proposer {
   void out_of_service(const metadata::TopicPartition& id, const std::string&) override {
     lost.push_back(id);
   }
-  void in_service_after_all(const metadata::TopicPartition& id) override { back.push_back(id); }
+  void back_in_service(const metadata::TopicPartition& id) override { back.push_back(id); }
   std::vector<metadata::TopicPartition> lost;
   std::vector<metadata::TopicPartition> back;
 };
@@ -58,10 +58,10 @@ class OneBroker : public ::testing::Test {
     ASSERT_TRUE(opened.ok()) << opened.status();
     directory = *std::move(opened);
     flusher = std::make_unique<storage::FlushScheduler>(disk, *loop);
-    PartitionsOptions options{.surroundings = {.self = kSelf,
-                                               .clock = loop->clock(),
-                                               .flusher = *flusher,
-                                               .proposer = proposer},
+    PartitionsOptions options{.environment = {.self = kSelf,
+                                              .clock = loop->clock(),
+                                              .flusher = *flusher,
+                                              .proposer = proposer},
                               .directory_id = directory->identity().directory_id,
                               .inter_broker_listener = "INTERNAL"};
     options.retention_check = std::chrono::seconds(10);

@@ -71,7 +71,7 @@ class Node {
     hints.clean = clean;
     auto log = storage::Log::open(disk, "/data/topic-0", options, hints);
     ASSERT_TRUE(log.ok()) << log.status();
-    Surroundings around{id_, loop.clock(), *scheduler, proposer};
+    PartitionEnvironment around{id_, loop.clock(), *scheduler, proposer};
     around.unflushed_bytes_max = unflushed_max;
     around.producers_max = producers_max;
     around.log_starts = log_starts;

@@ -42,7 +42,7 @@ void Node::start() {
   hints.log_start = written_start;
   auto log = storage::Log::open(disk, "/data/t-0", {}, hints);
   CHECK(log.ok()) << log.status();
-  Surroundings around{id, loop->clock(), *flusher, *this};
+  PartitionEnvironment around{id, loop->clock(), *flusher, *this};
   around.replica_lag_max = milliseconds(400);
   around.flush_lag_max = milliseconds(150);
   around.log_starts = this;

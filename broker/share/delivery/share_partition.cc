@@ -153,8 +153,8 @@ auto SharePartition::next_read(const Acquisition& acquisition) const -> std::opt
 
 // As in Kafka, records that have used half of their attempts go out in ever smaller sets, and alone
 // on their last attempt. A record that kills its consumer then does not exhaust its neighbours.
-int64_t SharePartition::end_of_share(Acquisition& acquisition, const Range& range,
-                                     std::span<const LogBatch> batches) const {
+int64_t SharePartition::end_of_acquirable_part(Acquisition& acquisition, const Range& range,
+                                               std::span<const LogBatch> batches) const {
   const int limit = settings_.delivery_count_limit;
   const int deliveries = range.value.delivery_count;
   const int beyond_half = deliveries - std::max(2, (limit + 1) / 2);
@@ -193,7 +193,7 @@ void SharePartition::acquire(Acquisition& acquisition, int64_t from,
   while (acquisition.count < acquisition.wanted) {
     std::optional<Range> range = next_acquirable(std::max(from, acquisition.next));
     if (!range.has_value() || range->first >= read_end) break;
-    range->end = end_of_share(acquisition, *range, batches);
+    range->end = end_of_acquirable_part(acquisition, *range, batches);
     if (range->end == range->first) break;
     const auto deliveries =
         static_cast<int16_t>(std::min(range->value.delivery_count + 1, int{INT16_MAX}));

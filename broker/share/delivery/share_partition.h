@@ -184,8 +184,8 @@ class SharePartition {
   std::optional<Range> next_in(Phase phase, int64_t from) const;
   std::optional<Range> next_acquirable(int64_t from) const;
   // The end of the part of `range` that the acquisition takes; range.first: nothing.
-  int64_t end_of_share(Acquisition& acquisition, const Range& range,
-                       std::span<const LogBatch> batches) const;
+  int64_t end_of_acquirable_part(Acquisition& acquisition, const Range& range,
+                                 std::span<const LogBatch> batches) const;
   // Completes the offsets that a fetch would otherwise acquire, and returns their number.
   int64_t skip(int64_t first, int64_t end);
   void apply(AckType type, const Range& range, Now now);

@@ -117,7 +117,7 @@ void Links::send(Command command, StateDone done) {
 void Links::produce(const std::string& topic, int32_t preferred, Buffer batch, ProduceDone done) {
   if (channels_ == nullptr) return;
   done = posted(std::move(done));
-  api::Sought at;
+  api::ReplicaLookup at;
   services_.session.with_image([&](const metadata::Image& image) {
     const metadata::TopicImage* found = image.topic_by_name(topic);
     const size_t count = found == nullptr ? 0 : found->partitions.size();

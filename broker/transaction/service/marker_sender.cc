@@ -61,7 +61,7 @@ class MarkerAttempt {
 
 struct MarkerTarget {
   NamedPartition partition;
-  api::Sought at;
+  api::ReplicaLookup at;
 };
 
 // One transaction's markers for one other broker.
@@ -162,7 +162,7 @@ void MarkerSender::send(const MarkerWrite& write, Done done) {
   std::map<BrokerId, std::vector<MarkerTarget>> by_leader;
   services_.session.with_image([&](const metadata::Image& image) {
     for (const NamedPartition& partition : write.partitions) {
-      api::Sought at = api::seek(image.topic_by_name(partition.topic), partition.index);
+      api::ReplicaLookup at = api::seek(image.topic_by_name(partition.topic), partition.index);
       const BrokerId leader = at.leader.leader;
       by_leader[leader].push_back({partition, std::move(at)});
     }

@@ -46,7 +46,8 @@ void plan_configs(const TopicSpec& spec, const proto::TopicView& topic, TopicPla
   std::vector<std::string> parts;
   for (const auto& [key, written] : spec.configs) {
     const metadata::ConfigKey* known = metadata::find_topic_key(key);
-    const std::string value = known == nullptr ? written : metadata::tidied(*known, written);
+    const std::string value =
+        known == nullptr ? written : metadata::normalized_value(*known, written);
     const auto old = current.find(key);
     if (old != current.end() && old->second == value) continue;
     proto::ConfigChange& set = *resource.add_changes();
