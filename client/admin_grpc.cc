@@ -9,10 +9,10 @@
 #include "common/grpc/grpc_tls.h"
 #include "common/net/grpc_target.h"
 #include "common/random.h"
-#include "common/sasl/client_config.h"
 #include "common/uuid.h"
 #include "kafka/errors.h"
 #include "proto/admin_service.grpc.pb.h"
+#include "security/sasl/client_config.h"
 
 namespace barnabas::client {
 namespace {

@@ -7,14 +7,14 @@
 #include "client/problem.h"
 #include "client/tls_client.h"
 #include "common/escape.h"
-#include "common/sasl/client_config.h"
-#include "common/sasl/client_exchange.h"
-#include "common/sasl/mechanism.h"
-#include "common/sasl/scram.h"
 #include "common/status.h"
 #include "kafka/errors.h"
 #include "kafka/messages/sasl_authenticate.h"
 #include "kafka/messages/sasl_handshake.h"
+#include "security/sasl/client_config.h"
+#include "security/sasl/client_exchange.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/scram.h"
 
 namespace barnabas::client {
 namespace {

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "common/sasl/settings.h"
 #include "common/security_protocol.h"
 #include "common/tls_settings.h"
+#include "security/sasl/settings.h"
 
 namespace barnabas::client {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "common/mutex.h"
-#include "common/sasl/client_config.h"
-#include "common/sasl/jwt.h"
-#include "common/sasl/mechanism.h"
+#include "security/sasl/client_config.h"
+#include "security/sasl/jwt.h"
+#include "security/sasl/mechanism.h"
 
 namespace barnabas::client {
 namespace {

@@ -6,8 +6,8 @@
 
 #include <map>
 
-#include "common/sasl/client_config.h"
 #include "common/status.h"
+#include "security/sasl/client_config.h"
 
 namespace barnabas::client {
 

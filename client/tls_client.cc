@@ -7,7 +7,7 @@
 
 #include "common/mutex.h"
 #include "common/status.h"
-#include "common/tls/session.h"
+#include "security/tls/session.h"
 
 namespace barnabas::client {
 namespace {

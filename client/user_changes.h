@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "common/sasl/scram.h"
 #include "proto/admin.pb.h"
+#include "security/sasl/scram.h"
 
 namespace barnabas::client {
 

@@ -9,7 +9,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "common/tls/session.h"
+#include "security/tls/session.h"
 
 namespace barnabas::client {
 namespace {

@@ -1,5 +1,5 @@
 // The audit log: failed logins, denied requests and administrative changes. The daemons write it
-// to a file (common/audit). Callers must pass no password, token or key.
+// to a file (security/audit). Callers must pass no password, token or key.
 
 #pragma once
 

@@ -9,11 +9,11 @@
 #include "cli/output/problem_text.h"
 #include "client/find_brokers.h"
 #include "common/escape.h"
-#include "common/sasl/messages.h"
-#include "common/sasl/scram.h"
 #include "common/version.h"
 #include "console/access/credentials.h"
 #include "console/access/site.h"
+#include "security/sasl/messages.h"
+#include "security/sasl/scram.h"
 
 namespace barnabas::console {
 namespace {

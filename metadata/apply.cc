@@ -6,11 +6,11 @@
 
 #include <algorithm>
 
-#include "common/acl/acl_fields.h"
-#include "common/acl/acl_set.h"
 #include "metadata/image.h"
 #include "metadata/records.h"
 #include "metadata/scram_records.h"
+#include "security/acl/acl_fields.h"
+#include "security/acl/acl_set.h"
 
 namespace barnabas::metadata {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/acl/acl_set.h"
+#include "security/acl/acl_set.h"
 
 namespace barnabas::metadata {
 

@@ -3,11 +3,11 @@
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/wire_format_lite.h>
 
-#include "common/acl/acl_fields.h"
-#include "common/acl/acl_set.h"
 #include "metadata/image.h"
 #include "metadata/records.h"
 #include "metadata/scram_records.h"
+#include "security/acl/acl_fields.h"
+#include "security/acl/acl_set.h"
 
 namespace barnabas::metadata {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "broker/api/request.h"
 #include "broker/api/services.h"
-#include "common/acl/authorizer.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::api {
 

@@ -4,9 +4,9 @@
 
 #include <utility>
 
-#include "common/acl/authorizer.h"
 #include "kafka/errors.h"
 #include "proto/admin.pb.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::api {
 namespace {

@@ -6,14 +6,14 @@
 #include <string>
 
 #include "broker/api/access_of.h"
-#include "common/acl/acl_set.h"
-#include "common/acl/authorizer.h"
 #include "common/escape.h"
 #include "common/log_limit.h"
 #include "kafka/errors.h"
 #include "kafka/messages/add_partitions_to_txn.h"
 #include "kafka/messages/durable_report.h"
 #include "kafka/messages/write_txn_markers.h"
+#include "security/acl/acl_set.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::api {
 namespace {

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "broker/api/mutation_quota.h"
-#include "common/acl/authorizer.h"
 #include "kafka/messages/create_partitions.h"
 #include "kafka/messages/create_topics.h"
 #include "kafka/messages/delete_topics.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::api {
 namespace {

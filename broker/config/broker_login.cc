@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <string>
 
-#include "common/sasl/login_config.h"
-#include "common/sasl/mechanism.h"
 #include "common/status.h"
+#include "security/sasl/login_config.h"
+#include "security/sasl/mechanism.h"
 
 namespace barnabas::broker {
 namespace {

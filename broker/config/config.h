@@ -25,11 +25,11 @@
 #include "common/config/properties.h"
 #include "common/ids.h"
 #include "common/limits/memory_config.h"
-#include "common/sasl/settings.h"
 #include "common/security_protocol.h"
 #include "common/tls_settings.h"
 #include "common/transport.h"
 #include "metadata/image.h"
+#include "security/sasl/settings.h"
 
 namespace barnabas::broker {
 

@@ -11,9 +11,9 @@
 
 #include "broker/config/listener_security.h"
 #include "common/config/listener_keys.h"
-#include "common/sasl/mechanism.h"
-#include "common/sasl/server_config.h"
-#include "common/tls/config.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/server_config.h"
+#include "security/tls/config.h"
 
 namespace barnabas::broker {
 namespace {

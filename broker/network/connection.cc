@@ -9,8 +9,8 @@
 #include "broker/api/brokers_only.h"
 #include "broker/api/table.h"
 #include "broker/network/sasl_gate.h"
-#include "common/acl/authorizer.h"
 #include "common/log_limit.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::network {
 namespace {

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "broker/api/table.h"
-#include "common/sasl/mechanism.h"
-#include "common/sasl/text.h"
 #include "kafka/errors.h"
 #include "kafka/messages/sasl_authenticate.h"
 #include "kafka/messages/sasl_handshake.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/text.h"
 
 namespace barnabas::network {
 namespace {

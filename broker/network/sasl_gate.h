@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "broker/api/request.h"
-#include "common/sasl/authenticator.h"
+#include "security/sasl/authenticator.h"
 
 namespace barnabas::network {
 

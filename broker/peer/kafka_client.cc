@@ -8,14 +8,14 @@
 #include "common/escape.h"
 #include "common/metrics/conditions.h"
 #include "common/probe.h"
-#include "common/sasl/client_exchange.h"
-#include "common/sasl/mechanism.h"
-#include "common/sasl/scram.h"
 #include "kafka/api_table.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/headers.h"
 #include "kafka/messages/sasl_authenticate.h"
 #include "kafka/messages/sasl_handshake.h"
+#include "security/sasl/client_exchange.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/scram.h"
 
 namespace barnabas::peer {
 

@@ -7,8 +7,8 @@
 
 #include "broker/api/brokers_only.h"
 #include "broker/testing/kafka_port.h"
-#include "common/sasl/authenticator.h"
 #include "kafka/messages/metadata.h"
+#include "security/sasl/authenticator.h"
 
 namespace barnabas::peer {
 namespace {

@@ -13,13 +13,13 @@
 #include "broker/server/listener_conditions.h"
 #include "broker/server/recovery.h"
 #include "broker/share/service/service.h"
-#include "common/acl/authorizer.h"
-#include "common/sasl/authenticator.h"
-#include "common/sasl/node_login.h"
 #include "common/status.h"
 #include "kafka/errors.h"
 #include "metadata/advertised.h"
 #include "metadata/retired_brokers.h"
+#include "security/acl/authorizer.h"
+#include "security/sasl/authenticator.h"
+#include "security/sasl/node_login.h"
 #include "storage/journal/journal.h"
 
 namespace barnabas::broker {

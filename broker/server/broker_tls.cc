@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/status.h"
-#include "common/tls/config.h"
+#include "security/tls/config.h"
 
 namespace barnabas::broker {
 

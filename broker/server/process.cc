@@ -7,12 +7,12 @@
 #include <utility>
 
 #include "broker/server/tcp_limits.h"
-#include "common/audit/audit_file.h"
 #include "common/limits/memory_report.h"
 #include "common/net/busy_loops.h"
 #include "common/process/process.h"
 #include "common/status.h"
 #include "metadata/feature_levels.h"
+#include "security/audit/audit_file.h"
 #include "storage/format/newer_formats.h"
 
 namespace barnabas::broker {

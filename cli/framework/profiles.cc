@@ -12,7 +12,7 @@
 #include "common/config/providers.h"
 #include "common/escape.h"
 #include "common/status.h"
-#include "common/tls/authority.h"
+#include "security/tls/authority.h"
 
 namespace barnabas::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/kafka_tools/setting.h"
-#include "common/acl/acl.h"
+#include "security/acl/acl.h"
 
 namespace barnabas::cli::kafka_tools {
 

@@ -9,9 +9,9 @@
 #include <set>
 
 #include "cli/kafka_tools/acl_requests.h"
-#include "common/acl/roles.h"
 #include "common/escape.h"
 #include "common/status.h"
+#include "security/acl/roles.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

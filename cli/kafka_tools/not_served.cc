@@ -1,7 +1,7 @@
 // Tools of Kafka's that have nothing to do here, or nothing to do it with: each says so in a line.
 
 #include "cli/kafka_tools/tools.h"
-#include "common/sasl/mechanism.h"
+#include "security/sasl/mechanism.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

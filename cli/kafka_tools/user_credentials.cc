@@ -8,12 +8,12 @@
 
 #include "common/config/properties.h"
 #include "common/escape.h"
-#include "common/sasl/mechanism.h"
-#include "common/sasl/scram.h"
 #include "common/status.h"
 #include "kafka/errors.h"
 #include "kafka/messages/alter_user_scram_credentials.h"
 #include "kafka/messages/describe_user_scram_credentials.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/scram.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

@@ -15,11 +15,11 @@
 #include "cli/server/jaas_file.h"
 #include "common/config/listener_keys.h"
 #include "common/config/text_file.h"
-#include "common/sasl/jaas.h"
-#include "common/sasl/login_config.h"
-#include "common/sasl/mechanism.h"
-#include "common/sasl/messages.h"
-#include "common/sasl/server_config.h"
+#include "security/sasl/jaas.h"
+#include "security/sasl/login_config.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/messages.h"
+#include "security/sasl/server_config.h"
 
 namespace barnabas::cli::server {
 namespace {

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "common/config/listener_keys.h"
-#include "common/sasl/jaas.h"
 #include "common/status.h"
+#include "security/sasl/jaas.h"
 
 namespace barnabas::cli::server {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/random.h"
-#include "common/sasl/jaas.h"
+#include "security/sasl/jaas.h"
 
 namespace barnabas::cli::server {
 namespace {

@@ -10,7 +10,7 @@
 #include "broker/config/config_keys.h"
 #include "cli/server/directories.h"
 #include "cli/server/run_server.h"
-#include "common/tls/testing.h"
+#include "security/tls/testing.h"
 
 namespace barnabas::cli::server {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "common/mutex.h"
 #include "common/status.h"
-#include "common/tls/openssl.h"
+#include "security/tls/openssl.h"
 
 namespace barnabas {
 namespace {

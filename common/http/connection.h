@@ -10,7 +10,7 @@
 
 #include "common/http/server.h"
 #include "common/net/socket_address.h"
-#include "common/tls/session.h"
+#include "security/tls/session.h"
 
 namespace barnabas::http {
 

@@ -8,13 +8,13 @@
 #include <optional>
 #include <utility>
 
-#include "common/acl/authorizer.h"
 #include "common/http/server.h"
 #include "common/limits/memory_report.h"
 #include "common/process/process_metrics.h"
-#include "common/sasl/authenticator.h"
 #include "common/status.h"
-#include "common/tls/context_set.h"
+#include "security/acl/authorizer.h"
+#include "security/sasl/authenticator.h"
+#include "security/tls/context_set.h"
 
 namespace barnabas::http {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "common/tls/session.h"
+#include "security/tls/session.h"
 
 namespace barnabas {
 namespace {

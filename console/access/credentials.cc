@@ -5,8 +5,8 @@
 #include "cli/commands/acl/cluster_acls.h"
 #include "client/security_settings.h"
 #include "client/tls_client.h"
-#include "common/sasl/client_config.h"
 #include "kafka/errors.h"
+#include "security/sasl/client_config.h"
 
 namespace barnabas::console {
 namespace {

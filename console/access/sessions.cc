@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "client/admin_grpc.h"
-#include "common/sasl/scram.h"
+#include "security/sasl/scram.h"
 
 namespace barnabas::console {
 namespace {

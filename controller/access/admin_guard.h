@@ -12,10 +12,10 @@
 #include <functional>
 #include <string_view>
 
-#include "common/acl/authorizer.h"
 #include "common/audit_log.h"
 #include "metadata/image.h"
 #include "proto/admin.pb.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::controller {
 

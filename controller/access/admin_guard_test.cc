@@ -9,12 +9,12 @@
 
 #include <nlohmann/json.hpp>
 
-#include "common/acl/acl_fields.h"
-#include "common/acl/acl_set.h"
 #include "controller/access/audit_json.h"
 #include "controller/access/permissions.h"
 #include "controller/decide/acls.h"
 #include "controller/testing/controller_fixture.h"
+#include "security/acl/acl_fields.h"
+#include "security/acl/acl_set.h"
 
 namespace barnabas::controller {
 namespace {

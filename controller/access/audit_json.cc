@@ -7,9 +7,9 @@
 #include <cmath>
 #include <vector>
 
-#include "common/audit/audit_line.h"
 #include "common/uuid.h"
 #include "metadata/config_keys.h"
+#include "security/audit/audit_line.h"
 
 namespace barnabas::controller {
 namespace {

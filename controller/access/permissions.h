@@ -3,8 +3,8 @@
 
 #pragma once
 
-#include "common/acl/acl.h"
 #include "proto/admin.pb.h"
+#include "security/acl/acl.h"
 
 namespace barnabas::controller {
 

@@ -1,7 +1,7 @@
-#include "common/acl/acl_fields.h"
-#include "common/acl/acl_set.h"
 #include "controller/admin/operations.h"
 #include "controller/decide/acls.h"
+#include "security/acl/acl_fields.h"
+#include "security/acl/acl_set.h"
 
 namespace barnabas::controller {
 

@@ -5,12 +5,12 @@
 #include <map>
 #include <set>
 
-#include "common/sasl/mechanism.h"
-#include "common/sasl/messages.h"
-#include "common/sasl/scram.h"
 #include "controller/admin/operations.h"
 #include "metadata/feature_levels.h"
 #include "metadata/scram_records.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/messages.h"
+#include "security/sasl/scram.h"
 
 namespace barnabas::controller {
 namespace {

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <set>
 
-#include "common/acl/acl_fields.h"
-#include "common/acl/acl_set.h"
 #include "metadata/feature_levels.h"
+#include "security/acl/acl_fields.h"
+#include "security/acl/acl_set.h"
 
 namespace barnabas::controller {
 namespace {

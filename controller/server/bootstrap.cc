@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "common/sasl/mechanism.h"
-#include "common/sasl/scram.h"
 #include "common/status.h"
-#include "common/tls/authority.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/scram.h"
+#include "security/tls/authority.h"
 #include "storage/directory/checkpoint_text.h"
 
 namespace barnabas::controller {

@@ -7,8 +7,8 @@
 #include <memory>
 
 #include "common/executor.h"
-#include "common/sasl/authenticator.h"
 #include "controller/rpc/admin_service.h"
+#include "security/sasl/authenticator.h"
 
 namespace barnabas::controller {
 

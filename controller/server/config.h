@@ -16,9 +16,9 @@
 #include "common/config/properties.h"
 #include "common/ids.h"
 #include "common/limits/memory_config.h"
-#include "common/sasl/settings.h"
 #include "common/tls_settings.h"
 #include "common/transport.h"
+#include "security/sasl/settings.h"
 
 namespace barnabas::controller {
 

@@ -6,12 +6,12 @@
 
 #include <algorithm>
 
-#include "common/sasl/authenticator.h"
 #include "controller/admin/upgrade.h"
 #include "controller/decide/controller_file.h"
 #include "controller/decide/features.h"
 #include "controller/decide/partition_sweep.h"
 #include "metadata/scram_records.h"
+#include "security/sasl/authenticator.h"
 
 namespace barnabas::controller {
 

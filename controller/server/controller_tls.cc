@@ -1,7 +1,7 @@
 #include "controller/server/controller_tls.h"
 
 #include "common/status.h"
-#include "common/tls/config.h"
+#include "security/tls/config.h"
 
 namespace barnabas::controller {
 

@@ -6,11 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "common/audit/audit_file.h"
 #include "common/limits/memory_report.h"
 #include "common/process/process.h"
-#include "common/sasl/login_config.h"
-#include "common/sasl/node_login.h"
 #include "common/status.h"
 #include "controller/rpc/admin_service.h"
 #include "controller/server/bootstrap.h"
@@ -21,6 +18,9 @@
 #include "metadata/newer_records.h"
 #include "proto/admin.pb.h"
 #include "raft/store/newer_files.h"
+#include "security/audit/audit_file.h"
+#include "security/sasl/login_config.h"
+#include "security/sasl/node_login.h"
 #include "storage/disk/error_policy.h"
 #include "storage/format/newer_formats.h"
 

@@ -11,18 +11,18 @@
 #include <memory>
 #include <optional>
 
-#include "common/acl/authorizer.h"
 #include "common/grpc/real_transport.h"
 #include "common/http/operations_port.h"
 #include "common/metrics/conditions.h"
 #include "common/net/event_loop.h"
 #include "common/random.h"
-#include "common/sasl/authenticator_threads.h"
 #include "controller/server/config.h"
 #include "controller/server/controller.h"
 #include "controller/server/controller_tls.h"
 #include "controller/server/observation.h"
 #include "raft/node/node.h"
+#include "security/acl/authorizer.h"
+#include "security/sasl/authenticator_threads.h"
 #include "storage/directory/data_directory.h"
 #include "storage/disk/posix_disk.h"
 #include "storage/kv/metadata_store.h"

@@ -5,13 +5,13 @@
 
 #include <vector>
 
-#include "common/acl/authorizer.h"
 #include "common/log_limit.h"
 #include "controller/decide/alter_partition.h"
 #include "controller/decide/producer_ids.h"
 #include "controller/sessions/large_answers.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::controller {
 

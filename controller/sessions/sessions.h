@@ -16,7 +16,6 @@
 #include <string>
 #include <vector>
 
-#include "common/acl/authorizer.h"
 #include "common/executor.h"
 #include "common/transport.h"
 #include "controller/admin/admin.h"
@@ -24,6 +23,7 @@
 #include "controller/sessions/metadata_feed.h"
 #include "controller/state/ledger.h"
 #include "proto/session.pb.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::controller {
 

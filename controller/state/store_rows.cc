@@ -2,13 +2,13 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "common/acl/acl_fields.h"
-#include "common/acl/acl_set.h"
 #include "common/bytes.h"
 #include "common/status.h"
 #include "metadata/newer_records.h"
 #include "metadata/records.h"
 #include "metadata/scram_records.h"
+#include "security/acl/acl_fields.h"
+#include "security/acl/acl_set.h"
 
 namespace barnabas::controller {
 

@@ -19,9 +19,9 @@
 #include <utility>
 #include <vector>
 
-#include "common/acl/acl.h"
 #include "metadata/image.h"
 #include "proto/metadata.pb.h"
+#include "security/acl/acl.h"
 #include "storage/kv/metadata_store.h"
 
 namespace barnabas::controller {

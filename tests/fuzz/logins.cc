@@ -4,9 +4,9 @@
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
-#include "common/sasl/jaas.h"
-#include "common/sasl/jwt.h"
-#include "common/sasl/messages.h"
+#include "security/sasl/jaas.h"
+#include "security/sasl/jwt.h"
+#include "security/sasl/messages.h"
 #include "tests/fuzz/fuzzer.h"
 
 namespace barnabas::fuzz {

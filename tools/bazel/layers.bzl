@@ -3,12 +3,15 @@
     common <- kafka <- storage <- raft <---------- controller <-.
        ^        ^         ^------ metadata <------ broker <------ cli
        '- proto '-------------------------------- client <------'
+
+security/ builds on common/. The transports in common/ (net, http and grpc) use it.
 """
 
 # Each component's folders from the bottom up. A folder is visible to the ones after it. A new
 # folder gets a place here; `testing` folders need none.
 _FOLDERS = {
-    "common": ["", "config", "metrics", "limits", "acl", "tls", "net", "audit", "process", "sasl", "http", "grpc"],
+    "common": ["", "config", "metrics", "limits", "net", "process", "http", "grpc"],
+    "security": ["acl", "tls", "audit", "sasl"],
     "proto": [""],
     "kafka": ["", "wire", "messages", "records", "extensions", "vectors"],
     "storage": ["disk", "directory", "kv", "journal", "log", "format"],
@@ -109,7 +112,9 @@ _FOLDERS = {
 
 # The other components that may use a component, or one folder of it.
 _USERS = {
-    "common": ["kafka", "storage", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
+    "common": ["security", "kafka", "storage", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
+    "security": ["common/http", "common/grpc", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
+    "security/tls": ["common/net"],
     "proto": ["raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "kafka": ["controller/rpc", "broker", "client", "cli", "console"],
     "controller/recovery": ["cli"],

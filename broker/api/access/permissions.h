@@ -10,8 +10,8 @@
 #include <array>
 
 #include "broker/api/table.h"
-#include "common/acl/acl.h"
 #include "kafka/api_table.h"
+#include "security/acl/acl.h"
 
 namespace barnabas::api {
 

@@ -8,11 +8,11 @@
 #include "broker/api/forwarding.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
-#include "common/acl/acl_fields.h"
-#include "common/acl/acl_set.h"
 #include "kafka/messages/create_acls.h"
 #include "kafka/messages/delete_acls.h"
 #include "kafka/messages/describe_acls.h"
+#include "security/acl/acl_fields.h"
+#include "security/acl/acl_set.h"
 
 namespace barnabas::api {
 namespace {

@@ -23,10 +23,10 @@
 #include "broker/api/internal_topics.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
-#include "common/acl/acl_set.h"
 #include "kafka/records/batch.h"
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
+#include "security/acl/acl_set.h"
 
 namespace barnabas::api {
 namespace {

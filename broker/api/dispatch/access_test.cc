@@ -7,8 +7,6 @@
 
 #include "broker/testing/batches.h"
 #include "broker/testing/group_port.h"
-#include "common/acl/acl_set.h"
-#include "common/acl/authorizer.h"
 #include "kafka/messages/create_acls.h"
 #include "kafka/messages/create_topics.h"
 #include "kafka/messages/delete_topics.h"
@@ -19,6 +17,8 @@
 #include "kafka/messages/list_groups.h"
 #include "kafka/messages/metadata.h"
 #include "kafka/messages/produce.h"
+#include "security/acl/acl_set.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::api {
 namespace {

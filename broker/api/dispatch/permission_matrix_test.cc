@@ -8,9 +8,9 @@
 
 #include "broker/api/access/permissions.h"
 #include "broker/testing/kafka_port.h"
-#include "common/acl/acl_set.h"
-#include "common/acl/authorizer.h"
 #include "kafka/messages/registry.h"
+#include "security/acl/acl_set.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::api {
 namespace {

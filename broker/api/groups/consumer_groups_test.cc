@@ -4,12 +4,12 @@
 #include <gtest/gtest.h>
 
 #include "broker/testing/group_port.h"
-#include "common/acl/acl_set.h"
-#include "common/acl/authorizer.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/consumer_group_describe.h"
 #include "kafka/messages/consumer_group_heartbeat.h"
 #include "metadata/feature_levels.h"
+#include "security/acl/acl_set.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::api {
 namespace {

@@ -1,8 +1,8 @@
 #include <gtest/gtest.h>
 
 #include "broker/api/share/testing/share_port.h"
-#include "common/acl/acl_set.h"
-#include "common/acl/authorizer.h"
+#include "security/acl/acl_set.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::api {
 namespace {

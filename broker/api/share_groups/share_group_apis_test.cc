@@ -6,8 +6,6 @@
 
 #include "broker/share/state_admin.h"
 #include "broker/testing/group_port.h"
-#include "common/acl/acl_set.h"
-#include "common/acl/authorizer.h"
 #include "kafka/messages/alter_share_group_offsets.h"
 #include "kafka/messages/delete_groups.h"
 #include "kafka/messages/delete_share_group_offsets.h"
@@ -16,6 +14,8 @@
 #include "kafka/messages/share_group_describe.h"
 #include "kafka/messages/share_group_heartbeat.h"
 #include "metadata/feature_levels.h"
+#include "security/acl/acl_set.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::api {
 namespace {

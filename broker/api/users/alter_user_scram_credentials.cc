@@ -10,11 +10,11 @@
 
 #include "broker/api/forwarding.h"
 #include "broker/api/table.h"
-#include "common/sasl/mechanism.h"
-#include "common/sasl/scram.h"
 #include "common/utf8.h"
 #include "metadata/feature_levels.h"
 #include "metadata/scram_records.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/scram.h"
 
 namespace barnabas::api {
 namespace {

@@ -7,10 +7,10 @@
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
 #include "cli/output/tally.h"
-#include "common/acl/acl_fields.h"
-#include "common/acl/host.h"
-#include "common/acl/roles.h"
 #include "common/escape.h"
+#include "security/acl/acl_fields.h"
+#include "security/acl/host.h"
+#include "security/acl/roles.h"
 
 namespace barnabas::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cli/framework/command.h"
-#include "common/acl/acl.h"
+#include "security/acl/acl.h"
 
 namespace barnabas::cli {
 

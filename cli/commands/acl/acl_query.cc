@@ -7,8 +7,8 @@
 #include "cli/commands/acl/cluster_acls.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
-#include "common/acl/authorizer.h"
 #include "common/escape.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::cli {
 namespace {

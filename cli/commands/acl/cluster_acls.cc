@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <optional>
 
-#include "common/acl/acl_fields.h"
-#include "common/acl/authorizer.h"
 #include "common/config/listener_keys.h"
+#include "security/acl/acl_fields.h"
+#include "security/acl/authorizer.h"
 
 namespace barnabas::cli {
 

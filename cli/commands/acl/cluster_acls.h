@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "cli/framework/client_names.h"
-#include "common/acl/acl_set.h"
 #include "common/config/access_config.h"
+#include "security/acl/acl_set.h"
 
 namespace barnabas::cli {
 

@@ -33,8 +33,8 @@
 #include "client/addresses.h"
 #include "client/admin_grpc.h"
 #include "client/wire.h"
-#include "common/sasl/mechanism.h"
 #include "metadata/feature_levels.h"
+#include "security/sasl/mechanism.h"
 
 namespace barnabas::cli {
 namespace {

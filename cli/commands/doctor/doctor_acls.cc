@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "common/acl/host.h"
 #include "kafka/messages/describe_configs.h"
 #include "metadata/image.h"
+#include "security/acl/host.h"
 
 namespace barnabas::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <ctime>
 
 #include "client/tls_client.h"
-#include "common/tls/session.h"
+#include "security/tls/session.h"
 
 namespace barnabas::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include <fstream>
 #include <iostream>
 
-#include "common/sasl/messages.h"
+#include "security/sasl/messages.h"
 
 namespace barnabas::cli {
 namespace {

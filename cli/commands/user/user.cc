@@ -8,9 +8,9 @@
 #include "cli/output/json_text.h"
 #include "client/user_changes.h"
 #include "common/escape.h"
-#include "common/sasl/mechanism.h"
-#include "common/sasl/messages.h"
-#include "common/sasl/scram.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/messages.h"
+#include "security/sasl/scram.h"
 
 namespace barnabas::cli {
 namespace {

@@ -10,10 +10,10 @@
 #include <map>
 #include <optional>
 
-#include "common/sasl/mechanism.h"
-#include "common/sasl/messages.h"
-#include "common/sasl/scram.h"
 #include "common/status.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/messages.h"
+#include "security/sasl/scram.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

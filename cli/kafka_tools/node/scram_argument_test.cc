@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "common/random.h"
-#include "common/sasl/scram.h"
+#include "security/sasl/scram.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

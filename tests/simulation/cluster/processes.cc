@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "common/sasl/node_login.h"
 #include "common/status.h"
 #include "controller/server/hand_over.h"
 #include "metadata/feature_levels.h"
+#include "security/sasl/node_login.h"
 #include "tests/simulation/cluster/security.h"
 
 namespace barnabas::simulation {

@@ -13,11 +13,11 @@
 #include <string>
 
 #include "broker/server/broker.h"
-#include "common/acl/authorizer.h"
-#include "common/sasl/authenticator.h"
 #include "common/sim/sim_transport.h"
 #include "controller/server/controller.h"
 #include "raft/node/node.h"
+#include "security/acl/authorizer.h"
+#include "security/sasl/authenticator.h"
 #include "storage/directory/data_directory.h"
 #include "storage/disk/disk.h"
 #include "storage/kv/metadata_store.h"

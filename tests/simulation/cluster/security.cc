@@ -1,6 +1,6 @@
 #include "tests/simulation/cluster/security.h"
 
-#include "common/acl/acl_fields.h"
+#include "security/acl/acl_fields.h"
 
 namespace barnabas::simulation {
 

@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-#include "common/acl/acl_set.h"
+#include "security/acl/acl_set.h"
 #include "tests/simulation/checks/log/replica_contents.h"
 #include "tests/simulation/checks/log/sound_batches.h"
 #include "tests/simulation/checks/working_cluster.h"

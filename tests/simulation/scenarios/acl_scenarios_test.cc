@@ -7,9 +7,9 @@
 #include <set>
 #include <string>
 
-#include "common/acl/acl_fields.h"
-#include "common/acl/acl_set.h"
 #include "metadata/config_keys.h"
+#include "security/acl/acl_fields.h"
+#include "security/acl/acl_set.h"
 #include "tests/simulation/cluster/admin_calls.h"
 #include "tests/simulation/runner/run.h"
 

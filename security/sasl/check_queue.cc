@@ -1,0 +1,45 @@
+#include "security/sasl/check_queue.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace barnabas::sasl {
+
+void CheckQueue::add(const std::string& address, Check check) {
+  Check dropped;
+  {
+    MutexLock lock(mutex_);
+    by_address_[address].push_back(std::move(check));
+    if (queued_ < kMaxQueued) {
+      ++queued_;
+      return thread_.post([this] { run_next(); });
+    }
+    const auto longest = std::max_element(
+        by_address_.begin(), by_address_.end(),
+        [](const auto& a, const auto& b) { return a.second.size() < b.second.size(); });
+    dropped = std::move(longest->second.back());
+    longest->second.pop_back();
+    if (longest->second.empty()) by_address_.erase(longest);
+  }
+  dropped(false);
+}
+
+void CheckQueue::run_next() {
+  Check check;
+  {
+    MutexLock lock(mutex_);
+    CHECK(!by_address_.empty()) << "one task is posted for each queued check";
+    auto next = by_address_.upper_bound(last_served_);
+    if (next == by_address_.end()) next = by_address_.begin();
+    last_served_ = next->first;
+    check = std::move(next->second.front());
+    next->second.pop_front();
+    if (next->second.empty()) by_address_.erase(next);
+    --queued_;
+  }
+  check(true);
+}
+
+}  // namespace barnabas::sasl

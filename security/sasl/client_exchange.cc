@@ -1,0 +1,51 @@
+#include "security/sasl/client_exchange.h"
+
+#include <absl/strings/escaping.h>
+#include <absl/strings/str_cat.h>
+
+#include "common/status.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/messages.h"
+#include "security/sasl/scram.h"
+#include "security/sasl/text.h"
+
+namespace barnabas::sasl {
+
+std::string ClientExchange::scram_bare() const {
+  return absl::StrCat("n=", escape_sasl_name(user_), ",r=", nonce_);
+}
+
+std::string ClientExchange::first_message() const {
+  if (mechanism_ == Mechanism::kPlain) return '\0' + user_ + '\0' + secret_;
+  if (mechanism_ != Mechanism::kOAuthBearer) return "n,," + scram_bare();
+  std::string message = "n,,\1auth=Bearer " + secret_ + "\1";
+  for (const auto& [name, value] : extensions_) absl::StrAppend(&message, name, "=", value, "\1");
+  return message + "\1";
+}
+
+absl::StatusOr<std::optional<std::string>> ClientExchange::next_message(std::string_view reply) {
+  std::optional<std::string> complete;
+  const std::optional<ScramHash> hash = hash_of(mechanism_);
+  if (!hash.has_value()) {
+    if (reply.empty()) return complete;
+    // Apache Kafka reports an invalid token in a challenge.
+    return absl::UnauthenticatedError("the server replied " + quote_peer_text(reply));
+  }
+  if (!server_signature_.empty()) {
+    ASSIGN_OR_RETURN(const std::string signature, parse_scram_server_final(reply));
+    if (equal_secrets(signature, server_signature_)) return complete;
+    return absl::UnauthenticatedError("the server could not prove that it has the credential");
+  }
+  ASSIGN_OR_RETURN(const ScramServerFirst server, parse_scram_server_first(reply));
+  if (server.nonce.size() <= nonce_.size() || !server.nonce.starts_with(nonce_)) {
+    return absl::UnauthenticatedError("the server's nonce does not extend the client's");
+  }
+  const std::string salted = salt_password(*hash, secret_, server.salt, server.iterations);
+  const std::string start = absl::StrCat("c=", absl::Base64Escape("n,,"), ",r=", server.nonce);
+  const std::string transcript = absl::StrCat(scram_bare(), ",", as_absl(reply), ",", start);
+  server_signature_ = hmac(*hash, derive_credential(*hash, salted, "", 0).server_key, transcript);
+  return std::optional(
+      absl::StrCat(start, ",p=", absl::Base64Escape(client_proof(*hash, salted, transcript))));
+}
+
+}  // namespace barnabas::sasl

@@ -1,0 +1,31 @@
+// Reads the logins with which a node without a node certificate connects to other nodes.
+
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <optional>
+#include <string>
+
+#include "common/config/config_reader.h"
+#include "security/sasl/settings.h"
+#include "security/tls/config.h"
+
+namespace barnabas::sasl {
+
+inline constexpr char kBrokerMechanismKey[] = "sasl.mechanism.inter.broker.protocol";
+inline constexpr char kControllerMechanismKey[] = "sasl.mechanism.controller.protocol";
+
+// PLAIN or SCRAM.
+absl::StatusOr<Mechanism> read_login_mechanism(const ConfigReader& reader, const char* key);
+// The user and password in the listener's sasl.jaas.config.
+absl::StatusOr<Login> read_login(const ConfigReader& reader, const char* mechanism_key,
+                                 const std::string& listener);
+
+// The login at controllers. Settings that cannot work are a warning, because earlier releases
+// started with them.
+std::optional<Login> read_controller_login(ConfigReader& reader,
+                                           const tls::ControllerListener& listener,
+                                           bool is_controller);
+
+}  // namespace barnabas::sasl

@@ -1,0 +1,269 @@
+#include "security/sasl/server_config.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <set>
+
+#include "common/config/listener_keys.h"
+#include "security/sasl/fetch_url.h"
+#include "security/sasl/jaas.h"
+#include "security/sasl/login_config.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/messages.h"
+
+namespace barnabas::sasl {
+namespace {
+
+constexpr char kMechanismsKey[] = "sasl.enabled.mechanisms";
+constexpr char kJaasKey[] = "sasl.jaas.config";
+constexpr char kReauthKey[] = "connections.max.reauth.ms";
+constexpr char kFailureDelayKey[] = "connection.failed.authentication.delay.ms";
+constexpr char kLoginTimeoutKey[] = "sasl.server.login.timeout.ms";
+constexpr char kReceiveSizeKey[] = "sasl.server.max.receive.size";
+constexpr char kHandlerKey[] = "sasl.server.callback.handler.class";
+constexpr char kJwksUrlKey[] = "sasl.oauthbearer.jwks.endpoint.url";
+constexpr char kJwksCaKey[] = "sasl.oauthbearer.jwks.endpoint.ca.location";
+constexpr char kJwksRefreshKey[] = "sasl.oauthbearer.jwks.endpoint.refresh.ms";
+constexpr char kIssuerKey[] = "sasl.oauthbearer.expected.issuer";
+constexpr char kAudienceKey[] = "sasl.oauthbearer.expected.audience";
+constexpr char kSubjectKey[] = "sasl.oauthbearer.sub.claim.name";
+constexpr char kClockSkewKey[] = "sasl.oauthbearer.clock.skew.seconds";
+
+const std::vector<std::string>& effective_server_keys() {
+  static const std::vector<std::string> kKeys = {
+      kMechanismsKey,  kJaasKey,     kReauthKey,  kFailureDelayKey, kLoginTimeoutKey,
+      kReceiveSizeKey, kHandlerKey,  kJwksUrlKey, kJwksCaKey,       kJwksRefreshKey,
+      kIssuerKey,      kAudienceKey, kSubjectKey, kClockSkewKey};
+  return kKeys;
+}
+
+struct IgnoredKey {
+  std::string_view prefix;
+  const char* why;
+};
+constexpr char kNodesLogInOtherwise[] =
+    "has no effect: nodes log in to each other with PLAIN or SCRAM";
+constexpr IgnoredKey kIgnoredKeys[] = {
+    {"sasl.client.callback.handler.class", kNodesLogInOtherwise},
+    {"sasl.login.", kNodesLogInOtherwise},
+    {"sasl.mechanism.", kNodesLogInOtherwise},
+    {"sasl.oauthbearer.assertion.", kNodesLogInOtherwise},
+    {"sasl.oauthbearer.client.", kNodesLogInOtherwise},
+    {"sasl.oauthbearer.header.urlencode", kNodesLogInOtherwise},
+    {"sasl.oauthbearer.jwt.retriever.class", kNodesLogInOtherwise},
+    {"sasl.oauthbearer.token.endpoint.url", kNodesLogInOtherwise},
+    {"sasl.oauthbearer.jwks.endpoint.retry.",
+     "has no effect: a failed read is repeated every 10 s"},
+    {"sasl.oauthbearer.scope", "has no effect: ACLs, not scopes, decide what a user may do"},
+};
+
+constexpr int64_t kYearMs = int64_t{365} * 24 * 3600 * 1000;
+
+std::string mechanism_prefix(Mechanism mechanism) {
+  return absl::AsciiStrToLower(name_of(mechanism)) + ".";
+}
+
+// The key without its listener and mechanism.
+std::string_view base_key(std::string_view key) {
+  const std::string_view rest = without_listener_prefix(key);
+  if (rest.size() == key.size()) return key;
+  for (Mechanism mechanism : kMechanisms) {
+    const std::string prefix = mechanism_prefix(mechanism);
+    if (rest.starts_with(prefix)) return rest.substr(prefix.size());
+  }
+  return rest;
+}
+
+class ServerReader {
+ public:
+  explicit ServerReader(ConfigReader& reader) : reader_(reader) {}
+
+  void read_limits(ServerSettings& out) {
+    out.failure_delay = read_ms(use(kFailureDelayKey), out.failure_delay, 0, 60'000);
+    out.login_timeout = read_ms(use(kLoginTimeoutKey), out.login_timeout, 100, 600'000);
+    out.max_request_bytes = static_cast<size_t>(reader_.number(
+        use(kReceiveSizeKey), static_cast<int64_t>(out.max_request_bytes), 1024, INT32_MAX));
+  }
+
+  ListenerSettings read_listener(const std::string& name) {
+    listener_ = name;
+    ListenerSettings out;
+    const std::string key = use(listener_key(reader_, name, kMechanismsKey));
+    if (!reader_.has(key)) out.mechanisms = {Mechanism::kScramSha256, Mechanism::kScramSha512};
+    for (const std::string& text : reader_.list(key)) {
+      const absl::StatusOr<Mechanism> mechanism = parse_mechanism(absl::AsciiStrToUpper(text));
+      if (!mechanism.ok()) {
+        fail(key, std::string(mechanism.status().message()));
+      } else if (std::count(out.mechanisms.begin(), out.mechanisms.end(), *mechanism) == 0) {
+        out.mechanisms.push_back(*mechanism);
+      }
+    }
+    if (reader_.has(key) && reader_.list(key).empty()) fail(key, "name at least one mechanism");
+    for (Mechanism mechanism : out.mechanisms) {
+      read_jaas(mechanism, out);
+      check_handler(mechanism);
+      const Duration limit = read_ms(find(mechanism, kReauthKey), Duration::zero(), 0, INT64_MAX);
+      if (limit > Duration::zero()) out.max_session[mechanism] = limit;
+      if (mechanism != Mechanism::kOAuthBearer) continue;
+      out.tokens = read_tokens();
+      if (out.tokens.jwks_url.empty()) {
+        fail(key, absl::StrCat("OAUTHBEARER needs ", kJwksUrlKey,
+                               ", a file: or https: URL with the keys that sign the tokens. "
+                               "Unsigned tokens are not supported"));
+      }
+    }
+    return out;
+  }
+
+  ListenerSettings read_header_only() {
+    ListenerSettings out;
+    read_jaas(Mechanism::kPlain, out);
+    if (reader_.has(kJwksUrlKey)) out.tokens = read_tokens();
+    return out;
+  }
+
+  void report_other_keys(const std::string& logs_in_at) {
+    for (const auto& [key, entry] : reader_.properties().entries()) {
+      if (!logs_in_at.empty() &&
+          (key == kJaasKey || key.starts_with(listener_prefix(logs_in_at)))) {
+        continue;
+      }
+      if (is_server_key(key) && !used_.contains(key)) report_other_key(key);
+    }
+  }
+
+ private:
+  std::string use(std::string key) { return *used_.insert(std::move(key)).first; }
+
+  std::string find(Mechanism mechanism, const char* key) {
+    if (listener_.empty()) return use(key);
+    const std::string own = listener_prefix(listener_) + mechanism_prefix(mechanism) + key;
+    return use(reader_.has(own) ? own : listener_key(reader_, listener_, key));
+  }
+
+  // Several listeners may read one key, and its error is reported once.
+  void fail(const std::string& key, const std::string& why) {
+    if (failed_.insert(key).second) reader_.fail_hidden(key, why);
+  }
+
+  Duration read_ms(const std::string& key, Duration otherwise, int64_t min, int64_t max) {
+    const int64_t value = reader_.number(key, otherwise / std::chrono::milliseconds(1), min, max);
+    return std::chrono::milliseconds(std::min(value, 10 * kYearMs));
+  }
+
+  void read_jaas(Mechanism mechanism, ListenerSettings& out) {
+    const std::string key = find(mechanism, kJaasKey);
+    if (!reader_.has(key)) return;
+    const absl::StatusOr<JaasEntry> entry = parse_jaas(reader_.text(key, ""));
+    if (!entry.ok()) return fail(key, std::string(entry.status().message()));
+    if (entry->module != module_of(mechanism)) {
+      // A line without the mechanism's prefix may be meant for another mechanism.
+      if (without_listener_prefix(key) == kJaasKey) return;
+      return fail(key, absl::StrCat(name_of(mechanism), " needs ", class_of(module_of(mechanism))));
+    }
+    for (const auto& [name, value] : entry->options) {
+      if (name.starts_with("ssl.")) {
+        fail(key, absl::StrCat("ssl.* options are not read here. Set ", kJwksCaKey));
+      }
+      if (mechanism != Mechanism::kPlain || !name.starts_with("user_")) continue;
+      if (!check_user_name(name.substr(5)).ok() || value.empty()) {
+        fail(key, "a user_NAME option has an invalid name or an empty password");
+      }
+      out.plain_users[name.substr(5)] = value;
+    }
+  }
+
+  void check_handler(Mechanism mechanism) {
+    const std::string key = find(mechanism, kHandlerKey);
+    const std::string name = reader_.text(key, "");
+    const bool built_in = name.starts_with("org.apache.kafka.common.security.") &&
+                          (name.ends_with(".OAuthBearerValidatorCallbackHandler") ||
+                           name.ends_with(".PlainServerCallbackHandler") ||
+                           name.ends_with(".ScramServerCallbackHandler"));
+    if (name.empty() || built_in) return;
+    fail(key,
+         "Java classes cannot be loaded, and unsigned tokens are not supported. Remove the line to "
+         "use the built-in check");
+  }
+
+  TokenSettings read_tokens() {
+    const auto key = [this](const char* name) { return find(Mechanism::kOAuthBearer, name); };
+    TokenSettings out;
+    out.jwks_url = reader_.text(key(kJwksUrlKey), "");
+    out.jwks_ca_file = reader_.text(key(kJwksCaKey), "");
+    out.jwks_refresh = read_ms(key(kJwksRefreshKey), out.jwks_refresh, 1000, kYearMs);
+    out.issuer = reader_.text(key(kIssuerKey), "");
+    out.audiences = reader_.list(key(kAudienceKey));
+    out.subject_claim = reader_.text(key(kSubjectKey), out.subject_claim);
+    out.clock_skew = std::chrono::seconds(
+        reader_.number(key(kClockSkewKey), out.clock_skew / std::chrono::seconds(1), 0, 86'400));
+    if (out.jwks_url.empty()) return out;
+    if (const absl::Status status = check_url(out.jwks_url); !status.ok()) {
+      fail(key(kJwksUrlKey), std::string(status.message()));
+    } else if (is_unencrypted_remote_url(out.jwks_url) &&
+               !absl::EqualsIgnoreCase(reader_.text("allow.insecure.listener", ""), "true")) {
+      fail(key(kJwksUrlKey),
+           "over http:, an attacker on the network can replace the keys and log in as any user. "
+           "Use https:, or set allow.insecure.listener=true");
+    }
+    return out;
+  }
+
+  void report_other_key(const std::string& key) {
+    if (key == kBrokerMechanismKey || key == kControllerMechanismKey) return;  // login_config.h
+    const std::string base(base_key(key));
+    if (base.starts_with("sasl.kerberos.") || base.starts_with("gssapi.")) {
+      return fail(key, kNoKerberos);
+    }
+    if (base.starts_with("delegation.token.")) return fail(key, kNoDelegationTokens);
+    for (const IgnoredKey& ignored : kIgnoredKeys) {
+      if (base.starts_with(ignored.prefix)) return reader_.warn(key, ignored.why);
+    }
+    const std::vector<std::string>& known = effective_server_keys();
+    if (std::find(known.begin(), known.end(), base) != known.end()) {
+      return reader_.warn(key,
+                          "has no effect: no SASL listener uses it. Check the listener's name, its "
+                          "protocol and sasl.enabled.mechanisms");
+    }
+    const auto near = nearest_match(base, known);
+    fail(key, near.has_value() ? absl::StrCat("there is no such key; is ", *near, " meant?")
+                               : "there is no such key");
+  }
+
+  ConfigReader& reader_;
+  std::string listener_;
+  std::set<std::string> used_;
+  std::set<std::string> failed_;
+};
+
+}  // namespace
+
+std::string jaas_key(const std::string& listener, Mechanism mechanism) {
+  return listener_prefix(listener) + mechanism_prefix(mechanism) + kJaasKey;
+}
+
+bool is_server_key(std::string_view key) {
+  const std::string_view base = base_key(key);
+  return base.starts_with("sasl.") || base.starts_with("gssapi.") ||
+         base.starts_with("delegation.token.") || base == kReauthKey || base == kFailureDelayKey;
+}
+
+ServerSettings read_server_settings(ConfigReader& reader, const std::vector<std::string>& listeners,
+                                    bool reads_header, const std::string& logs_in_at) {
+  ServerReader server(reader);
+  ServerSettings out;
+  if (reads_header || !listeners.empty()) server.read_limits(out);
+  if (reads_header && listeners.empty()) out.header = server.read_header_only();
+  for (const std::string& name : listeners) {
+    const ListenerSettings& listener = out.listeners[name] = server.read_listener(name);
+    out.header.plain_users.insert(listener.plain_users.begin(), listener.plain_users.end());
+    if (out.header.tokens.jwks_url.empty()) out.header.tokens = listener.tokens;
+  }
+  server.report_other_keys(logs_in_at);
+  return out;
+}
+
+}  // namespace barnabas::sasl

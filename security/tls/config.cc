@@ -1,0 +1,223 @@
+#include "security/tls/config.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+
+#include "common/config/listener_keys.h"
+#include "common/nearest.h"
+#include "security/tls/name_rules.h"
+#include "security/tls/stores.h"
+
+namespace barnabas::tls {
+namespace {
+
+constexpr char kMetricsProtocolKey[] = "metrics.security.protocol";
+constexpr char kMixedKey[] = "controller.listener.mixed.protocols";
+constexpr char kPrincipalBuilderKey[] = "principal.builder.class";
+constexpr char kClientAuthKey[] = "ssl.client.auth";
+
+// A listener that has one of a group takes none of that group from the unprefixed keys.
+constexpr std::array<std::string_view, 4> kKeySources = {
+    "ssl.keystore.location", "ssl.keystore.certificate.chain", "ssl.keystore.key",
+    "ssl.keystore.key.location"};
+constexpr std::array<std::string_view, 2> kTrustSources = {"ssl.truststore.location",
+                                                           "ssl.truststore.certificates"};
+constexpr std::array<std::string_view, 14> kOtherTlsKeys = {"ssl.cipher.suites",
+                                                            kClientAuthKey,
+                                                            "ssl.crl.location",
+                                                            "ssl.enabled.protocols",
+                                                            "ssl.endpoint.identification.algorithm",
+                                                            "ssl.key.password",
+                                                            "ssl.keystore.password",
+                                                            "ssl.keystore.type",
+                                                            "ssl.node.mapping.rules",
+                                                            "ssl.principal.mapping.rules",
+                                                            "ssl.protocol",
+                                                            "ssl.reload.interval.ms",
+                                                            "ssl.truststore.password",
+                                                            "ssl.truststore.type"};
+constexpr std::array<std::string_view, 6> kJavaOnlyKeys = {"ssl.allow.dn.changes",
+                                                           "ssl.allow.san.changes",
+                                                           "ssl.keymanager.algorithm",
+                                                           "ssl.provider",
+                                                           "ssl.secure.random.implementation",
+                                                           "ssl.trustmanager.algorithm"};
+
+std::vector<std::string> tls_key_names() {
+  std::vector<std::string> names(kKeySources.begin(), kKeySources.end());
+  names.insert(names.end(), kTrustSources.begin(), kTrustSources.end());
+  names.insert(names.end(), kOtherTlsKeys.begin(), kOtherTlsKeys.end());
+  return names;
+}
+
+// Several listeners may share a line, and it is reported once.
+void fail_once(ConfigReader& reader, const std::string& key, const absl::Status& status) {
+  if (status.ok()) return;
+  const std::string why(status.message());
+  const bool known = std::ranges::any_of(reader.findings(), [&](const ConfigFinding& finding) {
+    return finding.key == key && finding.text.ends_with(why);
+  });
+  if (known) return;
+  if (absl::IsNotFound(status)) return reader.warn(key, why);  // a file of another machine, perhaps
+  reader.fail_hidden(key, why);
+}
+
+void apply_key(ConfigReader& reader, const std::string& key, TlsSettings& settings) {
+  if (!reader.has(key)) return;
+  fail_once(reader, key,
+            apply_tls_setting(without_listener_prefix(key), reader.text(key, ""), settings));
+}
+
+// Returns the first key that is set.
+template <size_t N>
+std::string apply_group(ConfigReader& reader, const std::string& listener,
+                        const std::array<std::string_view, N>& group, TlsSettings& settings) {
+  const bool own = std::ranges::any_of(
+      group, [&](std::string_view key) { return listener_key(reader, listener, key) != key; });
+  std::string first;
+  for (const std::string_view name : group) {
+    const std::string key = (own ? listener_prefix(listener) : std::string()).append(name);
+    apply_key(reader, key, settings);
+    if (first.empty() && reader.has(key)) first = key;
+  }
+  return first;
+}
+
+bool restates_default(std::string_view key, const std::string& value) {
+  TlsSettings settings;
+  return apply_tls_setting(key, value, settings).ok() && settings == TlsSettings{};
+}
+
+bool has_ssl_keys(const ConfigReader& reader) {
+  return std::ranges::any_of(reader.properties().entries(), [](const auto& entry) {
+    return without_listener_prefix(entry.first).starts_with("ssl.");
+  });
+}
+
+SecurityProtocol mapped_protocol(const ConfigReader& reader, const std::string& listener) {
+  const std::string protocol = listener_protocol(reader.text(kProtocolMapKey, ""), listener);
+  return parse_security_protocol(protocol).value_or(SecurityProtocol::kPlaintext);
+}
+
+}  // namespace
+
+bool is_config_key(std::string_view key) {
+  const std::string_view name = without_listener_prefix(key);
+  return name.starts_with("ssl.") || name == kPrincipalBuilderKey || key == kMetricsProtocolKey ||
+         key == kMixedKey;
+}
+
+void check_config_keys(ConfigReader& reader, const std::vector<std::string>& tls_listeners) {
+  const std::vector<std::string> known = tls_key_names();
+  for (const auto& entry : reader.properties().entries()) {
+    const std::string& key = entry.first;
+    if (!is_config_key(key) || key == kMetricsProtocolKey || key == kMixedKey) continue;
+    const std::string_view name = without_listener_prefix(key);
+    const bool used = std::ranges::any_of(tls_listeners, [&](const std::string& listener) {
+      return name == key || key.starts_with(listener_prefix(listener));
+    });
+    if (name == kPrincipalBuilderKey || name == "ssl.engine.factory.class") {
+      if (reader.text(key, "").ends_with(".DefaultKafkaPrincipalBuilder")) continue;
+      reader.fail(key, "Barnabas cannot load Java plugins. See ssl.principal.mapping.rules");
+    } else if (std::ranges::find(kJavaOnlyKeys, name) != kJavaOnlyKeys.end()) {
+      reader.warn(key, "has no effect: Barnabas uses OpenSSL, not Java's TLS");
+    } else if (std::ranges::find(known, name) == known.end()) {
+      const auto near = nearest_match(name, known);
+      reader.fail_hidden(key, near.has_value()
+                                  ? absl::StrCat("there is no such key; is ", *near, " meant?")
+                                  : "there is no such key, nor one like it");
+    } else if (!used && !restates_default(name, reader.text(key, ""))) {
+      if (tls_listeners.empty()) {
+        reader.fail_hidden(key,
+                           "no listener uses SSL or SASL_SSL, so nothing is encrypted. Add one to "
+                           "listeners, or remove this line");
+      } else {
+        reader.warn(key, "NOT ENFORCED: no listener of that name uses SSL or SASL_SSL");
+      }
+    }
+  }
+}
+
+TlsSettings read_listener_settings(ConfigReader& reader, const std::string& listener,
+                                   SecurityProtocol protocol) {
+  TlsSettings settings;
+  const std::string keystore_key = apply_group(reader, listener, kKeySources, settings);
+  const std::string truststore_key = apply_group(reader, listener, kTrustSources, settings);
+  for (const std::string_view name : kOtherTlsKeys) {
+    const std::string key = listener_key(reader, listener, name);
+    if (key != kClientAuthKey || !uses_sasl(protocol)) apply_key(reader, key, settings);
+  }
+  fail_once(reader, listener_key(reader, listener, "ssl.principal.mapping.rules"),
+            NameRules::parse(settings.principal_rules).status());
+  fail_once(reader, listener_key(reader, listener, "ssl.node.mapping.rules"),
+            NameRules::parse(settings.node_rules).status());
+  if (settings.keystore.empty()) {
+    reader.fail_whole(
+        absl::StrCat("the listener ", listener,
+                     " uses TLS and needs "
+                     "ssl.keystore.location. `barnabas tls init` creates certificates"));
+  }
+  if (settings.truststore.empty() && settings.client_auth != ClientAuth::kNone) {
+    reader.fail_whole(absl::StrCat("the listener ", listener,
+                                   " verifies client certificates "
+                                   "(ssl.client.auth) and needs ssl.truststore.location"));
+  }
+  fail_once(reader, keystore_key, load_credentials({.keystore = settings.keystore}).status());
+  fail_once(reader, truststore_key, load_credentials({.truststore = settings.truststore}).status());
+  if (!settings.crl_location.empty()) {
+    fail_once(reader, listener_key(reader, listener, "ssl.crl.location"),
+              load_credentials(settings).status());
+  }
+  return settings;
+}
+
+std::optional<TlsSettings> read_metrics_settings(ConfigReader& reader) {
+  const auto protocol = parse_security_protocol(reader.text(kMetricsProtocolKey, "PLAINTEXT"));
+  if (!protocol.has_value() || uses_sasl(*protocol)) {
+    reader.fail(kMetricsProtocolKey, "must be PLAINTEXT or SSL");
+  }
+  if (protocol != SecurityProtocol::kSsl) return std::nullopt;
+  return read_listener_settings(reader, kMetricsListener, SecurityProtocol::kSsl);
+}
+
+ControllerListener read_controller_listener(ConfigReader& reader, bool is_controller,
+                                            const std::string& own_name) {
+  std::vector<std::string> names = reader.list("controller.listener.names");
+  names.resize(1, "CONTROLLER");
+  ControllerListener listener{.name = own_name.empty() ? names[0] : own_name};
+  const SecurityProtocol protocol = listener.protocol = mapped_protocol(reader, listener.name);
+  listener.mixed = is_controller && reader.boolean(kMixedKey, false);
+  if (!is_controller && reader.has(kMixedKey)) {
+    reader.warn(kMixedKey, "has no effect in a broker's file: set it in every controller's file");
+  }
+  // Earlier releases accepted a file without ssl.* keys with this warning, so it must still start.
+  listener.uses_tls = uses_tls(protocol) && has_ssl_keys(reader);
+  if (uses_tls(protocol) && !listener.uses_tls) {
+    reader.warn(
+        reader.has(kProtocolMapKey) ? kProtocolMapKey : "controller.listener.names",
+        absl::StrCat("NOT ENFORCED for ", listener.name, ":", to_string(protocol),
+                     ": connections to controllers are neither encrypted nor authenticated. ",
+                     "Set ssl.keystore.location"));
+  }
+  if (!listener.uses_tls && !listener.mixed) return listener;
+  TlsSettings settings = read_listener_settings(reader, listener.name, protocol);
+  if (settings.truststore.empty()) {
+    reader.fail_whole(
+        "nodes verify each other's certificates, so ssl.truststore.location is needed");
+  }
+  // Unless the file says otherwise, every caller must authenticate: by certificate, or by a login.
+  const std::string auth_key = uses_sasl(protocol)
+                                   ? listener_prefix(listener.name) + kClientAuthKey
+                                   : listener_key(reader, listener.name, kClientAuthKey);
+  if (!reader.has(auth_key)) {
+    settings.client_auth = uses_sasl(protocol) ? ClientAuth::kRequested : ClientAuth::kRequired;
+  }
+  listener.settings = std::move(settings);
+  return listener;
+}
+
+}  // namespace barnabas::tls
