@@ -42,7 +42,7 @@
 #include "metadata/image.h"
 #include "storage/journal/flush_scheduler.h"
 #include "storage/log/log.h"
-#include "storage/log/txn_index.h"
+#include "storage/log/segment/txn_index.h"
 
 namespace barnabas::partition {
 

@@ -12,7 +12,7 @@
 #include "metadata/feature_levels.h"
 #include "metadata/recovery.h"
 #include "storage/directory/checkpoint_text.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::partition {
 

@@ -7,7 +7,7 @@
 
 #include "common/probe.h"
 #include "common/status.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::partition {
 

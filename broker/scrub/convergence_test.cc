@@ -14,7 +14,7 @@
 #include "broker/scrub/patch.h"
 #include "broker/scrub/segment_rewrite.h"
 #include "common/sim/missed_bugs.h"
-#include "storage/log/segment_walk.h"
+#include "storage/log/segment/segment_walk.h"
 #include "tools/sanitizers/seeds.h"
 
 namespace barnabas::scrub {

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "storage/log/gap.h"
+#include "storage/log/segment/gap.h"
 
 namespace barnabas::scrub {
 

@@ -20,7 +20,7 @@
 #include "broker/scrub/side_files.h"
 #include "common/executor.h"
 #include "common/mutex.h"
-#include "storage/log/segment_walk.h"
+#include "storage/log/segment/segment_walk.h"
 
 namespace barnabas::scrub {
 

@@ -8,7 +8,7 @@
 #include "broker/scrub/patch.h"
 #include "broker/scrub/segment_rewrite.h"
 #include "common/random.h"
-#include "storage/log/segment_walk.h"
+#include "storage/log/segment/segment_walk.h"
 #include "storage/log/testing/log_fixture.h"
 
 namespace barnabas::scrub {

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "common/status.h"
-#include "storage/log/file_names.h"
-#include "storage/log/segment_index.h"
-#include "storage/log/segment_walk.h"
+#include "storage/log/segment/file_names.h"
+#include "storage/log/segment/segment_index.h"
+#include "storage/log/segment/segment_walk.h"
 
 namespace barnabas::scrub {
 namespace {

@@ -11,8 +11,8 @@
 
 #include "broker/scrub/patch.h"
 #include "storage/disk/disk.h"
-#include "storage/log/gap.h"
 #include "storage/log/log.h"
+#include "storage/log/segment/gap.h"
 
 namespace barnabas::scrub {
 

@@ -8,9 +8,9 @@
 
 #include "broker/partition/partition.h"
 #include "storage/disk/disk.h"
-#include "storage/log/file_checks.h"
-#include "storage/log/gap.h"
-#include "storage/log/segment_index.h"
+#include "storage/log/segment/file_checks.h"
+#include "storage/log/segment/gap.h"
+#include "storage/log/segment/segment_index.h"
 
 namespace barnabas::scrub {
 

@@ -15,7 +15,7 @@
 #include "storage/directory/data_directory.h"
 #include "storage/directory/state_files.h"
 #include "storage/journal/replay.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::storage {
 namespace {

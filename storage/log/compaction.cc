@@ -19,10 +19,10 @@
 #include "kafka/records/marker.h"
 #include "kafka/records/record.h"
 #include "kafka/records/stamp.h"
-#include "storage/log/batch_scanner.h"
-#include "storage/log/file_names.h"
-#include "storage/log/segment_index.h"
-#include "storage/log/segment_merge.h"
+#include "storage/log/segment/batch_scanner.h"
+#include "storage/log/segment/file_names.h"
+#include "storage/log/segment/segment_index.h"
+#include "storage/log/segment/segment_merge.h"
 
 namespace barnabas::storage {
 namespace {

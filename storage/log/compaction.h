@@ -34,7 +34,7 @@
 #include "common/ids.h"
 #include "storage/disk/disk.h"
 #include "storage/log/compaction_plan.h"
-#include "storage/log/txn_index.h"
+#include "storage/log/segment/txn_index.h"
 
 namespace barnabas::storage {
 

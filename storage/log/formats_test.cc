@@ -2,10 +2,10 @@
 
 #include <gtest/gtest.h>
 
-#include "storage/log/epoch_cache.h"
-#include "storage/log/file_cache.h"
-#include "storage/log/file_names.h"
-#include "storage/log/segment_index.h"
+#include "storage/log/segment/epoch_cache.h"
+#include "storage/log/segment/file_cache.h"
+#include "storage/log/segment/file_names.h"
+#include "storage/log/segment/segment_index.h"
 #include "storage/log/tail_cache.h"
 #include "storage/log/testing/batches.h"
 #include "storage/testing/memory_disk.h"

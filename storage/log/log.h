@@ -39,8 +39,8 @@
 #include "storage/journal/flush_scheduler.h"
 #include "storage/journal/replay.h"
 #include "storage/log/compaction_plan.h"
-#include "storage/log/gap.h"
 #include "storage/log/retention.h"
+#include "storage/log/segment/gap.h"
 
 namespace barnabas::storage {
 

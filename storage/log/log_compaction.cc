@@ -6,7 +6,7 @@
 #include <chrono>
 
 #include "common/status.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 #include "storage/log/segmented_log.h"
 
 namespace barnabas::storage {

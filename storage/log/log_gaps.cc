@@ -7,8 +7,8 @@
 
 #include "common/probe.h"
 #include "common/status.h"
-#include "storage/log/file_names.h"
-#include "storage/log/segment_walk.h"
+#include "storage/log/segment/file_names.h"
+#include "storage/log/segment/segment_walk.h"
 #include "storage/log/segmented_log.h"
 
 namespace barnabas::storage {

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "common/status.h"
-#include "storage/log/file_checks.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_checks.h"
+#include "storage/log/segment/file_names.h"
 #include "storage/log/segmented_log.h"
 
 namespace barnabas::storage {

@@ -6,7 +6,7 @@
 
 #include "common/random.h"
 #include "storage/log/resources.h"
-#include "storage/log/segment_index.h"
+#include "storage/log/segment/segment_index.h"
 #include "storage/log/testing/log_fixture.h"
 
 namespace barnabas::storage {

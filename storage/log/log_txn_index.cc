@@ -1,7 +1,7 @@
 // The `.txnindex` files of a SegmentedLog.
 
 #include "common/status.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 #include "storage/log/segmented_log.h"
 
 namespace barnabas::storage {

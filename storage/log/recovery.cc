@@ -9,11 +9,11 @@
 
 #include "common/probe.h"
 #include "common/status.h"
-#include "storage/log/file_checks.h"
-#include "storage/log/file_names.h"
 #include "storage/log/salvage.h"
 #include "storage/log/scan_start.h"
-#include "storage/log/segment_merge.h"
+#include "storage/log/segment/file_checks.h"
+#include "storage/log/segment/file_names.h"
+#include "storage/log/segment/segment_merge.h"
 
 namespace barnabas::storage {
 namespace {

@@ -26,9 +26,9 @@
 #include <string>
 #include <vector>
 
-#include "storage/log/epoch_cache.h"
 #include "storage/log/log.h"
-#include "storage/log/segment.h"
+#include "storage/log/segment/epoch_cache.h"
+#include "storage/log/segment/segment.h"
 
 namespace barnabas::storage {
 

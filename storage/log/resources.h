@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "storage/log/file_cache.h"
+#include "storage/log/segment/file_cache.h"
 #include "storage/log/tail_cache.h"
 
 namespace barnabas::storage {

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "storage/log/gap.h"
+#include "storage/log/segment/gap.h"
 
 namespace barnabas::storage {
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::storage {
 namespace {

@@ -11,8 +11,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "storage/log/epoch_cache.h"
-#include "storage/log/segment.h"
+#include "storage/log/segment/epoch_cache.h"
+#include "storage/log/segment/segment.h"
 
 namespace barnabas::storage {
 

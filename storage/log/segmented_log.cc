@@ -13,7 +13,7 @@
 #include "common/status.h"
 #include "kafka/records/builder.h"
 #include "kafka/records/stamp.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::storage {
 namespace {

@@ -17,11 +17,11 @@
 #include <utility>
 #include <vector>
 
-#include "storage/log/epoch_cache.h"
 #include "storage/log/log.h"
 #include "storage/log/recovery.h"
 #include "storage/log/resources.h"
-#include "storage/log/segment.h"
+#include "storage/log/segment/epoch_cache.h"
+#include "storage/log/segment/segment.h"
 
 namespace barnabas::storage {
 

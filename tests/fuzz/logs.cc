@@ -4,8 +4,8 @@
 
 #include "common/bytes.h"
 #include "storage/journal/replay.h"
-#include "storage/log/file_names.h"
 #include "storage/log/log.h"
+#include "storage/log/segment/file_names.h"
 #include "tests/fuzz/fuzzer.h"
 #include "tests/fuzz/inputs.h"
 

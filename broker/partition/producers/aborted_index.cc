@@ -8,7 +8,7 @@
 
 #include "common/crc32c.h"
 #include "common/status.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::partition {
 

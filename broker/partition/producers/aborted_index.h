@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "storage/log/log.h"
-#include "storage/log/txn_index.h"
+#include "storage/log/segment/txn_index.h"
 
 namespace barnabas::partition {
 

@@ -1,9 +1,9 @@
 // Everything that a partition derives from its log's batches: producers, open transactions and
 // aborted transactions. It is recovered from the newest valid snapshot and the batches after it.
 //
-// A damaged range of the log (storage/log/gap.h) may hide markers, first batches and sequences.
-// Recovery skips it and remembers that, also in snapshots. Until the range can be read, the last
-// stable offset stays before the transactions that were open there.
+// A damaged range of the log (storage/log/segment/gap.h) may hide markers, first batches and
+// sequences. Recovery skips it and remembers that, also in snapshots. Until the range can be read,
+// the last stable offset stays before the transactions that were open there.
 //
 // Not thread-safe: the caller holds the partition lock.
 

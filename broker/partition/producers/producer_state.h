@@ -30,7 +30,7 @@
 #include "common/ids.h"
 #include "kafka/errors.h"
 #include "kafka/records/batch.h"
-#include "storage/log/txn_index.h"
+#include "storage/log/segment/txn_index.h"
 
 namespace barnabas::partition {
 

@@ -11,8 +11,8 @@
 #include "common/escape.h"
 #include "kafka/records/marker.h"
 #include "storage/disk/posix_disk.h"
-#include "storage/log/file_names.h"
-#include "storage/log/txn_index.h"
+#include "storage/log/segment/file_names.h"
+#include "storage/log/segment/txn_index.h"
 
 namespace barnabas::cli {
 namespace {

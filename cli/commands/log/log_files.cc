@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "common/escape.h"
-#include "storage/log/batch_scanner.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/batch_scanner.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "cli/commands/log/directory_check.h"
 #include "storage/directory/checkpoint_text.h"
 #include "storage/directory/state_files.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::cli {
 

@@ -12,8 +12,8 @@
 #include "cli/commands/log/log_files.h"
 #include "kafka/records/batch.h"
 #include "storage/disk/disk.h"
-#include "storage/log/epoch_cache.h"
-#include "storage/log/file_checks.h"
+#include "storage/log/segment/epoch_cache.h"
+#include "storage/log/segment/file_checks.h"
 
 namespace barnabas::cli {
 

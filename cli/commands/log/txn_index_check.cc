@@ -8,7 +8,7 @@
 
 #include "kafka/records/marker.h"
 #include "storage/directory/state_files.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cli/commands/log/log_files.h"
-#include "storage/log/txn_index.h"
+#include "storage/log/segment/txn_index.h"
 
 namespace barnabas::cli {
 

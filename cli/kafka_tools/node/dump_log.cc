@@ -14,9 +14,9 @@
 #include "common/status.h"
 #include "kafka/records/marker.h"
 #include "storage/disk/posix_disk.h"
-#include "storage/log/batch_scanner.h"
-#include "storage/log/file_names.h"
-#include "storage/log/txn_index.h"
+#include "storage/log/segment/batch_scanner.h"
+#include "storage/log/segment/file_names.h"
+#include "storage/log/segment/txn_index.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

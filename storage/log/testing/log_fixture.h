@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "storage/log/file_names.h"
 #include "storage/log/log.h"
+#include "storage/log/segment/file_names.h"
 #include "storage/log/testing/batches.h"
 #include "storage/testing/memory_disk.h"
 

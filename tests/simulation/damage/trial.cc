@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "kafka/records/builder.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::simulation {
 namespace {

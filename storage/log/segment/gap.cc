@@ -1,4 +1,4 @@
-#include "storage/log/gap.h"
+#include "storage/log/segment/gap.h"
 
 #include <absl/strings/cord.h>
 #include <absl/strings/str_cat.h>
@@ -8,7 +8,7 @@
 
 #include "common/bytes.h"
 #include "common/status.h"
-#include "storage/log/batch_scanner.h"
+#include "storage/log/segment/batch_scanner.h"
 
 namespace barnabas::storage {
 namespace {

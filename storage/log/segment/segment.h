@@ -23,11 +23,11 @@
 #include "common/buffer.h"
 #include "common/ids.h"
 #include "storage/disk/disk.h"
-#include "storage/log/batch_scanner.h"
-#include "storage/log/epoch_cache.h"
-#include "storage/log/file_cache.h"
-#include "storage/log/gap.h"
-#include "storage/log/segment_index.h"
+#include "storage/log/segment/batch_scanner.h"
+#include "storage/log/segment/epoch_cache.h"
+#include "storage/log/segment/file_cache.h"
+#include "storage/log/segment/gap.h"
+#include "storage/log/segment/segment_index.h"
 
 namespace barnabas::storage {
 

@@ -1,4 +1,4 @@
-#include "storage/log/segment_index.h"
+#include "storage/log/segment/segment_index.h"
 
 #include <absl/strings/str_cat.h>
 

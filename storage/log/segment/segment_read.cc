@@ -8,8 +8,8 @@
 
 #include "common/probe.h"
 #include "common/status.h"
-#include "storage/log/file_names.h"
-#include "storage/log/segment.h"
+#include "storage/log/segment/file_names.h"
+#include "storage/log/segment/segment.h"
 
 namespace barnabas::storage {
 namespace {

@@ -1,4 +1,4 @@
-#include "storage/log/segment_walk.h"
+#include "storage/log/segment/segment_walk.h"
 
 #include <absl/strings/str_cat.h>
 

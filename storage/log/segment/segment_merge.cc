@@ -1,12 +1,12 @@
-#include "storage/log/segment_merge.h"
+#include "storage/log/segment/segment_merge.h"
 
 #include <algorithm>
 #include <optional>
 
 #include "common/probe.h"
 #include "common/status.h"
-#include "storage/log/batch_scanner.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/batch_scanner.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::storage {
 namespace {

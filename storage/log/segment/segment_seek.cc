@@ -2,8 +2,8 @@
 
 #include <array>
 
-#include "storage/log/file_names.h"
-#include "storage/log/segment.h"
+#include "storage/log/segment/file_names.h"
+#include "storage/log/segment/segment.h"
 
 namespace barnabas::storage {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "kafka/records/batch.h"
 #include "storage/disk/disk.h"
-#include "storage/log/segment_index.h"
+#include "storage/log/segment/segment_index.h"
 
 namespace barnabas::storage {
 

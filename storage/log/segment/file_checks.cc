@@ -1,4 +1,4 @@
-#include "storage/log/file_checks.h"
+#include "storage/log/segment/file_checks.h"
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_format.h>
@@ -7,7 +7,7 @@
 
 #include "common/bytes.h"
 #include "common/crc32c.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::storage {
 

@@ -1,4 +1,4 @@
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 
 #include <charconv>
 #include <cstdint>

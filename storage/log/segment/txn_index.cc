@@ -1,4 +1,4 @@
-#include "storage/log/txn_index.h"
+#include "storage/log/segment/txn_index.h"
 
 #include <absl/strings/str_cat.h>
 

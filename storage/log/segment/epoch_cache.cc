@@ -1,4 +1,4 @@
-#include "storage/log/epoch_cache.h"
+#include "storage/log/segment/epoch_cache.h"
 
 #include <absl/status/status.h>
 #include <absl/strings/numbers.h>

@@ -1,4 +1,4 @@
-#include "storage/log/file_cache.h"
+#include "storage/log/segment/file_cache.h"
 
 #include <utility>
 

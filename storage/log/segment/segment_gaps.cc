@@ -4,8 +4,8 @@
 #include <atomic>
 
 #include "common/status.h"
-#include "storage/log/file_names.h"
-#include "storage/log/segment.h"
+#include "storage/log/segment/file_names.h"
+#include "storage/log/segment/segment.h"
 
 namespace barnabas::storage {
 

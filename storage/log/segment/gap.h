@@ -14,7 +14,7 @@
 
 #include "common/ids.h"
 #include "kafka/records/batch.h"
-#include "storage/log/epoch_cache.h"
+#include "storage/log/segment/epoch_cache.h"
 
 namespace barnabas::storage {
 

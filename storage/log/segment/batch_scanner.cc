@@ -1,4 +1,4 @@
-#include "storage/log/batch_scanner.h"
+#include "storage/log/segment/batch_scanner.h"
 
 #include <absl/strings/str_cat.h>
 

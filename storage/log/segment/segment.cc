@@ -1,4 +1,4 @@
-#include "storage/log/segment.h"
+#include "storage/log/segment/segment.h"
 
 #include <absl/strings/str_cat.h>
 
@@ -8,7 +8,7 @@
 
 #include "common/probe.h"
 #include "common/status.h"
-#include "storage/log/file_names.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::storage {
 

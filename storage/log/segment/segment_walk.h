@@ -11,8 +11,8 @@
 
 #include "kafka/records/batch.h"
 #include "storage/disk/disk.h"
-#include "storage/log/batch_scanner.h"
-#include "storage/log/gap.h"
+#include "storage/log/segment/batch_scanner.h"
+#include "storage/log/segment/gap.h"
 
 namespace barnabas::storage {
 
