@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/partition/refused_sequences.h"
+#include "broker/partition/replica/refused_sequences.h"
 #include "common/clock.h"
 
 namespace barnabas::api {

@@ -26,7 +26,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/replica/partition.h"
 #include "common/clock.h"
 #include "common/limits/memory_budget.h"
 #include "common/mutex.h"

@@ -20,7 +20,7 @@
 #include <optional>
 #include <string_view>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/replica/partition.h"
 
 namespace barnabas::coordinator {
 

@@ -31,7 +31,7 @@
 
 #include "broker/coordinator/log_loader.h"
 #include "broker/coordinator/state_machine.h"
-#include "broker/partition/partition.h"
+#include "broker/partition/replica/partition.h"
 #include "common/executor.h"
 #include "common/metrics/conditions.h"
 #include "common/random.h"

@@ -9,7 +9,7 @@
 #include <map>
 #include <string>
 
-#include "broker/partition/traffic.h"
+#include "broker/partition/replica/traffic.h"
 #include "common/metrics/metrics.h"
 #include "metadata/image.h"
 

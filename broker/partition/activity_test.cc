@@ -1,6 +1,6 @@
 // Quiet replicas get no ticks, and every change makes them active again.
 
-#include "broker/partition/partition_shell.h"
+#include "broker/partition/shell/partition_shell.h"
 #include "broker/partition/size_reporter.h"
 #include "broker/partition/testing/one_broker.h"
 

@@ -24,7 +24,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/partition/partition_shell.h"
+#include "broker/partition/shell/partition_shell.h"
 #include "common/mutex.h"
 #include "storage/directory/data_directory.h"
 

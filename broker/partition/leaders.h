@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/partition/partition_shell.h"
+#include "broker/partition/shell/partition_shell.h"
 #include "broker/peer/dialer.h"
 #include "broker/replication/leader_replication.h"
 #include "common/random.h"

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/replica/partition.h"
 #include "common/net/event_loop.h"
 #include "kafka/records/builder.h"
 #include "storage/testing/memory_disk.h"

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/replica/partition.h"
 #include "broker/peer/dialer.h"
 #include "broker/replication/follower.h"
 #include "metadata/image.h"

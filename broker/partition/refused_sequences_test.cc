@@ -1,4 +1,4 @@
-#include "broker/partition/refused_sequences.h"
+#include "broker/partition/replica/refused_sequences.h"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "broker/partition/partitions.h"
-#include "broker/partition/repair_fetch.h"
+#include "broker/partition/replica/repair_fetch.h"
 #include "kafka/errors.h"
 
 namespace barnabas::scrub {

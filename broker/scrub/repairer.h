@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/replica/partition.h"
 #include "broker/scrub/damage_report.h"
 #include "broker/scrub/patch.h"
 #include "broker/scrub/peers.h"

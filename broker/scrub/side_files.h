@@ -6,7 +6,7 @@
 
 #include <cstdint>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/replica/partition.h"
 #include "storage/disk/disk.h"
 #include "storage/log/segment/file_checks.h"
 #include "storage/log/segment/gap.h"

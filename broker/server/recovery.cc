@@ -3,7 +3,7 @@
 #include <map>
 #include <vector>
 
-#include "broker/partition/kept_tail.h"
+#include "broker/partition/shell/kept_tail.h"
 #include "common/status.h"
 #include "storage/directory/leftovers.h"
 

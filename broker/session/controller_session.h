@@ -10,7 +10,7 @@
 
 #include <memory>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/replica/partition.h"
 #include "metadata/image.h"
 
 namespace barnabas::proto {

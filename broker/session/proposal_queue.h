@@ -12,7 +12,7 @@
 #include <map>
 #include <vector>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/replica/partition.h"
 #include "kafka/errors.h"
 
 namespace barnabas::proto {

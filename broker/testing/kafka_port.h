@@ -18,7 +18,7 @@
 #include "broker/api/services.h"
 #include "broker/group/coordinator.h"
 #include "broker/network/server.h"
-#include "broker/partition/partition_shell.h"
+#include "broker/partition/shell/partition_shell.h"
 #include "common/sim/sim_transport.h"
 #include "common/sim/simulation.h"
 #include "kafka/api_table.h"

@@ -38,6 +38,8 @@ _FOLDERS = {
         "replication",
         "partition/core",
         "partition/producers",
+        "partition/replica",
+        "partition/shell",
         "partition",
         "session",
         "quota",

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "broker/api/reader_pool.h"
-#include "broker/partition/repair_fetch.h"
+#include "broker/partition/replica/repair_fetch.h"
 #include "broker/quota/client_throttle.h"
 #include "broker/replication/rate_limit.h"
 #include "kafka/records/batch.h"

@@ -11,7 +11,7 @@
 #include <string>
 #include <utility>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/replica/partition.h"
 #include "common/bytes.h"
 #include "kafka/records/batch.h"
 

@@ -7,7 +7,7 @@
 #include <memory>
 #include <vector>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/replica/partition.h"
 #include "common/transport.h"
 
 namespace barnabas::partition::testing {

@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/replica/partition.h"
 #include "common/ids.h"
 #include "metadata/partition_image.h"
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/partition/partition_shell.h"
+#include "broker/partition/shell/partition_shell.h"
 #include "broker/partition/testing/broker_ids.h"
 #include "common/sim/simulation.h"
 #include "kafka/records/builder.h"

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "broker/partition/partition_shell.h"
+#include "broker/partition/shell/partition_shell.h"
 #include "broker/partition/testing/replica_port.h"
 #include "broker/replication/leader_replication.h"
 #include "common/sim/sim_transport.h"

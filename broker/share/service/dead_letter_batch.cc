@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "broker/partition/produce_validation.h"
+#include "broker/partition/shell/produce_validation.h"
 #include "common/probe.h"
 #include "common/status.h"
 #include "kafka/extensions/dead_letters.h"

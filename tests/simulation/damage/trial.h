@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/replica/partition.h"
 #include "tests/simulation/cluster/cluster.h"
 
 namespace barnabas::simulation {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/partition/refused_sequences.h"
+#include "broker/partition/replica/refused_sequences.h"
 #include "common/sim/probes.h"
 #include "tests/simulation/clients/group_member.h"
 #include "tests/simulation/clients/producer.h"

@@ -1,0 +1,134 @@
+#include "broker/partition/replica/log_start_mover.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+
+#include "common/probe.h"
+
+namespace barnabas::partition {
+
+using kafka::ErrorCode;
+
+Offset LogStartMover::wanted_start() const {
+  return std::max(log().start(), std::min(wanted_start_, replica_.committed_end()));
+}
+
+// An earlier leader deleted these records, and this leader missed that. The follower is in the ISR
+// or ELR (replica_reads.cc), so it cannot copy them again, and would delete them once elected.
+void LogStartMover::adopt(Offset start) {
+  if (start <= log().start() || !core_.leading() || start > core_.epoch_start()) return;
+  if (replica_.verified_data() && !planted("partition: a leader keeps what its ISR has deleted")) {
+    want(start);
+  }
+}
+
+void LogStartMover::ask_for_start(Outcome& outcome) {
+  if (wanted_start_ <= log().start() || wanted_start_ <= asked_start_) return;
+  const Offset due = wanted_start();
+  if (due <= log().start() || due <= asked_start_) return;
+  asked_start_ = due;
+  outcome.start_due = true;
+}
+
+std::optional<Offset> LogStartMover::due() const {
+  if (replica_.is_out_of_service()) return std::nullopt;
+  const Offset due = wanted_start();
+  return due > log().start() ? std::optional<Offset>(due) : std::nullopt;
+}
+
+bool LogStartMover::move(Offset to, Outcome& outcome) {
+  if (replica_.is_out_of_service()) return false;
+  // Check the target again: a new leader with a different log may have been elected meanwhile.
+  to = std::min(to, wanted_start());
+  if (to <= log().start()) return false;
+  CHECK_LE(to, core_.high_watermark()) << "deleting uncommitted records";
+  // The new start is checkpointed, so a truncation below it must first lower the checkpoint.
+  recovery_point_.raise(to);
+  producers_.before_log_start_moves(to);
+  absl::Status status = log().advance_start(to);
+  producers_.log_start_moved();
+  if (status.ok() && !planted("partition: a trim keeps the active segment"))
+    status = log().roll_if_all_deleted();
+  outcome.dirty = true;
+  if (!status.ok()) replica_.log_failed(status, "dropping old records", outcome);
+  // Consumers below the new start get an error, and followers learn the new start.
+  waiters_.wake_all(outcome);
+  if (core_.role() == Role::kFollowing) outcome.follower_news = true;
+  return true;
+}
+
+void LogStartMover::settle(Outcome& outcome) {
+  if (outcome.effects.role_changed) {
+    // A new leader decides for itself, and a follower follows the new leader.
+    wanted_start_ = asked_start_ = Offset{0};
+  }
+  answer_deletes(outcome);
+  if (!replica_.is_out_of_service()) ask_for_start(outcome);
+}
+
+void LogStartMover::tick(Instant now, Outcome& outcome) {
+  fail_due(now, outcome);
+  asked_start_ = Offset{0};  // retries a checkpoint that failed
+}
+
+// ---- Retention ----
+
+void LogStartMover::look_at_retention(Outcome& outcome) {
+  absl::Status status = log().roll_if_all_deleted();
+  if (status.ok()) status = log().drop_idle_index();
+  if (!status.ok()) {
+    replica_.log_failed(status, "closing a segment that is not written to", outcome);
+  }
+  outcome.dirty = true;
+  if (core_.leading() && replica_.settings().deletes) {
+    const absl::StatusOr<Offset> to = log().retention_start(
+        {replica_.settings().retention_ms, replica_.settings().retention_bytes},
+        replica_.committed_end(), replica_.clock().wall());
+    if (!to.ok()) {
+      replica_.read_failed(to.status(), "looking for old records", outcome);
+    } else if (*to > log().start()) {
+      LOG(INFO) << replica_.context() << ": records " << log().start() << " to " << *to
+                << " are no longer kept (retention.ms=" << replica_.settings().retention_ms
+                << ", retention.bytes=" << replica_.settings().retention_bytes << ")";
+      want(*to);
+    }
+  }
+}
+
+// ---- DeleteRecords ----
+
+std::optional<DeleteRecordsAnswer> LogStartMover::delete_records(Offset to, Instant deadline,
+                                                                 Executor& loop,
+                                                                 DeleteRecordsDone done) {
+  DeleteRecordsAnswer answer;
+  answer.error = replica_.check_epoch(kNoLeaderEpoch);
+  if (answer.error == ErrorCode::kNone && replica_.settings().compacted &&
+      !replica_.settings().deletes) {
+    answer.error = ErrorCode::kPolicyViolation;
+  }
+  if (answer.error != ErrorCode::kNone) return answer;
+  if (to == kNoOffset) to = core_.high_watermark();
+  if (to < Offset{0} || to > core_.high_watermark()) {
+    answer.error = ErrorCode::kOffsetOutOfRange;
+    return answer;
+  }
+  want(to);
+  deletes_.park({to, deadline, &loop, std::move(done)});
+  return std::nullopt;
+}
+
+void LogStartMover::answer_deletes(Outcome& outcome) {
+  if (deletes_.empty()) return;
+  if (!replica_.has_log() || !core_.leading()) {
+    deletes_.fail_all(ErrorCode::kNotLeaderOrFollower, outcome.tasks);
+  } else {
+    deletes_.release(core_.lowest_start(log().start()), outcome.tasks);
+  }
+}
+
+void LogStartMover::fail_due(Instant now, Outcome& outcome) {
+  deletes_.fail_due(now, core_.lowest_start(log().start()), outcome.tasks);
+}
+
+}  // namespace barnabas::partition

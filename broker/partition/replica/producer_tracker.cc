@@ -1,0 +1,206 @@
+#include "broker/partition/replica/producer_tracker.h"
+
+#include <glog/logging.h>
+
+#include <chrono>
+#include <utility>
+
+#include "common/probe.h"
+#include "common/status.h"
+#include "storage/log/segment/file_names.h"
+
+namespace barnabas::partition {
+
+ProducerTracker::ProducerTracker(const Replica& replica)
+    : replica_(replica),
+      derived_(static_cast<size_t>(replica.environment().producers_max)),
+      snapshot_base_(log().active_segment_base()),
+      snapshot_at_(log().end()) {}
+
+bool ProducerTracker::has_room_for(const kafka::BatchView& batch) {
+  constexpr Duration kSearchEvery = std::chrono::seconds(1);
+  if (!state().evicts(batch)) return true;
+  const Instant now = replica_.clock().now();
+  if (now < full_until_) return false;
+  if (state().evicts_only_idle(replica_.clock().wall() - kRetryWindow, rebuilt_at_)) return true;
+  full_until_ = now + kSearchEvery;
+  return false;
+}
+
+absl::Status ProducerTracker::rebuild() {
+  snapshot_base_ = log().active_segment_base();
+  const auto recover = [this] {
+    rebuilt_at_ = replica_.clock().wall();
+    return derived_.recover(log(), rebuilt_at_, replica_.transactions_enabled());
+  };
+  absl::Status rebuilt = recover();
+  // The log's own recovery reads only its end. Once damage is a gap, the replay goes around it.
+  // A snapshot may name such damage too, and then nothing else starts its repair.
+  while ((absl::IsDataLoss(rebuilt) || (rebuilt.ok() && has_skipped_damage())) &&
+         !planted("partition: unknown damage stops the replay") &&
+         log().locate_damage().value_or(false)) {
+    if (DamageListener* listener = replica_.environment().damage) {
+      listener->read_failed(replica_.context().id);
+    }
+    rebuilt = recover();
+  }
+  rebuild_pending_ = !rebuilt.ok();
+  return rebuilt;
+}
+
+absl::StatusOr<bool> ProducerTracker::read_repaired() {
+  if (!rebuild_pending_ && !derived_.has_skipped_damage()) return false;
+  if (rebuild_pending_) {
+    RETURN_IF_ERROR(rebuild());
+    return true;
+  }
+  const absl::Status read = derived_.read_repaired(log(), replica_.clock().wall());
+  rebuild_pending_ = !read.ok();
+  RETURN_IF_ERROR(read);
+  return true;
+}
+
+bool ProducerTracker::is_affected_by_patch(bool transactional) const {
+  if (!replica_.settings().compacted || planted("transactions: a repair keeps the old state")) {
+    return false;
+  }
+  return transactional || state().has_transactional_producer();
+}
+
+absl::Status ProducerTracker::reread_transactions() {
+  log_truncated();
+  const ProducerState before = state();
+  const bool complete = !rebuild_pending_ && !derived_.has_skipped_damage();
+  RETURN_IF_ERROR(rebuild());
+  derived_.producers().keep_from(before, /*open_transactions=*/complete);
+  snapshot(log().end());
+  return absl::OkStatus();
+}
+
+absl::StatusOr<uint64_t> ProducerTracker::restore_files(Offset segment, bool whole_log) {
+  if (rebuild_pending_) return 0;
+  std::vector<std::string> damaged;
+  if (whole_log) {
+    ASSIGN_OR_RETURN(damaged, log().restore_side_files());
+  }
+  const AbortedIndex::FileState index = derived_.aborted().check_file(log(), segment);
+  if (index != AbortedIndex::FileState::kSound) {
+    damaged.push_back(storage::offset_path(log().directory(), segment, storage::kTxnIndexSuffix));
+  }
+  for (const std::string& path : damaged) LOG(WARNING) << path << " is damaged: it is replaced";
+  if (index == AbortedIndex::FileState::kLost) RETURN_IF_ERROR(rebuild());
+  if (!damaged.empty()) snapshot(log().end());
+  return damaged.size();
+}
+
+absl::Status ProducerTracker::tick() {
+  derived_.producers().expire(replica_.clock().wall(),
+                              std::chrono::duration_cast<std::chrono::milliseconds>(
+                                  replica_.environment().producer_expiry));
+  derived_.aborted().drop_below(log().start());
+  // The newest part of the index stays in memory, and is written whole.
+  const bool large =
+      derived_.aborted().newest_count(log().active_segment_base()) >= AbortedIndex::kMaxCached;
+  return large ? log().roll_now() : absl::OkStatus();
+}
+
+// ---- Transactions ----
+
+Offset ProducerTracker::last_stable(Offset committed) const {
+  if (rebuild_pending_) return std::min(committed, log().start());
+  return derived_.last_stable(log(), committed);
+}
+
+absl::StatusOr<storage::AbortedLookup> ProducerTracker::aborted(Offset from, Offset to) {
+  auto found = derived_.aborted().overlapping(log(), from, to);
+  if (absl::IsDataLoss(found.status())) {
+    LOG(WARNING) << replica_.context() << ": " << found.status().message()
+                 << "; rebuilding it from the log";
+    RETURN_IF_ERROR(rebuild());
+    snapshot(log().end());
+    found = derived_.aborted().overlapping(log(), from, to);
+  }
+  RETURN_IF_ERROR(found.status());
+  return storage::AbortedLookup(*std::move(found));
+}
+
+void ProducerTracker::settle() {
+  OpenTransactions& transactions = derived_.producers().transactions();
+  if (transactions.ended().empty() || !replica_.has_log()) return;
+  transactions.forget_committed(replica_.committed_end());
+}
+
+void ProducerTracker::aborts_compacted(const std::vector<Offset>& segments) {
+  bool dropped = false;
+  for (const Offset base : segments) dropped |= derived_.aborted().drop_segment(base);
+  if (dropped) snapshot(log().end());
+}
+
+void ProducerTracker::add_to(PartitionView& view) const {
+  view.last_stable_offset = replica_.has_log() ? last_stable() : view.high_watermark;
+  const OpenTransactions& transactions = state().transactions();
+  view.open_transactions = transactions.open_count();
+  if (const std::optional<Offset> first = transactions.first_open()) {
+    const auto age = replica_.clock().wall() - transactions.at(*first).since;
+    view.oldest_transaction_age = std::max(age, std::chrono::milliseconds(0));
+  }
+}
+
+// ---- Snapshots ----
+
+uint64_t ProducerTracker::appended(std::string_view batches, Offset first, bool copied) {
+  CHECK(!rebuild_pending_) << "append without producer state";
+  uint64_t bytes = 0;
+  const Offset active = log().active_segment_base();
+  kafka::BatchStream stream(batches);
+  Offset at = first;
+  while (std::optional<kafka::BatchView> batch = stream.next()) {
+    if (at >= log().end()) break;  // left for the next fetch
+    // A snapshot belongs to the beginning of a segment: the state before its first batch.
+    if (active != snapshot_base_ && at >= active) snapshot(at);
+    derived_.apply(log(), *batch, at, replica_.clock().wall(),
+                   copied ? batch->leader_epoch() : log().last_epoch());
+    // The first batch from the leader may begin before this log's previous end.
+    at = copied ? batch->next_offset() : advance(at, int64_t{batch->last_offset_delta()} + 1);
+    bytes += batch->size();
+  }
+  snapshot_base_ = active;
+  return bytes;
+}
+
+void ProducerTracker::log_restarted() {
+  derived_.clear();
+  rebuild_pending_ = false;
+  newest_snapshot_ = Offset{0};
+  snapshot_base_ = log().active_segment_base();
+}
+
+void ProducerTracker::before_log_start_moves(Offset to) {
+  // Otherwise a restart would lose the producers whose records are all deleted.
+  if (state().size() > 0 && to > newest_snapshot_) snapshot(log().end());
+}
+
+void ProducerTracker::before_close() {
+  if (log().end() != snapshot_at_ || state().size() > 0) snapshot(log().end());
+}
+
+void ProducerTracker::at_checkpoint(uint64_t appended_bytes) {
+  CHECK_GE(appended_bytes, snapshot_bytes_);
+  if (replica_.is_out_of_service()) return;
+  if (appended_bytes - snapshot_bytes_ < replica_.environment().rescan_bytes) return;
+  snapshot_bytes_ = appended_bytes;
+  snapshot(log().end());
+}
+
+void ProducerTracker::snapshot(Offset at) {
+  if (rebuild_pending_) return;
+  snapshot_base_ = log().active_segment_base();
+  snapshot_at_ = newest_snapshot_ = at;
+  // A snapshot only speeds up the next start, so a failure is only logged.
+  if (absl::Status status = derived_.write_snapshot(log(), at, replica_.core().high_watermark());
+      !status.ok()) {
+    LOG(WARNING) << replica_.context() << ": writing a producer snapshot: " << status.message();
+  }
+}
+
+}  // namespace barnabas::partition

@@ -1,0 +1,113 @@
+#include "broker/partition/shell/compaction_job.h"
+
+#include <absl/strings/match.h>
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/probe.h"
+
+namespace barnabas::partition {
+
+std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTracker& producers,
+                                                 Offset all_compacted_to, Outcome& outcome) {
+  if (replica.is_out_of_service() || !replica.settings().compacted) return std::nullopt;
+  CompactionJob job;
+  job.rules_ = {.dirty_share = replica.settings().min_cleanable_dirty_ratio,
+                .lag_min_ms = replica.settings().min_compaction_lag_ms,
+                .lag_max_ms = replica.settings().max_compaction_lag_ms,
+                .tombstone_keep_ms = replica.settings().delete_retention_ms};
+  const metadata::TopicSettings& settings = replica.settings();
+  // Earlier releases cannot complete a merge that a crash has interrupted.
+  if (replica.verified_data()) {
+    job.rules_.merged_bytes_max = static_cast<uint64_t>(settings.segment_bytes);
+  }
+  job.rules_.merge_only_emptied =
+      settings.deletes && (settings.retention_ms >= 0 || settings.retention_bytes >= 0);
+  // A record must not replace older values while it may still be truncated (uncommitted) or aborted
+  // (in an open transaction).
+  Offset limit = replica.committed_end();
+  if (!planted("transactions: compaction passes the last stable offset")) {
+    limit = producers.last_stable(limit);
+  }
+  // A damaged record may be the one that a later tombstone has to remove.
+  if (const auto gap = replica.log().next_gap(Offset{0}))
+    limit = std::min(limit, gap->begin.offset);
+  absl::StatusOr<std::optional<storage::CompactionPlan>> plan =
+      replica.log().compaction_plan(job.rules_, limit, replica.clock().wall());
+  if (!plan.ok()) replica.read_failed(plan.status(), "planning compaction", outcome);
+  if (!plan.ok() || !plan->has_value()) return std::nullopt;
+  job.plan_ = **std::move(plan);
+  absl::StatusOr<storage::AbortedLookup> aborted =
+      producers.aborted(job.plan_.segments.front().base, job.plan_.segments.back().end);
+  if (!aborted.ok()) {
+    replica.read_failed(aborted.status(), "planning compaction", outcome);
+    return std::nullopt;
+  }
+  job.aborted_ = *std::move(aborted);
+  for (storage::ClosedSegment& segment : job.plan_.segments) {
+    segment.has_aborts = producers.has_aborts_in(segment.base);
+  }
+  job.all_compacted_to_ = all_compacted_to;
+  // A replica that misses a tombstone would keep the deleted value. Followers report their
+  // compaction progress only from the feature level that enables transactions.
+  if (replica.transactions_enabled() &&
+      !planted("partition: compaction removes a tombstone that a replica needs")) {
+    job.tombstones_go_below_ = all_compacted_to;
+  }
+  job.producer_ends_ = producers.state().ends();
+  return job;
+}
+
+absl::StatusOr<storage::CompactionResult> CompactionJob::run(
+    const PartitionContext& context, storage::Disk& disk, size_t keys_bytes_max,
+    absl::FunctionRef<absl::StatusOr<bool>(const storage::ClosedSegment&)> replace,
+    absl::FunctionRef<bool()> stopped) const {
+  absl::StatusOr<storage::CompactionResult> done =
+      storage::compact({.disk = disk,
+                        .plan = plan_,
+                        .rules = rules_,
+                        .now = context.environment.clock.wall(),
+                        .keys_bytes_max = keys_bytes_max,
+                        .producer_ends = producer_ends_,
+                        .replace = replace,
+                        .stopped = stopped,
+                        .aborted = &aborted_,
+                        .all_compacted_to = all_compacted_to_,
+                        .remove_tombstones_below = tombstones_go_below_});
+  if (!done.ok() || done->compacted_to == kNoOffset) return done;
+  LOG(INFO) << context << " is compacted up to offset " << done->compacted_to << ": "
+            << done->bytes_before << " bytes became " << done->bytes_after;
+  return done;
+}
+
+absl::StatusOr<bool> CompactionJob::replace_segment(Replica& replica,
+                                                    const storage::ClosedSegment& segment) const {
+  if (replica.is_out_of_service()) return false;
+  return replica.log().replace_segment(plan_, segment);
+}
+
+void CompactionJob::succeeded(Replica& replica, ProducerTracker& producers,
+                              const storage::CompactionResult& result) const {
+  CHECK_NE(result.compacted_to, kNoOffset);
+  if (!replica.has_log() || !replica.log().is_valid(plan_)) return;
+  replica.log().compacted(plan_, result.compacted_to);
+  if (!replica.is_out_of_service()) producers.aborts_compacted(result.without_aborts);
+}
+
+bool CompactionJob::failed(Replica& replica, const absl::Status& status, Outcome& outcome) const {
+  // Retention, truncation and topic deletion may remove or shorten files during the job.
+  if (replica.is_out_of_service() || !replica.log().is_valid(plan_) || absl::IsNotFound(status)) {
+    return false;
+  }
+  for (const storage::ClosedSegment& segment : plan_.segments) {
+    if (absl::IsDataLoss(status) && absl::StrContains(status.message(), segment.path)) {
+      replica.log().suspect(segment.base);
+    }
+  }
+  replica.read_failed(status, "compaction", outcome);
+  return true;
+}
+
+}  // namespace barnabas::partition

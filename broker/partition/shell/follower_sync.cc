@@ -1,0 +1,392 @@
+#include "broker/partition/shell/follower_sync.h"
+
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+
+#include <algorithm>
+
+#include "common/probe.h"
+#include "common/status.h"
+
+namespace barnabas::partition {
+
+using kafka::ErrorCode;
+
+namespace {
+
+// A fetch from here always diverges: the leader returns the epoch's end and records no progress.
+constexpr Offset kBeyondEveryLog{INT64_MAX / 2};
+constexpr char kMayDiffer[] = "it cannot be continued after an unclean election or a move";
+
+// True for a single small batch, whose producer is probably waiting for the acknowledgement.
+bool is_single_small_batch(std::string_view records) {
+  constexpr size_t kSmall = 16 * 1024;
+  if (records.empty() || records.size() > kSmall) return false;
+  const absl::StatusOr<kafka::BatchView> first = kafka::BatchView::parse(records);
+  return first.ok() && first->size() == records.size();
+}
+
+bool has_transactional_batch(std::string_view records) {
+  for (kafka::BatchStream batches(records); const auto batch = batches.next();) {
+    if (batch->transactional()) return true;
+  }
+  return false;
+}
+
+bool is_coordinator_topic(std::string_view name) {
+  return name == "__consumer_offsets" || name == "__transaction_state" ||
+         name == "__share_group_state";
+}
+
+bool has_only_markers(std::string_view records) {
+  for (kafka::BatchStream batches(records); const auto batch = batches.next();) {
+    if (!batch->control()) return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+bool FollowerSync::follows(BrokerId leader) const {
+  return replica_.has_log() && core_.role() == Role::kFollowing && core_.leader() == leader;
+}
+
+void FollowerSync::settle(Outcome& outcome) {
+  if (outcome.effects.role_changed) {
+    reported_.reset();
+    reported_compacted_to_ = all_compacted_to_ = Offset{0};
+    discard_pending_ = false;
+  }
+  if (core_.leader_epoch() != kNoLeaderEpoch) {
+    const bool missed_states =
+        !seen_epoch_.has_value() || core_.partition_epoch() > seen_epoch_->next();
+    seen_epoch_ = core_.partition_epoch();
+    // The replica may have been removed and added again. Compaction did not wait for it meanwhile.
+    if (outcome.effects.role_changed && missed_states &&
+        core_.state().is_adding(replica_.environment().self) &&
+        !planted("partition: a replica that is added again keeps its log")) {
+      maybe_added_again_ = true;
+    }
+  }
+  if (core_.leading() || core_.has_agreed()) compaction_in_doubt_ = maybe_added_again_ = false;
+  if (outcome.effects.role_changed || outcome.follower_news) outcome.news = news_.lock();
+}
+
+bool FollowerSync::may_be_elected() const {
+  const BrokerId self = replica_.environment().self;
+  return core_.state().is_in_sync(self) || std::ranges::count(core_.state().eligible, self) > 0;
+}
+
+bool FollowerSync::missed_unclean_election() const {
+  return core_.lineage().value_or(Lineage{0}) < core_.state().lineage;
+}
+
+// Whether the log may differ from the leader's although their epochs agree.
+bool FollowerSync::must_discard() const {
+  if (core_.has_agreed() || may_be_elected()) return false;
+  const bool empty = log().start() == log().end();
+  if (empty && log().last_epoch() == kNoLeaderEpoch && producers_.state().size() == 0) return false;
+  const bool compacted = replica_.settings().compacted || log().compacted_to() > log().start();
+  // An empty log has no record to compare, but it still has producers and transactions.
+  const bool lost_history =
+      missed_unclean_election() &&
+      (compacted || (empty && !planted("partition: a follower never goes below its log start"))) &&
+      !planted("partition: only epochs are compared after an unclean election");
+  // The topic may have been compacted while the replica was away, and its marker removed.
+  const bool may_hang = maybe_added_again_ && producers_.state().transactions().open_count() > 0;
+  return lost_history || may_hang || (compacted && (compaction_in_doubt_ || maybe_added_again_));
+}
+
+// When a log is discarded, only the records that the leader lacks are kept (S31).
+bool FollowerSync::must_find_divergence() const {
+  return (discard_pending_ || must_discard()) && kept_tail_.is_due() &&
+         log().epoch_before(log().end()) != kNoLeaderEpoch;
+}
+
+std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const {
+  if (!follows(leader)) return std::nullopt;
+  // S20: a write to a full page cache would block the loop. The flush wakes the fetcher again.
+  if (flush_.unflushed_bytes() > replica_.environment().unflushed_bytes_max) return std::nullopt;
+  FetchPosition position{
+      core_.leader_epoch(),   log().end(),       log().epoch_before(log().end()), log().start(),
+      core_.high_watermark(), core_.has_agreed()};
+  if (must_find_divergence()) {
+    position.offset = kBeyondEveryLog;
+  } else if (must_discard()) {
+    // Without an epoch the fetch proves nothing, so the leader cannot add this log to the ISR.
+    position.last_epoch = kNoLeaderEpoch;
+  }
+  position.durable = core_.durable();
+  position.on_disk = position.durable && position.agreed && !flush_.restart_pending() &&
+                     log().durable_end() == log().end();
+  return position;
+}
+
+std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosition& asked,
+                                                const FetchedData& data, Outcome& outcome) {
+  if (!follows(leader) || core_.leader_epoch() != asked.leader_epoch) return std::nullopt;
+  const bool finding = asked.offset == kBeyondEveryLog;
+  const bool fits =
+      finding ? must_find_divergence() && asked.last_epoch == log().epoch_before(log().end())
+              : log().end() == asked.offset;
+  if (!fits) return std::nullopt;
+  const bool beyond = data.error == ErrorCode::kOffsetOutOfRange;
+  if (data.error != ErrorCode::kNone && !beyond) return AfterFetch::kWait;
+  const Offset leader_start = data.log_start != kNoOffset ? data.log_start : log().start();
+  if (finding) {
+    if (!data.diverging.has_value()) {
+      // The leader has deleted the epoch. That trim or retention covers the older records here too.
+      if (const auto later = keep_tail(leader_start, outcome)) return *later;
+    } else if (agreement_end(*data.diverging) < log().end()) {
+      return truncate_to_agreement(data, outcome);
+    }
+    return discard_now(leader_start, kMayDiffer, outcome);
+  }
+  if (asked.last_epoch == kNoLeaderEpoch) {
+    if (must_discard()) return discard(leader_start, kMayDiffer, outcome);
+    if (log().epoch_before(log().end()) != kNoLeaderEpoch) return std::nullopt;  // not compared
+  }
+  if (beyond) return out_of_range(asked, data.log_start, outcome);
+  if (data.diverging.has_value()) return truncate_to_agreement(data, outcome);
+  // The checkpoint must not name the new lineage while a crash can bring the old log back.
+  if (flush_.restart_pending() && missed_unclean_election()) return AfterFetch::kWait;
+  return append_fetched(asked, data, outcome);
+}
+
+// KIP-101 and KIP-279: `leader_end` is where the last shared epoch ends in the leader's log.
+// Truncate there, or at the end of our largest epoch that is not above that one.
+Offset FollowerSync::agreement_end(const storage::EpochEnd& leader_end) const {
+  const storage::EpochEnd own = log().epoch_end(leader_end.epoch);
+  if (own.epoch == leader_end.epoch) return std::min(leader_end.end, own.end);
+  return own.end != kNoOffset ? own.end : leader_end.end;
+}
+
+AfterFetch FollowerSync::truncate_to_agreement(const FetchedData& data, Outcome& outcome) {
+  Offset to = agreement_end(*data.diverging);
+  if (planted("partition: a follower never goes below its log start")) {
+    to = std::max(to, log().start());
+  }
+  if (to >= log().end()) return AfterFetch::kWait;
+  to = kept_tail_.next_cut(to);
+  if (to < core_.high_watermark() &&
+      !planted("partition: only epochs are compared after an unclean election")) {
+    compaction_in_doubt_ = true;
+  }
+  if (const auto later = keep_tail(to, outcome)) return *later;
+  if (to < log().start()) {
+    if (!check_truncation(to, outcome).ok()) return AfterFetch::kWait;
+    return discard_now(data.log_start != kNoOffset ? data.log_start : to,
+                       "it diverges below its own log start", outcome);
+  }
+  if (absl::Status status = truncate(to, outcome); !status.ok()) {
+    if (core_.role() != Role::kFenced) replica_.log_failed(status, "truncating", outcome);
+    return AfterFetch::kWait;
+  }
+  return AfterFetch::kGoOn;
+}
+
+std::optional<AfterFetch> FollowerSync::keep_tail(Offset from, Outcome& outcome) {
+  const absl::StatusOr<bool> kept = kept_tail_.keep(from);
+  if (kept.ok()) return *kept ? std::nullopt : std::optional(AfterFetch::kGoOn);
+  replica_.log_failed(kept.status(), "keeping a copy of truncated records", outcome);
+  return AfterFetch::kWait;
+}
+
+absl::Status FollowerSync::check_truncation(Offset to, Outcome& outcome) {
+  CHECK(core_.role() == Role::kFollowing);
+  if (core_.may_truncate(to)) return absl::OkStatus();
+  std::string trouble =
+      absl::StrCat("the leader of epoch ", core_.leader_epoch().value(),
+                   " has another record below offset ", log().end().value(), " and truncation to ",
+                   to.value(), " would drop committed records: the high watermark is ",
+                   core_.high_watermark().value(), " and no unclean election has happened since");
+  replica_.fence(trouble, outcome);
+  return absl::FailedPreconditionError(trouble);
+}
+
+absl::Status FollowerSync::truncate(Offset to, Outcome& outcome) {
+  RETURN_IF_ERROR(check_truncation(to, outcome));
+  // Recovery trusts the log below the recovery point, so lower the point first.
+  RETURN_IF_ERROR(recovery_point_.lower_for_truncation(to));
+  LOG(INFO) << replica_.context() << ": truncating from " << log().end() << " to " << to
+            << ", where the leader of epoch " << core_.leader_epoch() << " has other records";
+  if (absl::Status status = log().truncate(to); !status.ok()) return status;
+  reached("partition: a follower cut its log where it diverged");
+  core_.truncated(log().end());
+  reported_.reset();
+  producers_.log_truncated();
+  outcome.dirty = true;
+  if (planted("partition: remembers what producers wrote and truncation took")) {
+    return absl::OkStatus();
+  }
+  return producers_.rebuild();
+}
+
+// False: the disk is below log.dirs.free.min.bytes. Markers and the coordinators' topics pass, as
+// they do on a leader.
+bool FollowerSync::take_room(std::string_view records) {
+  std::atomic<int64_t>* const room = replica_.environment().disk_room;
+  if (room == nullptr || planted("partition: a follower ignores the free-space floor")) return true;
+  if (room->load(std::memory_order_relaxed) <= 0) {
+    return is_coordinator_topic(replica_.context().topic) || has_only_markers(records);
+  }
+  room->fetch_sub(static_cast<int64_t>(records.size()), std::memory_order_relaxed);
+  return true;
+}
+
+AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const FetchedData& data,
+                                        Outcome& outcome) {
+  // Do this first: advancing the log start may free the space that the append needs.
+  log_start_.want(data.log_start);
+  // A follower without room keeps fetching, to learn the high watermark and the log start.
+  const bool no_room = !data.records.empty() && !take_room(data.records);
+  if (!data.records.empty() && !no_room) {
+    // The leader may learn before this broker that the feature level is finalized.
+    if (!replica_.transactions_enabled() && has_transactional_batch(data.records)) {
+      return AfterFetch::kWait;
+    }
+    if (const absl::Status known = producers_.ensure_rebuilt(); !known.ok()) {
+      replica_.log_failed(known, "reading what producers wrote", outcome);
+      return AfterFetch::kWait;
+    }
+    if (absl::Status status = begin_with(data.records, outcome); !status.ok()) {
+      replica_.log_failed(status, "starting anew", outcome);
+      return AfterFetch::kWait;
+    }
+    absl::StatusOr<storage::Appended> appended =
+        log().append_as_follower(data.records, replica_.clock().wall());
+    if (!appended.ok()) {
+      // The batches were corrupted in transit or do not continue this log. Nothing was appended.
+      const bool bad_bytes = appended.status().code() == absl::StatusCode::kDataLoss ||
+                             appended.status().code() == absl::StatusCode::kInvalidArgument;
+      if (bad_bytes) {
+        LOG(WARNING) << replica_.context() << ": what leader " << core_.leader()
+                     << " sent does not continue the log: " << appended.status().message();
+      } else {
+        replica_.log_failed(appended.status(), "appending what the leader sent", outcome);
+      }
+      return AfterFetch::kWait;
+    }
+    replica_.append_succeeded();
+    const uint64_t bytes = producers_.appended(data.records, appended->first, /*copied=*/true);
+    if (bytes > 0) flush_.appended(bytes, outcome);
+  }
+  if (asked.on_disk) {
+    reported_ = DurableReport{asked.leader_epoch, asked.offset, asked.last_epoch, asked.log_start};
+  }
+  core_.agreed(replica_.log_view(), data.high_watermark, outcome.effects);
+  // A new leader knows no durable ends, so the first agreement in an epoch makes a report due even
+  // if nothing is left to flush.
+  if (!reported_.has_value() && core_.reports_durable_end()) outcome.follower_news = true;
+  if (no_room) return AfterFetch::kWait;
+  return core_.durable() && is_single_small_batch(data.records) ? AfterFetch::kContinueAfterFlush
+                                                                : AfterFetch::kGoOn;
+}
+
+// The leader cannot continue this log (must_start_again() in replica_reads.cc).
+AfterFetch FollowerSync::out_of_range(const FetchPosition& asked, Offset leader_start,
+                                      Outcome& outcome) {
+  if (leader_start == kNoOffset) return AfterFetch::kWait;
+  if (leader_start > asked.offset) {
+    return discard(leader_start, "the leader has deleted the records that follow", outcome);
+  }
+  // The leader's log is older than this one, and says nothing about it.
+  if (asked.last_epoch > asked.leader_epoch) return AfterFetch::kWait;
+  if (leader_start < log().start()) {
+    if (may_be_elected() && !core_.may_truncate(leader_start)) return AfterFetch::kWait;
+    return discard(leader_start, "the leader has records that were deleted here", outcome);
+  }
+  if (leader_start < asked.offset || log().start() == log().end()) return AfterFetch::kWait;
+  if (core_.high_watermark() >= log().end() && !missed_unclean_election()) {
+    // Everything here is committed, so its producers and transactions are still the leader's.
+    log_start_.want(leader_start);
+    return AfterFetch::kWait;
+  }
+  return discard(leader_start, "the leader has deleted the records to compare it with", outcome);
+}
+
+AfterFetch FollowerSync::discard(Offset leader_start, const char* why, Outcome& outcome) {
+  discard_pending_ = true;
+  if (must_find_divergence()) return AfterFetch::kGoOn;
+  if (const auto later = keep_tail(leader_start, outcome)) return *later;
+  return discard_now(leader_start, why, outcome);
+}
+
+AfterFetch FollowerSync::discard_now(Offset leader_start, const char* why, Outcome& outcome) {
+  LOG(INFO) << replica_.context() << ": starting anew at " << leader_start
+            << ", the leader's log start; this log held " << log().start() << " to " << log().end()
+            << ", and " << why;
+  if (absl::Status status = start_anew(leader_start, outcome); !status.ok()) {
+    replica_.log_failed(status, "starting anew", outcome);
+    return AfterFetch::kWait;
+  }
+  return AfterFetch::kGoOn;
+}
+
+absl::Status FollowerSync::start_anew(Offset at, Outcome& outcome) {
+  // A crash may leave the old log with the lower start. Its snapshots lack the transactions there.
+  if (at < log().start()) RETURN_IF_ERROR(log().drop_snapshots());
+  RETURN_IF_ERROR(recovery_point_.lower_for_restart(at));
+  RETURN_IF_ERROR(log().restart_at(at));
+  core_.truncated(at);
+  producers_.log_restarted();
+  discard_pending_ = false;
+  reported_.reset();
+  flush_.log_restarted(outcome);
+  return absl::OkStatus();
+}
+
+// A leader's log may start in the middle of a batch, which it serves whole. An empty log that is to
+// continue there begins with that batch, and then starts where the leader's does.
+absl::Status FollowerSync::begin_with(std::string_view records, Outcome& outcome) {
+  if (log().start() != log().end()) return absl::OkStatus();
+  const absl::StatusOr<kafka::BatchView> first = kafka::BatchView::parse(records);
+  if (!first.ok() || first->base_offset() >= log().end() || first->last_offset() < log().end()) {
+    return absl::OkStatus();
+  }
+  reached("partition: a log begins in the middle of a batch");
+  return start_anew(first->base_offset(), outcome);
+}
+
+// ---- Reports ----
+
+bool FollowerSync::has_compaction_news() const {
+  return log().compacted_to() != reported_compacted_to_ && replica_.transactions_enabled();
+}
+
+void FollowerSync::tick(Outcome& outcome) const {
+  if (follows(core_.leader()) && has_compaction_news()) outcome.follower_news = true;
+}
+
+std::optional<DurableReport> FollowerSync::report_due(BrokerId leader) const {
+  if (!follows(leader) || !core_.has_agreed() || flush_.restart_pending()) return std::nullopt;
+  // In `replicated` mode the leader needs no durable end, but may wait for the log start offset.
+  const Offset told_start = reported_.has_value() ? reported_->log_start : Offset{0};
+  if (!core_.reports_durable_end() && log().start() == told_start && !has_compaction_news())
+    return std::nullopt;
+  const Offset durable_end = log().durable_end();
+  DurableReport due{core_.leader_epoch(), durable_end, log().epoch_before(durable_end),
+                    log().start()};
+  if (has_compaction_news()) due.compacted_to = log().compacted_to();
+  if (reported_ == due) return std::nullopt;
+  return due;
+}
+
+bool FollowerSync::report_answered(BrokerId leader, const DurableReport& sent,
+                                   const DurableReportAnswer& answer, Outcome& outcome) {
+  if (!follows(leader) || core_.leader_epoch() != sent.leader_epoch ||
+      answer.error != ErrorCode::kNone) {
+    return false;
+  }
+  // A truncation since the report was sent invalidates it.
+  if (sent.durable_end <= log().durable_end()) {
+    reported_ = sent;
+    reported_->compacted_to = kNoOffset;
+  }
+  if (sent.compacted_to != kNoOffset) reported_compacted_to_ = sent.compacted_to;
+  all_compacted_to_ = std::max(answer.all_compacted_to, Offset{0});
+  core_.told_high_watermark(answer.leader_epoch, answer.high_watermark, outcome.effects);
+  return true;
+}
+
+}  // namespace barnabas::partition

@@ -1,0 +1,316 @@
+#include "broker/partition/shell/leader_appender.h"
+
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/probe.h"
+
+namespace barnabas::partition {
+
+using kafka::ErrorCode;
+
+LeaderAppender::LeaderAppender(Replica& replica, ProducerTracker& producers, FlushProgress& flush,
+                               FetchWaiters& waiters, Traffic& traffic)
+    : replica_(replica),
+      core_(replica.core()),
+      producers_(producers),
+      flush_(flush),
+      waiters_(waiters),
+      traffic_(traffic) {
+  if (log().end() == Offset{0}) refused_.log_begins(replica_.clock().now());
+}
+
+std::optional<ProduceAnswer> LeaderAppender::reject_early(const Buffer& records, int16_t acks) {
+  std::string message;
+  const ErrorCode error = refusal(acks, message);
+  if (error == ErrorCode::kNone) return std::nullopt;
+  const absl::StatusOr<kafka::BatchView> batch = kafka::BatchView::parse(records.view());
+  if (batch.ok()) remember_refused(*batch, error);
+  return failed_produce(error, std::move(message));
+}
+
+// Returns the error that prevents any append now, or kNone.
+ErrorCode LeaderAppender::refusal(int16_t acks, std::string& message) const {
+  if (replica_.is_out_of_service()) {
+    if (!replica_.has_log()) return ErrorCode::kUnknownTopicOrPartition;
+    message = absl::StrCat("this replica is out of service: ", core_.trouble());
+    return ErrorCode::kKafkaStorageError;
+  }
+  if (!core_.leading()) return ErrorCode::kNotLeaderOrFollower;
+  if (acks == -1 && !core_.enough_in_sync()) {
+    reached("partition: too few in sync to accept anything");
+    message = absl::StrCat(core_.in_sync_count(), " replicas are in sync, min.insync.replicas is ",
+                           core_.min_in_sync());
+    return ErrorCode::kNotEnoughReplicas;
+  }
+  if (flush_.unflushed_bytes() > replica_.environment().unflushed_bytes_max) {
+    message = absl::StrCat("the disk is behind: ", flush_.unflushed_bytes(),
+                           " bytes wait to be made durable, the limit is ",
+                           replica_.environment().unflushed_bytes_max);
+    return ErrorCode::kKafkaStorageError;
+  }
+  return ErrorCode::kNone;
+}
+
+void LeaderAppender::remember_refused(const kafka::BatchView& batch, ErrorCode error) {
+  refused_.note(batch, error, producers_.state().next_sequence(batch), replica_.clock().now());
+}
+
+ProduceAnswer LeaderAppender::failed_produce(ErrorCode error, std::string message) const {
+  ProduceAnswer answer;
+  answer.error = error;
+  answer.message = std::move(message);
+  if (error == ErrorCode::kNotLeaderOrFollower) answer.leader = replica_.hint();
+  return answer;
+}
+
+std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
+                                                    const TransactionGuard* guard, int16_t acks,
+                                                    Instant deadline, Executor& loop,
+                                                    ProduceDone& done, Outcome& outcome) {
+  std::string message;
+  const kafka::BatchView batch = checked.batch();
+  if (ErrorCode error = refusal(acks, message); error != ErrorCode::kNone) {
+    remember_refused(batch, error);
+    return failed_produce(error, std::move(message));
+  }
+  if (const absl::Status known = producers_.ensure_rebuilt(); !known.ok()) {
+    replica_.log_failed(known, "reading what producers wrote", outcome);
+    remember_refused(batch, ErrorCode::kKafkaStorageError);
+    return failed_produce(ErrorCode::kKafkaStorageError, std::string(known.message()));
+  }
+  std::optional<ProducedBatch> duplicate;
+  if (auto error = reject_batch(batch, guard, duplicate)) return error;
+
+  ProduceAnswer answer;
+  Offset end;
+  if (duplicate.has_value()) {
+    reached("partition: a duplicate was recognised");
+    answer.log_start = log().start();
+    answer.base_offset = duplicate->first_offset();
+    answer.log_append_time_ms = duplicate->timestamp_ms;
+    end = duplicate->last_offset.next();
+    if (planted("partition: a duplicate is answered at once")) return answer;
+  } else {
+    answer = write(checked.bytes, end, outcome);
+    if (answer.error == ErrorCode::kKafkaStorageError) remember_refused(batch, answer.error);
+    if (answer.error != ErrorCode::kNone) return answer;
+    if (guard != nullptr) producers_.note_verified(*guard);
+    traffic_.records_in.add(batch.record_count());
+    traffic_.bytes_in.add(static_cast<int64_t>(checked.bytes.size()));
+    if (checked.log_append_time) answer.log_append_time_ms = batch.max_timestamp();
+  }
+  return acknowledge(std::move(answer), end, acks, deadline, loop, done, outcome);
+}
+
+std::optional<ProduceAnswer> LeaderAppender::reject_batch(const kafka::BatchView& batch,
+                                                          const TransactionGuard* guard,
+                                                          std::optional<ProducedBatch>& duplicate) {
+  const bool fits = guard == nullptr ? !batch.transactional()
+                                     : batch.transactional() && batch.has_producer() &&
+                                           batch.producer_id() == guard->producer &&
+                                           batch.producer_epoch() == guard->epoch;
+  if (!fits) {
+    return failed_produce(ErrorCode::kInvalidTxnState,
+                          "the batch does not belong to the request's transaction");
+  }
+  if (guard != nullptr && !guard->check_sequence) return reject(*guard);
+  const ProducerState& producers = producers_.state();
+  SequenceCheck sequence = producers.check(batch);
+  duplicate = sequence.duplicate;
+  if (duplicate.has_value()) return std::nullopt;
+  if (awaits_repair(batch)) {
+    remember_refused(batch, ErrorCode::kKafkaStorageError);
+    return failed_produce(ErrorCode::kKafkaStorageError,
+                          "damaged batches are being repaired, and may be this producer's");
+  }
+  if (!producers_.has_room_for(batch)) {
+    remember_refused(batch, ErrorCode::kRequestTimedOut);
+    return failed_produce(ErrorCode::kRequestTimedOut,
+                          absl::StrCat("the partition has ", producers.size(),
+                                       " producers that may still retry, which is the limit"));
+  }
+  const std::optional<int32_t> next = producers.next_sequence(batch);
+  if (guard != nullptr) {
+    if (auto error = reject(*guard)) {
+      if (kafka::is_retriable(error->error)) remember_refused(batch, error->error);
+      return error;
+    }
+    if (guard->version_2 && !next.has_value() && batch.base_sequence() != 0) {
+      sequence.error = ErrorCode::kOutOfOrderSequenceNumber;
+      sequence.message =
+          absl::StrCat("a transaction must begin with sequence 0, not ", batch.base_sequence());
+    }
+  }
+  if (const ErrorCode error = refused_.before(batch, next, replica_.clock().now());
+      error != ErrorCode::kNone) {
+    reached("partition: a batch came behind one that was refused");
+    return failed_produce(error, "an earlier batch of this producer was refused: it comes first");
+  }
+  if (may_have_overtaken(sequence)) {
+    return failed_produce(ErrorCode::kNotLeaderOrFollower,
+                          "this leader has not received an earlier batch of this producer yet");
+  }
+  if (sequence.error == ErrorCode::kNone ||
+      skips_only_lost_batches(batch.producer_id(), sequence)) {
+    sent_invalid_batch_.erase(batch.producer_id());
+    return std::nullopt;
+  }
+  reached("partition: a sequence was refused");
+  return failed_produce(sequence.error, std::move(sequence.message));
+}
+
+// A sequence error is fatal to a librdkafka producer, so accept a gap if a sole replica lost the
+// batch. The gap must have no other explanation, such as a batch that another leader lost or that
+// failed validation here: the client resends that batch, which would then be out of order.
+bool LeaderAppender::skips_only_lost_batches(ProducerId producer,
+                                             const SequenceCheck& sequence) const {
+  if (replica_.clock().now() < any_invalid_batch_until_ || sent_invalid_batch_.contains(producer)) {
+    return false;
+  }
+  return sequence.skipped > 0 && core_.state().replicas.size() == 1 &&
+         sequence.skipped <= producers_.lost_offsets_after(sequence.skipped_after);
+}
+
+void LeaderAppender::remember_invalid_batch(ProducerId producer, bool is_corrupt) {
+  const bool is_full = sent_invalid_batch_.size() >= RefusedSequences::kMostProducers;
+  if (is_full) sent_invalid_batch_.clear();
+  if (producer != kNoProducerId) sent_invalid_batch_.insert(producer);
+  if (is_corrupt || is_full) {
+    any_invalid_batch_until_ = replica_.clock().now() + RefusedSequences::kLongest;
+  }
+}
+
+// Damage that recovery skipped may hide this batch, or the one before it. The wait ends when the
+// other replicas have no good copy either. That result may date from before they were in sync, so
+// each leader epoch waits again.
+bool LeaderAppender::awaits_repair(const kafka::BatchView& batch) {
+  constexpr Duration kRepairWaitMin = std::chrono::seconds(15);
+  if (!producers_.has_skipped_damage() || !batch.has_producer() ||
+      core_.state().in_sync.size() < 2 ||
+      planted("partition: a leader trusts sequences beside unread damage")) {
+    return false;
+  }
+  const Instant now = replica_.clock().now();
+  if (std::exchange(repair_awaited_in_, core_.leader_epoch()) != core_.leader_epoch()) {
+    repair_awaited_until_ = now + kRepairWaitMin;
+  }
+  return now < repair_awaited_until_ || producers_.expects_repair();
+}
+
+ProduceAnswer LeaderAppender::write(std::string_view batch, Offset& end, Outcome& outcome) {
+  const Instant now = replica_.clock().now();
+  core_.before_append(log().end(), now);
+  log().expect_reads(core_.high_watermark());
+  absl::StatusOr<storage::Appended> appended =
+      log().append_as_leader(batch, core_.leader_epoch(), replica_.clock().wall());
+  // Client input must never take a replica out of service.
+  if (absl::IsInvalidArgument(appended.status())) {
+    return failed_produce(ErrorCode::kInvalidRecord, std::string(appended.status().message()));
+  }
+  if (!appended.ok()) {
+    replica_.log_failed(appended.status(), "appending", outcome);
+    return failed_produce(ErrorCode::kKafkaStorageError, std::string(appended.status().message()));
+  }
+  replica_.append_succeeded();
+  const uint64_t bytes = producers_.appended(batch, appended->first, /*copied=*/false);
+  core_.appended(replica_.log_view(), now, outcome.effects);
+  waiters_.wake_replicas(outcome);
+  flush_.appended(bytes, outcome);
+  end = appended->next;
+  ProduceAnswer answer;
+  answer.log_start = log().start();
+  answer.base_offset = appended->first;
+  return answer;
+}
+
+std::optional<ProduceAnswer> LeaderAppender::acknowledge(ProduceAnswer answer, Offset end,
+                                                         int16_t acks, Instant deadline,
+                                                         Executor& loop, ProduceDone& done,
+                                                         Outcome& outcome) {
+  if (acks == 0 || flush_limited(acks == -1 ? core_.high_watermark() : end) >= end) return answer;
+  if (planted("partition: answers when the leader has it")) return answer;
+  park(acks == -1 ? parked_ : unflushed_,
+       {end, deadline, &loop, std::move(done), std::move(answer)}, outcome);
+  return std::nullopt;
+}
+
+// ---- Parked requests ----
+
+// A producer's first batch at a new leader can overtake one that another broker refused or lost.
+// That gap is fatal to librdkafka before 2.3, so the error is retriable while the leader is new.
+bool LeaderAppender::may_have_overtaken(const SequenceCheck& sequence) const {
+  return sequence.gap_after.has_value() && *sequence.gap_after < core_.epoch_start() &&
+         replica_.clock().now() - led_since_ < RefusedSequences::kNewLog;
+}
+
+Offset LeaderAppender::flush_limited(Offset end) const {
+  return flush_.overdue() ? std::min(end, log().durable_end()) : end;
+}
+
+void LeaderAppender::park(ParkedProduces& queue, ParkedProduces::Parked parked, Outcome& outcome) {
+  CHECK_GT(parked.end, flush_limited(core_.high_watermark())) << "already committed";
+  if (!timer_at_.has_value() || parked.deadline < *timer_at_) {
+    timer_at_ = parked.deadline;
+    outcome.timer_loop = parked.loop;
+    outcome.timer_at = parked.deadline;
+  }
+  queue.park(std::move(parked));
+}
+
+void LeaderAppender::settle(Outcome& outcome) {
+  Effects& effects = outcome.effects;
+  if (core_.leading() && core_.leader_epoch() != led_epoch_) {
+    led_epoch_ = core_.leader_epoch();
+    led_since_ = replica_.clock().now();
+  }
+  if (effects.leadership_ended && !planted("partition: a parked produce outlives its epoch")) {
+    effects.leadership_ended = false;
+    const ProduceAnswer ended = failed_produce(
+        ErrorCode::kNotLeaderOrFollower, "the leadership ended before the records were committed");
+    parked_.fail_all(ended, outcome.deliveries);
+    unflushed_.fail_all(ended, outcome.deliveries);
+  }
+  if (!core_.leading() || !replica_.has_log()) return;
+  if (!parked_.empty()) parked_.release(flush_limited(core_.high_watermark()), outcome.deliveries);
+  if (!unflushed_.empty()) unflushed_.release(flush_limited(log().end()), outcome.deliveries);
+}
+
+void LeaderAppender::fail_due(Instant now, Outcome& outcome) {
+  parked_.fail_due(now, timed_out(), outcome.deliveries);
+  if (unflushed_.empty()) return;
+  unflushed_.fail_due(now,
+                      failed_produce(ErrorCode::kRequestTimedOut,
+                                     "appended, but not synced in time (flush.messages)"),
+                      outcome.deliveries);
+}
+
+ProduceAnswer LeaderAppender::timed_out() const {
+  if (!core_.enough_in_sync()) {
+    return failed_produce(
+        ErrorCode::kNotEnoughReplicasAfterAppend,
+        absl::StrCat("appended, but only ", core_.in_sync_count(),
+                     " replicas are in sync and min.insync.replicas is ", core_.min_in_sync()));
+  }
+  return failed_produce(ErrorCode::kRequestTimedOut,
+                        "appended, but not on all in-sync replicas within the request's time");
+}
+
+void LeaderAppender::deadline_passed(Executor& loop, Instant at, Outcome& outcome) {
+  fail_due(replica_.clock().now(), outcome);
+  if (timer_at_ == at) {
+    timer_at_ = parked_.earliest_deadline();
+    if (const std::optional<Instant> other = unflushed_.earliest_deadline()) {
+      timer_at_ = std::min(*other, timer_at_.value_or(*other));
+    }
+    if (timer_at_.has_value()) {
+      outcome.timer_loop = &loop;
+      outcome.timer_at = *timer_at_;
+    }
+  }
+}
+
+}  // namespace barnabas::partition

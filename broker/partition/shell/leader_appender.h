@@ -1,0 +1,101 @@
+// The leader's side of Produce: checks sequence numbers, appends, and parks acks=all requests until
+// their records are committed or their deadline passes.
+//
+// Not thread-safe: the caller holds the partition lock.
+
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+
+#include "broker/partition/replica/fetch_waiters.h"
+#include "broker/partition/replica/flush_progress.h"
+#include "broker/partition/replica/outcome.h"
+#include "broker/partition/replica/parked_produces.h"
+#include "broker/partition/replica/producer_tracker.h"
+#include "broker/partition/replica/refused_sequences.h"
+#include "broker/partition/replica/replica.h"
+#include "broker/partition/shell/produce_validation.h"
+
+namespace barnabas::partition {
+
+class LeaderAppender {
+ public:
+  LeaderAppender(Replica& replica, ProducerTracker& producers, FlushProgress& flush,
+                 FetchWaiters& waiters, Traffic& traffic);
+
+  // Returns an error response if no batch can be appended now. Cheap enough to precede validation.
+  std::optional<ProduceAnswer> reject_early(const Buffer& records, int16_t acks);
+  // As Partition::produce(), or produce_transactional() if there is a guard. Takes `done` only if
+  // it parks the request and returns nullopt.
+  std::optional<ProduceAnswer> append(const CheckedBatch& checked, const TransactionGuard* guard,
+                                      int16_t acks, Instant deadline, Executor& loop,
+                                      ProduceDone& done, Outcome& outcome);
+  // As Partition::was_refused().
+  void remember_refused(const kafka::BatchView& batch, kafka::ErrorCode error);
+  void remember_refused(const RefusedBatch& batch) { refused_.note(batch); }
+  // A batch has failed validation. If it is corrupt, its producer id may be wrong.
+  void remember_invalid_batch(ProducerId producer, bool is_corrupt);
+
+  // ---- Transactions (leader_transactions.cc); as in Partition ----
+  TransactionGuard guard(ProducerId producer, ProducerEpoch epoch) const;
+  // These return the error response, if there is one.
+  std::optional<ProduceAnswer> reject(const TransactionGuard& guard) const;
+  std::optional<ProduceAnswer> reject(const MarkerArgs& args) const;
+  std::optional<ProduceAnswer> append_marker(const MarkerArgs& args, Instant deadline,
+                                             Executor& loop, ProduceDone& done, Outcome& outcome);
+
+  // ---- Parked requests ----
+  // Completes the parked requests whose records are committed, or whose leadership has ended.
+  void settle(Outcome& outcome);
+  void fail_due(Instant now, Outcome& outcome);
+  // The timer that an Outcome requested for `at` has fired on `loop`.
+  void deadline_passed(Executor& loop, Instant at, Outcome& outcome);
+
+ private:
+  storage::Log& log() const { return replica_.log(); }
+  kafka::ErrorCode refusal(int16_t acks, std::string& message) const;
+  ProduceAnswer failed_produce(kafka::ErrorCode error, std::string message) const;
+  std::optional<ProduceAnswer> reject_transactions(int16_t acks) const;
+  // `duplicate` is set if the batch is in the log already.
+  std::optional<ProduceAnswer> reject_batch(const kafka::BatchView& batch,
+                                            const TransactionGuard* guard,
+                                            std::optional<ProducedBatch>& duplicate);
+  // Appends one batch. Sets `end` on success.
+  ProduceAnswer write(std::string_view batch, Offset& end, Outcome& outcome);
+  // Returns `answer`, or parks it until `acks` is satisfied for the records below `end`.
+  std::optional<ProduceAnswer> acknowledge(ProduceAnswer answer, Offset end, int16_t acks,
+                                           Instant deadline, Executor& loop, ProduceDone& done,
+                                           Outcome& outcome);
+  bool skips_only_lost_batches(ProducerId producer, const SequenceCheck& sequence) const;
+  bool awaits_repair(const kafka::BatchView& batch);
+  bool may_have_overtaken(const SequenceCheck& sequence) const;
+  ProduceAnswer timed_out() const;
+  // Caps `end` at the offset that flush.messages allows to be acknowledged.
+  Offset flush_limited(Offset end) const;
+  void park(ParkedProduces& queue, ParkedProduces::Parked parked, Outcome& outcome);
+
+  Replica& replica_;
+  PartitionCore& core_;
+  ProducerTracker& producers_;
+  FlushProgress& flush_;
+  FetchWaiters& waiters_;
+  Traffic& traffic_;
+
+  RefusedSequences refused_;
+  LeaderEpoch led_epoch_ = kNoLeaderEpoch;
+  Instant led_since_{};
+  // The earliest end of the wait for a repair, and the leader epoch in which it began.
+  Instant repair_awaited_until_{};
+  LeaderEpoch repair_awaited_in_ = kNoLeaderEpoch;
+  // An invalid batch explains a sequence gap until its producer appends again, however long a quota
+  // delays that. For a short time, a corrupt batch explains a gap of any producer.
+  std::set<ProducerId> sent_invalid_batch_;
+  Instant any_invalid_batch_until_{};
+  ParkedProduces parked_;
+  ParkedProduces unflushed_;         // acks=1 requests that flush.messages holds back
+  std::optional<Instant> timer_at_;  // when the earliest pending timer fires
+};
+
+}  // namespace barnabas::partition

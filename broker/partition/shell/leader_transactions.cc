@@ -1,0 +1,73 @@
+// The part of LeaderAppender that guards transactional batches and appends markers.
+
+#include <utility>
+
+#include "broker/partition/shell/leader_appender.h"
+#include "common/probe.h"
+
+namespace barnabas::partition {
+
+using kafka::ErrorCode;
+
+std::optional<ProduceAnswer> LeaderAppender::reject_transactions(int16_t acks) const {
+  std::string message;
+  if (const ErrorCode error = refusal(acks, message); error != ErrorCode::kNone) {
+    return failed_produce(error, std::move(message));
+  }
+  if (replica_.transactions_enabled()) return std::nullopt;
+  return failed_produce(ErrorCode::kKafkaStorageError,
+                        "this broker has not recorded the level for transactions on its disk yet");
+}
+
+TransactionGuard LeaderAppender::guard(ProducerId producer, ProducerEpoch epoch) const {
+  TransactionGuard guard = producers_.state().guard(producer, epoch);
+  if (const auto error = reject_transactions(/*acks=*/0)) guard.error = error->error;
+  if (guard.error != ErrorCode::kNone) return guard;
+  guard.leader_epoch = core_.leader_epoch();
+  guard.log_end = log().end();
+  return guard;
+}
+
+std::optional<ProduceAnswer> LeaderAppender::reject(const TransactionGuard& guard) const {
+  if (auto error = reject_transactions(/*acks=*/0)) return error;
+  SequenceCheck check = producers_.state().check(guard);
+  if (check.error != ErrorCode::kInvalidProducerEpoch &&
+      guard.leader_epoch != core_.leader_epoch()) {
+    return failed_produce(ErrorCode::kConcurrentTransactions,
+                          "the leader epoch changed while the batch was being verified");
+  }
+  if (check.error == ErrorCode::kNone) return std::nullopt;
+  return failed_produce(check.error, std::move(check.message));
+}
+
+std::optional<ProduceAnswer> LeaderAppender::reject(const MarkerArgs& args) const {
+  if (auto error = reject_transactions(/*acks=*/-1)) return error;
+  // Only the leader that requested a transaction's verification knows its stamp.
+  if (args.leader_epoch != kNoLeaderEpoch && args.leader_epoch != core_.leader_epoch()) {
+    return failed_produce(ErrorCode::kNotLeaderOrFollower,
+                          "the marker is for another leader epoch");
+  }
+  SequenceCheck check = producers_.state().check(args);
+  if (check.error == ErrorCode::kNone) return std::nullopt;
+  return failed_produce(check.error, std::move(check.message));
+}
+
+std::optional<ProduceAnswer> LeaderAppender::append_marker(const MarkerArgs& args, Instant deadline,
+                                                           Executor& loop, ProduceDone& done,
+                                                           Outcome& outcome) {
+  if (!replica_.is_out_of_service()) {
+    if (const absl::Status known = producers_.ensure_rebuilt(); !known.ok()) {
+      replica_.log_failed(known, "reading what producers wrote", outcome);
+      return failed_produce(ErrorCode::kKafkaStorageError, std::string(known.message()));
+    }
+  }
+  if (auto error = reject(args)) return error;
+  const int64_t now_ms = replica_.clock().wall().time_since_epoch().count();
+  Offset end;
+  ProduceAnswer answer = write(kafka::marker_batch(args.marker, now_ms), end, outcome);
+  if (answer.error != ErrorCode::kNone) return answer;
+  if (planted("transactions: a marker is acknowledged before it is replicated")) return answer;
+  return acknowledge(std::move(answer), end, /*acks=*/-1, deadline, loop, done, outcome);
+}
+
+}  // namespace barnabas::partition

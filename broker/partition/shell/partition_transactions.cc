@@ -1,0 +1,96 @@
+// The part of PartitionShell that serves transactions.
+
+#include <utility>
+
+#include "broker/partition/shell/partition_shell.h"
+
+namespace barnabas::partition {
+
+using kafka::ErrorCode;
+
+TransactionGuard PartitionShell::guard_transaction(ProducerId producer, ProducerEpoch epoch) {
+  MutexLock lock(mutex_);
+  return appender_.guard(producer, epoch);
+}
+
+std::optional<ProduceAnswer> PartitionShell::produce_transactional(const Buffer& records,
+                                                                   const TransactionGuard& guard,
+                                                                   int16_t acks, Instant deadline,
+                                                                   Executor& loop,
+                                                                   ProduceDone done) {
+  WorkAllowance unlimited;
+  return produce_within(unlimited, records, &guard, acks, deadline, loop, std::move(done));
+}
+
+std::optional<ProduceAnswer> PartitionShell::append_marker(const MarkerArgs& args, Instant deadline,
+                                                           Executor& loop, ProduceDone done) {
+  Outcome outcome;
+  std::optional<ProduceAnswer> answer;
+  {
+    MutexLock lock(mutex_);
+    answer = appender_.append_marker(args, deadline, loop, done, outcome);
+    if (replica_.has_log()) settle(outcome);
+  }
+  carry_out(std::move(outcome));
+  return answer;
+}
+
+ErrorCode PartitionShell::check_guard(const TransactionGuard& guard) {
+  MutexLock lock(mutex_);
+  const std::optional<ProduceAnswer> rejected = appender_.reject(guard);
+  return rejected.has_value() ? rejected->error : ErrorCode::kNone;
+}
+
+ErrorCode PartitionShell::check_marker(const MarkerArgs& args) {
+  MutexLock lock(mutex_);
+  const std::optional<ProduceAnswer> rejected = appender_.reject(args);
+  return rejected.has_value() ? rejected->error : ErrorCode::kNone;
+}
+
+ActiveProducers PartitionShell::describe_producers() {
+  MutexLock lock(mutex_);
+  if (!replica_.has_log()) return {.error = ErrorCode::kUnknownTopicOrPartition};
+  if (replica_.is_out_of_service()) return {.error = ErrorCode::kKafkaStorageError};
+  return {.producers = producers_.state().describe()};
+}
+
+// Drops the snapshots first: after a crash they would hide the transactions that the patch adds.
+void PartitionShell::patch_log(bool transactional,
+                               absl::FunctionRef<absl::Status(storage::Log&)> use) {
+  Outcome outcome;
+  {
+    MutexLock lock(mutex_);
+    if (replica_.is_out_of_service()) return;
+    const bool affected = producers_.is_affected_by_patch(transactional);
+    absl::Status status = affected ? replica_.log().drop_snapshots() : absl::OkStatus();
+    if (status.ok()) status = use(replica_.log());
+    if (!status.ok()) replica_.log_failed(status, "repairing", outcome);
+    if (affected && !replica_.is_out_of_service()) {
+      status = producers_.reread_transactions();
+      if (!status.ok()) replica_.read_failed(status, "reading transactions", outcome);
+      waiters_.wake_consumers(outcome);
+    } else {
+      read_repaired(outcome);
+    }
+    outcome.dirty = true;
+    settle(outcome);
+  }
+  carry_out(std::move(outcome));
+}
+
+void PartitionShell::read_repaired(Outcome& outcome) {
+  if (replica_.is_out_of_service()) return;
+  const absl::StatusOr<bool> looked = producers_.read_repaired();
+  if (!looked.ok()) replica_.read_failed(looked.status(), "reading transactions", outcome);
+  // The last stable offset may have moved.
+  if (looked.value_or(false)) waiters_.wake_consumers(outcome);
+}
+
+Offset PartitionShell::all_compacted_to() const {
+  if (!replica_.has_log()) return Offset{0};
+  const Offset own = replica_.log().compacted_to();
+  return replica_.core().leading() ? replica_.core().lowest_compacted_to(own)
+                                   : std::min(own, follower_.all_compacted_to());
+}
+
+}  // namespace barnabas::partition

@@ -1,0 +1,343 @@
+#include "broker/partition/shell/replica_reads.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "broker/partition/shell/aborted_reads.h"
+#include "common/probe.h"
+#include "common/status.h"
+#include "kafka/records/batch.h"
+#include "kafka/records/builder.h"
+#include "kafka/records/compression.h"
+#include "kafka/records/record.h"
+
+namespace barnabas::partition {
+
+using kafka::ErrorCode;
+
+namespace {
+
+FetchAnswer failed_fetch(const Replica& replica, ErrorCode error) {
+  FetchAnswer answer;
+  answer.error = error;
+  if (replica.has_log()) answer.log_start = replica.log().start();
+  if (error == ErrorCode::kNotLeaderOrFollower || error == ErrorCode::kFencedLeaderEpoch) {
+    answer.leader = replica.hint();
+  }
+  return answer;
+}
+
+// Where the sender must truncate first, if the record before its fetch offset differs from ours.
+std::optional<storage::EpochEnd> divergence(const storage::Log& log, const FetchArgs& args) {
+  if (args.last_fetched_epoch == kNoLeaderEpoch) return std::nullopt;
+  if (planted("partition: a follower never hears that it diverges")) return std::nullopt;
+  const storage::EpochEnd ours = log.epoch_end(args.last_fetched_epoch);
+  // This log has deleted the earlier records and their epochs, so there is nothing to compare.
+  if (ours.end == kNoOffset && args.offset == log.start()) return std::nullopt;
+  if (ours.epoch < args.last_fetched_epoch || ours.end < args.offset) return ours;
+  return std::nullopt;
+}
+
+// Equal epochs of the record below an offset mean equal logs below it.
+bool agrees(const storage::Log& log, Offset end, LeaderEpoch epoch_before) {
+  if (end <= log.start()) return true;
+  return end <= log.end() && log.epoch_before(end) == epoch_before;
+}
+
+// An ISR or ELR member has every committed record, so its log matches ours below our log start.
+bool may_be_elected(const PartitionCore& core, BrokerId replica) {
+  return core.in_sync().in_maximal(replica) ||
+         std::ranges::count(core.state().eligible, replica) > 0;
+}
+
+// An empty replica holds nothing that could differ, and the records it deleted were committed.
+bool is_emptied(const Replica& replica, BrokerId follower, Offset end, Offset log_start) {
+  // Below feature level 8, only an unclean election can put deleted records in another history.
+  const bool same_history = replica.verified_data() ? may_be_elected(replica.core(), follower)
+                                                    : replica.core().lineage() == Lineage{0};
+  return end == log_start && end <= replica.log().end() && same_history;
+}
+
+// S32: the follower cannot become equal to this log by appending to its own. It lacks records that
+// are still here, or it ends at our log start with a record that we can no longer compare.
+// Followers from before feature level 8 would repeat such a fetch forever.
+bool must_start_again(const Replica& replica, const FetchArgs& args) {
+  const storage::Log& log = replica.log();
+  if (!replica.verified_data() || may_be_elected(replica.core(), args.replica->broker))
+    return false;
+  if (args.log_start > log.start()) {
+    return !planted("partition: a follower never goes below its log start");
+  }
+  if (args.offset != log.start() || args.last_fetched_epoch == kNoLeaderEpoch) return false;
+  return (args.last_fetched_epoch < log.first_epoch() || divergence(log, args).has_value()) &&
+         !planted("partition: a follower continues a log that cannot be compared");
+}
+
+// Compaction keeps a batch's last offset even if it removes the last records. A client that fetches
+// from there gets nothing new from the batch, and kafka-go then repeats the fetch forever.
+bool has_record_from(const kafka::BatchView& batch, Offset from) {
+  if (batch.record_count() <= 0) return false;
+  const bool complete = batch.record_count() > batch.last_offset_delta();
+  if (complete || from <= batch.base_offset()) return true;
+  const absl::StatusOr<std::string> records = kafka::decompress(batch.codec(), batch.payload());
+  if (!records.ok()) return true;
+  kafka::RecordReader reader(batch, *records);
+  while (const auto record = reader.next()) {
+    if (record->offset >= from) return true;
+  }
+  return !reader.status().ok();
+}
+
+// The batches with records at or after `from`. Copies only if they are not contiguous.
+Buffer with_records(const Buffer& bytes, Offset from) {
+  BufferChain runs;
+  size_t at = 0;
+  size_t run = 0;  // where the last kept batch ends
+  kafka::BatchStream batches(bytes.view());
+  while (const auto batch = batches.next()) {
+    const size_t size = batch->size();
+    if (has_record_from(*batch, from)) {
+      if (runs.empty() || run != at) {
+        runs.push_back(bytes.slice(at, size));
+      } else {
+        runs.back() = bytes.slice(at - runs.back().size(), runs.back().size() + size);
+      }
+      run = at + size;
+    }
+    at += size;
+  }
+  if (runs.empty()) return {};
+  return runs.size() == 1 ? runs.front() : Buffer::own(flatten(runs));
+}
+
+// Skips batches without records, which clients handle badly: librdkafka assumes its limits are too
+// small, kafkajs repeats the fetch, and kafka-go gives up at two in a row. If nothing else follows,
+// returns the last empty batch, so that the consumer reaches the end.
+absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, Offset from, size_t max_bytes,
+                                             Offset below, bool at_least_one,
+                                             storage::ColdBytes* cold) {
+  constexpr int kReadsAtMost = 1000;  // each read may find a segment with several empty batches
+  Buffer last;
+  for (int i = 0; i < kReadsAtMost && from < below; ++i) {
+    if (const Offset next = log.skip_emptied(from); next < below) from = next;
+    ASSIGN_OR_RETURN(const Buffer bytes, log.read(from, max_bytes, below, at_least_one, cold));
+    if (bytes.empty()) break;
+    if (Buffer filled = with_records(bytes, from); !filled.empty()) return filled;
+    kafka::BatchStream batches(bytes.view());
+    while (const auto batch = batches.next()) {
+      last =
+          batch->record_count() == 0
+              ? Buffer(bytes.owner(), batch->bytes())
+              : Buffer::own(kafka::empty_batch(from, batch->next_offset(), batch->leader_epoch()));
+      from = batch->next_offset();
+    }
+  }
+  return last;
+}
+
+// Reads the records below `below`, or only counts their bytes, as `args` requests.
+absl::Status look_into_log(const storage::Log& log, const FetchArgs& args, Offset below,
+                           FetchAnswer& answer, storage::ColdBytes* cold) {
+  if (args.count_from != kNoOffset) {
+    ASSIGN_OR_RETURN(answer.counted_bytes, log.bytes_between(args.count_from, below));
+  } else if (args.offset < below && (args.max_bytes > 0 || args.at_least_one)) {
+    ASSIGN_OR_RETURN(answer.records,
+                     args.replica.has_value() || args.with_emptied
+                         ? log.read(args.offset, args.max_bytes, below, args.at_least_one, cold)
+                         : read_nonempty_batches(log, args.offset, args.max_bytes, below,
+                                                 args.at_least_one, cold));
+  }
+  return absl::OkStatus();
+}
+
+bool starts_in_gap(const storage::Log& log, Offset offset) {
+  const std::optional<storage::Gap> gap = log.next_gap(offset);
+  return gap.has_value() && gap->begin.offset <= offset;
+}
+
+}  // namespace
+
+bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& args,
+                 storage::ColdBytes* cold, FetchAnswer& answer, Outcome& outcome) {
+  const auto reject = [&](ErrorCode error) {
+    answer = failed_fetch(replica, error);
+    return false;
+  };
+  PartitionCore& core = replica.core();
+  ErrorCode error = replica.check_epoch(args.leader_epoch, args.any_replica);
+  if (error == ErrorCode::kNone && args.replica.has_value()) {
+    error = core.check_replica(*args.replica, args.leader_epoch);
+  }
+  if (error != ErrorCode::kNone) return reject(error);
+
+  const storage::Log& log = replica.log();
+  const bool follower = args.replica.has_value();
+  answer.high_watermark = core.high_watermark();
+  answer.last_stable_offset = producers.last_stable();
+  answer.log_start = log.start();
+  // A follower that ends in the deleted range has nothing to truncate that matters.
+  const bool in_deleted = follower && replica.verified_data() && args.offset <= log.start();
+  if (const auto diverging = in_deleted ? std::nullopt : divergence(log, args)) {
+    if (diverging->end == kNoOffset) return reject(ErrorCode::kOffsetOutOfRange);
+    answer.diverging = diverging;
+    return false;
+  }
+  if (args.offset < log.start() || args.offset > log.end()) {
+    return reject(ErrorCode::kOffsetOutOfRange);
+  }
+  if (follower) {
+    if (must_start_again(replica, args)) {
+      core.forget_progress(args.replica->broker, replica.clock().now());
+      return reject(ErrorCode::kOffsetOutOfRange);
+    }
+    core.follower_starts_at(args.replica->broker, args.log_start);
+  }
+  if (core.leading() && !args.nearby.empty()) {
+    answer.preferred = core.best_follower(args.nearby, args.offset);
+    if (answer.preferred != kNoBroker) return false;
+  }
+  const bool all = follower || planted("partition: consumers read beyond the high watermark");
+  const bool read_committed = args.read_committed && !all;
+  answer.readable_end = all ? log.end() : core.high_watermark();
+  if (read_committed) answer.readable_end = answer.last_stable_offset;
+  answer.in_older_segment = !follower && log.segment_end(args.offset) < answer.readable_end;
+  absl::Status status = look_into_log(log, args, answer.readable_end, answer, cold);
+  if (cold != nullptr && cold->file != nullptr) return false;  // cold read: the caller retries
+  if (status.ok() && read_committed && producers.has_aborted()) {
+    status = list_aborted_transactions(producers, answer);
+  }
+  if (!status.ok()) {
+    // A member of the ISR or ELR lacks these records, so they are not committed and a new leader
+    // may drop them.
+    if (follower && absl::IsDataLoss(status) && args.offset >= core.high_watermark() &&
+        may_be_elected(core, args.replica->broker) && starts_in_gap(log, args.offset)) {
+      replica.log_failed(status, "reading", outcome);
+      answer = failed_fetch(replica, ErrorCode::kKafkaStorageError);
+    } else {
+      answer = failed_fetch(replica, replica.read_failed(status, "reading", outcome));
+    }
+  }
+  if (follower && answer.error == ErrorCode::kNone) {
+    const bool proved = args.last_fetched_epoch != kNoLeaderEpoch || args.offset <= log.start() ||
+                        is_emptied(replica, args.replica->broker, args.offset, args.log_start);
+    core.follower_fetched(args.replica->broker, args.offset, proved, replica.log_view(),
+                          replica.clock().now(), outcome.effects, args.asked);
+    if (args.on_disk) {
+      const DurableReport report{core.leader_epoch(), args.offset, args.last_fetched_epoch,
+                                 args.log_start};
+      core.follower_reported(args.replica->broker, report, proved, replica.log_view(),
+                             replica.clock().now(), outcome.effects, args.asked);
+    }
+    answer.high_watermark = core.high_watermark();
+    answer.last_stable_offset = producers.last_stable();
+    answer.out_of_sync = !core.in_sync().is_committed(args.replica->broker);
+  }
+  return true;
+}
+
+bool fetch_is_ready(const Replica& replica, const ProducerTracker& producers,
+                    const FetchArgs& args) {
+  if (replica.check_epoch(args.leader_epoch, args.any_replica) != ErrorCode::kNone) return true;
+  Offset visible = args.read_committed ? producers.last_stable() : replica.core().high_watermark();
+  if (args.replica.has_value()) visible = replica.log().end();
+  return args.offset < visible || args.offset < replica.log().start();
+}
+
+bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableReport& report,
+                  DurableReportAnswer& answer, Outcome& outcome) {
+  PartitionCore& core = replica.core();
+  answer.leader_epoch = core.leader_epoch();
+  answer.error = !replica.has_log() ? ErrorCode::kUnknownTopicOrPartition
+                                    : core.check_replica(from, report.leader_epoch);
+  if (answer.error != ErrorCode::kNone) return false;
+  core.follower_starts_at(from.broker, report.log_start);
+  const bool same = agrees(replica.log(), report.durable_end, report.epoch_before_end) ||
+                    is_emptied(replica, from.broker, report.durable_end, report.log_start);
+  if (!same) answer.error = ErrorCode::kOffsetOutOfRange;
+  if (same && report.compacted_to != kNoOffset) {
+    core.follower_compacted_to(from.broker, report.compacted_to);
+  }
+  // Leave it unset until every follower has reported its progress, which older releases do not.
+  if (const Offset all = core.lowest_compacted_to(replica.log().compacted_to()); all > Offset{0}) {
+    answer.all_compacted_to = all;
+  }
+  core.follower_reported(from.broker, report, same, replica.log_view(), replica.clock().now(),
+                         outcome.effects);
+  answer.high_watermark = core.high_watermark();
+  return true;
+}
+
+ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& producers,
+                                     const ListOffsetsArgs& args, Outcome& outcome) {
+  ListOffsetsAnswer answer;
+  answer.error = replica.check_epoch(args.leader_epoch, args.any_replica);
+  if (answer.error != ErrorCode::kNone) return answer;
+
+  const storage::Log& log = replica.log();
+  const PartitionCore& core = replica.core();
+  // S26: records below the epoch's start may be committed although the high watermark is lower.
+  const bool known = args.replica || core.high_watermark() >= core.epoch_start();
+  Offset below = args.read_committed ? producers.last_stable() : core.high_watermark();
+  if (args.replica) below = log.end();
+  absl::StatusOr<std::optional<storage::TimestampHit>> hit;
+  switch (args.kind) {
+    case ListOffsetsKind::kLatest:
+      if (!known) {
+        answer.error = ErrorCode::kOffsetNotAvailable;
+        return answer;
+      }
+      answer.offset = below;
+      answer.leader_epoch = core.leader_epoch();
+      return answer;
+    case ListOffsetsKind::kEarliest:
+    case ListOffsetsKind::kEarliestLocal:
+      answer.offset = log.start();
+      answer.leader_epoch =
+          log.start() < log.end() ? log.epoch_before(log.start().next()) : log.last_epoch();
+      return answer;
+    case ListOffsetsKind::kMaxTimestamp:
+      // The largest timestamp may be in committed records above the high watermark.
+      if (!known) {
+        answer.error = ErrorCode::kOffsetNotAvailable;
+        return answer;
+      }
+      hit = log.max_timestamp(below);
+      break;
+    case ListOffsetsKind::kTimestamp:
+      hit = log.find_timestamp(args.timestamp_ms, below);
+      break;
+  }
+  if (!hit.ok()) {
+    answer.error = replica.read_failed(hit.status(), "looking for a timestamp", outcome);
+    return answer;
+  }
+  if (!hit->has_value()) {
+    // The match may be in committed records above the high watermark.
+    if (!known) answer.error = ErrorCode::kOffsetNotAvailable;
+    return answer;
+  }
+  answer.offset = (*hit)->offset;
+  answer.timestamp_ms = (*hit)->timestamp_ms;
+  answer.leader_epoch = (*hit)->epoch;
+  return answer;
+}
+
+EpochEndAnswer serve_epoch_end(const Replica& replica, LeaderEpoch asked, LeaderEpoch current) {
+  EpochEndAnswer answer;
+  answer.error = replica.check_epoch(current);
+  if (answer.error == ErrorCode::kNone) answer.end = replica.log().epoch_end(asked);
+  return answer;
+}
+
+absl::StatusOr<Buffer> serve_read_log(Replica& replica, Offset from, size_t max_bytes, Offset below,
+                                      storage::ColdBytes* cold, Outcome& outcome) {
+  absl::StatusOr<Buffer> got =
+      replica.log().read(from, max_bytes, below, /*at_least_one=*/true, cold);
+  // A coordinator loads nothing from damaged batches (S25). It retries until they are repaired.
+  if (absl::IsDataLoss(got.status()) && !replica.is_out_of_service()) {
+    replica.read_failed(got.status(), "reading", outcome);
+  }
+  return got;
+}
+
+}  // namespace barnabas::partition
