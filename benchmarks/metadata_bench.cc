@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "common/random.h"
-#include "controller/decide/create_topics.h"
 #include "controller/decide/fencing.h"
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
+#include "controller/decide/topics/create_topics.h"
 #include "controller/state/store_rows.h"
 #include "metadata/image.h"
 #include "metadata/records.h"

@@ -8,7 +8,7 @@
 
 #include <chrono>
 
-#include "controller/decide/placement.h"
+#include "controller/decide/topics/placement.h"
 #include "controller/moves/cluster_layout.h"
 #include "metadata/feature_levels.h"
 #include "metadata/records.h"

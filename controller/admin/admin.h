@@ -23,7 +23,7 @@
 #include "controller/admin/admin_state.h"
 #include "controller/admin/quorum_changes.h"
 #include "controller/brokers/brokers.h"
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "controller/state/ledger.h"
 #include "proto/admin.pb.h"
 #include "raft/node/node.h"

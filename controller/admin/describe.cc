@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "controller/decide/topic_name.h"
+#include "controller/decide/topics/topic_name.h"
 #include "metadata/advertised.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"

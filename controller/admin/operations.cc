@@ -3,12 +3,12 @@
 #include <glog/logging.h>
 
 #include "controller/admin/describe.h"
-#include "controller/decide/configs.h"
-#include "controller/decide/create_partitions.h"
-#include "controller/decide/create_topics.h"
-#include "controller/decide/delete_topics.h"
 #include "controller/decide/elect_leaders.h"
 #include "controller/decide/retire_broker.h"
+#include "controller/decide/topics/configs.h"
+#include "controller/decide/topics/create_partitions.h"
+#include "controller/decide/topics/create_topics.h"
+#include "controller/decide/topics/delete_topics.h"
 
 namespace barnabas::controller {
 

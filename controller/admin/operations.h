@@ -9,7 +9,7 @@
 
 #include "common/random.h"
 #include "controller/brokers/brokers.h"
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 #include "proto/admin.pb.h"
 #include "raft/node/node.h"

@@ -23,7 +23,7 @@
 #include "common/executor.h"
 #include "common/ids.h"
 #include "common/uuid.h"
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "proto/admin.pb.h"
 #include "raft/node/node.h"
 

@@ -7,7 +7,7 @@
 
 #include <vector>
 
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "raft/node/node.h"
 
 namespace barnabas::controller {

@@ -6,7 +6,7 @@
 #include <absl/container/btree_map.h>
 
 #include "common/executor.h"
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "controller/state/ledger.h"
 
 namespace barnabas::controller {

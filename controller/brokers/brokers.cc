@@ -7,8 +7,8 @@
 
 #include "controller/decide/fencing.h"
 #include "controller/decide/offline_replicas.h"
-#include "controller/decide/partition_sweep.h"
 #include "controller/decide/registration.h"
+#include "controller/decide/rules/partition_sweep.h"
 
 namespace barnabas::controller {
 

@@ -24,8 +24,8 @@
 #include "controller/brokers/probe_addresses.h"
 #include "controller/brokers/storage_usage.h"
 #include "controller/decide/best_copy.h"
-#include "controller/decide/decided.h"
 #include "controller/decide/registration.h"
+#include "controller/decide/rules/decided.h"
 #include "controller/state/ledger.h"
 #include "proto/session.pb.h"
 

@@ -28,7 +28,7 @@
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/transport.h"
-#include "controller/decide/incarnation.h"
+#include "controller/decide/rules/incarnation.h"
 
 namespace barnabas::controller {
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "common/transport.h"
-#include "controller/decide/incarnation.h"
+#include "controller/decide/rules/incarnation.h"
 #include "metadata/image.h"
 
 namespace barnabas::controller {

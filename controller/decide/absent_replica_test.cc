@@ -1,12 +1,12 @@
-#include "controller/decide/absent_replica.h"
+#include "controller/decide/rules/absent_replica.h"
 
 #include <gtest/gtest.h>
 
 #include <map>
 
 #include "controller/decide/features.h"
-#include "controller/decide/partition_sweep.h"
 #include "controller/decide/registration.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/testing/cluster.h"
 
 namespace barnabas::controller {

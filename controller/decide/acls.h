@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 
 namespace barnabas::controller {
 

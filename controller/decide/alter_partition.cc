@@ -6,8 +6,8 @@
 #include <set>
 
 #include "common/probe.h"
-#include "controller/decide/partition_change.h"
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_change.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {

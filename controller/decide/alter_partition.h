@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 #include "proto/session.pb.h"
 

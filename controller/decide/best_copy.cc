@@ -5,7 +5,7 @@
 #include <tuple>
 
 #include "common/probe.h"
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "metadata/config_keys.h"
 
 namespace barnabas::controller {

@@ -17,9 +17,9 @@
 #include <vector>
 
 #include "common/clock.h"
-#include "controller/decide/decided.h"
-#include "controller/decide/incarnation.h"
-#include "controller/decide/partition_change.h"
+#include "controller/decide/rules/decided.h"
+#include "controller/decide/rules/incarnation.h"
+#include "controller/decide/rules/partition_change.h"
 #include "metadata/image.h"
 #include "proto/session.pb.h"
 

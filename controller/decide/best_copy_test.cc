@@ -10,8 +10,8 @@
 #include "controller/decide/elect_leaders.h"
 #include "controller/decide/fencing.h"
 #include "controller/decide/offline_replicas.h"
-#include "controller/decide/partition_sweep.h"
 #include "controller/decide/preferred_election.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/testing/cluster.h"
 #include "metadata/feature_levels.h"
 

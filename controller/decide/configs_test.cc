@@ -1,8 +1,8 @@
-#include "controller/decide/configs.h"
+#include "controller/decide/topics/configs.h"
 
 #include <gtest/gtest.h>
 
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/testing/cluster.h"
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"

@@ -1,11 +1,11 @@
-#include "controller/decide/controller_file.h"
+#include "controller/decide/topics/controller_file.h"
 
 #include <gtest/gtest.h>
 
-#include "controller/decide/configs.h"
 #include "controller/decide/features.h"
 #include "controller/decide/retire_broker.h"
 #include "controller/decide/testing/cluster.h"
+#include "controller/decide/topics/configs.h"
 #include "metadata/config_keys.h"
 
 namespace barnabas::controller {

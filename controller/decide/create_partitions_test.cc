@@ -1,4 +1,4 @@
-#include "controller/decide/create_partitions.h"
+#include "controller/decide/topics/create_partitions.h"
 
 #include <gtest/gtest.h>
 

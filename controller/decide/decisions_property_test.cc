@@ -9,10 +9,10 @@
 #include <map>
 
 #include "controller/decide/alter_partition.h"
-#include "controller/decide/delete_topics.h"
-#include "controller/decide/partition_sweep.h"
 #include "controller/decide/preferred_election.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/testing/cluster.h"
+#include "controller/decide/topics/delete_topics.h"
 #include "metadata/config_keys.h"
 
 namespace barnabas::controller {

@@ -4,8 +4,8 @@
 
 #include <set>
 
-#include "controller/decide/partition_sweep.h"
 #include "controller/decide/preferred_election.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "metadata/config_keys.h"
 
 namespace barnabas::controller {

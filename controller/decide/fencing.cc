@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "common/probe.h"
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
 
 namespace barnabas::controller {
 

@@ -10,8 +10,8 @@
 
 #include <vector>
 
-#include "controller/decide/decided.h"
-#include "controller/decide/incarnation.h"
+#include "controller/decide/rules/decided.h"
+#include "controller/decide/rules/incarnation.h"
 #include "metadata/image.h"
 
 namespace barnabas::controller {

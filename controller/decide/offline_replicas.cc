@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
 
 namespace barnabas::controller {
 

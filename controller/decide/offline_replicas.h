@@ -5,8 +5,8 @@
 
 #pragma once
 
-#include "controller/decide/decided.h"
-#include "controller/decide/incarnation.h"
+#include "controller/decide/rules/decided.h"
+#include "controller/decide/rules/incarnation.h"
 #include "metadata/image.h"
 #include "proto/session.pb.h"
 

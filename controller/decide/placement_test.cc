@@ -1,4 +1,4 @@
-#include "controller/decide/placement.h"
+#include "controller/decide/topics/placement.h"
 
 #include <gtest/gtest.h>
 

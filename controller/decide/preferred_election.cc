@@ -1,6 +1,6 @@
 #include "controller/decide/preferred_election.h"
 
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
 
 namespace barnabas::controller {
 

@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 
 namespace barnabas::controller {

@@ -7,7 +7,7 @@
 
 #include "common/probe.h"
 #include "controller/decide/features.h"
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "metadata/feature_levels.h"
 #include "metadata/records.h"
 #include "metadata/retired_brokers.h"

@@ -2,8 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "controller/decide/configs.h"
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
+#include "controller/decide/topics/configs.h"
 
 namespace barnabas::controller {
 

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "controller/decide/partition_sweep.h"
 #include "controller/decide/preferred_election.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/testing/cluster.h"
 
 namespace barnabas::controller {

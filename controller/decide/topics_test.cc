@@ -1,9 +1,9 @@
 #include <gtest/gtest.h>
 
-#include "controller/decide/create_topics.h"
-#include "controller/decide/delete_topics.h"
 #include "controller/decide/testing/cluster.h"
-#include "controller/decide/topic_name.h"
+#include "controller/decide/topics/create_topics.h"
+#include "controller/decide/topics/delete_topics.h"
+#include "controller/decide/topics/topic_name.h"
 
 namespace barnabas::controller {
 namespace {

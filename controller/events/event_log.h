@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "common/executor.h"
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 
 namespace barnabas::controller {

@@ -4,9 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "common/sim/simulation.h"
-#include "controller/decide/create_topics.h"
 #include "controller/decide/fencing.h"
 #include "controller/decide/testing/cluster.h"
+#include "controller/decide/topics/create_topics.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {

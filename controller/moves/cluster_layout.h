@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "controller/brokers/storage_usage.h"
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "controller/plan/planner.h"
 #include "metadata/image.h"
 

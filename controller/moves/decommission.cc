@@ -8,8 +8,8 @@
 #include <map>
 #include <set>
 
-#include "controller/decide/partition_sweep.h"
 #include "controller/decide/retire_broker.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "controller/moves/cluster_layout.h"
 #include "controller/moves/progress.h"
 #include "controller/moves/reassign.h"

@@ -9,7 +9,7 @@
 #include <cstddef>
 
 #include "controller/brokers/storage_usage.h"
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 
 namespace barnabas::controller {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <map>
 
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "controller/moves/cluster_layout.h"
 #include "controller/moves/progress.h"
 #include "controller/moves/reassign.h"

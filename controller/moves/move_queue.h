@@ -7,7 +7,7 @@
 #include <cstdint>
 
 #include "controller/brokers/storage_usage.h"
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 
 namespace barnabas::controller {

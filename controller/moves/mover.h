@@ -8,7 +8,7 @@
 
 #include "common/executor.h"
 #include "controller/brokers/storage_usage.h"
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "controller/state/ledger.h"
 #include "metadata/move_settings.h"
 

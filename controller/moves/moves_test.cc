@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "controller/decide/alter_partition.h"
-#include "controller/decide/partition_sweep.h"
 #include "controller/decide/registration.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/testing/cluster.h"
 #include "controller/moves/cluster_layout.h"
 #include "controller/moves/decommission.h"

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "controller/moves/cluster_layout.h"
 
 namespace barnabas::controller {

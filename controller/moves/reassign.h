@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "controller/decide/decided.h"
-#include "controller/decide/partition_change.h"
+#include "controller/decide/rules/decided.h"
+#include "controller/decide/rules/partition_change.h"
 #include "metadata/image.h"
 
 namespace barnabas::controller {

@@ -12,7 +12,7 @@
 
 #include "common/clock.h"
 #include "common/executor.h"
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 
 namespace barnabas::controller {

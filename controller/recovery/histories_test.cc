@@ -6,7 +6,7 @@
 #include <array>
 
 #include "common/sim/missed_bugs.h"
-#include "controller/decide/topic_name.h"
+#include "controller/decide/topics/topic_name.h"
 #include "controller/recovery/newest_log.h"
 #include "controller/recovery/testing/recovered.h"
 #include "metadata/internal_topics.h"

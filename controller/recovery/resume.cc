@@ -11,7 +11,7 @@
 
 #include "common/probe.h"
 #include "controller/decide/registration.h"
-#include "controller/decide/topic_name.h"
+#include "controller/decide/topics/topic_name.h"
 #include "controller/recovery/catalogs.h"
 #include "controller/recovery/newest_log.h"
 #include "controller/recovery/restore.h"

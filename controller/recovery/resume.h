@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 #include "proto/session.pb.h"
 

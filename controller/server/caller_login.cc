@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 
 namespace barnabas::controller {
 

@@ -7,9 +7,9 @@
 #include <algorithm>
 
 #include "controller/admin/upgrade.h"
-#include "controller/decide/controller_file.h"
 #include "controller/decide/features.h"
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
+#include "controller/decide/topics/controller_file.h"
 #include "metadata/scram_records.h"
 #include "security/sasl/authenticator.h"
 

@@ -24,7 +24,7 @@
 #include "controller/admin/admin.h"
 #include "controller/brokers/balance.h"
 #include "controller/brokers/brokers.h"
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "controller/moves/mover.h"
 #include "controller/sessions/metadata_feed.h"
 #include "controller/sessions/sessions.h"

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 
 namespace barnabas::controller {
 namespace {

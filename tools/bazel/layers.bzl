@@ -19,6 +19,8 @@ _FOLDERS = {
     "metadata": [""],
     "controller": [
         "plan",
+        "decide/rules",
+        "decide/topics",
         "decide",
         "state",
         "brokers",

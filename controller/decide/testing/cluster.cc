@@ -4,11 +4,11 @@
 #include <glog/logging.h>
 
 #include "controller/decide/best_copy.h"
-#include "controller/decide/configs.h"
-#include "controller/decide/create_topics.h"
 #include "controller/decide/fencing.h"
-#include "controller/decide/partition_sweep.h"
 #include "controller/decide/registration.h"
+#include "controller/decide/rules/partition_sweep.h"
+#include "controller/decide/topics/configs.h"
+#include "controller/decide/topics/create_topics.h"
 #include "metadata/feature_levels.h"
 #include "metadata/records.h"
 

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "common/random.h"
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "controller/decide/testing/invariants.h"
 #include "metadata/image.h"
 #include "proto/session.pb.h"

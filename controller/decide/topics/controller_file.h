@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 
 namespace barnabas::controller {

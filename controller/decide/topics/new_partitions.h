@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "controller/decide/decided.h"
-#include "controller/decide/placement.h"
+#include "controller/decide/rules/decided.h"
+#include "controller/decide/topics/placement.h"
 #include "metadata/config_keys.h"
 #include "metadata/image.h"
 

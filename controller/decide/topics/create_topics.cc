@@ -1,4 +1,4 @@
-#include "controller/decide/create_topics.h"
+#include "controller/decide/topics/create_topics.h"
 
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
@@ -8,8 +8,8 @@
 #include <numeric>
 #include <set>
 
-#include "controller/decide/new_partitions.h"
-#include "controller/decide/topic_name.h"
+#include "controller/decide/topics/new_partitions.h"
+#include "controller/decide/topics/topic_name.h"
 #include "metadata/config_keys.h"
 #include "metadata/dead_letter_settings.h"
 #include "metadata/default_layers.h"

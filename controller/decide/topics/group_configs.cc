@@ -1,4 +1,4 @@
-#include "controller/decide/group_configs.h"
+#include "controller/decide/topics/group_configs.h"
 
 #include <absl/strings/str_cat.h>
 

@@ -1,4 +1,4 @@
-#include "controller/decide/topic_name.h"
+#include "controller/decide/topics/topic_name.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>

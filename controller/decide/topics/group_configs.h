@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 
 namespace barnabas::controller {
 

@@ -24,8 +24,8 @@
 #include <optional>
 #include <vector>
 
-#include "controller/decide/absent_replica.h"
-#include "controller/decide/move_state.h"
+#include "controller/decide/rules/absent_replica.h"
+#include "controller/decide/rules/move_state.h"
 #include "metadata/config_keys.h"
 #include "metadata/image.h"
 #include "proto/metadata.pb.h"

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "common/random.h"
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 
 namespace barnabas::controller {

@@ -1,4 +1,4 @@
-#include "controller/decide/configs.h"
+#include "controller/decide/topics/configs.h"
 
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
@@ -9,8 +9,8 @@
 #include <map>
 #include <set>
 
-#include "controller/decide/group_configs.h"
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
+#include "controller/decide/topics/group_configs.h"
 #include "metadata/advertised.h"
 #include "metadata/config_keys.h"
 #include "metadata/dead_letter_settings.h"

@@ -1,4 +1,4 @@
-#include "controller/decide/partition_change.h"
+#include "controller/decide/rules/partition_change.h"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
-#include "controller/decide/controller_file.h"
+#include "controller/decide/topics/controller_file.h"
 
 #include <absl/strings/str_cat.h>
 
-#include "controller/decide/configs.h"
+#include "controller/decide/topics/configs.h"
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
 

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "common/utf8.h"
-#include "controller/decide/error_codes.h"
+#include "controller/decide/rules/error_codes.h"
 #include "metadata/image.h"
 #include "proto/admin.pb.h"
 #include "proto/metadata.pb.h"

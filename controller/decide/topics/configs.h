@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 
 namespace barnabas::controller {

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 
 namespace barnabas::controller {

@@ -1,4 +1,4 @@
-#include "controller/decide/move_state.h"
+#include "controller/decide/rules/move_state.h"
 
 #include <absl/algorithm/container.h>
 

@@ -1,4 +1,4 @@
-#include "controller/decide/absent_replica.h"
+#include "controller/decide/rules/absent_replica.h"
 
 #include <algorithm>
 #include <array>

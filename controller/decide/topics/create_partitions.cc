@@ -1,12 +1,12 @@
-#include "controller/decide/create_partitions.h"
+#include "controller/decide/topics/create_partitions.h"
 
 #include <absl/container/flat_hash_map.h>
 #include <absl/strings/str_cat.h>
 
 #include <set>
 
-#include "controller/decide/new_partitions.h"
-#include "controller/decide/topic_name.h"
+#include "controller/decide/topics/new_partitions.h"
+#include "controller/decide/topics/topic_name.h"
 #include "metadata/config_keys.h"
 
 namespace barnabas::controller {

@@ -1,4 +1,4 @@
-#include "controller/decide/delete_topics.h"
+#include "controller/decide/topics/delete_topics.h"
 
 #include <absl/strings/str_cat.h>
 

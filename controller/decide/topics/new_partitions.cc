@@ -1,10 +1,10 @@
-#include "controller/decide/new_partitions.h"
+#include "controller/decide/topics/new_partitions.h"
 
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
 
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
 #include "metadata/feature_levels.h"
 #include "metadata/records.h"
 

@@ -1,4 +1,4 @@
-#include "controller/decide/partition_sweep.h"
+#include "controller/decide/rules/partition_sweep.h"
 
 namespace barnabas::controller {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "controller/decide/decided.h"
+#include "controller/decide/rules/decided.h"
 
 namespace barnabas::controller {
 
