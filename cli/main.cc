@@ -10,8 +10,8 @@
 #include "cli/commands/table.h"
 #include "cli/framework/command_line.h"
 #include "cli/framework/run_verb.h"
+#include "cli/kafka_tools/framework/tools.h"
 #include "cli/kafka_tools/share/share_tools.h"
-#include "cli/kafka_tools/tools.h"
 #include "cli/output/escaping_stream.h"
 #include "common/process/process.h"
 

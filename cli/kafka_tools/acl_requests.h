@@ -5,7 +5,7 @@
 #include <set>
 #include <vector>
 
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "security/acl/acl.h"
 
 namespace barnabas::cli::kafka_tools {

@@ -1,12 +1,12 @@
-#include "cli/kafka_tools/arguments.h"
+#include "cli/kafka_tools/framework/arguments.h"
 
 #include <gtest/gtest.h>
 
 #include <sstream>
 
-#include "cli/kafka_tools/duration_text.h"
-#include "cli/kafka_tools/setting.h"
-#include "cli/kafka_tools/tools.h"
+#include "cli/kafka_tools/framework/duration_text.h"
+#include "cli/kafka_tools/framework/setting.h"
+#include "cli/kafka_tools/framework/tools.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "common/escape.h"
 #include "kafka/api_table.h"
 

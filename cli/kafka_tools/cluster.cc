@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "kafka/messages/describe_cluster.h"
 #include "kafka/messages/unregister_broker.h"
 

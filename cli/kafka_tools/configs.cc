@@ -9,8 +9,8 @@
 #include <map>
 #include <set>
 
+#include "cli/kafka_tools/framework/setting.h"
 #include "cli/kafka_tools/quota_configs.h"
-#include "cli/kafka_tools/setting.h"
 #include "cli/kafka_tools/user_credentials.h"
 #include "common/escape.h"
 #include "common/status.h"

@@ -4,8 +4,8 @@
 
 #include <map>
 
-#include "cli/kafka_tools/json_input.h"
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/json_input.h"
+#include "cli/kafka_tools/framework/setting.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

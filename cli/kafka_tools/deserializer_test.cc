@@ -1,6 +1,6 @@
 // What Kafka's deserializers and Java's toString make of the same bytes.
 
-#include "cli/kafka_tools/deserializer.h"
+#include "cli/kafka_tools/console/deserializer.h"
 
 #include <gtest/gtest.h>
 

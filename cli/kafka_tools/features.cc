@@ -6,7 +6,7 @@
 
 #include <map>
 
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/update_features.h"
 

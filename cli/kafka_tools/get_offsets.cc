@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <limits>
 
-#include "cli/kafka_tools/offsets.h"
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/offsets.h"
+#include "cli/kafka_tools/framework/setting.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

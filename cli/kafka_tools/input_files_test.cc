@@ -3,8 +3,8 @@
 
 #include <random>
 
-#include "cli/kafka_tools/json_input.h"
-#include "cli/kafka_tools/offsets_csv.h"
+#include "cli/kafka_tools/framework/json_input.h"
+#include "cli/kafka_tools/framework/offsets_csv.h"
 #include "common/escape.h"
 
 namespace barnabas::cli::kafka_tools {

@@ -6,8 +6,8 @@
 
 #include <map>
 
-#include "cli/kafka_tools/json_input.h"
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/json_input.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "kafka/errors.h"
 #include "kafka/messages/elect_leaders.h"
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "cli/output/json_text.h"
 #include "kafka/messages/describe_log_dirs.h"
 

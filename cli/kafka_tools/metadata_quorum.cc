@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "common/uuid.h"
 #include "kafka/messages/describe_quorum.h"
 

@@ -1,6 +1,6 @@
 // Tools of Kafka's that have nothing to do here, or nothing to do it with: each says so in a line.
 
-#include "cli/kafka_tools/tools.h"
+#include "cli/kafka_tools/framework/tools.h"
 #include "security/sasl/mechanism.h"
 
 namespace barnabas::cli::kafka_tools {

@@ -6,7 +6,7 @@
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 
-#include "cli/kafka_tools/json_input.h"
+#include "cli/kafka_tools/framework/json_input.h"
 #include "cli/kafka_tools/reassignments.h"
 #include "cli/output/json_text.h"
 #include "common/status.h"

@@ -1,6 +1,6 @@
 // The expected texts are those of Kafka's own tests of its formatters.
 
-#include "cli/kafka_tools/record_formatter.h"
+#include "cli/kafka_tools/console/record_formatter.h"
 
 #include <gtest/gtest.h>
 

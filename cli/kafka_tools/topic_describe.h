@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 
 namespace barnabas::cli::kafka_tools {
 

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <deque>
 
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "cli/kafka_tools/topic_describe.h"
 #include "kafka/errors.h"
 #include "kafka/messages/create_partitions.h"

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "cli/framework/run_verb.h"
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "client/open_transactions.h"
 #include "common/escape.h"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "cli/kafka_tools/framework/setting.h"
 #include "cli/kafka_tools/node/node_tools.h"
-#include "cli/kafka_tools/setting.h"
 #include "client/addresses.h"
 #include "client/admin_grpc.h"
 #include "client/find_brokers.h"

@@ -7,8 +7,8 @@
 #include <algorithm>
 
 #include "cli/commands/log/batch_records.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "cli/kafka_tools/node/node_tools.h"
-#include "cli/kafka_tools/setting.h"
 #include "common/bytes.h"
 #include "common/escape.h"
 #include "common/status.h"

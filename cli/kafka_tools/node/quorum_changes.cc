@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "cli/kafka_tools/framework/setting.h"
 #include "cli/kafka_tools/node/node_tools.h"
-#include "cli/kafka_tools/setting.h"
 #include "cli/server/directories.h"
 #include "cli/server/plan.h"
 #include "cli/server/quorum.h"

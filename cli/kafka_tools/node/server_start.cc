@@ -11,9 +11,9 @@
 #include <filesystem>
 #include <utility>
 
+#include "cli/kafka_tools/framework/setting.h"
 #include "cli/kafka_tools/node/node_tools.h"
 #include "cli/kafka_tools/node/server_mark.h"
-#include "cli/kafka_tools/setting.h"
 #include "cli/output/problem_text.h"
 #include "cli/server/run_server.h"
 #include "common/process/process.h"

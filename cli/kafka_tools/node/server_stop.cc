@@ -10,9 +10,9 @@
 #include <cerrno>
 #include <cstring>
 
+#include "cli/kafka_tools/framework/setting.h"
 #include "cli/kafka_tools/node/node_tools.h"
 #include "cli/kafka_tools/node/server_mark.h"
-#include "cli/kafka_tools/setting.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

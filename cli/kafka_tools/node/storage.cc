@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "cli/kafka_tools/framework/setting.h"
 #include "cli/kafka_tools/node/node_tools.h"
 #include "cli/kafka_tools/node/scram_argument.h"
-#include "cli/kafka_tools/setting.h"
 #include "cli/server/directories.h"
 #include "cli/server/plan.h"
 #include "cli/server/quorum.h"

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/kafka_tools/console_client.h"
+#include "cli/kafka_tools/console/console_client.h"
 
 namespace barnabas::cli::kafka_tools {
 

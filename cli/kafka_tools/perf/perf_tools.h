@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "cli/kafka_tools/tools.h"
+#include "cli/kafka_tools/framework/tools.h"
 
 namespace barnabas::cli::kafka_tools {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "cli/commands/table.h"
-#include "cli/kafka_tools/tools.h"
+#include "cli/kafka_tools/framework/tools.h"
 #include "cli/output/json_text.h"
 
 namespace barnabas::cli {

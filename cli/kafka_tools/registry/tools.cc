@@ -1,4 +1,4 @@
-#include "cli/kafka_tools/tools.h"
+#include "cli/kafka_tools/framework/tools.h"
 
 #include <absl/strings/match.h>
 

@@ -3,8 +3,8 @@
 #include <absl/strings/str_cat.h>
 
 #include "cli/framework/interrupts.h"
-#include "cli/kafka_tools/console_client.h"
-#include "cli/kafka_tools/line_format.h"
+#include "cli/kafka_tools/console/console_client.h"
+#include "cli/kafka_tools/console/line_format.h"
 #include "cli/kafka_tools/share/share_tools.h"
 #include "cli/output/problem_text.h"
 #include "client/share/share_consumer.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "cli/kafka_tools/share/share_tools.h"
 #include "common/escape.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "client/share/share_admin.h"
 
 namespace barnabas::cli::kafka_tools {

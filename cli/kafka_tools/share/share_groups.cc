@@ -10,8 +10,8 @@
 #include <map>
 #include <set>
 
-#include "cli/kafka_tools/consumer_groups.h"
-#include "cli/kafka_tools/offsets.h"
+#include "cli/kafka_tools/framework/offsets.h"
+#include "cli/kafka_tools/groups/consumer_groups.h"
 #include "cli/kafka_tools/share/share_group_actions.h"
 #include "cli/kafka_tools/share/share_tools.h"
 #include "common/escape.h"

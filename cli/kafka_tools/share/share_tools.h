@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/kafka_tools/tools.h"
+#include "cli/kafka_tools/framework/tools.h"
 
 namespace barnabas::cli::kafka_tools {
 

@@ -1,11 +1,11 @@
-#include "cli/kafka_tools/groups.h"
+#include "cli/kafka_tools/groups/groups.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
 
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "common/escape.h"
 #include "kafka/errors.h"
 

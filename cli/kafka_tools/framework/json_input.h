@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/kafka_tools/offsets.h"
+#include "cli/kafka_tools/framework/offsets.h"
 
 namespace barnabas::cli::kafka_tools {
 

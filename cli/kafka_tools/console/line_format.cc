@@ -1,11 +1,11 @@
-#include "cli/kafka_tools/line_format.h"
+#include "cli/kafka_tools/console/line_format.h"
 
 #include <absl/strings/str_cat.h>
 
 #include <map>
 #include <vector>
 
-#include "cli/kafka_tools/console_client.h"
+#include "cli/kafka_tools/console/console_client.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

@@ -1,4 +1,4 @@
-#include "cli/kafka_tools/arguments.h"
+#include "cli/kafka_tools/framework/arguments.h"
 
 #include <absl/strings/match.h>
 #include <absl/strings/numbers.h>

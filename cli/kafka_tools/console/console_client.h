@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 #include "client/kafka_client.h"
 
 namespace barnabas::cli::kafka_tools {

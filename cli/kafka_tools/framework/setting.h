@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "cli/kafka_tools/arguments.h"
-#include "cli/kafka_tools/tools.h"
+#include "cli/kafka_tools/framework/arguments.h"
+#include "cli/kafka_tools/framework/tools.h"
 #include "client/wire_cluster.h"
 
 namespace barnabas::cli::kafka_tools {

@@ -1,4 +1,4 @@
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <iostream>
 
-#include "cli/kafka_tools/exceptions.h"
+#include "cli/kafka_tools/framework/exceptions.h"
 #include "client/security_settings.h"
 #include "client/tls_client.h"
 #include "common/config/properties.h"

@@ -8,10 +8,10 @@
 #include <algorithm>
 #include <chrono>
 
-#include "cli/kafka_tools/consumer_groups.h"
-#include "cli/kafka_tools/duration_text.h"
-#include "cli/kafka_tools/groups.h"
-#include "cli/kafka_tools/offsets_csv.h"
+#include "cli/kafka_tools/framework/duration_text.h"
+#include "cli/kafka_tools/framework/offsets_csv.h"
+#include "cli/kafka_tools/groups/consumer_groups.h"
+#include "cli/kafka_tools/groups/groups.h"
 #include "common/escape.h"
 #include "kafka/errors.h"
 

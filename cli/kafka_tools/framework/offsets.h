@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/kafka_tools/setting.h"
+#include "cli/kafka_tools/framework/setting.h"
 
 namespace barnabas::cli::kafka_tools {
 

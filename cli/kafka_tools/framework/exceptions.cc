@@ -1,4 +1,4 @@
-#include "cli/kafka_tools/exceptions.h"
+#include "cli/kafka_tools/framework/exceptions.h"
 
 #include <utility>
 

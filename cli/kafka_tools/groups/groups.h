@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/kafka_tools/offsets.h"
+#include "cli/kafka_tools/framework/offsets.h"
 #include "client/group_messages.h"
 #include "client/wire_cluster.h"
 

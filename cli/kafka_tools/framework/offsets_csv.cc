@@ -1,4 +1,4 @@
-#include "cli/kafka_tools/offsets_csv.h"
+#include "cli/kafka_tools/framework/offsets_csv.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>

@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "cli/framework/interrupts.h"
-#include "cli/kafka_tools/console_client.h"
+#include "cli/kafka_tools/console/console_client.h"
 #include "cli/output/output.h"
 #include "client/kafka_client.h"
 #include "common/status.h"

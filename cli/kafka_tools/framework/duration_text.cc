@@ -1,4 +1,4 @@
-#include "cli/kafka_tools/duration_text.h"
+#include "cli/kafka_tools/framework/duration_text.h"
 
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>

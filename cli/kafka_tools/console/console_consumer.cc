@@ -9,8 +9,8 @@
 #include <random>
 
 #include "cli/framework/interrupts.h"
-#include "cli/kafka_tools/console_client.h"
-#include "cli/kafka_tools/line_format.h"
+#include "cli/kafka_tools/console/console_client.h"
+#include "cli/kafka_tools/console/line_format.h"
 #include "cli/output/output.h"
 #include "client/kafka_client.h"
 #include "common/status.h"

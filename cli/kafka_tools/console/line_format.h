@@ -8,9 +8,9 @@
 #include <optional>
 #include <string>
 
-#include "cli/kafka_tools/arguments.h"
-#include "cli/kafka_tools/deserializer.h"
-#include "cli/kafka_tools/record_formatter.h"
+#include "cli/kafka_tools/console/deserializer.h"
+#include "cli/kafka_tools/console/record_formatter.h"
+#include "cli/kafka_tools/framework/arguments.h"
 #include "cli/output/record_layout.h"
 
 namespace barnabas::cli::kafka_tools {

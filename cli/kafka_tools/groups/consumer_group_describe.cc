@@ -7,8 +7,8 @@
 #include <array>
 #include <set>
 
-#include "cli/kafka_tools/consumer_groups.h"
-#include "cli/kafka_tools/groups.h"
+#include "cli/kafka_tools/groups/consumer_groups.h"
+#include "cli/kafka_tools/groups/groups.h"
 #include "common/escape.h"
 
 namespace barnabas::cli::kafka_tools {

@@ -1,4 +1,4 @@
-#include "cli/kafka_tools/consumer_groups.h"
+#include "cli/kafka_tools/groups/consumer_groups.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <map>
 
-#include "cli/kafka_tools/groups.h"
+#include "cli/kafka_tools/groups/groups.h"
 #include "common/escape.h"
 
 namespace barnabas::cli::kafka_tools {

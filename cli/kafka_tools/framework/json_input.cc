@@ -1,4 +1,4 @@
-#include "cli/kafka_tools/json_input.h"
+#include "cli/kafka_tools/framework/json_input.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
@@ -10,7 +10,7 @@
 #include <sstream>
 
 #include "cli/framework/text_input.h"
-#include "cli/kafka_tools/offsets_csv.h"
+#include "cli/kafka_tools/framework/offsets_csv.h"
 #include "common/escape.h"
 
 namespace barnabas::cli::kafka_tools {

@@ -1,4 +1,4 @@
-#include "cli/kafka_tools/console_client.h"
+#include "cli/kafka_tools/console/console_client.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>

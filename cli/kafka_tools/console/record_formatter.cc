@@ -1,4 +1,4 @@
-#include "cli/kafka_tools/record_formatter.h"
+#include "cli/kafka_tools/console/record_formatter.h"
 
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>

@@ -1,4 +1,4 @@
-#include "cli/kafka_tools/deserializer.h"
+#include "cli/kafka_tools/console/deserializer.h"
 
 #include <absl/strings/str_cat.h>
 

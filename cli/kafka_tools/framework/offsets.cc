@@ -1,4 +1,4 @@
-#include "cli/kafka_tools/offsets.h"
+#include "cli/kafka_tools/framework/offsets.h"
 
 #include <absl/strings/str_cat.h>
 
