@@ -22,7 +22,7 @@
 #include <string>
 #include <vector>
 
-#include "client/problem.h"
+#include "client/connection/problem.h"
 #include "proto/admin.pb.h"
 
 namespace barnabas::client {

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <thread>
 
-#include "client/tls_client.h"
+#include "client/connection/tls_client.h"
 #include "common/grpc/grpc_tls.h"
 #include "common/net/grpc_target.h"
 #include "common/random.h"

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "client/admin_client.h"
-#include "client/connection_settings.h"
+#include "client/connection/connection_settings.h"
 
 namespace barnabas::client {
 

@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "client/connection.h"
+#include "client/connection/connection.h"
+#include "client/connection/tls_client.h"
+#include "client/connection/wire.h"
 #include "client/kafka_login.h"
-#include "client/tls_client.h"
-#include "client/wire.h"
 #include "common/transport.h"
 #include "kafka/messages/metadata.h"
 

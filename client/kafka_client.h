@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "client/connection_settings.h"
-#include "client/problem.h"
+#include "client/connection/connection_settings.h"
+#include "client/connection/problem.h"
 
 namespace barnabas::client {
 

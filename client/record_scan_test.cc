@@ -1,11 +1,11 @@
-#include "client/record_scan.h"
+#include "client/kafka_admin/record_scan.h"
 
 #include <gtest/gtest.h>
 
 #include <random>
 
+#include "client/kafka_admin/wire_cluster.h"
 #include "client/testing/scripted_broker.h"
-#include "client/wire_cluster.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/metadata.h"
 #include "kafka/records/builder.h"

@@ -1,6 +1,6 @@
 // How brokers are found, whom each question goes to, and what is asked again.
 
-#include "client/wire_cluster.h"
+#include "client/kafka_admin/wire_cluster.h"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
-#include "client/wire_transactions.h"
+#include "client/kafka_admin/wire_transactions.h"
 
 #include <gtest/gtest.h>
 
+#include "client/kafka_admin/wire_cluster.h"
 #include "client/testing/scripted_broker.h"
-#include "client/wire_cluster.h"
 #include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/init_producer_id.h"
 #include "kafka/messages/list_transactions.h"

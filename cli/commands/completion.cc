@@ -7,7 +7,7 @@
 #include "cli/commands/config/settings.h"
 #include "cli/commands/quorum/quorum_verbs.h"
 #include "cli/commands/table.h"
-#include "client/error_advice.h"
+#include "client/connection/error_advice.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {

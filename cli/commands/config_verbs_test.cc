@@ -6,7 +6,7 @@
 
 #include "cli/commands/config/settings.h"
 #include "cli/commands/testing/verb_test.h"
-#include "client/error_advice.h"
+#include "client/connection/error_advice.h"
 
 namespace barnabas::cli {
 namespace {

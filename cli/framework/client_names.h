@@ -3,8 +3,8 @@
 #pragma once
 
 #include "client/admin_client.h"
-#include "client/cluster_port.h"
-#include "client/connection_settings.h"
+#include "client/connection/connection_settings.h"
+#include "client/kafka_admin/cluster_port.h"
 
 namespace barnabas::cli {
 

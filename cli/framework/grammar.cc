@@ -6,8 +6,8 @@
 
 #include "cli/framework/profiles.h"
 #include "cli/output/duration.h"
-#include "client/addresses.h"
-#include "client/security_settings.h"
+#include "client/connection/addresses.h"
+#include "client/connection/security_settings.h"
 
 namespace barnabas::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cli/output/output.h"
-#include "client/connection_settings.h"
+#include "client/connection/connection_settings.h"
 
 namespace barnabas::cli {
 

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "client/security_settings.h"
+#include "client/connection/security_settings.h"
 #include "common/config/properties.h"
 #include "common/config/providers.h"
 #include "common/escape.h"

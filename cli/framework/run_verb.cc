@@ -10,7 +10,7 @@
 #include "cli/output/still_trying.h"
 #include "client/admin_grpc.h"
 #include "client/find_brokers.h"
-#include "client/wire_cluster.h"
+#include "client/kafka_admin/wire_cluster.h"
 
 namespace barnabas::cli {
 

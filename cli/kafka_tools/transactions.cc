@@ -7,7 +7,7 @@
 
 #include "cli/framework/run_verb.h"
 #include "cli/kafka_tools/framework/setting.h"
-#include "client/open_transactions.h"
+#include "client/kafka_admin/open_transactions.h"
 #include "common/escape.h"
 
 namespace barnabas::cli::kafka_tools {

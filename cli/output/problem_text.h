@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "client/problem.h"
+#include "client/connection/problem.h"
 
 namespace barnabas::cli {
 

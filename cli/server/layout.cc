@@ -9,7 +9,7 @@
 #include <filesystem>
 
 #include "cli/server/settings.h"
-#include "client/addresses.h"
+#include "client/connection/addresses.h"
 #include "common/uuid.h"
 
 namespace barnabas::cli::server {

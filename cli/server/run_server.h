@@ -11,7 +11,7 @@
 #include <functional>
 
 #include "cli/server/plan.h"
-#include "client/problem.h"
+#include "client/connection/problem.h"
 
 namespace barnabas::cli::server {
 

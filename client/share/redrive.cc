@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "client/fetch_partition.h"
+#include "client/kafka_admin/fetch_partition.h"
 #include "common/buffer.h"
 #include "kafka/errors.h"
 #include "kafka/extensions/dead_letters.h"

@@ -11,8 +11,8 @@
 #include <set>
 #include <string>
 
+#include "client/kafka_admin/wire_cluster.h"
 #include "client/share/stored_record.h"
-#include "client/wire_cluster.h"
 
 namespace barnabas::client {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "client/wire_cluster.h"
+#include "client/kafka_admin/wire_cluster.h"
 
 namespace barnabas::client {
 

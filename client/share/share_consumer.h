@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "client/broker_pool.h"
+#include "client/kafka_admin/broker_pool.h"
 #include "client/share/stored_record.h"
 #include "common/uuid.h"
 

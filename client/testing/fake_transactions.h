@@ -6,7 +6,7 @@
 #include <functional>
 #include <utility>
 
-#include "client/transaction_port.h"
+#include "client/kafka_admin/transaction_port.h"
 
 namespace barnabas::client {
 

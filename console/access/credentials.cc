@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "cli/commands/acl/cluster_acls.h"
-#include "client/security_settings.h"
-#include "client/tls_client.h"
+#include "client/connection/security_settings.h"
+#include "client/connection/tls_client.h"
 #include "kafka/errors.h"
 #include "security/sasl/client_config.h"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "client/admin_client.h"
-#include "client/connection_settings.h"
+#include "client/connection/connection_settings.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 

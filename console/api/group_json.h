@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/output/json_text.h"
-#include "client/cluster_port.h"
+#include "client/kafka_admin/cluster_port.h"
 
 namespace barnabas::console {
 

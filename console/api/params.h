@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "client/problem.h"
+#include "client/connection/problem.h"
 
 namespace barnabas::console {
 

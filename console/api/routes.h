@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "client/admin_client.h"
-#include "client/wire_cluster.h"
+#include "client/kafka_admin/wire_cluster.h"
 #include "console/api/params.h"
 
 namespace barnabas::console {

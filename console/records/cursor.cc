@@ -4,7 +4,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
-#include "client/cluster_port.h"
+#include "client/kafka_admin/cluster_port.h"
 
 namespace barnabas::console {
 

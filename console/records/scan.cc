@@ -9,7 +9,7 @@
 #include <map>
 #include <set>
 
-#include "client/record_scan.h"
+#include "client/kafka_admin/record_scan.h"
 #include "kafka/records/compression.h"
 
 namespace barnabas::console {

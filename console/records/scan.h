@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "client/fetch_partition.h"
+#include "client/kafka_admin/fetch_partition.h"
 #include "console/records/filter.h"
 
 namespace barnabas::console {

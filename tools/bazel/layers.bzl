@@ -78,7 +78,7 @@ _FOLDERS = {
         "server",
         "",
     ],
-    "client": ["", "share"],
+    "client": ["connection", "kafka_admin", "", "share"],
     "console": ["web", "access", "records", "api", ""],
     "cli": [
         "output",

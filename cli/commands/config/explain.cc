@@ -13,7 +13,7 @@
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
 #include "cli/output/nearest.h"
-#include "client/error_advice.h"
+#include "client/connection/error_advice.h"
 
 namespace barnabas::cli {
 namespace {

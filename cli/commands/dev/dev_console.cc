@@ -1,6 +1,6 @@
 #include "cli/commands/dev/dev_console.h"
 
-#include "client/addresses.h"
+#include "client/connection/addresses.h"
 
 namespace barnabas::cli {
 

@@ -4,10 +4,10 @@
 
 #include <filesystem>
 
-#include "client/addresses.h"
 #include "client/admin_grpc.h"
-#include "client/connection.h"
-#include "client/security_settings.h"
+#include "client/connection/addresses.h"
+#include "client/connection/connection.h"
+#include "client/connection/security_settings.h"
 #include "client/user_changes.h"
 #include "common/status.h"
 #include "kafka/errors.h"

@@ -30,9 +30,9 @@
 #include "cli/commands/doctor/doctor_transactions.h"
 #include "cli/commands/quorum/quorum_verbs.h"
 #include "cli/commands/table.h"
-#include "client/addresses.h"
 #include "client/admin_grpc.h"
-#include "client/wire.h"
+#include "client/connection/addresses.h"
+#include "client/connection/wire.h"
 #include "metadata/feature_levels.h"
 #include "security/sasl/mechanism.h"
 

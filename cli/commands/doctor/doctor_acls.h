@@ -9,7 +9,7 @@
 
 #include "cli/commands/acl/cluster_acls.h"
 #include "cli/commands/doctor/doctor_advice.h"
-#include "client/connection.h"
+#include "client/connection/connection.h"
 
 namespace barnabas::cli {
 

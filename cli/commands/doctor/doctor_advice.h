@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "client/wire.h"
+#include "client/connection/wire.h"
 #include "common/transport.h"
 
 namespace barnabas::cli {

@@ -9,7 +9,7 @@
 #include "cli/framework/run_verb.h"
 #include "cli/output/duration.h"
 #include "cli/output/output.h"
-#include "client/wire_cluster.h"
+#include "client/kafka_admin/wire_cluster.h"
 #include "common/escape.h"
 #include "kafka/messages/consumer_group_heartbeat.h"
 

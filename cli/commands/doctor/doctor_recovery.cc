@@ -4,8 +4,8 @@
 
 #include "cli/framework/command_line.h"
 #include "cli/output/output.h"
-#include "client/addresses.h"
 #include "client/admin_grpc.h"
+#include "client/connection/addresses.h"
 
 namespace barnabas::cli {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/commands/doctor/doctor_advice.h"
-#include "client/connection_settings.h"
+#include "client/connection/connection_settings.h"
 #include "proto/admin.pb.h"
 
 namespace barnabas::cli {

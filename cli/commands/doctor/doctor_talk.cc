@@ -8,7 +8,7 @@
 #include "cli/commands/doctor/doctor_advice.h"
 #include "cli/commands/doctor/doctor_tls.h"
 #include "cli/output/problem_text.h"
-#include "client/tls_client.h"
+#include "client/connection/tls_client.h"
 #include "kafka/messages/describe_quorum.h"
 #include "kafka/messages/metadata.h"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cli/commands/doctor/doctor_advice.h"
-#include "client/connection.h"
+#include "client/connection/connection.h"
 
 namespace barnabas::cli {
 

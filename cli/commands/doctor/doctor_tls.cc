@@ -4,7 +4,7 @@
 
 #include <ctime>
 
-#include "client/tls_client.h"
+#include "client/connection/tls_client.h"
 #include "security/tls/session.h"
 
 namespace barnabas::cli {

@@ -8,7 +8,7 @@
 
 #include "cli/commands/doctor/doctor_advice.h"
 #include "cli/commands/doctor/doctor_report.h"
-#include "client/connection.h"
+#include "client/connection/connection.h"
 
 namespace barnabas::cli {
 

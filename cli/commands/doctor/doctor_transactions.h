@@ -8,8 +8,8 @@
 
 #include "cli/commands/doctor/doctor.h"
 #include "cli/commands/doctor/doctor_advice.h"
-#include "client/connection.h"
-#include "client/transaction_port.h"
+#include "client/connection/connection.h"
+#include "client/kafka_admin/transaction_port.h"
 
 namespace barnabas::cli {
 

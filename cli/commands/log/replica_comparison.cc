@@ -10,7 +10,7 @@
 #include <tuple>
 
 #include "cli/commands/log/batch_records.h"
-#include "client/broker_pool.h"
+#include "client/kafka_admin/broker_pool.h"
 #include "common/probe.h"
 #include "kafka/records/marker.h"
 

@@ -14,8 +14,8 @@
 #include "cli/commands/table.h"
 #include "cli/framework/interrupts.h"
 #include "cli/output/record_layout.h"
+#include "client/kafka_admin/unreadable_batch.h"
 #include "client/kafka_client.h"
-#include "client/unreadable_batch.h"
 
 namespace barnabas::cli {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "client/wire_cluster.h"
+#include "client/kafka_admin/wire_cluster.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {

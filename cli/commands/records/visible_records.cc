@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "client/record_scan.h"
+#include "client/kafka_admin/record_scan.h"
 
 namespace barnabas::cli {
 

@@ -7,9 +7,9 @@
 #include <map>
 #include <string>
 
-#include "client/fetch_partition.h"
+#include "client/kafka_admin/fetch_partition.h"
+#include "client/kafka_admin/wire_cluster.h"
 #include "client/kafka_client.h"
-#include "client/wire_cluster.h"
 
 namespace barnabas::cli {
 

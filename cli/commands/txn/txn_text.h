@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "client/open_transactions.h"
+#include "client/kafka_admin/open_transactions.h"
 
 namespace barnabas::cli {
 

@@ -11,7 +11,7 @@
 #include "cli/commands/user/password_input.h"
 #include "cli/framework/profiles.h"
 #include "cli/output/json_text.h"
-#include "client/security_settings.h"
+#include "client/connection/security_settings.h"
 #include "common/config/properties.h"
 #include "common/escape.h"
 

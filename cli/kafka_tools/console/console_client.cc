@@ -8,8 +8,8 @@
 
 #include <set>
 
-#include "client/addresses.h"
-#include "client/security_settings.h"
+#include "client/connection/addresses.h"
+#include "client/connection/security_settings.h"
 #include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {

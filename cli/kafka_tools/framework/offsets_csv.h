@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-#include "client/cluster_port.h"
+#include "client/kafka_admin/cluster_port.h"
 
 namespace barnabas::cli::kafka_tools {
 

@@ -11,8 +11,8 @@
 #include <iostream>
 
 #include "cli/kafka_tools/framework/exceptions.h"
-#include "client/security_settings.h"
-#include "client/tls_client.h"
+#include "client/connection/security_settings.h"
+#include "client/connection/tls_client.h"
 #include "common/config/properties.h"
 #include "common/config/providers.h"
 #include "common/escape.h"

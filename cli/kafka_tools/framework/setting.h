@@ -16,7 +16,7 @@
 
 #include "cli/kafka_tools/framework/arguments.h"
 #include "cli/kafka_tools/framework/tools.h"
-#include "client/wire_cluster.h"
+#include "client/kafka_admin/wire_cluster.h"
 
 namespace barnabas::cli::kafka_tools {
 

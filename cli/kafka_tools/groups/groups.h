@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "cli/kafka_tools/framework/offsets.h"
-#include "client/group_messages.h"
-#include "client/wire_cluster.h"
+#include "client/kafka_admin/group_messages.h"
+#include "client/kafka_admin/wire_cluster.h"
 
 namespace barnabas::cli::kafka_tools {
 

@@ -4,10 +4,10 @@
 
 #include "cli/kafka_tools/framework/setting.h"
 #include "cli/kafka_tools/node/node_tools.h"
-#include "client/addresses.h"
 #include "client/admin_grpc.h"
+#include "client/connection/addresses.h"
+#include "client/connection/security_settings.h"
 #include "client/find_brokers.h"
-#include "client/security_settings.h"
 #include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {

@@ -7,7 +7,7 @@
 #include <algorithm>
 
 #include "cli/output/problem_text.h"
-#include "client/addresses.h"
+#include "client/connection/addresses.h"
 #include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {

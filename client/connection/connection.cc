@@ -1,0 +1,156 @@
+#include "client/connection/connection.h"
+
+#include <absl/cleanup/cleanup.h>
+#include <absl/strings/str_cat.h>
+#include <netdb.h>
+
+#include <cstring>
+
+#include "client/connection/tls_client.h"
+#include "common/status.h"
+#include "common/version.h"
+#include "kafka/api_table.h"
+#include "kafka/messages/api_versions.h"
+#include "kafka/messages/headers.h"
+
+namespace barnabas::client {
+namespace {
+
+Wire::Time time_left(Deadline deadline) {
+  return std::chrono::duration_cast<Wire::Time>(deadline - std::chrono::steady_clock::now());
+}
+
+absl::Status late(const Endpoint& peer, const char* what) {
+  return absl::DeadlineExceededError(absl::StrCat(to_string(peer), " did not ", what, " in time"));
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Connection>> Connection::open(const ConnectionSettings& settings,
+                                                             const Endpoint& to,
+                                                             Deadline deadline) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  const int error = ::getaddrinfo(to.host.c_str(), std::to_string(to.port).c_str(), &hints, &found);
+  if (error != 0) {
+    return absl::NotFoundError(
+        absl::StrCat("this machine cannot resolve ", to.host, ": ", gai_strerror(error)));
+  }
+  const absl::Cleanup free_addresses = [found] { ::freeaddrinfo(found); };
+  absl::Status why = absl::UnavailableError(absl::StrCat("no address for ", to.host));
+  auto connection = std::make_unique<Connection>(settings, to);
+  for (const addrinfo* entry = found; entry != nullptr; entry = entry->ai_next) {
+    SocketAddress address;
+    std::memcpy(&address.storage, entry->ai_addr, entry->ai_addrlen);
+    address.size = entry->ai_addrlen;
+    why = connection->connect(address, deadline);
+    if (tls_problem(why, "").has_value()) return why;
+    if (!why.ok()) continue;
+    // Version 3 is the newest that every broker of the last years answers.
+    if (const auto code = connection->learn_versions(3, deadline); !code.ok()) return code.status();
+    RETURN_IF_ERROR(connection->log_in(deadline));
+    return connection;
+  }
+  return why;
+}
+
+absl::Status Connection::connect(const SocketAddress& address, Deadline deadline) {
+  reach_ = wire_.connect(address, time_left(deadline));
+  if (reach_ == Reach::kOk && uses_tls(settings_.protocol)) {
+    reach_ = Reach::kFailed;
+    ASSIGN_OR_RETURN(auto context, tls_context(settings_.tls));
+    reach_ = wire_.start_tls(std::move(context), peer_.host, time_left(deadline));
+    if (reach_ != Reach::kOk) return transfer_error("finish the TLS handshake");
+  }
+  if (reach_ == Reach::kOk) return absl::OkStatus();
+  if (wire_.error().empty()) return late(peer_, "accept the connection");
+  return absl::UnavailableError(
+      absl::StrCat("cannot connect to ", to_string(peer_), ": ", wire_.error()));
+}
+
+absl::StatusOr<int16_t> Connection::learn_versions(int16_t version, Deadline deadline) {
+  kafka::ApiVersionsRequest request;
+  if (version >= 3) {
+    request.client_software_name = "barnabas";
+    request.client_software_version = kVersion;
+  }
+  auto answer = call_as<kafka::ApiVersionsResponse>(request, version, deadline);
+  if (!answer.ok()) return answer.status();
+  for (const auto& api : answer->body.api_keys) {
+    apis_[api.api_key] = {api.min_version, api.max_version};
+  }
+  return answer->body.error_code;
+}
+
+absl::StatusOr<int16_t> Connection::version_of(int16_t api_key, Versions ours) const {
+  const auto found = apis_.find(api_key);
+  const kafka::ApiInfo* const info = kafka::find_api(api_key);
+  const std::string name =
+      info == nullptr ? absl::StrCat("API ", api_key) : std::string(info->name);
+  if (found == apis_.end()) {
+    return absl::UnimplementedError(absl::StrCat(to_string(peer_), " does not have ", name));
+  }
+  const int16_t version = std::min(ours.max, found->second.max);
+  if (version < std::max(ours.min, found->second.min)) {
+    return absl::UnimplementedError(absl::StrCat(to_string(peer_), " has ", name,
+                                                 " in versions that this command does not speak"));
+  }
+  return version;
+}
+
+void Connection::begin(kafka::MessageWriter& out, int16_t api_key, int16_t version) {
+  kafka::RequestHeader header;
+  header.request_api_key = api_key;
+  header.request_api_version = version;
+  header.correlation_id = ++correlation_;
+  header.client_id = settings_.client_id;
+  // A header cannot fail to be written: all its fields exist in both of its versions.
+  header.write(out, kafka::request_header_version(api_key, version)).IgnoreError();
+}
+
+absl::StatusOr<std::string> Connection::exchange(kafka::MessageWriter& out, Deadline deadline) {
+  decode_error_.clear();
+  reach_ = wire_.send(flatten(out.finish_frame()), time_left(deadline));
+  if (reach_ != Reach::kOk) return transfer_error("take the request");
+  std::string frame;
+  reach_ = wire_.receive_frame(frame, max_response_, time_left(deadline));
+  if (reach_ == Reach::kNotKafka || (reach_ == Reach::kOk && frame.size() < 4)) {
+    const auto size = load_big_endian<int32_t>(wire_.first_bytes().data());
+    return malformed(absl::DataLossError(absl::StrCat("a frame of ", size, " bytes")));
+  }
+  const bool first_after_versions = correlation_ == 2 && !is_probe_;
+  if (reach_ == Reach::kClosed && first_after_versions) RETURN_IF_ERROR(check_login_required());
+  if (reach_ != Reach::kOk) return transfer_error("answer");
+  return frame;
+}
+
+absl::Status Connection::skip_header(ByteReader& in, int16_t api_key, int16_t version) {
+  kafka::ResponseHeader header;
+  absl::Status status = header.read(in, kafka::response_header_version(api_key, version));
+  if (status.ok() && header.correlation_id != correlation_) {
+    status = absl::DataLossError("the answer to another request");
+  }
+  return status;
+}
+
+absl::Status Connection::malformed(const absl::Status& why) {
+  reach_ = Reach::kNotKafka;
+  RETURN_IF_ERROR(tls_error(wire_, peer_));
+  return absl::DataLossError(absl::StrCat("what ", to_string(peer_),
+                                          " sent is not an answer of the Kafka protocol (",
+                                          std::string(why.message()), ")"));
+}
+
+absl::Status Connection::transfer_error(const char* step) const {
+  RETURN_IF_ERROR(tls_error(wire_, peer_));
+  if (!wire_.error().empty()) {
+    return absl::UnavailableError(
+        absl::StrCat("the connection to ", to_string(peer_), " broke: ", wire_.error()));
+  }
+  if (reach_ == Reach::kTimedOut) return late(peer_, step);
+  return absl::UnavailableError(
+      absl::StrCat(to_string(peer_), " closed the connection instead of answering"));
+}
+
+}  // namespace barnabas::client

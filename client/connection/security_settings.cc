@@ -1,0 +1,57 @@
+#include "client/connection/security_settings.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
+
+#include <map>
+
+#include "common/status.h"
+#include "security/sasl/client_config.h"
+
+namespace barnabas::client {
+
+absl::Status take_security_settings(std::vector<std::pair<std::string, std::string>>& properties,
+                                    ConnectionSettings& settings) {
+  std::map<std::string, std::string> login;
+  std::vector<std::pair<std::string, std::string>> others;
+  for (const auto& [key, value] : properties) {
+    const std::string trimmed(absl::StripAsciiWhitespace(value));
+    if (sasl::is_client_key(key)) {
+      login[key] = key == "sasl.password" ? value : trimmed;
+    } else if (key == "security.protocol" || key == "controller.security.protocol") {
+      const auto protocol = parse_security_protocol(trimmed);
+      if (!protocol.has_value()) {
+        return absl::InvalidArgumentError(key +
+                                          " must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
+      }
+      if (key == "security.protocol") {
+        settings.protocol = *protocol;
+      } else {
+        settings.controller_protocol = protocol;
+      }
+    } else if (const absl::Status tls = apply_tls_setting(key, trimmed, settings.tls);
+               absl::IsNotFound(tls)) {
+      others.emplace_back(key, value);
+    } else {
+      RETURN_IF_ERROR(annotate(tls, key));
+    }
+  }
+  properties = std::move(others);
+  if (uses_sasl(settings.protocol) ||
+      uses_sasl(settings.controller_protocol.value_or(settings.protocol))) {
+    ASSIGN_OR_RETURN(settings.sasl, sasl::read_client_settings(login));
+  }
+  return absl::OkStatus();
+}
+
+std::string properties_line(const std::string& key, const std::string& value) {
+  const auto escape = [](const std::string& text) {
+    return absl::StrReplaceAll(
+        text, {{"\\", "\\\\"}, {"\n", "\\n"}, {"\r", "\\r"}, {"\t", "\\t"}, {"\f", "\\f"}});
+  };
+  return absl::StrCat(absl::StrReplaceAll(escape(key), {{" ", "\\ "}, {"=", "\\="}, {":", "\\:"}}),
+                      value.starts_with(' ') ? "=\\" : "=", escape(value), "\n");
+}
+
+}  // namespace barnabas::client

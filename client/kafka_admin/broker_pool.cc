@@ -1,0 +1,406 @@
+#include "client/kafka_admin/broker_pool.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include "client/connection/addresses.h"
+#include "client/connection/tls_client.h"
+#include "kafka/errors.h"
+#include "kafka/messages/find_coordinator.h"
+#include "kafka/messages/metadata.h"
+
+namespace barnabas::client {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::steady_clock;
+
+constexpr milliseconds kPause{30};
+constexpr int16_t kNamesTopics = 12;  // the newest Metadata that takes names alone
+
+constexpr int kUnknownTopicOrPartitionCode = 3;
+constexpr int kLeaderNotAvailableCode = 5;
+constexpr int kCoordinatorNotAvailableCode = 15;
+constexpr int16_t kManyKeys = 4;  // the first FindCoordinator with several keys
+
+// A broker that is gone, or that is not among those which run: another one takes its place.
+bool may_pass(const Problem& problem) {
+  return problem.exit == ExitCode::kUnreachable || problem.exit == ExitCode::kNotFound;
+}
+
+std::string endpoint_text(std::string_view host, int32_t port) {
+  return to_string(Endpoint{std::string(host), static_cast<uint16_t>(port)});
+}
+
+}  // namespace
+
+bool passes(int code) {
+  using enum kafka::ErrorCode;
+  switch (static_cast<kafka::ErrorCode>(code)) {
+    case kLeaderNotAvailable:
+    case kNotLeaderOrFollower:
+    case kReplicaNotAvailable:
+    case kCoordinatorLoadInProgress:
+    case kCoordinatorNotAvailable:
+    case kNotCoordinator:
+    case kFencedLeaderEpoch:
+    case kUnknownLeaderEpoch:
+    case kOffsetNotAvailable:
+      return true;
+    default:
+      return false;
+  }
+}
+
+bool has_version(const Connection& broker, int16_t api_key, int16_t version) {
+  const auto found = broker.apis().find(api_key);
+  return found != broker.apis().end() && found->second.max >= version;
+}
+
+BrokerPool::BrokerPool(ConnectionSettings settings, Timeouts timeouts, Bootstrap bootstrap)
+    : settings_(std::move(settings)),
+      timeouts_(timeouts),
+      bootstrap_(std::move(bootstrap)),
+      started_(steady_clock::now()) {}
+
+Deadline BrokerPool::deadline() const {
+  return (timeouts_.per_request ? steady_clock::now() : started_) + timeouts_.timeout;
+}
+
+Deadline BrokerPool::failover_deadline() const {
+  return std::min(deadline(), steady_clock::now() + timeouts_.failover);
+}
+
+Deadline BrokerPool::address_deadline(size_t addresses) const {
+  if (addresses <= 1) return deadline();
+  return std::min(deadline(), steady_clock::now() + timeouts_.per_address);
+}
+
+std::vector<Node> BrokerPool::nodes() const {
+  std::vector<Node> nodes;
+  for (const auto& [id, node] : nodes_) nodes.push_back(node);
+  return nodes;
+}
+
+std::optional<int32_t> BrokerPool::leader_of(const TopicPartition& partition) const {
+  const auto topic = topics_.find(partition.topic);
+  if (topic == topics_.end() || partition.partition < 0) return std::nullopt;
+  const auto index = static_cast<size_t>(partition.partition);
+  if (index >= topic->second.leaders.size()) return std::nullopt;
+  return topic->second.leaders[index];
+}
+
+void BrokerPool::pause() { std::this_thread::sleep_for(kPause); }
+
+Problem BrokerPool::broken(const absl::Status& status, const std::string& tried) {
+  const std::string text(status.message());
+  links_.clear();
+  if (auto problem = tls_problem(status, tried)) return *std::move(problem);
+  switch (status.code()) {
+    case absl::StatusCode::kNotFound:  // of a host's name
+    case absl::StatusCode::kUnavailable:
+      return {ExitCode::kUnreachable, tried, text,
+              "the broker is not running, or listens elsewhere",
+              "--bootstrap HOST:PORT,... (or BARNABAS_BROKERS); barnabas status"};
+    case absl::StatusCode::kDeadlineExceeded:
+      return {ExitCode::kTimedOut, tried, text,
+              "the broker is stopped, overloaded, or behind something that swallows packets",
+              "barnabas status; --timeout gives more time"};
+    case absl::StatusCode::kUnimplemented:
+      return {ExitCode::kPrecondition, tried, text, "the brokers are of another version",
+              "barnabas version   and   barnabas status"};
+    default:
+      return {ExitCode::kFailed, tried, text, "something else than a Kafka broker listens there",
+              "barnabas doctor HOST:PORT"};
+  }
+}
+
+absl::StatusOr<Connection*> BrokerPool::open(const std::string& endpoint, Deadline deadline) {
+  std::unique_ptr<Connection>& link = links_[endpoint];
+  if (link == nullptr) {
+    const auto where = parse_endpoint(endpoint);
+    auto opened = where.ok() ? Connection::open(settings_, *where, deadline) : where.status();
+    if (!opened.ok()) {
+      links_.erase(endpoint);
+      return opened.status();
+    }
+    link = std::move(*opened);
+  }
+  known_ = endpoint;
+  return link.get();
+}
+
+absl::StatusOr<Connection*> BrokerPool::any_connection(std::vector<std::string>* errors) {
+  if (const auto found = links_.find(known_); found != links_.end()) return found->second.get();
+  std::vector<std::string> endpoints = split_addresses(settings_.bootstrap);
+  for (const auto& [id, node] : nodes_) endpoints.push_back(node.endpoint);
+  absl::StatusOr<Connection*> link = absl::UnavailableError("no broker is named");
+  for (const std::string& endpoint : endpoints) {
+    link = open(endpoint, address_deadline(endpoints.size()));
+    if (link.ok()) break;
+    if (errors != nullptr) errors->emplace_back(link.status().message());
+  }
+  return link;
+}
+
+absl::Status BrokerPool::connect() {
+  absl::Status status = absl::InvalidArgumentError("no bootstrap address is given");
+  const std::vector<std::string> endpoints = split_addresses(settings_.bootstrap);
+  const Deadline until = deadline();
+  for (const std::string& endpoint : endpoints) {
+    status = open(endpoint, std::min(until, address_deadline(endpoints.size()))).status();
+    if (status.ok()) status = metadata(std::vector<std::string>()).status();
+    if (status.ok() || absl::IsInvalidArgument(status)) break;
+  }
+  return status;
+}
+
+absl::StatusOr<Connection*> BrokerPool::broker(int32_t id) {
+  const auto found = nodes_.find(id);
+  if (found == nodes_.end()) {
+    return absl::NotFoundError(absl::StrCat("no live broker has the id ", id));
+  }
+  return open(found->second.endpoint, deadline());
+}
+
+absl::StatusOr<Received<kafka::MetadataResponse>> BrokerPool::metadata(
+    const std::optional<std::vector<std::string>>& topics) {
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  if (topics.has_value()) {
+    for (const std::string& topic : *topics) request.topics->emplace_back().name = topic;
+  } else {
+    request.topics.reset();
+  }
+  auto answer = send<kafka::MetadataResponse>(any_connection(), request, kNamesTopics);
+  if (!answer.ok()) return answer;
+  nodes_.clear();
+  for (const auto& broker : answer->body.brokers) {
+    Node& node = nodes_[broker.node_id];
+    node = {broker.node_id, endpoint_text(broker.host, broker.port)};
+    if (broker.rack.has_value()) node.rack = std::string(*broker.rack);
+  }
+  for (const auto& topic : answer->body.topics) {
+    Topic& known = topics_[std::string(topic.name.value_or(""))];
+    known.code = topic.error_code;
+    known.leaders.assign(topic.partitions.size(), -1);
+    for (const auto& partition : topic.partitions) {
+      const auto index = static_cast<size_t>(partition.partition_index);
+      if (index < known.leaders.size()) known.leaders[index] = partition.leader_id;
+    }
+  }
+  return answer;
+}
+
+Result<Connection*> BrokerPool::any(const std::string& tried) {
+  if (settings_.bootstrap.empty() && bootstrap_) {
+    auto found = bootstrap_();
+    if (!found.ok()) return found.problem();
+    settings_.bootstrap = found.value();
+  }
+  std::vector<std::string> said;
+  const auto link = any_connection(&said);
+  if (link.ok()) return *link;
+  Problem problem = broken(link.status(), tried);
+  problem.came_back = absl::StrCat("no broker answers: ", absl::StrJoin(said, "; "));
+  return problem;
+}
+
+Result<Connection*> BrokerPool::node(int32_t id, const std::string& tried) {
+  if (!nodes_.contains(id)) {
+    return Problem{ExitCode::kNotFound, tried,
+                   absl::StrCat("no broker with id ", id, " is running"),
+                   "it is stopped or fenced, or has never been there", "barnabas node list"};
+  }
+  const auto link = broker(id);
+  if (!link.ok()) return broken(link.status(), tried);
+  return *link;
+}
+
+std::optional<Problem> BrokerPool::refresh(const std::set<std::string>& topics,
+                                           const std::string& tried) {
+  const std::vector<std::string> names(topics.begin(), topics.end());
+  for (int attempt = 0;; ++attempt) {
+    if (const auto link = any(tried); !link.ok()) return link.problem();
+    const auto answer = metadata(names);
+    if (answer.ok()) return std::nullopt;
+    if (attempt >= 3) return broken(answer.status(), tried);
+  }
+}
+
+std::optional<Problem> BrokerPool::ask_leaders(std::set<TopicPartition> wanted,
+                                               const std::string& tried, Ask ask, Lost lost) {
+  const Deadline until = failover_deadline();
+  for (bool first = true;; first = false) {
+    if (wanted.empty()) return std::nullopt;
+    std::set<std::string> topics;
+    for (const TopicPartition& one : wanted) topics.insert(one.topic);
+    const bool known = std::all_of(topics.begin(), topics.end(), [this](const std::string& topic) {
+      const auto found = topics_.find(topic);
+      return found != topics_.end() && found->second.code == 0;
+    });
+    // What was learned a moment ago serves as long as nobody says that it has changed.
+    if (!known || !first) {
+      if (auto problem = refresh(topics, tried)) return problem;
+    }
+    const bool last = steady_clock::now() >= until;
+    std::map<int32_t, std::set<TopicPartition>> by_leader;
+    std::set<TopicPartition> again;
+    for (const TopicPartition& one : wanted) {
+      const Topic& topic = topics_[one.topic];
+      const auto index = static_cast<size_t>(one.partition);
+      const bool there = topic.code == 0 && one.partition >= 0 && index < topic.leaders.size();
+      if (!there && !passes(topic.code)) {
+        lost(one, topic.code != 0 ? topic.code : kUnknownTopicOrPartitionCode);
+      } else if (!there || topic.leaders[index] < 0) {
+        if (last) {
+          lost(one, kLeaderNotAvailableCode);
+        } else {
+          again.insert(one);
+        }
+      } else {
+        by_leader[topic.leaders[index]].insert(one);
+      }
+    }
+    for (const auto& [leader, partitions] : by_leader) {
+      auto link = node(leader, tried);
+      absl::StatusOr<std::set<TopicPartition>> rest = absl::UnavailableError("");
+      std::optional<Problem> problem;
+      if (link.ok()) {
+        rest = ask(*link.value(), partitions);
+        if (!rest.ok()) problem = broken(rest.status(), tried);
+      } else {
+        problem = link.problem();
+      }
+      if (!problem.has_value()) {
+        again.insert(rest->begin(), rest->end());
+      } else if (last || !may_pass(*problem)) {
+        return problem;
+      } else {
+        again.insert(partitions.begin(), partitions.end());
+      }
+    }
+    if (last) {
+      for (const TopicPartition& one : again) lost(one, kLeaderNotAvailableCode);
+      return std::nullopt;
+    }
+    wanted = std::move(again);
+    if (!wanted.empty()) pause();
+  }
+}
+
+Result<std::map<std::string, BrokerPool::Coordinator>> BrokerPool::coordinators(
+    const std::set<std::string>& wanted, const std::string& tried) {
+  std::map<std::string, Coordinator> found;
+  std::set<std::string> groups;
+  for (const std::string& group : wanted) {
+    const auto known = coordinators_.find(group);
+    if (known == coordinators_.end()) {
+      groups.insert(group);
+    } else {
+      found[group] = known->second;
+    }
+  }
+  if (groups.empty()) return found;
+  auto link = any(tried);
+  if (!link.ok()) return link.problem();
+  const auto learn = [&](int32_t id, std::string_view host, int32_t port) {
+    if (id >= 0) nodes_[id] = {id, endpoint_text(host, port), nodes_[id].rack};
+  };
+  kafka::FindCoordinatorRequest request;
+  request.key_type = static_cast<int8_t>(coordinator_type_);
+  if (has_version(*link.value(), kafka::FindCoordinatorRequest::kApiKey, kManyKeys)) {
+    request.coordinator_keys.assign(groups.begin(), groups.end());
+    auto answer = link.value()->call<kafka::FindCoordinatorResponse>(request, deadline());
+    if (!answer.ok()) return broken(answer.status(), tried);
+    for (const auto& one : answer->body.coordinators) {
+      found[std::string(one.key)] = {one.node_id, one.error_code,
+                                     std::string(one.error_message.value_or(""))};
+      if (one.error_code == 0) learn(one.node_id, one.host, one.port);
+    }
+    return found;
+  }
+  for (const std::string& group : groups) {
+    request.key = group;
+    auto answer =
+        link.value()->call<kafka::FindCoordinatorResponse>(request, deadline(), kManyKeys - 1);
+    if (!answer.ok()) return broken(answer.status(), tried);
+    const auto& one = answer->body;
+    found[group] = {one.node_id, one.error_code, std::string(one.error_message.value_or(""))};
+    if (one.error_code == 0) learn(one.node_id, one.host, one.port);
+  }
+  return found;
+}
+
+std::optional<Problem> BrokerPool::ask_coordinators(const std::set<std::string>& wanted,
+                                                    const std::string& tried, AskGroups ask,
+                                                    LostGroup lost, CoordinatorType type) {
+  if (std::exchange(coordinator_type_, type) != type) coordinators_.clear();
+  std::set<std::string> batch;
+  for (const std::string& group : wanted) {
+    batch.insert(batch.end(), group);
+    if (batch.size() < kGroupsPerRequest) continue;
+    if (auto problem = ask_batch(std::exchange(batch, {}), tried, ask, lost)) return problem;
+    // A batch that used up the time limit has made no progress: the next ones fail at once.
+    if (steady_clock::now() < deadline() - kPause) restart_timeout();
+  }
+  return ask_batch(std::move(batch), tried, ask, lost);
+}
+
+std::optional<Problem> BrokerPool::ask_batch(std::set<std::string> wanted, const std::string& tried,
+                                             AskGroups ask, LostGroup lost) {
+  const Deadline until = deadline();
+  for (int failures = 0;;) {
+    if (wanted.empty()) return std::nullopt;
+    const bool last = steady_clock::now() >= until - kPause;
+    auto where = coordinators(wanted, tried);
+    if (!where.ok()) {
+      if (last || where.problem().exit != ExitCode::kUnreachable || ++failures > 2) {
+        return where.problem();
+      }
+      continue;
+    }
+    std::map<int32_t, std::set<std::string>> by_node;
+    std::set<std::string> again;
+    for (const std::string& group : wanted) {
+      const Coordinator& one = where.value()[group];
+      if (one.code == 0) {
+        coordinators_[group] = one;
+        by_node[one.node].insert(group);
+      } else if (passes(one.code) && !last) {
+        again.insert(group);
+      } else {
+        lost(group, one.code, one.message);
+      }
+    }
+    for (const auto& [id, groups] : by_node) {
+      auto link = node(id, tried);
+      if (!link.ok()) {
+        if (last || !may_pass(link.problem())) return link.problem();
+        again.insert(groups.begin(), groups.end());
+        continue;
+      }
+      auto rest = ask(*link.value(), nodes_[id], groups);
+      if (rest.ok()) {
+        again.insert(rest->begin(), rest->end());
+      } else {
+        Problem problem = broken(rest.status(), tried);
+        if (last || !may_pass(problem)) return problem;
+        again.insert(groups.begin(), groups.end());
+      }
+    }
+    if (last) {
+      for (const std::string& group : again) lost(group, kCoordinatorNotAvailableCode, "");
+      return std::nullopt;
+    }
+    for (const std::string& group : again) coordinators_.erase(group);
+    wanted = std::move(again);
+    if (!wanted.empty()) pause();
+  }
+}
+
+}  // namespace barnabas::client

@@ -1,0 +1,34 @@
+// One Fetch request for one partition, which does not wait for new records.
+
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "client/connection/connection.h"
+#include "client/kafka_admin/cluster_port.h"
+
+namespace barnabas::client {
+
+// A broker returns the first batch whole, even if it is larger than the limit.
+inline constexpr int32_t kSmallFetchBytes = 16 << 10;
+inline constexpr int32_t kLargeFetchBytes = 512 << 10;
+
+enum class Isolation : int8_t { kReadUncommitted = 0, kReadCommitted = 1 };
+
+struct FetchedBatches {
+  int code = 0;
+  std::string batches;  // the last one may be cut off
+  int64_t high_watermark = -1;
+  // With kReadCommitted: the producer of each aborted transaction, by its first offset.
+  std::multimap<int64_t, int64_t> aborted = {};
+};
+
+absl::StatusOr<FetchedBatches> fetch_partition(Connection& leader, const TopicPartition& partition,
+                                               int64_t offset, int32_t max_bytes, Deadline deadline,
+                                               Isolation isolation = Isolation::kReadUncommitted);
+
+}  // namespace barnabas::client

@@ -1,0 +1,112 @@
+#include "client/kafka_admin/group_messages.h"
+
+#include <algorithm>
+
+#include "common/bytes.h"
+#include "kafka/messages/offset_commit.h"
+#include "kafka/messages/offset_fetch.h"
+
+namespace barnabas::client {
+namespace {
+
+// From the next ones on topics go by id, which nobody has told us.
+constexpr int16_t kOffsetFetchByName = 9;
+constexpr int16_t kOffsetCommitByName = 9;
+constexpr int16_t kWholeGroup = 2;  // the first OffsetFetch that need not name topics
+constexpr int16_t kManyGroups = 8;  // the first OffsetFetch with several groups
+
+template <class Topics>
+void collect(const Topics& topics, std::map<TopicPartition, CommittedOffset>& out) {
+  for (const auto& topic : topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.error_code == 0 && partition.committed_offset < 0) continue;  // none
+      out[{std::string(topic.name), partition.partition_index}] = {
+          partition.committed_offset, std::string(partition.metadata.value_or("")),
+          partition.error_code, partition.committed_leader_epoch};
+    }
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<std::map<std::string, CommittedOffsets>> fetch_committed(
+    Connection& coordinator, const std::set<std::string>& groups, Deadline deadline) {
+  using kafka::OffsetFetchRequest;
+  OffsetFetchRequest request;
+  const auto version =
+      coordinator.version_of(OffsetFetchRequest::kApiKey, {kWholeGroup, kOffsetFetchByName});
+  if (!version.ok()) return version.status();
+  std::map<std::string, CommittedOffsets> out;
+  if (*version < kManyGroups) {
+    request.topics.reset();  // all
+    for (const std::string& group : groups) {
+      request.group_id = group;
+      const auto answer =
+          coordinator.call_as<kafka::OffsetFetchResponse>(request, *version, deadline);
+      if (!answer.ok()) return answer.status();
+      out[group].error = answer->body.error_code;
+      collect(answer->body.topics, out[group].partitions);
+    }
+    return out;
+  }
+  for (const std::string& group : groups) {
+    auto& one = request.groups.emplace_back();
+    one.group_id = group;
+    one.topics.reset();  // all
+  }
+  const auto answer = coordinator.call_as<kafka::OffsetFetchResponse>(request, *version, deadline);
+  if (!answer.ok()) return answer.status();
+  for (const auto& one : answer->body.groups) {
+    CommittedOffsets& offsets = out[std::string(one.group_id)];
+    offsets.error = one.error_code;
+    collect(one.topics, offsets.partitions);
+  }
+  return out;
+}
+
+absl::StatusOr<std::map<TopicPartition, int>> commit_offsets(
+    Connection& coordinator, const std::string& group,
+    const std::map<TopicPartition, int64_t>& offsets, Deadline deadline) {
+  using kafka::OffsetCommitRequest;
+  OffsetCommitRequest request;
+  request.group_id = group;
+  for (const auto& [partition, offset] : offsets) {
+    if (request.topics.empty() || request.topics.back().name != partition.topic) {
+      request.topics.emplace_back().name = partition.topic;
+    }
+    auto& line = request.topics.back().partitions.emplace_back();
+    line.partition_index = partition.partition;
+    line.committed_offset = offset;
+  }
+  const auto version = coordinator.version_of(
+      OffsetCommitRequest::kApiKey, {OffsetCommitRequest::kMinVersion, kOffsetCommitByName});
+  if (!version.ok()) return version.status();
+  const auto answer = coordinator.call_as<kafka::OffsetCommitResponse>(request, *version, deadline);
+  if (!answer.ok()) return answer.status();
+  std::map<TopicPartition, int> errors;
+  for (const auto& topic : answer->body.topics) {
+    for (const auto& partition : topic.partitions) {
+      errors[{std::string(topic.name), partition.partition_index}] = partition.error_code;
+    }
+  }
+  return errors;
+}
+
+std::map<std::string, std::vector<int32_t>> parse_assignment(std::string_view bytes) {
+  std::map<std::string, std::vector<int32_t>> out;
+  ByteReader in(bytes);
+  in.read_int16();  // version
+  const int32_t topics = in.read_int32();
+  for (int32_t i = 0; i < topics && in.ok(); ++i) {
+    const int16_t length = in.read_int16();
+    if (length < 0) return {};
+    std::vector<int32_t>& partitions = out[std::string(in.read_bytes(static_cast<size_t>(length)))];
+    const int32_t count = in.read_int32();
+    for (int32_t j = 0; j < count && in.ok(); ++j) partitions.push_back(in.read_int32());
+    std::sort(partitions.begin(), partitions.end());
+  }
+  if (!in.ok()) out.clear();
+  return out;
+}
+
+}  // namespace barnabas::client

@@ -1,0 +1,39 @@
+// What a group's coordinator is asked for, as messages: how a group's whole offsets are fetched and
+// set in the versions that name topics by name, and what a consumer's assignment says.
+
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "client/connection/connection.h"
+#include "client/kafka_admin/cluster_port.h"
+
+namespace barnabas::client {
+
+struct CommittedOffsets {
+  int16_t error = 0;  // of the whole group
+  std::map<TopicPartition, CommittedOffset>
+      partitions;  // those that have something committed, or an error
+};
+
+// By group. One request, unless the broker is too old to take several groups in one.
+absl::StatusOr<std::map<std::string, CommittedOffsets>> fetch_committed(
+    Connection& coordinator, const std::set<std::string>& groups, Deadline deadline);
+
+// From outside of the group. Each partition's error.
+absl::StatusOr<std::map<TopicPartition, int>> commit_offsets(
+    Connection& coordinator, const std::string& group,
+    const std::map<TopicPartition, int64_t>& offsets, Deadline deadline);
+
+// Topics with their partitions in order. What cannot be read (another protocol type) is empty.
+std::map<std::string, std::vector<int32_t>> parse_assignment(std::string_view bytes);
+
+}  // namespace barnabas::client

@@ -1,0 +1,284 @@
+// What is asked about consumer groups.
+
+#include <absl/container/flat_hash_map.h>
+#include <absl/strings/str_cat.h>
+
+#include <functional>
+
+#include "client/kafka_admin/consumer_group_views.h"
+#include "client/kafka_admin/group_messages.h"
+#include "client/kafka_admin/wire_cluster.h"
+#include "kafka/errors.h"
+#include "kafka/extensions/last_rebalance.h"
+#include "kafka/messages/delete_groups.h"
+#include "kafka/messages/describe_groups.h"
+#include "kafka/messages/list_groups.h"
+#include "kafka/messages/offset_delete.h"
+
+namespace barnabas::client {
+namespace {
+
+GroupView view_of(const kafka::DescribeGroupsResponse::DescribedGroup& group, const Node& node) {
+  GroupView view;
+  view.id = std::string(group.group_id);
+  view.code = group.error_code;
+  view.message = std::string(group.error_message.value_or(""));
+  view.state = std::string(group.group_state);
+  view.protocol_type = std::string(group.protocol_type);
+  view.assignor = std::string(group.protocol_data);
+  view.coordinator = node;
+  view.details = kafka::details_of(group.unknown_tags);
+  for (const auto& member : group.members) {
+    GroupMember& out = view.members.emplace_back();
+    out.id = std::string(member.member_id);
+    if (member.group_instance_id.has_value()) {
+      out.instance = std::string(*member.group_instance_id);
+    }
+    out.client_id = std::string(member.client_id);
+    out.host = std::string(member.client_host);
+    if (view.protocol_type != "consumer") continue;
+    for (const auto& [topic, partitions] : parse_assignment(member.member_assignment)) {
+      for (const int32_t partition : partitions) out.assigned.push_back({topic, partition});
+    }
+  }
+  return view;
+}
+
+// A new element for `one` in a request's lists; those of one topic come behind each other.
+template <class Topics>
+auto& element_for(Topics& topics, const TopicPartition& one) {
+  if (topics.empty() || topics.back().name != one.topic) topics.emplace_back().name = one.topic;
+  auto& partition = topics.back().partitions.emplace_back();
+  partition.partition_index = one.partition;
+  return partition;
+}
+
+template <class Topics>
+void collect_codes(const Topics& topics, std::map<TopicPartition, int>& codes) {
+  for (const auto& topic : topics) {
+    for (const auto& partition : topic.partitions) {
+      codes[{std::string(topic.name), partition.partition_index}] = partition.error_code;
+    }
+  }
+}
+
+// One group, asked of its coordinator. `ask` returns the code that the answer carries for all of
+// it: one that passes means again, any other refuses the question.
+std::optional<Problem> ask_about(BrokerPool& pool, const std::string& group,
+                                 const std::string& tried,
+                                 const std::function<absl::StatusOr<int>(Connection&)>& ask) {
+  std::optional<Problem> refused;
+  const auto refuse = [&](const std::string&, int code, const std::string& message) {
+    refused = problem_of(code, message, tried, group);
+  };
+  auto problem = pool.ask_coordinators(
+      {group}, tried,
+      [&](Connection& link, const Node& /*node*/,
+          const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
+        const auto code = ask(link);
+        if (!code.ok()) return code.status();
+        if (passes(*code)) return groups;
+        if (*code != 0) refuse(group, *code, "");
+        return std::set<std::string>{};
+      },
+      refuse);
+  return problem.has_value() ? problem : refused;
+}
+
+}  // namespace
+
+Result<std::vector<GroupListing>> WireCluster::list_groups() {
+  const std::string tried = "list groups";
+  const Deadline until = pool_.failover_deadline();
+  for (;;) {
+    if (auto problem = pool_.refresh({}, tried)) return *problem;
+    const bool last = std::chrono::steady_clock::now() >= until;
+    std::vector<GroupListing> found;
+    std::optional<Problem> problem;
+    for (const Node& node : pool_.nodes()) {
+      const int32_t id = node.id;
+      auto link = pool_.node(id, tried);
+      if (!link.ok()) {
+        problem = link.problem();
+        break;
+      }
+      auto answer = link.value()->call<kafka::ListGroupsResponse>(kafka::ListGroupsRequest{},
+                                                                  pool_.deadline());
+      if (!answer.ok()) {
+        problem = pool_.broken(answer.status(), tried);
+        break;
+      }
+      if (answer->body.error_code != 0) {
+        problem = problem_of(answer->body.error_code, "", tried, "");
+        if (passes(answer->body.error_code)) problem->exit = ExitCode::kUnreachable;
+        break;
+      }
+      for (const auto& group : answer->body.groups) {
+        found.push_back({std::string(group.group_id), std::string(group.group_state),
+                         std::string(group.protocol_type), std::string(group.group_type), id});
+      }
+    }
+    if (!problem.has_value()) return found;
+    if (last || problem->exit != ExitCode::kUnreachable) return *problem;
+    pool_.pause();
+  }
+}
+
+Result<std::vector<GroupView>> WireCluster::describe_groups(const std::vector<std::string>& names) {
+  absl::flat_hash_map<std::string, GroupView> found;
+  const auto problem = pool_.ask_coordinators(
+      {names.begin(), names.end()}, "describe groups",
+      [&](Connection& link, const Node& node,
+          const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
+        kafka::DescribeGroupsRequest request;
+        request.groups.assign(groups.begin(), groups.end());
+        kafka::ask_for_last_rebalance(request.unknown_tags);
+        auto answer = link.call<kafka::DescribeGroupsResponse>(request, pool_.deadline());
+        if (!answer.ok()) return answer.status();
+        std::set<std::string> again;
+        std::vector<std::string_view> not_classic;
+        for (const auto& group : answer->body.groups) {
+          if (passes(group.error_code)) again.emplace(group.group_id);
+          if (group.group_state == "Dead") not_classic.push_back(group.group_id);
+          found[std::string(group.group_id)] = view_of(group, node);
+        }
+        auto consumers =
+            describe_consumer_groups(link, node, std::move(not_classic), pool_.deadline());
+        if (!consumers.ok()) return consumers.status();
+        for (GroupView& view : *consumers) {
+          if (passes(view.code)) again.insert(view.id);
+          GroupView& place = found[view.id];
+          place = std::move(view);
+        }
+        return again;
+      },
+      [&](const std::string& group, int code, const std::string& message) {
+        // At the deadline, the coordinator's last response is the more exact error.
+        if (passes(code) && found.contains(group)) return;
+        GroupView& view = found[group] = {};
+        view.id = group;
+        view.code = code;
+        view.message = message;
+      });
+  if (problem.has_value()) return *problem;
+  std::vector<GroupView> out;
+  out.reserve(names.size());
+  for (const std::string& name : names) out.push_back(found[name]);
+  return out;
+}
+
+Result<std::map<TopicPartition, CommittedOffset>> WireCluster::committed(const std::string& group) {
+  auto found = committed_by_group({group});
+  if (!found.ok()) return found.problem();
+  return std::move(found.value()[group]);
+}
+
+Result<OffsetsByGroup> WireCluster::committed_by_group(const std::set<std::string>& names) {
+  constexpr const char* kTried = "ask for the offsets of group ";
+  OffsetsByGroup found;
+  std::optional<Problem> refused;
+  const auto refuse = [&](const std::string& group, int code, const std::string& message) {
+    if (!refused.has_value()) refused = problem_of(code, message, kTried + group, group);
+  };
+  const auto problem = pool_.ask_coordinators(
+      names, names.size() == 1 ? kTried + *names.begin() : "ask for the offsets of groups",
+      [&](Connection& link, const Node& /*node*/,
+          const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
+        auto answer = fetch_committed(link, groups, pool_.deadline());
+        if (!answer.ok()) return answer.status();
+        std::set<std::string> again;
+        for (auto& [group, offsets] : *answer) {
+          if (passes(offsets.error)) {
+            again.insert(group);
+          } else if (offsets.error != 0) {
+            refuse(group, offsets.error, "");
+          } else {
+            found[group] = std::move(offsets.partitions);
+          }
+        }
+        return again;
+      },
+      refuse);
+  if (problem.has_value()) return *problem;
+  if (refused.has_value()) return *refused;
+  return found;
+}
+
+Result<std::map<TopicPartition, int>> WireCluster::commit(
+    const std::string& group, const std::map<TopicPartition, int64_t>& offsets) {
+  std::map<TopicPartition, int> codes;
+  const auto problem = pool_.ask_coordinators(
+      {group}, absl::StrCat("set the offsets of group ", group),
+      [&](Connection& link, const Node& /*node*/,
+          const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
+        const auto errors = commit_offsets(link, group, offsets, pool_.deadline());
+        if (!errors.ok()) return errors.status();
+        bool again = false;
+        for (const auto& [partition, error] : *errors) {
+          codes[partition] = error;
+          again = again || passes(error);
+        }
+        return again ? groups : std::set<std::string>{};
+      },
+      [&](const std::string&, int code, const std::string&) {
+        for (const auto& [one, offset] : offsets) codes[one] = code;
+      });
+  if (problem.has_value()) return *problem;
+  return codes;
+}
+
+Result<std::map<std::string, int>> WireCluster::delete_groups(
+    const std::vector<std::string>& names) {
+  std::map<std::string, int> codes;
+  std::set<std::string>
+      tried;  // by a coordinator that went before it could say what has become of it
+  const auto problem = pool_.ask_coordinators(
+      {names.begin(), names.end()}, "delete groups",
+      [&](Connection& link, const Node& /*node*/,
+          const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
+        kafka::DeleteGroupsRequest request;
+        request.groups_names.assign(groups.begin(), groups.end());
+        auto answer = link.call<kafka::DeleteGroupsResponse>(request, pool_.deadline());
+        if (!answer.ok()) {
+          tried.insert(groups.begin(), groups.end());
+          return answer.status();
+        }
+        std::set<std::string> again;
+        for (const auto& one : answer->body.results) {
+          const std::string group(one.group_id);
+          const auto error = static_cast<kafka::ErrorCode>(one.error_code);
+          const bool gone = error == kafka::ErrorCode::kGroupIdNotFound && tried.count(group) != 0;
+          codes[group] = gone ? 0 : one.error_code;
+          // Those two may come after the deletion was written.
+          if (error == kafka::ErrorCode::kNotCoordinator ||
+              error == kafka::ErrorCode::kCoordinatorNotAvailable) {
+            tried.insert(group);
+          }
+          if (passes(one.error_code)) again.insert(group);
+        }
+        return again;
+      },
+      [&](const std::string& group, int code, const std::string&) { codes[group] = code; });
+  if (problem.has_value()) return *problem;
+  return codes;
+}
+
+Result<std::map<TopicPartition, int>> WireCluster::delete_offsets(
+    const std::string& group, const std::set<TopicPartition>& partitions) {
+  std::map<TopicPartition, int> codes;
+  const auto problem =
+      ask_about(pool_, group, absl::StrCat("delete offsets of group ", group),
+                [&](Connection& link) -> absl::StatusOr<int> {
+                  kafka::OffsetDeleteRequest request;
+                  request.group_id = group;
+                  for (const TopicPartition& one : partitions) element_for(request.topics, one);
+                  auto answer = link.call<kafka::OffsetDeleteResponse>(request, pool_.deadline());
+                  if (!answer.ok()) return answer.status();
+                  if (answer->body.error_code == 0) collect_codes(answer->body.topics, codes);
+                  return answer->body.error_code;
+                });
+  if (problem.has_value()) return *problem;
+  return codes;
+}
+
+}  // namespace barnabas::client

@@ -1,0 +1,283 @@
+// What is asked about partitions' logs, and about brokers' settings.
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "client/kafka_admin/fetch_partition.h"
+#include "client/kafka_admin/record_scan.h"
+#include "client/kafka_admin/wire_cluster.h"
+#include "kafka/messages/delete_records.h"
+#include "kafka/messages/describe_configs.h"
+#include "kafka/messages/describe_log_dirs.h"
+#include "kafka/messages/list_offsets.h"
+#include "kafka/records/batch.h"
+#include "kafka/records/compression.h"
+#include "kafka/records/record.h"
+
+namespace barnabas::client {
+namespace {
+
+constexpr int16_t kPlainOffsets = 9;     // newer ones know more special times
+constexpr int64_t kLastPlainTime = -5;   // the last special time of kPlainOffsets
+constexpr int64_t kNearbyRecords = 500;  // offsets this close are worth one larger fetch
+constexpr int kFetchesPerTimeout = 100;
+constexpr int8_t kBrokerResource = 4;
+
+// The same topics and partitions in a request's lists. `put` fills the partition's element.
+template <class Topics, class Map, class Name, class Put>
+void fill(Topics& topics, const Map& wanted, const std::set<TopicPartition>& chosen, Name name,
+          Put put) {
+  for (const TopicPartition& one : chosen) {  // ordered by topic
+    if (topics.empty() || name(topics.back()) != one.topic) {
+      name(topics.emplace_back()) = one.topic;
+    }
+    put(topics.back().partitions.emplace_back(), one, wanted.at(one));
+  }
+}
+
+template <class Value>
+std::set<TopicPartition> keys_of(const std::map<TopicPartition, Value>& map) {
+  std::set<TopicPartition> out;
+  for (const auto& [key, value] : map) out.insert(key);
+  return out;
+}
+
+// A request whose answer is an offset and a code for each partition. `put` fills a partition's
+// element of the request, `offset` reads one of the answer.
+template <class Response, class Request, class Put, class Read>
+Result<std::map<TopicPartition, OffsetAnswer>> ask_offsets(
+    BrokerPool& pool, const std::string& tried, const std::map<TopicPartition, int64_t>& wanted,
+    const Request& empty, int16_t newest, Put put, Read offset) {
+  std::map<TopicPartition, OffsetAnswer> found;
+  const auto problem = pool.ask_leaders(
+      keys_of(wanted), tried,
+      [&](Connection& link,
+          const std::set<TopicPartition>& chosen) -> absl::StatusOr<std::set<TopicPartition>> {
+        Request request = empty;
+        fill(request.topics, wanted, chosen, [](auto& topic) -> auto& { return topic.name; }, put);
+        auto answer = link.call<Response>(request, pool.deadline(), newest);
+        if (!answer.ok()) return answer.status();
+        std::set<TopicPartition> again;
+        for (const auto& topic : answer->body.topics) {
+          for (const auto& partition : topic.partitions) {
+            const TopicPartition one{std::string(topic.name), partition.partition_index};
+            if (passes(partition.error_code)) again.insert(one);
+            found[one] = {offset(partition), partition.error_code};
+          }
+        }
+        return again;
+      },
+      [&](const TopicPartition& one, int code) { found[one] = {-1, code}; });
+  if (problem.has_value()) return *problem;
+  return found;
+}
+
+// Moves the offsets that `fetched` reaches from `wanted` to `found`, each with the time of the
+// first record at or after it. Returns the offset after the last whole batch, or 0.
+int64_t resolve_times(const FetchedBatches& fetched, std::set<int64_t>& wanted,
+                      PartitionTimes& found) {
+  const auto resolve_up_to = [&](int64_t offset, int64_t time) {
+    while (!wanted.empty() && *wanted.begin() <= offset) {
+      found.times[*wanted.begin()] = time;
+      wanted.erase(wanted.begin());
+    }
+  };
+  return visit_batches(fetched, found.hidden, [&](const kafka::BatchView& batch) {
+    if (wanted.empty() || batch.last_offset().value() < *wanted.begin()) return;
+    const auto records = kafka::decompress(batch.codec(), batch.payload());
+    if (!records.ok()) return resolve_up_to(batch.last_offset().value(), batch.base_timestamp());
+    kafka::RecordReader reader(batch, *records);
+    while (const auto record = reader.next())
+      resolve_up_to(record->offset.value(), record->timestamp);
+  });
+}
+
+// Reads one partition until `wanted` is empty. False if the leader has moved.
+absl::StatusOr<bool> read_times(BrokerPool& pool, Connection& leader,
+                                const TopicPartition& partition, std::set<int64_t>& wanted,
+                                PartitionTimes& found, int& fetches) {
+  Isolation isolation = Isolation::kReadCommitted;
+  int64_t skipped_bytes = 0;  // read since the last record was found
+  for (int64_t from = 0; !wanted.empty();) {
+    from = std::max(from, *wanted.begin());
+    const bool nearby = wanted.size() > 1 && *std::next(wanted.begin()) - from < kNearbyRecords;
+    const int32_t size = nearby || skipped_bytes > 0 ? kLargeFetchBytes : kSmallFetchBytes;
+    const auto fetched = fetch_partition(leader, partition, from, size, pool.deadline(), isolation);
+    if (!fetched.ok()) return fetched.status();
+    if (passes(fetched->code)) return false;
+    if (++fetches % kFetchesPerTimeout == 0) pool.restart_timeout();
+    const size_t before = wanted.size();
+    const int64_t end = resolve_times(*fetched, wanted, found);
+    skipped_bytes = wanted.size() < before ? 0 : skipped_bytes + std::ssize(fetched->batches);
+    if (end <= from && isolation == Isolation::kReadCommitted && from < fetched->high_watermark) {
+      isolation = Isolation::kReadUncommitted;  // the rest is behind an open transaction
+      continue;
+    }
+    // No record is there: retention has just deleted it, or the log ends.
+    const bool at_end = end <= from || end == fetched->high_watermark;
+    from = std::max(from, end);
+    if (at_end || skipped_bytes > kMaxScanBytes) {
+      wanted.erase(wanted.begin(), wanted.upper_bound(from));
+      skipped_bytes = 0;
+    }
+  }
+  return true;
+}
+
+}  // namespace
+
+Result<std::map<std::string, std::vector<int32_t>>> WireCluster::partitions(
+    const std::set<std::string>& topics) {
+  std::map<std::string, std::vector<int32_t>> found;
+  const std::string tried = "ask for partitions";
+  const Deadline until = pool_.failover_deadline();
+  for (;;) {
+    if (auto problem = pool_.refresh(topics, tried)) return *problem;
+    bool again = false;
+    for (const std::string& name : topics) {
+      const auto at = pool_.topics().find(name);
+      const int code = at == pool_.topics().end() ? 3 : at->second.code;
+      if (passes(code) && std::chrono::steady_clock::now() < until) {
+        again = true;
+      } else if (code != 0) {
+        return problem_of(code, absl::StrCat("no topic is called ", name),
+                          absl::StrCat("ask for the partitions of ", name), name);
+      } else {
+        auto& list = found[name];
+        list.clear();
+        for (size_t i = 0; i < at->second.leaders.size(); ++i) {
+          list.push_back(static_cast<int32_t>(i));
+        }
+      }
+    }
+    if (!again) return found;
+    pool_.pause();
+  }
+}
+
+Result<std::map<TopicPartition, OffsetAnswer>> WireCluster::offsets(
+    const std::map<TopicPartition, int64_t>& at) {
+  kafka::ListOffsetsRequest empty;
+  empty.replica_id = -1;
+  int16_t newest = kPlainOffsets;
+  for (const auto& [partition, time] : at) {
+    if (time < kLastPlainTime) newest = INT16_MAX;
+  }
+  return ask_offsets<kafka::ListOffsetsResponse>(
+      pool_, "ask for offsets", at, empty, newest,
+      [](auto& partition, const TopicPartition& one, int64_t time) {
+        partition.partition_index = one.partition;
+        partition.timestamp = time;
+      },
+      [](const auto& partition) { return partition.offset; });
+}
+
+Result<RecordTimes> WireCluster::record_times(std::map<TopicPartition, std::set<int64_t>> at) {
+  RecordTimes found;
+  int fetches = 0;
+  const auto problem = pool_.ask_leaders(
+      keys_of(at), "read the time of records",
+      [&](Connection& link,
+          const std::set<TopicPartition>& chosen) -> absl::StatusOr<std::set<TopicPartition>> {
+        std::set<TopicPartition> again;
+        for (const TopicPartition& one : chosen) {
+          const auto done = read_times(pool_, link, one, at[one], found[one], fetches);
+          if (!done.ok()) return done.status();
+          if (!*done) again.insert(one);
+        }
+        return again;
+      },
+      [](const TopicPartition&, int) {});
+  if (problem.has_value()) return *problem;
+  return found;
+}
+
+Result<std::map<TopicPartition, OffsetAnswer>> WireCluster::delete_records(
+    const std::map<TopicPartition, int64_t>& before) {
+  kafka::DeleteRecordsRequest empty;
+  empty.timeout_ms = static_cast<int32_t>(timeout_.count());
+  return ask_offsets<kafka::DeleteRecordsResponse>(
+      pool_, "delete records", before, empty, INT16_MAX,
+      [](auto& partition, const TopicPartition& one, int64_t offset) {
+        partition.partition_index = one.partition;
+        partition.offset = offset;
+      },
+      [](const auto& partition) { return partition.low_watermark; });
+}
+
+Result<LogDirs> WireCluster::log_dirs(const std::set<std::string>& topics) {
+  const std::string tried = "ask what lies on the brokers' disks";
+  if (auto problem = pool_.refresh(topics, tried)) return *problem;
+  kafka::DescribeLogDirsRequest request;
+  if (topics.empty()) request.topics.reset();  // all
+  for (const std::string& name : topics) {
+    auto& topic = request.topics->emplace_back();
+    topic.topic = name;
+    const auto known = pool_.topics().find(name);
+    if (known == pool_.topics().end()) continue;
+    for (size_t i = 0; i < known->second.leaders.size(); ++i) {
+      topic.partitions.push_back(static_cast<int32_t>(i));
+    }
+  }
+  LogDirs found;
+  for (const Node& node : pool_.nodes()) {
+    const int32_t id = node.id;
+    auto link = pool_.node(id, tried);
+    if (!link.ok()) return link.problem();
+    auto answer = link.value()->call<kafka::DescribeLogDirsResponse>(request, pool_.deadline());
+    if (!answer.ok()) return pool_.broken(answer.status(), tried);
+    for (const auto& directory : answer->body.results) {
+      const std::string path(directory.log_dir);
+      found.disks.push_back(
+          {id, path, directory.error_code, directory.total_bytes, directory.usable_bytes});
+      for (const auto& topic : directory.topics) {
+        for (const auto& partition : topic.partitions) {
+          if (partition.is_future_key) continue;
+          found.replicas.push_back({{std::string(topic.name), partition.partition_index},
+                                    id,
+                                    path,
+                                    partition.partition_size,
+                                    partition.offset_lag});
+        }
+      }
+    }
+  }
+  return found;
+}
+
+Result<std::vector<ConfigValue>> WireCluster::node_config(int32_t node) {
+  const std::string tried = absl::StrCat("ask broker ", node, " for its settings");
+  if (auto problem = pool_.refresh({}, tried)) return *problem;
+  auto link = pool_.node(node, tried);
+  if (!link.ok()) return link.problem();
+  const std::string name = absl::StrCat(node);
+  kafka::DescribeConfigsRequest request;
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = kBrokerResource;
+  resource.resource_name = name;
+  resource.configuration_keys.reset();  // all
+  request.include_documentation = true;
+  auto answer = link.value()->call<kafka::DescribeConfigsResponse>(request, pool_.deadline());
+  if (!answer.ok()) return pool_.broken(answer.status(), tried);
+  std::vector<ConfigValue> found;
+  for (const auto& result : answer->body.results) {
+    if (result.error_code != 0) {
+      return problem_of(result.error_code, result.error_message.value_or(""), tried, "");
+    }
+    for (const auto& config : result.configs) {
+      ConfigValue& value = found.emplace_back();
+      value.key = std::string(config.name);
+      if (config.value.has_value()) value.value = std::string(*config.value);
+      value.source = config.config_source;
+      value.read_only = config.read_only;
+      value.sensitive = config.is_sensitive;
+      value.type = config.config_type;
+      value.documentation = std::string(config.documentation.value_or(""));
+    }
+  }
+  return found;
+}
+
+}  // namespace barnabas::client

@@ -1,0 +1,249 @@
+#include "client/kafka_admin/wire_transactions.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "kafka/errors.h"
+#include "kafka/messages/describe_producers.h"
+#include "kafka/messages/describe_transactions.h"
+#include "kafka/messages/init_producer_id.h"
+#include "kafka/messages/list_transactions.h"
+#include "kafka/messages/write_txn_markers.h"
+
+namespace barnabas::client {
+namespace {
+
+using kafka::ErrorCode;
+
+constexpr size_t kPartitionsPerDescribe = 500;
+constexpr int16_t kStableInitProducerId = 5;
+
+// Describes `partitions` into `found`. Returns those whose leader has moved.
+absl::StatusOr<std::set<TopicPartition>> describe_producers(
+    BrokerPool& pool, Connection& broker, const std::set<TopicPartition>& partitions,
+    ProducersByPartition& found) {
+  std::set<TopicPartition> again;
+  for (auto next = partitions.begin(); next != partitions.end();) {
+    kafka::DescribeProducersRequest request;
+    for (size_t i = 0; i < kPartitionsPerDescribe && next != partitions.end(); ++i, ++next) {
+      if (request.topics.empty() || request.topics.back().name != next->topic) {
+        request.topics.emplace_back().name = next->topic;
+      }
+      request.topics.back().partition_indexes.push_back(next->partition);
+    }
+    const auto response = broker.call<kafka::DescribeProducersResponse>(request, pool.deadline());
+    if (!response.ok()) return response.status();
+    for (const auto& topic : response->body.topics) {
+      for (const auto& partition : topic.partitions) {
+        const TopicPartition key{std::string(topic.name), partition.partition_index};
+        if (passes(partition.error_code)) again.insert(key);
+        PartitionProducers& result = found[key] = {partition.error_code, {}};
+        for (const auto& producer : partition.active_producers) {
+          result.producers.push_back({producer.producer_id, producer.producer_epoch,
+                                      producer.coordinator_epoch, producer.last_sequence,
+                                      producer.last_timestamp, producer.current_txn_start_offset});
+        }
+        std::ranges::sort(result.producers, {}, &ProducerView::id);
+      }
+    }
+    if (next != partitions.end()) pool.restart_timeout();
+  }
+  return again;
+}
+
+}  // namespace
+
+Result<std::vector<TransactionListing>> WireTransactions::list_once(
+    const TransactionFilter& filter) {
+  const std::string tried = "list transactions";
+  const auto coordinators = [&] {
+    const auto topic = pool_.topics().find(kTransactionStateTopic);
+    return topic == pool_.topics().end() ? std::vector<int32_t>() : topic->second.leaders;
+  };
+  if (auto problem = pool_.refresh({kTransactionStateTopic}, tried)) return *problem;
+  const std::vector<int32_t> before = coordinators();
+  kafka::ListTransactionsRequest request;
+  request.state_filters.assign(filter.states.begin(), filter.states.end());
+  request.producer_id_filters = filter.producer_ids;
+  request.duration_filter = std::max<int64_t>(filter.longer_than_ms, -1);
+  if (filter.pattern.has_value()) request.transactional_id_pattern = *filter.pattern;
+  std::vector<TransactionListing> found;
+  for (const Node& node : pool_.nodes()) {
+    auto link = pool_.node(node.id, tried);
+    if (!link.ok()) return link.problem();
+    const auto response =
+        link.value()->call<kafka::ListTransactionsResponse>(request, pool_.deadline());
+    if (!response.ok()) return pool_.broken(response.status(), tried);
+    if (response->body.error_code != 0) return problem_of(response->body.error_code, "", tried, "");
+    for (const auto& one : response->body.transaction_states) {
+      found.push_back({std::string(one.transactional_id), one.producer_id,
+                       std::string(one.transaction_state), node.id});
+    }
+  }
+  // No broker lists the ids of a partition that has no leader, or that moved between two requests.
+  if (auto problem = pool_.refresh({kTransactionStateTopic}, tried)) return *problem;
+  if (coordinators() != before || std::ranges::count(before, -1) > 0) {
+    return problem_of(static_cast<int>(ErrorCode::kCoordinatorNotAvailable),
+                      "a partition of __transaction_state has no stable leader", tried, "");
+  }
+  std::ranges::sort(found, {}, &TransactionListing::id);
+  return found;
+}
+
+Result<std::vector<TransactionListing>> WireTransactions::list(const TransactionFilter& filter) {
+  const Deadline until = pool_.failover_deadline();
+  for (;; pool_.pause()) {
+    auto found = list_once(filter);
+    if (found.ok() || std::chrono::steady_clock::now() >= until) return found;
+    const Problem& problem = found.problem();
+    if (problem.exit != ExitCode::kUnreachable && !passes(problem.error_code)) return found;
+  }
+}
+
+Result<std::map<std::string, TransactionView>> WireTransactions::describe(
+    const std::set<std::string>& ids) {
+  std::map<std::string, TransactionView> found;
+  const auto problem = pool_.ask_coordinators(
+      ids, "describe transactions",
+      [&](Connection& link, const Node& node,
+          const std::set<std::string>& chosen) -> absl::StatusOr<std::set<std::string>> {
+        kafka::DescribeTransactionsRequest request;
+        request.transactional_ids.assign(chosen.begin(), chosen.end());
+        const auto response =
+            link.call<kafka::DescribeTransactionsResponse>(request, pool_.deadline());
+        if (!response.ok()) return response.status();
+        std::set<std::string> again = chosen;
+        for (const auto& one : response->body.transaction_states) {
+          const std::string id(one.transactional_id);
+          if (passes(one.error_code) || again.erase(id) == 0) continue;
+          TransactionView& view = found[id] = {.id = id,
+                                               .code = one.error_code,
+                                               .state = std::string(one.transaction_state),
+                                               .coordinator = node.id,
+                                               .producer_id = one.producer_id,
+                                               .producer_epoch = one.producer_epoch,
+                                               .timeout_ms = one.transaction_timeout_ms,
+                                               .start_ms = one.transaction_start_time_ms};
+          for (const auto& topic : one.topics) {
+            for (const int32_t partition : topic.partitions) {
+              view.partitions.insert({std::string(topic.topic), partition});
+            }
+          }
+        }
+        return again;
+      },
+      [&](const std::string& id, int code, const std::string& message) {
+        found[id] = {.id = id, .code = code, .message = message};
+      },
+      CoordinatorType::kTransaction);
+  if (problem.has_value()) return *problem;
+  return found;
+}
+
+Result<std::set<TopicPartition>> WireTransactions::partitions(
+    const std::optional<std::string>& topic, std::optional<int32_t> broker) {
+  const std::string tried = "list partitions";
+  if (const auto link = pool_.any(tried); !link.ok()) return link.problem();
+  std::optional<std::vector<std::string>> names;
+  if (topic.has_value()) names.emplace(1, *topic);
+  const auto response = pool_.metadata(names);
+  if (!response.ok()) return pool_.broken(response.status(), tried);
+  std::set<TopicPartition> found;
+  for (const auto& each : response->body.topics) {
+    const std::string name(each.name.value_or(""));
+    if (topic.has_value() && each.error_code != 0)
+      return problem_of(each.error_code, "", tried, name);
+    for (const auto& partition : each.partitions) {
+      if (broker.has_value() && std::ranges::count(partition.replica_nodes, *broker) == 0) continue;
+      found.insert({name, partition.partition_index});
+    }
+  }
+  return found;
+}
+
+Result<ProducersByPartition> WireTransactions::producers(const std::set<TopicPartition>& partitions,
+                                                         std::optional<int32_t> broker) {
+  const std::string tried = "describe producers";
+  ProducersByPartition found;
+  if (broker.has_value()) {
+    if (auto problem = pool_.refresh({}, tried)) return *problem;
+    auto link = pool_.node(*broker, tried);
+    if (!link.ok()) return link.problem();
+    const auto moved = describe_producers(pool_, *link.value(), partitions, found);
+    if (!moved.ok()) return pool_.broken(moved.status(), tried);
+    return found;
+  }
+  const auto problem = pool_.ask_leaders(
+      partitions, tried,
+      [&](Connection& link, const std::set<TopicPartition>& chosen) {
+        return describe_producers(pool_, link, chosen, found);
+      },
+      [&](const TopicPartition& partition, int code) { found[partition] = {code, {}}; });
+  if (problem.has_value()) return *problem;
+  return found;
+}
+
+std::optional<Problem> WireTransactions::fence(const std::string& id,
+                                               int32_t transaction_timeout_ms) {
+  const std::string tried = absl::StrCat("fence the producer of ", id);
+  std::optional<Problem> refused;
+  const auto refuse = [&](const std::string&, int code, const std::string& message) {
+    refused = problem_of(code, message, tried, id);
+  };
+  const auto problem = pool_.ask_coordinators(
+      {id}, tried,
+      [&](Connection& link, const Node&,
+          const std::set<std::string>& chosen) -> absl::StatusOr<std::set<std::string>> {
+        kafka::InitProducerIdRequest request;
+        request.transactional_id = id;
+        request.transaction_timeout_ms = transaction_timeout_ms;
+        const auto response = link.call<kafka::InitProducerIdResponse>(request, pool_.deadline(),
+                                                                       kStableInitProducerId);
+        if (!response.ok()) return response.status();
+        const int code = response->body.error_code;
+        // CONCURRENT_TRANSACTIONS: the abort markers are being written.
+        if (passes(code) || code == static_cast<int>(ErrorCode::kConcurrentTransactions)) {
+          return chosen;
+        }
+        if (code != 0) refuse(id, code, "");
+        return std::set<std::string>{};
+      },
+      refuse, CoordinatorType::kTransaction);
+  return problem.has_value() ? problem : refused;
+}
+
+std::optional<Problem> WireTransactions::write_abort_marker(const TopicPartition& partition,
+                                                            const ProducerView& producer) {
+  const std::string tried = absl::StrCat("abort the transaction of producer ", producer.id, " in ",
+                                         partition.topic, ":", partition.partition);
+  kafka::WriteTxnMarkersRequest request;
+  auto& marker = request.markers.emplace_back();
+  marker.producer_id = producer.id;
+  marker.producer_epoch = static_cast<int16_t>(producer.epoch);
+  marker.transaction_result = false;
+  // A producer without a marker has none. Zero fences no coordinator.
+  marker.coordinator_epoch = std::max(producer.coordinator_epoch, 0);
+  auto& topic = marker.topics.emplace_back();
+  topic.name = partition.topic;
+  topic.partition_indexes.push_back(partition.partition);
+  int code = static_cast<int>(ErrorCode::kUnknownServerError);
+  auto problem = pool_.ask_leaders(
+      {partition}, tried,
+      [&](Connection& link,
+          const std::set<TopicPartition>& chosen) -> absl::StatusOr<std::set<TopicPartition>> {
+        const auto response = link.call<kafka::WriteTxnMarkersResponse>(request, pool_.deadline());
+        if (!response.ok()) return response.status();
+        for (const auto& result : response->body.markers) {
+          for (const auto& each : result.topics) {
+            for (const auto& written : each.partitions) code = written.error_code;
+          }
+        }
+        return passes(code) ? chosen : std::set<TopicPartition>{};
+      },
+      [&](const TopicPartition&, int why) { code = why; });
+  if (problem.has_value() || code == 0) return problem;
+  return problem_of(code, "", tried, partition.topic);
+}
+
+}  // namespace barnabas::client
