@@ -44,13 +44,13 @@ absl::StatusOr<LocalPartitions::Shell> LocalPartitions::open(
       << path << ": the last stop left " << report.cut_bytes << " bytes behind offset "
       << report.cut_at << " that do not hold together; nothing of them was committed here"
       << (report.sound_batches_cut ? ", though some were whole" : "");
-  PartitionEnvironment around = options_.environment;
-  around.recovery_points = &checkpoints_;
-  around.log_starts = this;
-  around.active = this;
+  PartitionEnvironment environment = options_.environment;
+  environment.recovery_points = &checkpoints_;
+  environment.log_starts = this;
+  environment.active = this;
   ASSIGN_OR_RETURN(Shell shell,
-                   PartitionShell::open(around, id, topic, std::move(log), known.high_watermark,
-                                        known.lineage, settings));
+                   PartitionShell::open(environment, id, topic, std::move(log),
+                                        known.high_watermark, known.lineage, settings));
   shell->set_recovery_point(known.recovery_point);
   return shell;
 }

@@ -319,9 +319,9 @@ class KafkaPort {
     auto log =
         storage::Log::open(disk, "/data/" + name + "-" + std::to_string(id.index.value()), {}, {});
     ASSERT_TRUE(log.ok()) << log.status();
-    partition::PartitionEnvironment around{BrokerId{1}, broker.clock(), flusher, session};
-    auto replica = partition::PartitionShell::open(around, id, name, *std::move(log), Offset{0},
-                                                   std::nullopt, {});
+    partition::PartitionEnvironment environment{BrokerId{1}, broker.clock(), flusher, session};
+    auto replica = partition::PartitionShell::open(environment, id, name, *std::move(log),
+                                                   Offset{0}, std::nullopt, {});
     ASSERT_TRUE(replica.ok()) << replica.status();
     (*replica)->update(state, epoch_of(1), epochs());
     partitions.replicas[id] = *std::move(replica);

@@ -71,16 +71,16 @@ class Node {
     hints.clean = clean;
     auto log = storage::Log::open(disk, "/data/topic-0", options, hints);
     ASSERT_TRUE(log.ok()) << log.status();
-    PartitionEnvironment around{id_, loop.clock(), *scheduler, proposer};
-    around.unflushed_bytes_max = unflushed_max;
-    around.producers_max = producers_max;
-    around.log_starts = log_starts;
-    around.damage = damage;
-    around.recovery_points = recovery_points;
-    around.verified_data = &verified_data;
-    around.disk = &disk;
-    around.disk_room = &disk_room;
-    auto opened = PartitionShell::open(around, {}, "topic", *std::move(log), high_watermark,
+    PartitionEnvironment environment{id_, loop.clock(), *scheduler, proposer};
+    environment.unflushed_bytes_max = unflushed_max;
+    environment.producers_max = producers_max;
+    environment.log_starts = log_starts;
+    environment.damage = damage;
+    environment.recovery_points = recovery_points;
+    environment.verified_data = &verified_data;
+    environment.disk = &disk;
+    environment.disk_room = &disk_room;
+    auto opened = PartitionShell::open(environment, {}, "topic", *std::move(log), high_watermark,
                                        lineage, settings);
     ASSERT_TRUE(opened.ok()) << opened.status();
     partition = *std::move(opened);

@@ -42,13 +42,13 @@ void Node::start() {
   hints.log_start = written_start;
   auto log = storage::Log::open(disk, "/data/t-0", {}, hints);
   CHECK(log.ok()) << log.status();
-  PartitionEnvironment around{id, loop->clock(), *flusher, *this};
-  around.replica_lag_max = milliseconds(400);
-  around.flush_lag_max = milliseconds(150);
-  around.log_starts = this;
-  around.recovery_points = this;
-  auto opened = PartitionShell::open(around, world_partition(), "t", *std::move(log), Offset{0},
-                                     Lineage{0}, settings);
+  PartitionEnvironment environment{id, loop->clock(), *flusher, *this};
+  environment.replica_lag_max = milliseconds(400);
+  environment.flush_lag_max = milliseconds(150);
+  environment.log_starts = this;
+  environment.recovery_points = this;
+  auto opened = PartitionShell::open(environment, world_partition(), "t", *std::move(log),
+                                     Offset{0}, Lineage{0}, settings);
   CHECK(opened.ok()) << opened.status();
   shell = *std::move(opened);
   port = std::make_unique<ReplicaPort>(*transport, Endpoint{name, 9092}, *loop, shell);
