@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/probe.h"
+#include "controller/decide/rules/partition_invariants.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -96,7 +97,8 @@ class Builder {
     if (!wish_.returned) return;
     const BrokerId back = wish_.returned->broker;
     set_directory(back, wish_.returned->directory);
-    if (next_.leader != kNoBroker ||
+    // An ISR member has no absence marker, but its directory id can look like one.
+    if (next_.leader != kNoBroker || next_.is_in_sync(back) ||
         static_cast<int32_t>(next_.in_sync.size()) >= rules_.min_in_sync) {
       return;
     }
@@ -326,6 +328,7 @@ std::optional<proto::PartitionChange> partition_change(const metadata::TopicPart
   if (is_noop_for(now, wish) && is_settled(now, rules)) return std::nullopt;
   const PartitionImage next = Builder(now, rules, wish).build();
   if (next == now) return std::nullopt;
+  check_partition_change(id, now, next, rules, wish);
   proto::PartitionChange change;
   change.set_topic_id(id.topic.view().data(), id.topic.view().size());
   change.set_index(id.index.value());

@@ -1,9 +1,11 @@
 #include "controller/decide/topics/new_partitions.h"
 
 #include <absl/strings/str_cat.h>
+#include <glog/logging.h>
 
 #include <algorithm>
 
+#include "controller/decide/rules/partition_invariants.h"
 #include "controller/decide/rules/partition_sweep.h"
 #include "metadata/feature_levels.h"
 #include "metadata/records.h"
@@ -86,13 +88,15 @@ void add_partitions(const Image& image, const Uuid& topic, size_t first,
             metadata::effective_min_in_sync(settings, partition.replicas.size())) {
       partition.eligible.clear();
     }
+    CHECK(!partition.in_sync.empty()) << "no replica of new partition " << index << " may lead";
     const auto glad = std::find_if(partition.in_sync.begin(), partition.in_sync.end(),
                                    [&](BrokerId id) { return !image.broker(id)->draining; });
     partition.leader = glad == partition.in_sync.end() ? partition.in_sync.front() : *glad;
     partition.durability = settings.durability;
     partition.durability_wanted = settings.durability;
-    *decision.add_records()->mutable_partition() =
-        metadata::partition_record({topic, PartitionIndex{static_cast<int32_t>(index)}}, partition);
+    const metadata::TopicPartition at{topic, PartitionIndex{static_cast<int32_t>(index)}};
+    check_new_partition(at, partition);
+    *decision.add_records()->mutable_partition() = metadata::partition_record(at, partition);
   }
 }
 

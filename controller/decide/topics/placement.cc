@@ -1,5 +1,7 @@
 #include "controller/decide/topics/placement.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -97,6 +99,7 @@ std::vector<PlacementBroker> choose(const Stripes& stripes, size_t partition, si
 
 std::vector<std::vector<BrokerId>> stripe(const Stripes& stripes, size_t from, size_t count,
                                           size_t wanted) {
+  CHECK_LE(wanted, stripes.ring.size()) << "too few brokers: choose() would never end";
   const size_t racks = count_racks(stripes.ring);
   std::vector<std::vector<BrokerId>> out;
   for (size_t partition = from; partition < from + count; ++partition) {
