@@ -1,20 +1,18 @@
 #include "common/http/connection.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 #include <errno.h>
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <boost/asio/buffer.hpp>
 #include <utility>
 
 namespace barnabas::http {
 namespace {
 
-namespace beast_http = boost::beast::http;
-
-absl::string_view text(std::string_view view) { return {view.data(), view.size()}; }
+// Then the loop serves its other connections and timers, so that a client that sends a long body
+// quickly delays neither a health probe nor its own deadline.
+constexpr int kReadsPerTurn = 16;
 
 }  // namespace
 
@@ -42,6 +40,7 @@ void Connection::start() {
 
 void Connection::ready(uint32_t) {
   const auto self = shared_from_this();
+  if (state_ == State::kReading) flush();  // the rest of a 100 Continue
   if (state_ == State::kReading) read();
   if (state_ == State::kWriting) write();
 }
@@ -52,10 +51,8 @@ void Connection::next() {
   state_ = State::kReading;
   active_at_ = loop_.now();
   begun_ = false;
-  parser_.emplace();
-  parser_->header_limit(static_cast<uint32_t>(options_.max_header_bytes));
-  parser_->body_limit(UINT64_MAX);  // check_header() applies the limit
-  // Who has never asked for anything is not waited for as long.
+  parser_.emplace(options_);
+  // A connection that has sent no request yet gets the shorter limit.
   limit(serial_ == 0 ? options_.read_limit : options_.idle_limit, [this] { close(); });
   if (!input_.empty()) parse();
   if (state_ == State::kReading) read();
@@ -75,7 +72,8 @@ bool Connection::finish_handshake() {
 void Connection::read() {
   if (in_handshake_ && !finish_handshake()) return;
   char bytes[4096];
-  while (state_ == State::kReading) {
+  for (int reads = 0; state_ == State::kReading; ++reads) {
+    if (reads == kReadsPerTurn) return read_later();
     const ssize_t got =
         tls_ != nullptr ? tls_->receive(bytes) : ::recv(socket_.get(), bytes, sizeof bytes, 0);
     if (got < 0 && errno == EINTR) continue;
@@ -86,61 +84,35 @@ void Connection::read() {
   }
 }
 
+void Connection::read_later() {
+  if (std::exchange(read_posted_, true)) return;
+  loop_.post([weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->read_posted_ = false;
+    if (self->state_ == State::kReading) self->read();
+  });
+}
+
 void Connection::parse() {
   if (!std::exchange(begun_, true)) {
-    limit(options_.read_limit, [this] { refuse(408, "the request did not arrive in time"); });
+    limit(options_.read_limit,
+          [this] { refuse({.status = 408, .body = "the request did not arrive in time\n"}); });
   }
-  if (parser_->is_header_done()) return take();
-  boost::system::error_code error;
-  const size_t used = parser_->put(boost::asio::buffer(input_), error);
-  input_.erase(0, used);
-  if (error == beast_http::error::need_more) return;
-  if (error == beast_http::error::header_limit) {
-    return refuse(431,
-                  absl::StrCat("the header is longer than ", options_.max_header_bytes, " bytes"));
+  const RequestParser::Result result = parser_->parse(input_);
+  if (result == RequestParser::Result::kRefused) return refuse(parser_->refusal());
+  if (result == RequestParser::Result::kComplete) return dispatch();
+  if (parser_->take_continue()) {
+    output_ += "HTTP/1.1 100 Continue\r\n\r\n";
+    flush();
   }
-  if (error) return refuse(400, absl::StrCat("this is no HTTP request: ", error.message()));
-  if (parser_->is_header_done() && check_header()) take();
 }
 
-bool Connection::check_header() {
-  const beast_http::verb method = parser_->get().method();
-  const bool takes_posts = options_.max_body_bytes > 0;
-  const bool is_post = takes_posts && method == beast_http::verb::post;
-  const uint64_t length = parser_->content_length().value_or(0);
-  if (!is_post && (parser_->chunked() || length > 0)) {
-    refuse(413, "a request with a body is not taken here");
-  } else if (parser_->chunked()) {
-    refuse(411, "a body needs a Content-Length");
-  } else if (length > options_.max_body_bytes) {
-    refuse(413, absl::StrCat("the body is longer than ", options_.max_body_bytes, " bytes"));
-  } else if (!is_post && method != beast_http::verb::get && method != beast_http::verb::head) {
-    refuse(405, takes_posts ? "only GET, HEAD and POST are answered here"
-                            : "only GET and HEAD are answered here");
-  } else {
-    return true;
-  }
-  return false;
-}
-
-void Connection::take() {
-  const auto& message = parser_->get();
-  const uint64_t length = parser_->content_length().value_or(0);
-  if (input_.size() < length) return;
-  head_ = message.method() == beast_http::verb::head;
-  keep_alive_ = message.keep_alive();
-  const auto target = message.target();
-  Request request = parse_target({target.data(), target.size()});
-  request.is_post = message.method() == beast_http::verb::post;
-  for (const auto& field : message) {
-    std::string& value = request.headers[absl::AsciiStrToLower(text(field.name_string()))];
-    absl::StrAppend(&value, value.empty() ? "" : ", ", text(field.value()));
-  }
-  request.body = input_.substr(0, length);
-  input_.erase(0, length);
+void Connection::dispatch() {
+  Request request = parser_->take_request();
+  head_ = request.method == "HEAD";
+  keep_alive_ = parser_->keep_alive();
   input_.shrink_to_fit();
-  const auto authorization = message[beast_http::field::authorization];
-  request.caller.authorization.assign(authorization.data(), authorization.size());
   request.caller.tls = tls_ != nullptr;
   if (tls_ != nullptr) request.caller.principal = tls_->principal();
   request.caller.peer = peer_address(socket_.get()).endpoint();
@@ -155,10 +127,10 @@ void Connection::take() {
 
 // ---- Writing ----
 
-void Connection::refuse(int status, std::string why) {
+void Connection::refuse(const Response& response) {
   keep_alive_ = false;
   head_ = false;
-  send({status, "text/plain; charset=utf-8", absl::StrCat(why, "\n")});
+  send(response);
 }
 
 void Connection::answer(uint64_t serial, Response response) {
@@ -167,10 +139,14 @@ void Connection::answer(uint64_t serial, Response response) {
 }
 
 void Connection::send(const Response& response) {
-  output_ = absl::StrCat("HTTP/1.1 ", response.status, " ", text(reason_of(response.status)),
-                         "\r\nContent-Type: ", response.content_type,
-                         "\r\nContent-Length: ", response.body.size(),
-                         "\r\nConnection: ", keep_alive_ ? "keep-alive" : "close");
+  // Appends, because a part of a 100 Continue may be unwritten.
+  absl::StrAppend(&output_, "HTTP/1.1 ", response.status, " ",
+                  std::string(reason_of(response.status)));
+  if (response.status != 204) {
+    absl::StrAppend(&output_, "\r\nContent-Type: ", response.content_type,
+                    "\r\nContent-Length: ", response.body.size());
+  }
+  absl::StrAppend(&output_, "\r\nConnection: ", keep_alive_ ? "keep-alive" : "close");
   for (const auto& [name, value] : response.headers) {
     absl::StrAppend(&output_, "\r\n", name, ": ", value);
   }
@@ -180,30 +156,37 @@ void Connection::send(const Response& response) {
   if (response.status == 401 && lacks("WWW-Authenticate")) {
     output_ += "\r\nWWW-Authenticate: Basic realm=barnabas";
   }
-  if (response.status == 405 && lacks("Allow")) {
+  if (response.status == 405 && !options_.all_methods && lacks("Allow")) {
     output_ += options_.max_body_bytes > 0 ? "\r\nAllow: GET, HEAD, POST" : "\r\nAllow: GET, HEAD";
   }
   output_ += "\r\n\r\n";
-  if (!head_ && response.status != 304) output_ += response.body;
-  written_ = 0;
+  if (!head_ && response.status != 204 && response.status != 304) output_ += response.body;
   state_ = State::kWriting;
   limit(options_.write_limit, [this] { close(); });
   write();
 }
 
-void Connection::write() {
+bool Connection::flush() {
   while (written_ < output_.size()) {
     const std::string_view rest = std::string_view(output_).substr(written_);
     const ssize_t sent = tls_ != nullptr
                              ? tls_->send(rest)
                              : ::send(socket_.get(), rest.data(), rest.size(), MSG_NOSIGNAL);
     if (sent < 0 && errno == EINTR) continue;
-    if (sent < 0 && errno == EAGAIN) return;
-    if (sent < 0) return close();
+    if (sent < 0) {
+      if (errno != EAGAIN) close();
+      return false;
+    }
     written_ += static_cast<size_t>(sent);
   }
   output_.clear();
   output_.shrink_to_fit();
+  written_ = 0;
+  return true;
+}
+
+void Connection::write() {
+  if (!flush()) return;
   if (!keep_alive_) return close();
   // From the loop, so that a client that pipelines cannot make this call itself without end.
   state_ = State::kAnswering;

@@ -2,12 +2,11 @@
 
 #pragma once
 
-#include <boost/beast/http/empty_body.hpp>
-#include <boost/beast/http/parser.hpp>
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "common/http/request_parser.h"
 #include "common/http/server.h"
 #include "common/net/socket_address.h"
 #include "security/tls/session.h"
@@ -34,16 +33,16 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
 
  private:
   enum class State { kReading, kAnswering, kWriting, kClosed };
-  using Parser = boost::beast::http::request_parser<boost::beast::http::empty_body>;
 
   void ready(uint32_t events) override;
   bool finish_handshake();  // true: requests can be read
   void read();
+  void read_later();
   void parse();
-  bool check_header();  // false: the request was refused
-  void take();          // a whole request
-  void refuse(int status, std::string why);
+  void dispatch();
+  void refuse(const Response& response);
   void send(const Response& response);
+  bool flush();  // true: all output is written
   void write();
   void next();
   void limit(Duration time, absl::AnyInvocable<void()> then);
@@ -62,12 +61,13 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
   bool in_handshake_ = false;
 
   State state_ = State::kReading;
-  std::optional<Parser> parser_;
+  std::optional<RequestParser> parser_;
   std::string input_;  // what the parser has not taken
   std::string output_;
   size_t written_ = 0;
   uint64_t serial_ = 0;  // of the present request
   bool begun_ = false;   // the first byte of a request is there
+  bool read_posted_ = false;
   bool keep_alive_ = false;
   bool head_ = false;
 };

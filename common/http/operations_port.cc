@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/http/router.h"
 #include "common/http/server.h"
 #include "common/limits/memory_report.h"
 #include "common/process/process_metrics.h"
@@ -22,6 +23,12 @@ namespace {
 constexpr char kPage[] =
     "/metrics\n/metrics/full?topic=NAME&group=NAME\n/healthz/live\n/healthz/ready\n"
     "/healthz/startup\n";
+
+// Every route takes GET, and the server refuses other methods, so the status is always 404.
+Response no_such_page(const Request& request, int status) {
+  return {.status = status,
+          .body = absl::StrCat("there is no ", request.path, " here; there is\n", kPage)};
+}
 
 struct Turn {
   std::string name;
@@ -75,12 +82,34 @@ class Asking : public std::enable_shared_from_this<Asking> {
 class ServedPort final : public OperationsPort {
  public:
   ServedPort(std::shared_ptr<Observed> observed, const OperationsOptions& options)
-      : observed_(std::move(observed)), options_(options) {}
+      : observed_(std::move(observed)), options_(options) {
+    router_.add("GET", "/", [](const Request&, const PathParams&, Respond respond) {
+      respond({.body = kPage});
+    });
+    router_.add("GET", "/metrics",
+                [this](const Request& request, const PathParams&, Respond respond) {
+                  scrape(request, /*full=*/false, std::move(respond));
+                });
+    router_.add("GET", "/metrics/full",
+                [this](const Request& request, const PathParams&, Respond respond) {
+                  scrape(request, /*full=*/true, std::move(respond));
+                });
+    router_.add("GET", "/healthz/live", [this](const Request&, const PathParams&, Respond respond) {
+      live(std::move(respond));
+    });
+    router_.add(
+        "GET", "/healthz/ready",
+        [this](const Request&, const PathParams&, Respond respond) { ready(std::move(respond)); });
+    router_.add("GET", "/healthz/startup",
+                [this](const Request&, const PathParams&, Respond respond) {
+                  respond(observed_->startup().response());
+                });
+  }
 
   absl::Status listen(const Endpoint& at) {
     ASSIGN_OR_RETURN(server_, Server::start(at, {.tls = options_.tls},
                                             [this](const Request& request, Respond respond) {
-                                              handle(request, std::move(respond));
+                                              router_.dispatch(request, std::move(respond));
                                             }));
     return absl::OkStatus();
   }
@@ -88,33 +117,20 @@ class ServedPort final : public OperationsPort {
   Endpoint endpoint() const override { return server_->endpoint(); }
 
  private:
-  void handle(const Request& request, Respond respond) {
-    const std::string& path = request.path;
-    if (path == "/metrics" || path == "/metrics/full") {
-      if (options_.authenticator != nullptr &&
-          sasl::Authenticator::has_credentials(request.caller)) {
-        return log_in(request, std::move(respond));
-      }
-      if (auto refusal = refuse_metrics(request)) return respond(*std::move(refusal));
-      MetricsQuery query;
-      query.full = path == "/metrics/full";
-      if (const auto topic = request.query.find("topic"); topic != request.query.end()) {
-        query.topic = topic->second;
-      }
-      if (const auto group = request.query.find("group"); group != request.query.end()) {
-        query.group = group->second;
-      }
-      return metrics(std::move(query), std::move(respond));
+  void scrape(const Request& request, bool full, Respond respond) {
+    if (options_.authenticator != nullptr && sasl::Authenticator::has_credentials(request.caller)) {
+      return log_in(request, std::move(respond));
     }
-    if (path == "/healthz/live") return live(std::move(respond));
-    if (path == "/healthz/ready") return ready(std::move(respond));
-    if (path == "/healthz/startup") return respond(observed_->startup().response());
-    if (path == "/") return respond({200, "text/plain; charset=utf-8", kPage});
-    respond({404, "text/plain; charset=utf-8",
-             absl::StrCat("there is no ", path,
-                          " here; there "
-                          "is\n",
-                          kPage)});
+    if (auto refusal = refuse_metrics(request)) return respond(*std::move(refusal));
+    MetricsQuery query;
+    query.full = full;
+    if (const auto topic = request.query.find("topic"); topic != request.query.end()) {
+      query.topic = topic->second;
+    }
+    if (const auto group = request.query.find("group"); group != request.query.end()) {
+      query.group = group->second;
+    }
+    metrics(std::move(query), std::move(respond));
   }
 
   // Handles the request again, as the principal in its `authorization` header.
@@ -130,7 +146,7 @@ class ServedPort final : public OperationsPort {
           request.caller.principal = *std::move(principal);
           request.caller.authorization.clear();
           loop->post([this, request = std::move(request), respond = std::move(respond)]() mutable {
-            handle(request, std::move(respond));
+            router_.dispatch(request, std::move(respond));
           });
         });
   }
@@ -214,7 +230,8 @@ class ServedPort final : public OperationsPort {
 
   const std::shared_ptr<Observed> observed_;
   const OperationsOptions options_;
-  std::unique_ptr<Server> server_;
+  Router router_{no_such_page};
+  std::unique_ptr<Server> server_;  // last, so that it stops first
 };
 
 }  // namespace

@@ -35,7 +35,13 @@ Request parse_target(std::string_view target) {
   target = target.substr(0, target.find('#'));
   const size_t question = target.find('?');
   Request out;
-  out.path = decoded(target.substr(0, question), false);
+  std::string_view path = target.substr(0, question);
+  out.path = decoded(path, false);
+  while (path.starts_with('/')) {
+    const std::string_view segment = path.substr(1, path.find('/', 1) - 1);
+    out.segments.push_back(decoded(segment, false));
+    path.remove_prefix(1 + segment.size());
+  }
   if (question == std::string_view::npos) return out;
   std::string_view rest = target.substr(question + 1);
   while (!rest.empty()) {
@@ -56,6 +62,10 @@ std::string_view reason_of(int status) {
   switch (status) {
     case 200:
       return "OK";
+    case 201:
+      return "Created";
+    case 204:
+      return "No Content";
     case 304:
       return "Not Modified";
     case 400:
@@ -68,6 +78,8 @@ std::string_view reason_of(int status) {
       return "Not Found";
     case 405:
       return "Method Not Allowed";
+    case 406:
+      return "Not Acceptable";
     case 408:
       return "Request Timeout";
     case 409:
@@ -78,12 +90,16 @@ std::string_view reason_of(int status) {
       return "Payload Too Large";
     case 415:
       return "Unsupported Media Type";
+    case 422:
+      return "Unprocessable Content";
     case 429:
       return "Too Many Requests";
     case 431:
       return "Request Header Fields Too Large";
     case 500:
       return "Internal Server Error";
+    case 501:
+      return "Not Implemented";
     case 503:
       return "Service Unavailable";
     case 504:

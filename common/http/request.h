@@ -13,10 +13,14 @@
 namespace barnabas::http {
 
 struct Request {
-  std::string path;  // decoded
+  std::string path;  // decoded, so "%2F" looks like a separator: route by `segments`
   std::map<std::string, std::string> query;
   Caller caller = {};
-  bool is_post = false;  // otherwise GET or HEAD
+  std::string method = "GET";  // as sent: methods are case-sensitive
+  bool is_post = false;
+  // The path, split at each "/" and then decoded: "/a%2Fb/" is {"a/b", ""}. Empty if the target
+  // does not start with "/".
+  std::vector<std::string> segments = {};
   // By name in lower case. The values of a repeated header are joined with ", ".
   std::map<std::string, std::string> headers = {};
   std::string body = {};

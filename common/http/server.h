@@ -1,11 +1,12 @@
-// A small HTTP/1.1 server for metrics, health and the console. One thread, an event loop of its
-// own, so that it answers also while the rest of the process does not.
+// A small HTTP/1.1 server. It has its own thread and event loop, so that it responds even while
+// the rest of the process hangs. router.h chooses a handler by path and method.
 //
-//   reading --whole header--> answering --respond()--> writing --keep-alive--> reading ...
-//      \__________ limit reached, nonsense sent: an error is written __________/   -> closed
+//   reading --whole request--> answering --respond()--> writing --keep-alive--> reading ...
+//      \__________ over a limit, or malformed: an error is written __________/   -> closed
 //
 // Everything is bounded: connections, the bytes of a header and of a body, the time for each step.
-// Beast parses; sockets and time are the event loop's.
+// A body is read in full before the handler runs, so bodies hold at most max_connections times
+// max_body_bytes. `Expect: 100-continue` gets its interim response once the header is accepted.
 
 #pragma once
 
@@ -27,14 +28,19 @@ namespace barnabas::http {
 
 struct Options {
   size_t max_connections = 64;  // then the address with the most loses its longest idle one
+  // Below 64 KiB, Beast's limit for one field. Chunk extensions and trailers get as much again.
   size_t max_header_bytes = 8 * 1024;
   Duration read_limit = std::chrono::seconds(5);   // from a request's first byte to its last
   Duration idle_limit = std::chrono::seconds(75);  // between requests; before the first: read_limit
   Duration answer_limit = std::chrono::seconds(10);  // then 503
   Duration write_limit = std::chrono::seconds(10);
   std::shared_ptr<tls::Context> tls = nullptr;  // for HTTPS; read_limit covers the handshake
-  size_t max_body_bytes = 0;                    // of a POST; 0: only GET and HEAD are served
+  size_t max_body_bytes = 0;                    // after chunked decoding; 0: a body is refused
   std::string name = "the port for metrics and health";  // for the log
+  // false: only GET, HEAD and, if bodies are allowed, POST reach the handler, and only POST may
+  // have a body. true: every method does, and may have one.
+  bool all_methods = false;
+  bool chunked_bodies = false;  // false: a body without Content-Length gets 411
 };
 
 class Connection;

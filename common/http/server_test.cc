@@ -29,7 +29,8 @@ class HttpServer : public testing::Test {
             return late_.push_back(std::move(respond));
           }
           if (request.path == "/dropped") return;
-          if (request.is_post) {
+          if (request.path == "/empty") return respond({.status = 204, .body = "dropped"});
+          if (request.is_post || request.method == "PUT") {
             return respond({200,
                             "text/plain",
                             "<" + request.body + ">",
@@ -113,6 +114,48 @@ TEST_F(HttpServer, APostNeedsALengthWithinTheLimit) {
   EXPECT_THAT(client().ask("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n"),
               StartsWith("HTTP/1.1 411 "));
   EXPECT_THAT(client().ask("PUT / HTTP/1.1\r\n\r\n"), HasSubstr("Allow: GET, HEAD, POST\r\n"));
+}
+
+TEST_F(HttpServer, AChunkedBodyFollowsContinueAndTheConnectionStaysOpen) {
+  start({.max_body_bytes = 5, .all_methods = true, .chunked_bodies = true});
+  Client one = client();
+  one.send("PUT / HTTP/1.1\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\n\r\n");
+  EXPECT_EQ(one.receive("\r\n\r\n"), "HTTP/1.1 100 Continue\r\n\r\n");
+  const std::string both =
+      one.ask("2\r\nhe\r\n3\r\nllo\r\n0\r\n\r\nDELETE /empty HTTP/1.0\r\n\r\n");
+  EXPECT_THAT(both, StartsWith("HTTP/1.1 200 OK\r\n"));
+  EXPECT_THAT(both, EndsWith("<hello>HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n"));
+}
+
+TEST_F(HttpServer, ABodyThatIsTooLongIsRefusedWithoutContinue) {
+  start({.max_body_bytes = 5});
+  EXPECT_THAT(client().ask("POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 6\r\n\r\n"),
+              StartsWith("HTTP/1.1 413 "));
+}
+
+TEST_F(HttpServer, AnUnfinishedChunkedBodyMeetsTheReadLimit) {
+  start({.read_limit = milliseconds(200), .max_body_bytes = 5, .chunked_bodies = true});
+  EXPECT_THAT(client().ask("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n"),
+              StartsWith("HTTP/1.1 408 "));
+}
+
+TEST_F(HttpServer, UnfinishedChunkedBodiesDoNotKeepAProbeOut) {
+  start({.max_connections = 1, .max_body_bytes = 5, .chunked_bodies = true});
+  Client slow = client();
+  slow.send("POST / HTTP/1.1\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\n\r\n");
+  EXPECT_THAT(slow.receive("\r\n\r\n"), StartsWith("HTTP/1.1 100 "));
+  slow.send("2\r\na");
+  EXPECT_THAT(get(server_->endpoint(), "/"), StartsWith("HTTP/1.1 200 "));
+  EXPECT_EQ(slow.receive(), "");
+}
+
+TEST_F(HttpServer, ABodyThatTakesManyTurnsOfTheLoopArrivesWhole) {
+  start({.read_limit = milliseconds(30'000), .max_body_bytes = 1 << 20, .chunked_bodies = true});
+  const std::string body(1 << 20, 'x');
+  const std::string response = client().ask(
+      absl::StrCat("POST / HTTP/1.1\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n",
+                   "100000\r\n", body, "\r\n0\r\n\r\n"));
+  EXPECT_TRUE(response.ends_with("<" + body + ">"));
 }
 
 TEST_F(HttpServer, WhatIsNoHttpIsAnsweredWithBadRequest) {

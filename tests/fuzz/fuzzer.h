@@ -19,11 +19,12 @@ struct Fuzzer {
 };
 
 extern const Fuzzer kRequests, kHandlers, kBatches, kDecompression, kJournal, kSegments, kIndexes,
-    kProducerSnapshots, kRaftFiles, kProperties, kLogins, kCertificates;
+    kProducerSnapshots, kRaftFiles, kProperties, kLogins, kCertificates, kHttp;
 
 inline constexpr const Fuzzer* kFuzzers[] = {
     &kRequests, &kHandlers,          &kBatches,   &kDecompression, &kJournal, &kSegments,
     &kIndexes,  &kProducerSnapshots, &kRaftFiles, &kProperties,    &kLogins,  &kCertificates,
+    &kHttp,
 };
 
 }  // namespace barnabas::fuzz
