@@ -93,17 +93,7 @@ struct Options {
   Duration request_timeout_max{std::chrono::minutes(10)};
 };
 
-// The results of the disk check that runs once a second.
-struct DiskState {
-  std::atomic<bool> full{false};  // free space is below log.dirs.free.min.bytes
-  std::atomic<uint64_t> free_bytes{0};
-  std::atomic<uint64_t> total_bytes{0};
-  std::atomic<uint64_t> free_min_bytes{0};
-  std::atomic<int64_t> room{INT64_MAX};    // see partition::PartitionEnvironment::disk_room
-  std::atomic<int64_t> wait_ms{0};         // the slowest recent sync if the disk is slow, else 0
-  std::atomic<int32_t> kept_replicas{0};   // directories set aside after a disaster recovery
-  std::atomic<uint64_t> damaged_files{0};  // as barnabas_damaged_files_total
-};
+using partition::DiskState;
 
 struct Services {
   const Options& options;

@@ -6,6 +6,7 @@
 #include <sstream>
 #include <utility>
 
+#include "broker/partition/shell/partition_shell.h"
 #include "common/status.h"
 
 namespace barnabas::partition {

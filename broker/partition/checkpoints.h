@@ -24,11 +24,13 @@
 #include <utility>
 #include <vector>
 
-#include "broker/partition/shell/partition_shell.h"
+#include "broker/partition/replica/partition.h"
 #include "common/mutex.h"
 #include "storage/directory/data_directory.h"
 
 namespace barnabas::partition {
+
+class PartitionShell;
 
 class Checkpoints final : public RecoveryPoints {
  public:

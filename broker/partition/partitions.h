@@ -27,7 +27,22 @@ class RateLimit;
 
 namespace barnabas::partition {
 
+class LogDirectory;
 class SizeReporter;
+
+// The results of LogDirectory's disk checks, which run once a second. Thread-safe.
+struct DiskState {
+  std::atomic<bool> full{false};  // free space is below log.dirs.free.min.bytes
+  std::atomic<uint64_t> free_bytes{0};
+  std::atomic<uint64_t> total_bytes{0};
+  std::atomic<uint64_t> free_min_bytes{0};
+  std::atomic<int64_t> room{INT64_MAX};    // see PartitionEnvironment::disk_room
+  std::atomic<int64_t> wait_ms{0};         // the slowest recent sync if the disk is slow, else 0
+  std::atomic<int32_t> kept_replicas{0};   // directories set aside after a disaster recovery
+  std::atomic<int32_t> kept_tails{0};      // of those, the copies of truncated records (S31)
+  std::atomic<bool> tail_kept{false};      // a copy was made since they were counted
+  std::atomic<uint64_t> damaged_files{0};  // as barnabas_damaged_files_total
+};
 
 // The progress of recover(); thread-safe.
 struct RecoveryProgress {
@@ -36,8 +51,7 @@ struct RecoveryProgress {
 };
 
 struct PartitionsOptions {
-  PartitionEnvironment environment;  // for each partition
-  Uuid directory_id;
+  PartitionEnvironment environment;   // for each partition
   std::string inter_broker_listener;  // which listener name of another broker to dial
   Duration fetch_wait{std::chrono::milliseconds(500)};  // replica.fetch.wait.max.ms
   size_t fetch_bytes = size_t{1} << 20;                 // per partition
@@ -62,6 +76,9 @@ struct PartitionsOptions {
   std::shared_ptr<Conditions> conditions = nullptr;  // gets upkeep_failing
 };
 
+// Logs a failed job and raises its upkeep_failing condition; a success clears it. Thread-safe.
+void report_upkeep(const PartitionsOptions& options, const char* job, const absl::Status& status);
+
 // The address at which other brokers reach `broker`; nullopt if it has no such listener.
 std::optional<Endpoint> endpoint_of(const metadata::BrokerImage& broker,
                                     const std::string& listener);
@@ -69,8 +86,7 @@ std::optional<Endpoint> endpoint_of(const metadata::BrokerImage& broker,
 class Partitions {
  public:
   // `loop`: the broker's metadata loop. Fetchers are spread over `fetch_loops` round-robin.
-  static std::unique_ptr<Partitions> make(PartitionsOptions options, storage::Disk& disk,
-                                          storage::DataDirectory& directory,
+  static std::unique_ptr<Partitions> make(PartitionsOptions options, LogDirectory& directory,
                                           const peer::Dialer& dialer, Executor& loop,
                                           std::vector<Executor*> fetch_loops, Random& random);
   virtual ~Partitions() = default;
@@ -114,8 +130,6 @@ class Partitions {
   virtual absl::Status stop() = 0;
   // Ends compaction at the next batch; thread-safe. Before the background loop is stopped.
   virtual void stop_compaction() = 0;
-  // Not OK after a disk failure: no replica here may lead or acknowledge any more.
-  virtual absl::Status failed() const = 0;
 };
 
 }  // namespace barnabas::partition

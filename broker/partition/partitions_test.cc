@@ -199,17 +199,7 @@ TEST_F(PartitionsTest, S18_ADiskThatFailsDuringRecoveryIsAFailedDiskAndNotADamag
   ASSERT_EQ(produce(id), ErrorCode::kNone);
   down();
   disk.kill();
-  loop = &simulation.start_node("broker");
-  transport = std::make_unique<SimTransport>(network, "broker");
-  directory = *storage::DataDirectory::open(disk, kPath, 1, *random);
-  flusher = std::make_unique<storage::FlushScheduler>(disk, *loop);
-  partitions = Partitions::make({.environment = {.self = kSelf,
-                                                 .clock = loop->clock(),
-                                                 .flusher = *flusher,
-                                                 .proposer = proposer},
-                                 .directory_id = directory->identity().directory_id,
-                                 .inter_broker_listener = "INTERNAL"},
-                                disk, *directory, *transport, *loop, {loop}, *random);
+  ASSERT_NO_FATAL_FAILURE(open());
   disk.fail_syncs(-1);
   EXPECT_TRUE(absl::IsInternal(partitions->recover(/*clean=*/false)));
 }
@@ -217,11 +207,11 @@ TEST_F(PartitionsTest, S18_ADiskThatFailsDuringRecoveryIsAFailedDiskAndNotADamag
 TEST_F(PartitionsTest, S18_AWriteThatTheSystemRefusesConcernsTheWholeDirectory) {
   const TopicPartition id = create("board");
   ASSERT_EQ(produce(id), ErrorCode::kNone);
-  EXPECT_TRUE(partitions->failed().ok());
+  EXPECT_TRUE(log_directory->failed().ok());
   disk.fail_writes("board-0");
   EXPECT_NE(produce(id), ErrorCode::kNone);
   tick_for(seconds(2));
-  EXPECT_TRUE(absl::IsInternal(partitions->failed()));
+  EXPECT_TRUE(absl::IsInternal(log_directory->failed()));
 }
 
 TEST_F(PartitionsTest, DirectoriesWithoutAReadableTopicIdAreSetAsideAndTheReplicasMadeAnew) {

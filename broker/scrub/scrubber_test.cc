@@ -35,7 +35,6 @@ class OnePartition final : public partition::Partitions {
   void tick() override {}
   absl::Status stop() override { return absl::OkStatus(); }
   void stop_compaction() override {}
-  absl::Status failed() const override { return absl::OkStatus(); }
 
  private:
   partition::Node& node_;

@@ -11,7 +11,6 @@
 #include "broker/config/topic_defaults.h"
 #include "broker/quota/quotas.h"
 #include "broker/server/listener_conditions.h"
-#include "broker/server/recovery.h"
 #include "broker/share/service/service.h"
 #include "common/status.h"
 #include "kafka/errors.h"
@@ -20,7 +19,6 @@
 #include "security/acl/authorizer.h"
 #include "security/sasl/authenticator.h"
 #include "security/sasl/node_login.h"
-#include "storage/journal/journal.h"
 
 namespace barnabas::broker {
 namespace {
@@ -28,18 +26,6 @@ namespace {
 constexpr Duration kTick = std::chrono::seconds(1);
 constexpr Duration kOfferTime = std::chrono::seconds(2);
 constexpr int kOffersPerWarning = 60;
-constexpr uint64_t kJournalDiskDivisor =
-    64;  // a journal file takes at most 1/64 of the file system
-
-// Free space is checked once a second, so the reserve must outlast one second of full load.
-uint64_t least_free(const BrokerConfig& config, const storage::Space& space) {
-  if (config.free_bytes_min >= 0) return static_cast<uint64_t>(config.free_bytes_min);
-  return std::min(uint64_t{256} << 20, space.total_bytes / 20);
-}
-
-int32_t in_milliseconds(Duration time) {
-  return static_cast<int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
-}
 
 }  // namespace
 
@@ -115,8 +101,11 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::start(BrokerConfig config, Broke
   RETURN_IF_ERROR(broker->open_directory());
   broker->make_parts();
   RETURN_IF_ERROR(broker->open_listeners(/*chosen_by_kernel=*/true));
-  RETURN_IF_ERROR(broker->partitions_->recover(broker->directory_->was_clean()));
-  RETURN_IF_ERROR(broker->begin_journal());
+  RETURN_IF_ERROR(broker->partitions_->recover(broker->directory_->data().was_clean()));
+  Executor* const background = broker->seams_.background_loop;
+  RETURN_IF_ERROR(broker->directory_->begin_journal(
+      broker->config_.journal_bytes, *broker->random_,
+      background != nullptr ? *background : broker->seams_.disk_loop));
   broker->session_->start(broker->registered_listeners());
   broker->tick();
   return broker;
@@ -125,29 +114,14 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::start(BrokerConfig config, Broke
 // ---- Start ----
 
 absl::Status Broker::open_directory() {
-  auto directory =
-      storage::DataDirectory::open(seams_.disk, config_.directory, config_.node.value(), *random_);
-  if (!directory.ok()) return directory.status();
-  directory_ = *std::move(directory);
-  recorded_level_.read(*directory_);
-  options_.cluster_id = directory_->identity().cluster_id;
+  ASSIGN_OR_RETURN(directory_,
+                   partition::LogDirectory::open({config_.directory, config_.node,
+                                                  config_.free_bytes_min, config_.flush_lag_max},
+                                                 seams_.disk, seams_.disk_loop, *random_));
+  recorded_level_.read(directory_->data());
+  options_.cluster_id = directory_->data().identity().cluster_id;
   catalog_.load();
-  flusher_ = std::make_unique<storage::FlushScheduler>(seams_.disk, seams_.disk_loop);
-  if (seams_.io_can_write) flusher_->serve(seams_.io_loops);
-  return absl::OkStatus();
-}
-
-// Must run after log recovery, which reads the previous run's journal.
-absl::Status Broker::begin_journal() {
-  if (config_.journal_bytes == 0) return absl::OkStatus();
-  storage::JournalOptions options;
-  options.directory = directory_->path();
-  ASSIGN_OR_RETURN(const storage::Space space, seams_.disk.space(directory_->path()));
-  options.file_bytes =
-      std::min<uint64_t>(config_.journal_bytes, space.total_bytes / kJournalDiskDivisor);
-  ASSIGN_OR_RETURN(auto journal, storage::Journal::open(seams_.disk, *random_, std::move(options)));
-  flusher_->use(std::move(journal),
-                seams_.background_loop != nullptr ? *seams_.background_loop : seams_.disk_loop);
+  if (seams_.io_can_write) directory_->flusher().serve(seams_.io_loops);
   return absl::OkStatus();
 }
 
@@ -173,11 +147,11 @@ absl::Status Broker::registered(const std::string& cluster_id, BrokerEpoch epoch
   epoch_ = epoch;
   image_is_usable_ = false;
   // Writes nothing: it only refuses the directory of another cluster.
-  if (!options_.cluster_id.empty()) RETURN_IF_ERROR(directory_->join_cluster(cluster_id));
+  if (!options_.cluster_id.empty()) RETURN_IF_ERROR(directory_->data().join_cluster(cluster_id));
   options_.cluster_id = cluster_id;
   files_.run([this, cluster_id, epoch]() -> Task {
-    absl::Status status = directory_->join_cluster(cluster_id);
-    if (status.ok()) status = directory_->set_broker_epoch(epoch);
+    absl::Status status = directory_->data().join_cluster(cluster_id);
+    if (status.ok()) status = directory_->data().set_broker_epoch(epoch);
     return [this, status] { epoch_written(status); };
   });
   return absl::OkStatus();
@@ -198,7 +172,7 @@ void Broker::epoch_written(const absl::Status& status) {
 void Broker::controllers_changed(const std::vector<Endpoint>& controllers) {
   // A failure only warns: the list matters only after a restart with an outdated configuration.
   files_.run([this, controllers]() -> Task {
-    const absl::Status kept = directory_->set_controllers(controllers);
+    const absl::Status kept = directory_->data().set_controllers(controllers);
     LOG_IF(WARNING, !kept.ok()) << "cannot keep where the controllers are: " << kept.message();
     return [] {};
   });
@@ -215,11 +189,12 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
   // An image from before this registration may lack ACLs.
   if (own && seams_.authorizer != nullptr) seams_.authorizer->publish(image.acls());
   image_is_usable_ = own && epoch_durable_;
-  if (image_is_usable_) recorded_level_.update(image, *directory_, files_);
+  if (image_is_usable_) recorded_level_.update(image, directory_->data(), files_);
   partitions_->apply(image, delta, epoch_, image_is_usable_);
   if (image_is_usable_) log_reporter_.image_changed(image, delta);
   if (own && image.broker(config_.node) == nullptr &&
-      metadata::is_retired_directory(image, config_.node, directory_->identity().directory_id)) {
+      metadata::is_retired_directory(image, config_.node,
+                                     directory_->data().identity().directory_id)) {
     LOG(INFO) << "stopping: broker " << config_.node << " has been decommissioned";
     return close_connections();
   }
@@ -304,7 +279,7 @@ void Broker::serve() {
   absl::Status status = open_listeners(/*chosen_by_kernel=*/false);
   if (!status.ok()) return end(std::move(status));
   server_->open();
-  look_for_kept_replicas();
+  directory_->count_kept_replicas(files_);
   if (scrubber_ != nullptr) scrubber_->start(*partitions_);
   session_->set_ready();
 }
@@ -350,74 +325,13 @@ void Broker::refused(absl::Status why) {
     // Nothing was served or replicated. Stop cleanly, so that the start after a configuration fix
     // need not scan the logs.
     absl::Status kept = partitions_->stop();
-    if (kept.ok()) kept = directory_->mark_clean();
+    if (kept.ok()) kept = directory_->data().mark_clean();
     LOG_IF(WARNING, !kept.ok()) << "the next start looks through all logs: " << kept.message();
   }
   end(std::move(why));
 }
 
 // ---- Once a second ----
-
-absl::Status Broker::disk_trouble() const {
-  RETURN_IF_ERROR(flusher_->failed());
-  RETURN_IF_ERROR(partitions_->failed());
-  if (disk_watch_.stalled() <= config_.flush_lag_max) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat(
-      "no sync in ", config_.directory, " has returned for ",
-      in_milliseconds(disk_watch_.stalled()),
-      " ms (flush.lag.max.ms): the disk hangs; what this broker led goes to other replicas; look "
-      "at the disk (dmesg) and start the broker again"));
-}
-
-void Broker::watch_disk(Instant now) {
-  const bool has_stood_still =
-      now - std::exchange(ticked_, now) > kTick + config_.flush_lag_max / 2;
-  if (seams_.was_busy() || has_stood_still) disk_watch_.excuse_pause();
-  disk_watch_.step(now, {.syncs = seams_.disk.take_sync_activity(),
-                         .flush_wait = flusher_->oldest_wait(now),
-                         .file_wait = partitions_->file_wait()});
-  const int64_t wait_ms = in_milliseconds(disk_watch_.slow_sync());
-  const bool was_slow = disk_state_->wait_ms.exchange(wait_ms) > 0;
-  LOG_IF(WARNING, wait_ms > 0 && !was_slow)
-      << "the disk is slow: a sync in " << config_.directory << " took " << wait_ms
-      << " ms. The broker keeps serving, and acks=all waits for the disk; check the device "
-         "(iostat -x) and the volume's IOPS limit";
-  LOG_IF(INFO, wait_ms == 0 && was_slow)
-      << "the disk of " << config_.directory << " is no longer slow";
-}
-
-void Broker::check_free_space() {
-  seams_.disk_loop.post([&disk = seams_.disk, state = disk_state_, config = config_] {
-    const auto space = disk.space(config.directory);
-    if (!space.ok()) return;
-    const uint64_t least = least_free(config, *space);
-    const bool was_full = state->full.load();
-    // Produce resumes only 10% above the limit, so that the state does not flap.
-    const bool full = space->free_bytes < (was_full ? least + least / 10 : least);
-    state->free_bytes = space->free_bytes;
-    state->total_bytes = space->total_bytes;
-    state->free_min_bytes = least;
-    state->full = full;
-    const uint64_t room = full ? 0 : space->free_bytes - least;
-    state->room = static_cast<int64_t>(std::min<uint64_t>(room, INT64_MAX));
-    if (full == was_full) return;
-    LOG(WARNING) << (full ? "the disk is nearly full: produce is refused until there is room in "
-                          : "there is room again, produce is accepted in ")
-                 << config.directory << ": " << space->free_bytes << " bytes free, least is "
-                 << least << " (log.dirs.free.min.bytes)";
-  });
-}
-
-void Broker::look_for_kept_replicas() {
-  files_.run([this]() -> Task {
-    const absl::StatusOr<KeptCount> count = count_kept_replicas(seams_.disk, config_.directory);
-    return [this, count] {
-      if (!count.ok()) return;
-      disk_state_->kept_replicas = count->all;
-      kept_tails_ = count->tails;
-    };
-  });
-}
 
 void Broker::look_for_damaged_files(Instant now) {
   if (scrubber_ == nullptr) return;
@@ -426,20 +340,26 @@ void Broker::look_for_damaged_files(Instant now) {
     catalog_.verify();
   }
   scrubber_->count_damaged_files(catalog_.take_damaged());
-  disk_state_->damaged_files = scrubber_->report().damaged_files();
+  directory_->state().damaged_files = scrubber_->report().damaged_files();
 }
 
 void Broker::tick() {
   if (phase_ == Phase::kStopping || phase_ == Phase::kEnded) return;
-  watch_disk(seams_.metadata_loop.now());
-  if (absl::Status trouble = disk_trouble(); !trouble.ok()) return end(std::move(trouble));
-  check_free_space();
-  if (tail_kept_.exchange(false) || disk_state_->kept_replicas > 0) look_for_kept_replicas();
+  const Instant now = seams_.metadata_loop.now();
+  const bool has_stood_still =
+      now - std::exchange(ticked_, now) > kTick + config_.flush_lag_max / 2;
+  directory_->watch_disk(now, partitions_->file_wait(), seams_.was_busy() || has_stood_still);
+  if (absl::Status trouble = directory_->failed(); !trouble.ok()) return end(std::move(trouble));
+  directory_->check_free_space();
+  partition::DiskState& disk = directory_->state();
+  if (disk.tail_kept.exchange(false) || disk.kept_replicas > 0) {
+    directory_->count_kept_replicas(files_);
+  }
   if (defaults_due_ && phase_ == Phase::kServing) offer_defaults([] {});
   if (image_is_usable_ && partitions_->lacks_replicas()) {
     partitions_->apply(session_->image(), {}, epoch_, /*registered=*/true);
   }
-  if (image_is_usable_) recorded_level_.update(session_->image(), *directory_, files_);
+  if (image_is_usable_) recorded_level_.update(session_->image(), directory_->data(), files_);
   seams_.conditions->set(Condition::kLevelNotRecorded, "", recorded_level_.trouble());
   partitions_->tick();
   shares_->tick();
@@ -485,7 +405,7 @@ void Broker::close_logs() {
   files_.stop();
   absl::Status status = partitions_->stop();
   // The marker says "everything is on disk", so it comes last and only if that is so.
-  if (status.ok()) status = directory_->mark_clean();
+  if (status.ok()) status = directory_->data().mark_clean();
   if (!status.ok()) LOG(ERROR) << "not a clean stop: " << status;
   session_->stop();
   events_.ended(std::move(status));

@@ -17,7 +17,6 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
-#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -33,9 +32,9 @@
 #include "broker/metrics/remote_offsets.h"
 #include "broker/network/server.h"
 #include "broker/partition/file_worker.h"
+#include "broker/partition/log_directory.h"
 #include "broker/partition/partitions.h"
 #include "broker/scrub/scrubber.h"
-#include "broker/server/disk_watch.h"
 #include "broker/server/log_reporter.h"
 #include "broker/server/recorded_level.h"
 #include "broker/server/topic_catalog.h"
@@ -47,9 +46,7 @@
 #include "common/metrics/conditions.h"
 #include "common/random.h"
 #include "common/transport.h"
-#include "storage/directory/data_directory.h"
 #include "storage/disk/disk.h"
-#include "storage/journal/flush_scheduler.h"
 
 namespace barnabas::share {
 class Service;
@@ -116,8 +113,8 @@ class Broker final : public SessionEvents {
   bool is_stopping() const { return phase_ == Phase::kStopping || phase_ == Phase::kEnded; }
   bool is_fenced() const { return fenced_; }
   BrokerEpoch epoch() const { return epoch_; }
-  const api::DiskState& disk_state() const { return *disk_state_; }
-  const storage::FlushStatistics& flushes() const { return flusher_->statistics(); }
+  const api::DiskState& disk_state() const { return directory_->state(); }
+  const storage::FlushStatistics& flushes() const { return directory_->flusher().statistics(); }
   const std::string& cluster_id() const { return options_.cluster_id; }
 
  private:
@@ -126,7 +123,6 @@ class Broker final : public SessionEvents {
   Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events, std::string reachable_host);
 
   absl::Status open_directory();
-  absl::Status begin_journal();
   absl::Status check_listeners();
   absl::Status open_listeners(bool chosen_by_kernel);
   void offer_defaults(Task then);
@@ -150,10 +146,6 @@ class Broker final : public SessionEvents {
   // and when the dynamic setting changes (metadata/advertised.h).
   void check_advertised_addresses(const metadata::Image& image);
   void tick();
-  absl::Status disk_trouble() const;
-  void watch_disk(Instant now);
-  void check_free_space();
-  void look_for_kept_replicas();
   void look_for_damaged_files(Instant now);
   void close_connections();
   void close_logs();
@@ -178,19 +170,16 @@ class Broker final : public SessionEvents {
   peer::Dialer dialer_{seams_.transport};
   std::unique_ptr<Transport> login_transport_;  // null unless this broker logs in at controllers
   api::Options options_;
-  std::shared_ptr<api::DiskState> disk_state_ = std::make_shared<api::DiskState>();
   api::RequestMetrics metrics_;
   replication::LostLeaders lost_leaders_;
   BrokerEpoch epoch_ = kNoBrokerEpoch;
   LogReporter log_reporter_{config_.node};
-  std::atomic<bool> tail_kept_{false};  // since kept directories were last counted
-  int32_t kept_tails_ = 0;
 
-  std::unique_ptr<storage::DataDirectory> directory_;
+  // Before the parts that use it, so that it outlives them and their jobs.
+  std::unique_ptr<partition::LogDirectory> directory_;
   RecordedLevel recorded_level_;
   partition::FileWorker files_{seams_.files_loop, seams_.metadata_loop};
   TopicCatalog catalog_{seams_.disk, config_.directory, files_};
-  std::unique_ptr<storage::FlushScheduler> flusher_;
   std::unique_ptr<Session> session_;
   std::unique_ptr<scrub::Scrubber> scrubber_;
   std::unique_ptr<partition::Partitions> partitions_;
@@ -210,7 +199,6 @@ class Broker final : public SessionEvents {
   TimerId tick_timer_ = 0;
   Instant ticked_;
   Instant catalog_verified_;
-  DiskWatch disk_watch_;
   TimerId stop_timer_ = 0;
 };
 

@@ -45,17 +45,19 @@ group::CoordinatorOptions group_options(const BrokerConfig& config) {
 void Broker::make_parts() {
   // The parts depend on each other in a cycle: replicas propose ISR changes through the session,
   // and the session's image updates the replicas. Only this function wires that cycle.
+  const storage::DataDirectory& data = directory_->data();
+  partition::DiskState* const disk = &directory_->state();
   SessionOptions session;
   session.controllers = config_.controllers;
-  session.learned_controllers = directory_->controllers();
+  session.learned_controllers = data.controllers();
   session.self = config_.node;
   session.incarnation = Uuid::make(*random_);
-  session.cluster_id = directory_->identity().cluster_id;
+  session.cluster_id = data.identity().cluster_id;
   session.rack = config_.rack;
   session.host_name = config_.host.name;
-  session.directories = {directory_->identity().directory_id};
-  session.last_epoch = directory_->last_broker_epoch();
-  session.clean_stop = directory_->was_clean();
+  session.directories = {data.identity().directory_id};
+  session.last_epoch = data.last_broker_epoch();
+  session.clean_stop = data.was_clean();
   session.software = kVersion;
   session.conditions = seams_.conditions;
   session.inventory = [this](proto::Inventory& out) {
@@ -67,8 +69,8 @@ void Broker::make_parts() {
     log_reporter_.restart();
   };
   session.urgent = [this] { return log_reporter_.has_reports(); };
-  session.describe = [guesses = options_.guesses, unreached = options_.unreached,
-                      disk = disk_state_, this, begun = seams_.metadata_loop.now(),
+  session.describe = [guesses = options_.guesses, unreached = options_.unreached, disk, this,
+                      begun = seams_.metadata_loop.now(),
                       clock = &seams_.metadata_loop.clock()](proto::Heartbeat& out) {
     out.set_uptime_ms(
         std::chrono::duration_cast<std::chrono::milliseconds>(clock->now() - begun).count());
@@ -86,7 +88,7 @@ void Broker::make_parts() {
       partitions_->size_reporter()->add_to(out);
     }
     if (metadata::is_finalized(session_->image(), metadata::Level::kVerifiedData)) {
-      out.set_kept_tails(kept_tails_);
+      out.set_kept_tails(disk->kept_tails.load());
       seams_.conditions->add_to(*out.mutable_conditions());
       log_reporter_.add_to(out, session_->image(), *partitions_);
     }
@@ -113,17 +115,17 @@ void Broker::make_parts() {
         *loop);
   }
   partition::PartitionsOptions partitions{
-      partition::PartitionEnvironment{config_.node, seams_.metadata_loop.clock(), *flusher_,
-                                      *session_},
-      directory_->identity().directory_id, config_.inter_broker_listener};
+      partition::PartitionEnvironment{config_.node, seams_.metadata_loop.clock(),
+                                      directory_->flusher(), *session_},
+      config_.inter_broker_listener};
   partitions.environment.replica_lag_max = config_.replica_lag_max;
   partitions.environment.flush_lag_max = config_.flush_lag_max;
   partitions.environment.unflushed_bytes_max = config_.unflushed_bytes_max;
   partitions.environment.producer_expiry = config_.producer_expiry;
-  partitions.environment.disk_room = &disk_state_->room;
+  partitions.environment.disk_room = &disk->room;
   partitions.environment.damage = scrubber_.get();
   partitions.environment.disk = &seams_.disk;
-  partitions.environment.tail_kept = &tail_kept_;
+  partitions.environment.tail_kept = &disk->tail_kept;
   partitions.environment.transactions_enabled = &recorded_level_.transactions();
   partitions.environment.rescan_bytes =
       config_.rescan_bytes.value_or(partitions.environment.rescan_bytes);
@@ -151,9 +153,8 @@ void Broker::make_parts() {
     transactions().image_changed(session_->image(), delta, /*registered=*/true);
     shares_->image_changed(session_->image(), delta, /*registered=*/true);
   };
-  partitions_ =
-      partition::Partitions::make(std::move(partitions), seams_.disk, *directory_, dialer_,
-                                  seams_.metadata_loop, seams_.io_loops, *random_);
+  partitions_ = partition::Partitions::make(std::move(partitions), *directory_, dialer_,
+                                            seams_.metadata_loop, seams_.io_loops, *random_);
   fetch_sessions_ = std::make_unique<api::FetchSessions>(config_.fetch_session_slots, kSessionIdle,
                                                          quiet_rechecks, *random_, seams_.memory);
   producer_ids_ = std::make_unique<api::ProducerIds>(*session_);
@@ -165,10 +166,9 @@ void Broker::make_parts() {
   remote_offsets_ = std::make_shared<RemoteOffsets>(config_.node, dialer_, seams_.metadata_loop,
                                                     config_.inter_broker_listener);
   if (!seams_.read_loops.empty()) readers_ = std::make_unique<api::ReaderPool>(seams_.read_loops);
-  services_ = std::make_unique<api::Services>(
-      api::Services{options_, *session_, *partitions_, seams_.metadata_loop.clock(),
-                    *fetch_sessions_, *producer_ids_, *auto_creation_, *disk_state_, metrics_,
-                    lost_leaders_, *groups_, readers_.get()});
+  services_ = std::make_unique<api::Services>(api::Services{
+      options_, *session_, *partitions_, seams_.metadata_loop.clock(), *fetch_sessions_,
+      *producer_ids_, *auto_creation_, *disk, metrics_, lost_leaders_, *groups_, readers_.get()});
   services_->authorizer = seams_.authorizer;
   services_->authenticator = seams_.authenticator;
   services_->audit = seams_.audit;

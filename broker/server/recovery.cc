@@ -1,11 +1,6 @@
 #include "broker/server/recovery.h"
 
 #include <map>
-#include <vector>
-
-#include "broker/partition/shell/kept_tail.h"
-#include "common/status.h"
-#include "storage/directory/leftovers.h"
 
 namespace barnabas::broker {
 
@@ -26,16 +21,6 @@ void take_inventory(const partition::Partitions& partitions, proto::Inventory& i
     log.set_end(view.log_end.value());
     log.set_lineage(view.lineage.value());
   }
-}
-
-absl::StatusOr<KeptCount> count_kept_replicas(storage::Disk& disk, const std::string& directory) {
-  ASSIGN_OR_RETURN(const std::vector<std::string> names, disk.list(directory));
-  KeptCount count;
-  for (const std::string& name : names) {
-    if (name.ends_with(storage::kKeptSuffix)) ++count.all;
-    if (name.ends_with(partition::kKeptTailSuffix)) ++count.tails;
-  }
-  return count;
 }
 
 }  // namespace barnabas::broker

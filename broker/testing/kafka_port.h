@@ -83,7 +83,6 @@ class HandPartitions final : public partition::Partitions {
   void tick() override {}
   absl::Status stop() override { return absl::OkStatus(); }
   void stop_compaction() override {}
-  absl::Status failed() const override { return absl::OkStatus(); }
 
   std::map<metadata::TopicPartition, std::shared_ptr<partition::Partition>> replicas;
 };

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/partition/log_directory.h"
 #include "broker/partition/partitions.h"
 #include "broker/partition/testing/broker_ids.h"
 #include "common/sim/sim_transport.h"
@@ -52,17 +53,21 @@ class OneBroker : public ::testing::Test {
   ~OneBroker() override { down(); }
 
   void start() {
+    ASSERT_NO_FATAL_FAILURE(open());
+    ASSERT_TRUE(partitions->recover(directory->was_clean()).ok());
+  }
+  // As start(), without recovery.
+  void open() {
     loop = &simulation.start_node("broker");
     transport = std::make_unique<SimTransport>(network, "broker");
-    auto opened = storage::DataDirectory::open(disk, kPath, 1, *random);
+    auto opened = LogDirectory::open({.path = kPath, .self = kSelf}, disk, *loop, *random);
     ASSERT_TRUE(opened.ok()) << opened.status();
-    directory = *std::move(opened);
-    flusher = std::make_unique<storage::FlushScheduler>(disk, *loop);
+    log_directory = *std::move(opened);
+    directory = &log_directory->data();
     PartitionsOptions options{.environment = {.self = kSelf,
                                               .clock = loop->clock(),
-                                              .flusher = *flusher,
+                                              .flusher = log_directory->flusher(),
                                               .proposer = proposer},
-                              .directory_id = directory->identity().directory_id,
                               .inter_broker_listener = "INTERNAL"};
     options.retention_check = std::chrono::seconds(10);
     options.background = loop;
@@ -73,16 +78,15 @@ class OneBroker : public ::testing::Test {
     }
     options.stray_keep = std::chrono::hours(1);
     partitions =
-        Partitions::make(std::move(options), disk, *directory, *transport, *loop, {loop}, *random);
-    ASSERT_TRUE(partitions->recover(directory->was_clean()).ok());
+        Partitions::make(std::move(options), *log_directory, *transport, *loop, {loop}, *random);
   }
   void down() {
     simulation.kill("broker");
     partitions.reset();
     files.reset();
     upkeep.reset();
-    flusher.reset();
-    directory.reset();
+    directory = nullptr;
+    log_directory.reset();
     transport.reset();
   }
   void restart(bool power_cut) {
@@ -186,8 +190,8 @@ class OneBroker : public ::testing::Test {
   NoProposer proposer;
   SimExecutor* loop = nullptr;
   std::unique_ptr<SimTransport> transport;
-  std::unique_ptr<storage::DataDirectory> directory;
-  std::unique_ptr<storage::FlushScheduler> flusher;
+  std::unique_ptr<LogDirectory> log_directory;
+  storage::DataDirectory* directory = nullptr;
   size_t quiet_rechecks = replication::kQuietRechecks;  // applies from the next start
   bool use_threads = false;                             // use the next two, from the next start
   std::optional<storage::DiskThread> files;

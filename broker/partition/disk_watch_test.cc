@@ -1,8 +1,8 @@
-#include "broker/server/disk_watch.h"
+#include "broker/partition/disk_watch.h"
 
 #include <gtest/gtest.h>
 
-namespace barnabas::broker {
+namespace barnabas::partition {
 namespace {
 
 class DiskWatchTest : public testing::Test {
@@ -63,4 +63,4 @@ TEST_F(DiskWatchTest, RepeatedSlowSyncsWarnUntilTheyAreOld) {
 }
 
 }  // namespace
-}  // namespace barnabas::broker
+}  // namespace barnabas::partition

@@ -15,7 +15,7 @@
 #include "common/clock.h"
 #include "storage/disk/disk.h"
 
-namespace barnabas::broker {
+namespace barnabas::partition {
 
 class DiskWatch {
  public:
@@ -50,4 +50,4 @@ class DiskWatch {
   std::deque<std::pair<Instant, Duration>> slow_steps_;
 };
 
-}  // namespace barnabas::broker
+}  // namespace barnabas::partition

@@ -1,10 +1,10 @@
-#include "broker/server/disk_watch.h"
+#include "broker/partition/disk_watch.h"
 
 #include <glog/logging.h>
 
 #include <algorithm>
 
-namespace barnabas::broker {
+namespace barnabas::partition {
 
 void DiskWatch::step(Instant now, const Observation& seen) {
   CHECK_GE(seen.syncs.completed, before_.completed);
@@ -28,4 +28,4 @@ Duration DiskWatch::slow_sync() const {
   return slowest;
 }
 
-}  // namespace barnabas::broker
+}  // namespace barnabas::partition

@@ -1,0 +1,32 @@
+// Starts rounds of log compaction on the background thread, with a pause between them that keeps to
+// log.cleaner.io.max.bytes.per.second. Runs on the metadata loop.
+
+#pragma once
+
+#include "broker/partition/partitions.h"
+#include "broker/partition/replica_table.h"
+
+namespace barnabas::partition {
+
+class CompactionScheduler {
+ public:
+  CompactionScheduler(const PartitionsOptions& options, storage::Disk& disk, Executor& loop)
+      : options_(options), disk_(disk), loop_(loop) {}
+
+  void tick(Shells here, Instant now);
+  // Ends compaction at the next batch. Thread-safe.
+  void stop() { *stopped_ = true; }
+
+ private:
+  struct Round;  // owns the state of the background thread
+
+  const PartitionsOptions& options_;
+  storage::Disk& disk_;
+  Executor& loop_;
+  std::optional<Instant> due_ = Instant();  // nullopt: a round is running
+  size_t next_ = 0;                         // where a throttled round stopped
+  const std::shared_ptr<std::atomic<bool>> stopped_ = std::make_shared<std::atomic<bool>>();
+  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+};
+
+}  // namespace barnabas::partition

@@ -1,0 +1,97 @@
+// One log directory of a broker: its identity, checkpoints, journal, flusher, disk state and
+// failure.
+//
+//   open() -> Partitions::recover(), which replays the old journal -> begin_journal()
+//
+// It outlives its replicas, and is destroyed after the disk loop has stopped. Any thread may
+// call the accessors. The other functions run on the metadata loop, unless stated.
+
+#pragma once
+
+#include <absl/status/statusor.h>
+#include <absl/strings/str_cat.h>
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "broker/partition/checkpoints.h"
+#include "broker/partition/disk_watch.h"
+#include "broker/partition/file_worker.h"
+#include "broker/partition/partitions.h"
+#include "storage/disk/error_policy.h"
+#include "storage/journal/flush_scheduler.h"
+#include "storage/journal/replay.h"
+
+namespace barnabas::partition {
+
+using ReplicaDirectory = storage::DataDirectory::PartitionDirectory;
+
+inline ReplicaDirectory directory_of(const metadata::TopicPartition& id, const std::string& topic) {
+  return {absl::StrCat(topic, "-", id.index.value()), topic, id.index.value(), id.topic};
+}
+
+inline bool is_disk_failure(const absl::Status& status) {
+  return storage::action_of(status) == storage::DiskAction::kGiveUp;
+}
+
+class LogDirectory {
+ public:
+  struct Options {
+    std::string path;
+    BrokerId self;
+    int64_t free_bytes_min = -1;  // log.dirs.free.min.bytes; negative: depends on the disk's size
+    Duration flush_lag_max = Duration::max();  // a disk that stalls for longer has failed (S20)
+  };
+
+  // Locks and identifies the directory. Flushes run on `disk_loop`.
+  static absl::StatusOr<std::unique_ptr<LogDirectory>> open(Options options, storage::Disk& disk,
+                                                            Executor& disk_loop, Random& random);
+
+  const std::string& path() const { return data_->path(); }
+  std::string path_of(const ReplicaDirectory& replica) const {
+    return absl::StrCat(path(), "/", replica.name);
+  }
+  storage::Disk& disk() { return disk_; }
+  storage::DataDirectory& data() { return *data_; }
+  Checkpoints& checkpoints() { return checkpoints_; }
+  storage::FlushScheduler& flusher() { return flusher_; }
+  DiskState& state() { return *state_; }
+
+  absl::StatusOr<storage::JournaledTails> read_journals();
+  // Lists the replicas, restores their damaged topic ids, and recreates missing sole replicas.
+  absl::StatusOr<std::vector<ReplicaDirectory>> find_replicas();
+  // `bytes`: the most that a journal file takes; 0: no journal. `maker` creates the files.
+  absl::Status begin_journal(uint64_t bytes, Random& random, Executor& maker);
+  // See Partitions::restore_files(). Thread-safe after recovery.
+  uint64_t restore_files();
+
+  // Call both about once a second. `file_wait` and `paused`: see DiskWatch.
+  void watch_disk(Instant now, Duration file_wait, bool paused);
+  void check_free_space();
+  void count_kept_replicas(FileWorker& files);
+
+  // Records a disk failure outside of a flush. The first one is kept, and OK is ignored.
+  void fail(const absl::Status& why) { failed_.Update(why); }
+  // Not OK if the disk has failed or hangs: no replica here may lead or acknowledge any more.
+  absl::Status failed() const;
+
+ private:
+  LogDirectory(Options options, storage::Disk& disk, Executor& disk_loop,
+               std::unique_ptr<storage::DataDirectory> data)
+      : options_(std::move(options)), disk_(disk), disk_loop_(disk_loop), data_(std::move(data)) {}
+
+  const Options options_;
+  storage::Disk& disk_;
+  Executor& disk_loop_;
+  const std::shared_ptr<DiskState> state_ = std::make_shared<DiskState>();
+  const std::unique_ptr<storage::DataDirectory> data_;
+  Checkpoints checkpoints_{*data_};  // after recovery, written on the files thread
+  DiskWatch watch_;
+  absl::Status failed_;
+  uint64_t damaged_files_ = 0;  // found by recovery
+  // Last, so that it releases its replicas and the journal while the directory is still locked.
+  storage::FlushScheduler flusher_{disk_, disk_loop_};
+};
+
+}  // namespace barnabas::partition

@@ -1,0 +1,33 @@
+// Checkpoints new log start offsets on the files thread, and then moves them.
+
+#pragma once
+
+#include <set>
+
+#include "broker/partition/log_directory.h"
+#include "broker/partition/replica_table.h"
+
+namespace barnabas::partition {
+
+class LogStartWriter final : public LogStarts {
+ public:
+  LogStartWriter(const PartitionsOptions& options, LogDirectory& directory,
+                 const ReplicaTable& table, FileWorker& files, Executor& loop)
+      : options_(options), directory_(directory), table_(table), files_(files), loop_(loop) {}
+
+  void wanted(const TopicPartition& id) override;
+
+ private:
+  absl::Status write();
+
+  const PartitionsOptions& options_;
+  LogDirectory& directory_;
+  const ReplicaTable& table_;
+  FileWorker& files_;
+  Executor& loop_;
+  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+  Mutex mutex_;
+  std::set<TopicPartition> wanted_ GUARDED_BY(mutex_);
+};
+
+}  // namespace barnabas::partition

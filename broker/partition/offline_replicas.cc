@@ -1,0 +1,192 @@
+#include "broker/partition/offline_replicas.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+
+#include "common/probe.h"
+#include "metadata/recovery.h"
+#include "storage/log/segment/file_names.h"
+
+namespace barnabas::partition {
+
+void OfflineReplicas::check_recovered(const metadata::Image& image) {
+  verify_topic_ids(image);
+  check_last_epochs(image);
+  for (const ReplicaDirectory& directory : std::exchange(unopened_.without_topic_id, {})) {
+    LOG(WARNING) << directory.name << " does not say which topic it belongs to: it is set aside";
+    lifecycle_.retire({.directory = directory, .stray = true});
+  }
+  find_lost(image);
+  keep_unassigned(image);
+}
+
+// Without a topic checkpoint, only the metadata shows that a directory's id is damaged.
+void OfflineReplicas::verify_topic_ids(const metadata::Image& image) {
+  const auto doubt = [&](ReplicaDirectory directory) {
+    const metadata::TopicImage* topic = image.topic_by_name(directory.topic);
+    if (topic == nullptr || !storage::is_damaged_id(directory.topic_id, topic->id) ||
+        planted("partition: a topic id is believed unverified")) {
+      return false;
+    }
+    const TopicPartition id{topic->id, PartitionIndex(directory.partition)};
+    const metadata::PartitionImage* state = assigned_to(self_, image, id);
+    if (state == nullptr) return false;
+    // A power cut may lose the topic id of a new replica, or of any in `replicated` mode.
+    const bool had_records = unopened_.missing.contains({directory.topic, directory.partition}) &&
+                             state->durability == metadata::Durability::kDurable;
+    if (directory.topic_id.is_none() && !had_records) return false;
+    LOG(ERROR) << storage::identity_path(directory_.path_of(directory))
+               << " is damaged: it should name the topic id " << topic->id
+               << ". This replica is offline until another one leads, and is then copied from "
+                  "there. If it is the only one, correct the file and restart the broker";
+    proposer_.out_of_service(id, "its partition.metadata is damaged");
+    unopened_.missing.erase({directory.topic, directory.partition});
+    directory.topic_id = topic->id;
+    unopened_.damaged[id] = std::move(directory);
+    return true;
+  };
+  std::erase_if(unopened_.without_topic_id, doubt);
+  for (const Shells all = table_.all(); const Shell& here : *all) {
+    const TopicPartition& id = here->id();
+    if (image.topic(id.topic) != nullptr || !doubt(directory_of(id, here->topic()))) continue;
+    here->abandon();
+    table_.erase(id);
+  }
+}
+
+void OfflineReplicas::check_last_epochs(const metadata::Image& image) {
+  if (metadata::may_hold_unknown_replicas(image, self_)) return;
+  for (const Shells all = table_.all(); const Shell& here : *all) {
+    const metadata::PartitionImage* state = image.partition(here->id());
+    if (state == nullptr) continue;
+    // S9: this incarnation leads only in epochs that have no records yet.
+    const LeaderEpoch unused =
+        state->leader == self_ ? state->leader_epoch : state->leader_epoch.next();
+    if (here->view().last_epoch < unused) continue;
+    here->change_log([&](storage::Log& log) { return log.reject_epochs_from(unused); });
+  }
+}
+
+// Finds the replicas that had records in the previous run, and whose directory is now missing or
+// has no topic id.
+void OfflineReplicas::find_lost(const metadata::Image& image) {
+  const std::set<Checkpoints::Name> missing = std::exchange(unopened_.missing, {});
+  if (missing.empty()) return;
+  for (const TopicPartition& id : image.partitions_of(self_)) {
+    const Checkpoints::Name name{image.topic(id.topic)->name, id.index.value()};
+    const metadata::PartitionImage& state = *image.partition(id);
+    // In `replicated` mode, a power cut may lose a directory that held committed records. A sole
+    // replica has no other copy to wait for.
+    const bool was_on_disk = state.durability == metadata::Durability::kDurable;
+    if (!missing.contains(name) || !was_on_disk || state.replicas.size() == 1) continue;
+    lost_.emplace(id, name);
+    const ReplicaDirectory lost = directory_of(id, name.first);
+    LOG(ERROR) << directory_.path_of(lost)
+               << " is gone, and held committed records; usual cause: a file system that was "
+                  "repaired, or files that were removed by hand. This replica is offline until "
+                  "another one leads, and is then copied anew from there";
+    proposer_.out_of_service(id, lost.name + " is gone");
+  }
+}
+
+// Recovered metadata may be older than this directory, so a replica that it does not assign to this
+// broker may be the only copy of its records.
+void OfflineReplicas::keep_unassigned(const metadata::Image& image) {
+  if (!metadata::may_hold_unknown_replicas(image, self_)) return;
+  const auto keep = [&](const TopicPartition& id, const ReplicaDirectory& directory) {
+    if (assigned_to(self_, image, id) != nullptr) return false;
+    LOG(WARNING) << directory.name << " is not assigned to this broker by the recovered metadata: "
+                 << "it is renamed to *-kept, and stays until you remove it";
+    lifecycle_.retire({.directory = directory, .stray = true, .forget = true, .keep = true});
+    return true;
+  };
+  for (const Shells all = table_.all(); const Shell& here : *all) {
+    const TopicPartition& id = here->id();
+    if (!keep(id, directory_of(id, here->topic()))) continue;
+    here->abandon();
+    table_.erase(id);
+  }
+  for (auto entry = unopened_.damaged.begin(); entry != unopened_.damaged.end();) {
+    entry = keep(entry->first, entry->second) ? unopened_.damaged.erase(entry) : std::next(entry);
+  }
+}
+
+void OfflineReplicas::drop_unassigned(const metadata::Image& image, const metadata::Delta& delta) {
+  for (auto entry = unopened_.damaged.begin(); entry != unopened_.damaged.end();) {
+    const auto& [id, directory] = *entry;
+    const metadata::PartitionImage* state = image.partition(id);
+    if (state != nullptr && state->has_replica(self_)) {
+      ++entry;
+      continue;
+    }
+    const bool stray = !delta.removed_topics.contains(id.topic) && state == nullptr;
+    LOG(INFO) << directory.name << ", which is damaged, is no longer this broker's: it is "
+              << (stray ? "set aside and kept for a time" : "deleted");
+    lifecycle_.retire({.directory = directory, .stray = stray});
+    entry = unopened_.damaged.erase(entry);
+  }
+  std::erase_if(lost_,
+                [&](const auto& lost) { return assigned_to(self_, image, lost.first) == nullptr; });
+}
+
+// A damaged replica is dispensable once the committed state names another leader and has this
+// replica in neither the ISR nor the ELR: the leader then has every record that matters.
+//
+// A replica that could not be opened is copied again at once: its leader has no progress from this
+// incarnation that could prove it in sync. A replica found damaged later waits for the next start,
+// because the leader may be about to propose it for the ISR based on its earlier reports, and an
+// empty log would then count as in sync.
+void OfflineReplicas::handle_damaged(const TopicPartition& id,
+                                     const metadata::PartitionImage& state) {
+  const auto damaged = unopened_.damaged.find(id);
+  const Shell here = table_.find(id);
+  if (damaged == unopened_.damaged.end() && (here == nullptr || !here->damaged())) return;
+  if (is_counted_on(state)) return;
+  if (damaged == unopened_.damaged.end()) {
+    worker_.run([this, replica = directory_of(id, here->topic())]() -> Task {
+      files_.mark_damaged(replica);
+      return [] {};
+    });
+    return;
+  }
+  reached("broker: a damaged replica is copied anew");
+  LOG(INFO) << damaged->second.name << " is damaged: it is set aside and copied anew from "
+            << state.leader;
+  lifecycle_.retire({.directory = damaged->second, .stray = true});
+  unopened_.damaged.erase(damaged);
+  // Recreate it like a replica that lacked space, which also reports it back in service.
+  lifecycle_.await(id);
+}
+
+bool OfflineReplicas::is_counted_on(const metadata::PartitionImage& state) const {
+  const auto names_self = [this](const std::vector<BrokerId>& brokers) {
+    return std::find(brokers.begin(), brokers.end(), self_) != brokers.end();
+  };
+  return state.leader == kNoBroker || state.leader == self_ || state.is_in_sync(self_) ||
+         names_self(state.eligible) || names_self(state.last_known_eligible);
+}
+
+// An empty log must not replace a needed replica: if it were elected, all records would be lost.
+bool OfflineReplicas::may_create(const TopicPartition& id, const metadata::PartitionImage& state) {
+  if (lost_.contains(id)) {
+    if (is_counted_on(state)) return false;
+    lost_.erase(id);
+    lifecycle_.await(id);  // so that it is reported back in service
+  }
+  return !unopened_.damaged.contains(id);
+}
+
+std::set<Checkpoints::Name> OfflineReplicas::without_log() const {
+  std::set<Checkpoints::Name> names = unopened_.missing;
+  for (const auto& [id, name] : lost_) names.insert(name);
+  for (const auto& [id, directory] : unopened_.damaged) {
+    names.insert({directory.topic, directory.partition});
+  }
+  for (const Retirement& retirement : lifecycle_.retiring()) {
+    names.insert({retirement.directory.topic, retirement.directory.partition});
+  }
+  return names;
+}
+
+}  // namespace barnabas::partition

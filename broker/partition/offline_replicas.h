@@ -1,0 +1,56 @@
+// The replicas that are damaged or lost. Each stays offline while its partition may need it, and is
+// then copied again from the leader. Runs on the metadata loop.
+
+#pragma once
+
+#include "broker/partition/replica_lifecycle.h"
+
+namespace barnabas::partition {
+
+class OfflineReplicas {
+ public:
+  OfflineReplicas(const PartitionEnvironment& environment, LogDirectory& directory,
+                  ReplicaTable& table, ReplicaFiles& files, FileWorker& worker,
+                  ReplicaLifecycle& lifecycle)
+      : self_(environment.self),
+        proposer_(environment.proposer),
+        directory_(directory),
+        table_(table),
+        files_(files),
+        worker_(worker),
+        lifecycle_(lifecycle) {}
+
+  void recovered(UnopenedReplicas unopened) { unopened_ = std::move(unopened); }
+  // Compares the recovered replicas with the first image that includes this registration.
+  void check_recovered(const metadata::Image& image);
+  // Drops the replicas that are no longer assigned here, so that their names can be reused.
+  void drop_unassigned(const metadata::Image& image, const metadata::Delta& delta);
+  // Does nothing unless the replica is damaged.
+  void handle_damaged(const TopicPartition& id, const metadata::PartitionImage& state);
+  // False if the replica, which is not open, must stay offline.
+  bool may_create(const TopicPartition& id, const metadata::PartitionImage& state);
+
+  bool any_damaged() const { return !unopened_.damaged.empty(); }
+  // The replicas whose logs are not open, including those that are being retired.
+  std::set<Checkpoints::Name> without_log() const;
+
+ private:
+  void verify_topic_ids(const metadata::Image& image);
+  void check_last_epochs(const metadata::Image& image);
+  void find_lost(const metadata::Image& image);
+  void keep_unassigned(const metadata::Image& image);
+  // True if the partition may still need this replica, so an empty log must not replace it.
+  bool is_counted_on(const metadata::PartitionImage& state) const;
+
+  const BrokerId self_;
+  Proposer& proposer_;
+  LogDirectory& directory_;
+  ReplicaTable& table_;
+  ReplicaFiles& files_;
+  FileWorker& worker_;
+  ReplicaLifecycle& lifecycle_;
+  UnopenedReplicas unopened_;
+  std::map<TopicPartition, Checkpoints::Name> lost_;  // the missing ones still assigned here
+};
+
+}  // namespace barnabas::partition

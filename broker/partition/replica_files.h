@@ -1,0 +1,67 @@
+// Opens, creates and retires the directories of replicas. Every function waits for the disk, and
+// runs on the files thread, except during startup and a clean stop, when that thread has no job.
+
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "broker/partition/log_directory.h"
+#include "broker/partition/replica_table.h"
+
+namespace barnabas::partition {
+
+// The replicas that recovery could not open.
+struct UnopenedReplicas {
+  std::map<TopicPartition, ReplicaDirectory> damaged;
+  std::set<Checkpoints::Name> missing;  // had records in the previous run, and no directory now
+  std::vector<ReplicaDirectory> without_topic_id;
+};
+
+struct NewReplica {
+  TopicPartition id;
+  std::string topic;
+  metadata::TopicSettings settings;
+  bool has_directory = false;
+  absl::StatusOr<Shell> opened{};
+};
+
+struct Retirement {
+  ReplicaDirectory directory;
+  bool stray = false;
+  bool forget = false;  // remove its checkpoint entries
+  bool keep = false;    // keep the directory until an operator removes it
+  uint64_t number = 0;  // set by ReplicaLifecycle
+};
+
+class ReplicaFiles {
+ public:
+  ReplicaFiles(PartitionEnvironment environment, LogDirectory& directory, LogStarts& log_starts,
+               ActiveReplicas& active, std::unique_ptr<Random> random);
+
+  // See Partitions::recover(). Inserts the replicas that it opens into `table`.
+  absl::StatusOr<UnopenedReplicas> recover(bool clean, RecoveryProgress* progress,
+                                           ReplicaTable& table);
+  // Shortens `step` to the replicas that it had time for, at least one.
+  void create(std::vector<NewReplica>& step);
+  void retire(const std::vector<Retirement>& step);
+  // Prevents the next start from opening the replica.
+  void mark_damaged(const ReplicaDirectory& replica);
+
+ private:
+  enum class Origin { kCleanStop, kCrash, kJustCreated };
+
+  absl::StatusOr<Shell> open(const TopicPartition& id, const std::string& topic,
+                             const std::string& path, Origin origin, Checkpoints::Known known,
+                             const metadata::TopicSettings& settings,
+                             const storage::JournaledTails& tails);
+  absl::Status settle_journals(const storage::JournaledTails& journaled,
+                               const UnopenedReplicas& unopened);
+
+  PartitionEnvironment environment_;
+  LogDirectory& directory_;
+  storage::Disk& disk_ = directory_.disk();
+  const std::unique_ptr<Random> random_;
+};
+
+}  // namespace barnabas::partition

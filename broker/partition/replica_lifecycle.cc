@@ -1,0 +1,242 @@
+#include "broker/partition/replica_lifecycle.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+
+#include "metadata/config_keys.h"
+#include "metadata/feature_levels.h"
+
+namespace barnabas::partition {
+namespace {
+
+constexpr size_t kCreationsPerStep = 256;
+constexpr size_t kRetirementsPerStep = 2048;  // a rename each, and one checkpoint for all
+
+}  // namespace
+
+void ReplicaLifecycle::image_changed(const metadata::Image& image, const metadata::Delta& delta,
+                                     bool all) {
+  const BrokerId self = options_.environment.self;
+  image_ = &image;
+  for (auto& [id, fate] : creating_) {
+    const bool removed = delta.removed_topics.contains(id.topic);
+    if (!all && !removed && !delta.partitions.contains(id)) continue;
+    if (assigned_to(self, image, id) != nullptr) {
+      fate = Fate::kWanted;
+    } else if (image.partition(id) != nullptr || removed) {
+      fate = Fate::kDeleted;
+    } else if (fate == Fate::kWanted) {
+      fate = Fate::kUnknown;
+    }
+  }
+  std::erase_if(awaited_, [&](const auto& id) { return assigned_to(self, image, id) == nullptr; });
+  update_topics(image, delta, all);
+}
+
+void ReplicaLifecycle::update_topics(const metadata::Image& image, const metadata::Delta& delta,
+                                     bool all) {
+  if (!metadata::is_finalized(image, metadata::Level::kVerifiedData)) return;
+  const BrokerId self = options_.environment.self;
+  std::set<Uuid> changed;
+  const auto note = [&](const auto& partitions) {
+    for (const TopicPartition& id : partitions) changed.insert(changed.end(), id.topic);
+  };
+  if (all || delta.features) {
+    topics_.clear();
+    topics_stale_ = true;
+    note(image.partitions_of(self));
+  } else {
+    for (const auto& [id, name] : delta.removed_topics) topics_stale_ |= topics_.erase(name) > 0;
+    note(delta.partitions);
+  }
+  for (const Uuid& id : changed) {
+    const metadata::TopicImage* topic = image.topic(id);
+    if (topic == nullptr) continue;
+    storage::StoredTopic stored{.id = id, .sole_replicas = {}};
+    bool here = false;
+    for (size_t i = 0; i < topic->partitions.size(); ++i) {
+      const metadata::PartitionImage& state = topic->partitions[i];
+      if (!state.has_replica(self)) continue;
+      here = true;
+      if (state.replicas.size() == 1) stored.sole_replicas.insert(static_cast<int32_t>(i));
+    }
+    if (!here) {
+      topics_stale_ |= topics_.erase(topic->name) > 0;
+    } else if (storage::StoredTopic& known = topics_[topic->name]; known != stored) {
+      known = std::move(stored);
+      topics_stale_ = true;
+    }
+  }
+}
+
+void ReplicaLifecycle::create(const TopicPartition& id) {
+  if (creating_.try_emplace(id, Fate::kWanted).second) to_create_.push_back({id, ++queued_});
+}
+
+void ReplicaLifecycle::retire(Retirement retirement) {
+  retirement.number = ++queued_;
+  to_retire_.push_back(std::move(retirement));
+}
+
+ReplicaLifecycle::Fate ReplicaLifecycle::fate_of(const TopicPartition& id) const {
+  const Fate fate = creating_.at(id);
+  // A broker that is shutting down applies no more images.
+  return fate == Fate::kWanted && image_->partition(id) == nullptr ? Fate::kUnknown : fate;
+}
+
+void ReplicaLifecycle::when_settled(Task then) {
+  settle_waiters_.emplace_back(queued_, std::move(then));
+  run_settle_waiters();
+}
+
+void ReplicaLifecycle::run_settle_waiters() {
+  const auto pending = [this](uint64_t queued) {
+    return (!to_create_.empty() && to_create_.front().number <= queued) ||
+           (!to_retire_.empty() && to_retire_.front().number <= queued);
+  };
+  while (!settle_waiters_.empty() && !pending(settle_waiters_.front().first)) {
+    Task then = std::move(settle_waiters_.front().second);
+    settle_waiters_.pop_front();
+    then();
+  }
+}
+
+void ReplicaLifecycle::advance() {
+  next_step();
+  run_settle_waiters();
+}
+
+void ReplicaLifecycle::tick() {
+  if (!std::exchange(topics_write_failed_, false)) return;
+  topics_stale_ = true;
+  next_step();
+}
+
+void ReplicaLifecycle::stop() {
+  files_.retire({to_retire_.begin(), to_retire_.end()});
+  to_retire_.clear();
+}
+
+void ReplicaLifecycle::next_step() {
+  CHECK_EQ(to_create_.size(), creating_.size());
+  if (stepping_) return;
+  if (!to_retire_.empty()) return begin_retirements();
+  if (topics_stale_) return write_topics();
+  while (!to_create_.empty() && fate_of(to_create_.front().id) != Fate::kWanted) {
+    creating_.erase(to_create_.front().id);
+    to_create_.pop_front();
+  }
+  if (!to_create_.empty()) begin_creations();
+}
+
+void ReplicaLifecycle::end_step() {
+  CHECK(stepping_);
+  stepping_ = false;
+  advance();
+}
+
+void ReplicaLifecycle::begin_retirements() {
+  stepping_ = true;
+  const auto count = static_cast<std::ptrdiff_t>(std::min(to_retire_.size(), kRetirementsPerStep));
+  std::vector<Retirement> step(to_retire_.begin(), to_retire_.begin() + count);
+  worker_.run([this, count, step = std::move(step)]() -> Task {
+    files_.retire(step);
+    return [this, count] {
+      CHECK_LE(count, std::ssize(to_retire_));
+      to_retire_.erase(to_retire_.begin(), to_retire_.begin() + count);
+      retired_ = true;
+      end_step();
+    };
+  });
+}
+
+void ReplicaLifecycle::write_topics() {
+  stepping_ = true;
+  topics_stale_ = false;
+  worker_.run([this, topics = topics_]() -> Task {
+    return [this, status = directory_.data().write_topics(topics)] {
+      topics_write_failed_ = !status.ok();
+      if (is_disk_failure(status)) directory_.fail(status);
+      end_step();
+    };
+  });
+}
+
+void ReplicaLifecycle::begin_creations() {
+  stepping_ = true;
+  std::vector<NewReplica> step;
+  for (const Creation& creation : to_create_) {
+    if (step.size() == kCreationsPerStep || fate_of(creation.id) != Fate::kWanted) break;
+    const std::string& topic = image_->topic(creation.id.topic)->name;
+    const bool same_topic = !step.empty() && step.back().id.topic == creation.id.topic;
+    metadata::TopicSettings settings =
+        same_topic ? step.back().settings
+                   : metadata::topic_settings(*image_, topic, options_.environment.self,
+                                              options_.topic_defaults);
+    step.push_back({.id = creation.id, .topic = topic, .settings = std::move(settings)});
+  }
+  CHECK(!step.empty());
+  worker_.run([this, step = std::move(step)]() mutable -> Task {
+    files_.create(step);
+    return [this, step = std::move(step)] { created(step); };
+  });
+}
+
+void ReplicaLifecycle::created(const std::vector<NewReplica>& step) {
+  const metadata::Image& image = *image_;
+  metadata::Delta published;
+  std::map<Uuid, metadata::TopicSettings> settings;  // may have changed during the step
+  for (const NewReplica& replica : step) {
+    CHECK(!to_create_.empty() && to_create_.front().id == replica.id);
+    CHECK(table_.find(replica.id) == nullptr);
+    to_create_.pop_front();
+    const Fate fate = fate_of(replica.id);
+    creating_.erase(replica.id);
+    if (fate != Fate::kWanted) {
+      if (replica.opened.ok()) (*replica.opened)->abandon();
+      if (replica.has_directory) {
+        retire({.directory = directory_of(replica.id, replica.topic),
+                .stray = fate == Fate::kUnknown});
+      }
+      continue;
+    }
+    if (!replica.opened.ok()) {
+      creation_failed(replica);
+      continue;
+    }
+    const Shell& here = *replica.opened;
+    const auto [known, is_new] = settings.try_emplace(replica.id.topic);
+    if (is_new) {
+      known->second = metadata::topic_settings(image, replica.topic, options_.environment.self,
+                                               options_.topic_defaults);
+    }
+    here->update_settings(known->second);
+    events_.starting(image, here);
+    if (awaited_.erase(replica.id) > 0) options_.environment.proposer.back_in_service(replica.id);
+    published.partitions.insert(replica.id);
+    table_.insert(here);
+  }
+  events_.published(image, published);
+  end_step();
+}
+
+// Retries the creation after a full disk. Other errors do not go away by themselves.
+void ReplicaLifecycle::creation_failed(const NewReplica& replica) {
+  const ReplicaDirectory directory = directory_of(replica.id, replica.topic);
+  const absl::Status& why = replica.opened.status();
+  const bool no_space = absl::IsResourceExhausted(why);
+  if (no_space && replica.has_directory) retire({.directory = directory});
+  if (is_disk_failure(why)) {
+    directory_.fail(why);
+  } else {
+    options_.environment.proposer.out_of_service(replica.id, std::string(why.message()));
+  }
+  if (no_space && !awaited_.insert(replica.id).second) return;  // already logged
+  LOG(ERROR) << "cannot make the replica " << directory.name << " in " << directory_.path() << ": "
+             << why.message()
+             << (no_space ? "; it is made once there is room"
+                          : "; it stays offline on this broker until the next start");
+}
+
+}  // namespace barnabas::partition
