@@ -76,10 +76,10 @@ class Bench {
     command.protocols = {{"range", metadata}, {"cooperative-sticky", metadata}};
     command.require_member_id = true;
     Effects effects;
-    shard_.join(token, command, now_, effects);
+    shard_.handle(token, command, now_, effects);
     command.member_id = std::get<JoinAnswer>(effects.answers.front().result).member_id;
     effects.answers.clear();
-    shard_.join(token, std::move(command), now_, effects);
+    shard_.handle(token, std::move(command), now_, effects);
     settle(std::move(effects));
   }
   // All joins that have been answered are followed by their SyncGroup.
@@ -96,7 +96,7 @@ class Bench {
       }
       members.push_back({command.group, command.generation, command.member_id, std::nullopt});
       Effects effects;
-      shard_.sync(answer.token, std::move(command), now_, effects);
+      shard_.handle(answer.token, std::move(command), now_, effects);
       settle(std::move(effects));
     }
     return members;
@@ -123,7 +123,7 @@ void beat(const char* what, Bench& bench, const std::vector<HeartbeatCommand>& m
     // Three seconds, in which everybody beats once.
     for (const HeartbeatCommand& member : members) {
       Effects effects;
-      bench.shard().heartbeat(1, member, bench.now(), effects);
+      bench.shard().handle(1, member, bench.now(), effects);
       const auto& answer = std::get<HeartbeatAnswer>(effects.answers.front().result);
       if (answer.error != kafka::ErrorCode::kNone) ++refused;
     }
@@ -165,7 +165,7 @@ void many_groups() {
       topic.partitions.push_back({partition, 1'000'000 + partition, 3, ""});
     }
     Effects effects;
-    bench.shard().commit_offsets(1, std::move(command), bench.now(), effects);
+    bench.shard().handle(1, std::move(command), bench.now(), effects);
     bench.settle(std::move(effects));
   }
   bench.take();

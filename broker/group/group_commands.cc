@@ -21,27 +21,22 @@ bool named(const std::vector<std::string>& names, const char* name) {
 
 }  // namespace
 
-void GroupCommands::list(Token token, const ListGroupsCommand& command, Effects& effects) {
+void GroupCommands::handle(Token token, const ListGroupsCommand& command, Now /*now*/,
+                           Effects& effects) {
   ListGroupsAnswer answer;
-  const auto wanted = [&](GroupType type, GroupState state) {
-    return named(command.types, name_of(type)) && named(command.states, name_of(state));
-  };
-  for (const auto& [name, group] : table_.groups()) {
-    if (!GroupTable::visible(*group) || !wanted(group->type(), group->state)) continue;
-    answer.groups.push_back({name, group->protocol_type.value_or(""), group->state, group->type()});
-  }
-  for (const GroupKind* kind : table_.kinds) {
-    kind->each_group([&](const ListedGroup& group, size_t /*members*/) {
-      if (wanted(group.type, group.state)) answer.groups.push_back(group);
-    });
-  }
+  table_.each_group([&](const ListedGroup& group, size_t /*members*/) {
+    if (named(command.types, name_of(group.type)) && named(command.states, name_of(group.state))) {
+      answer.groups.push_back(group);
+    }
+  });
   effects.answers.push_back({token, std::move(answer)});
 }
 
-void GroupCommands::describe(Token token, const DescribeGroupCommand& command, Effects& effects) {
+void GroupCommands::handle(Token token, const DescribeGroupCommand& command, Now /*now*/,
+                           Effects& effects) {
   const Group* group = table_.lookup(command.group);
   DescribeGroupAnswer answer;
-  if (group == nullptr || !GroupTable::visible(*group) || group->consumer != nullptr) {
+  if (group == nullptr || !GroupTable::visible(*group) || group->modern != nullptr) {
     answer.error = ErrorCode::kGroupIdNotFound;
     return table_.reply(group, token, std::move(answer), effects);
   }
@@ -55,14 +50,14 @@ void GroupCommands::describe(Token token, const DescribeGroupCommand& command, E
   answer.offsets_expire_ms = group->first_expiry(table_.options.offsets_retention);
   answer.members.reserve(group->size());
   for (const auto& [id, member] : group->members()) {
-    answer.members.push_back({id, member->instance_id, member->client_id, member->client_host,
-                              stable ? group->metadata_of(*member) : std::string(),
-                              member->assignment});
+    answer.members.push_back(
+        {member->id, member->instance_id, member->client_id, member->client_host,
+         stable ? group->metadata_of(*member) : std::string(), member->assignment});
   }
   table_.reply(group, token, std::move(answer), effects);
 }
 
-void GroupCommands::remove(Token token, const DeleteGroupsCommand& command, Now now,
+void GroupCommands::handle(Token token, const DeleteGroupsCommand& command, Now now,
                            Effects& effects) {
   DeleteGroupsAnswer answer;
   AppendId after = 0;

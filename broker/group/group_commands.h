@@ -14,9 +14,9 @@ class GroupCommands {
   GroupCommands(GroupTable& table, Membership& membership)
       : table_(table), membership_(membership) {}
 
-  void list(Token token, const ListGroupsCommand& command, Effects& effects);
-  void describe(Token token, const DescribeGroupCommand& command, Effects& effects);
-  void remove(Token token, const DeleteGroupsCommand& command, Now now, Effects& effects);
+  void handle(Token token, const ListGroupsCommand& command, Now now, Effects& effects);
+  void handle(Token token, const DescribeGroupCommand& command, Now now, Effects& effects);
+  void handle(Token token, const DeleteGroupsCommand& command, Now now, Effects& effects);
 
  private:
   kafka::ErrorCode remove_one(const std::string& name, Now now, Effects& effects);

@@ -47,7 +47,7 @@ void GroupMachine::handle(Token token, Command command, Now now, Effects& effect
     effects.answers.push_back({token, refused(command, error)});
     return;
   }
-  hand_over(shard_, token, std::move(command), now, effects);
+  shard_.handle(token, std::move(command), now, effects);
 }
 
 std::optional<Instant> GroupMachine::next_deadline() const {

@@ -10,8 +10,8 @@
 #include "broker/coordinator/state_machine.h"
 #include "broker/group/group_memory.h"
 #include "broker/group/offsets_topic.h"
-#include "broker/group/routing.h"
 #include "broker/group/shard.h"
+#include "broker/group/state/refusals.h"
 
 namespace barnabas::group {
 

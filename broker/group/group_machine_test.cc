@@ -1,4 +1,4 @@
-// Who waits for which append: the replica's outcomes are in the test's hand.
+// Commands that wait for appends, which the test completes, and the parts that all kinds share.
 
 #include "broker/group/group_machine.h"
 
@@ -12,6 +12,8 @@
 
 #include "broker/coordinator/shard_runner.h"
 #include "broker/coordinator/testing/hand_replica.h"
+#include "broker/group/state/members.h"
+#include "broker/group/testing/consumer_world.h"
 #include "common/sim/simulation.h"
 
 namespace barnabas::group {
@@ -97,6 +99,33 @@ TEST_F(Runner, AsManyReadsAsAGroupHasMembersMayWaitForOneAppend) {
   EXPECT_EQ(told->front(), -2);
   complete_one();
   EXPECT_EQ(*told, std::vector<int64_t>(20'000, 1));
+}
+
+template <class... Alternatives>
+void expect_a_response_to_each(const std::variant<Alternatives...>& /*types*/) {
+  for (const Command& command : {Command(Alternatives{})...}) {
+    ConsumerWorld world;
+    const Token token = world.send(command);
+    ASSERT_TRUE(world.answered(token)) << command.index();
+    EXPECT_EQ(world.answers().at(token).index(),
+              refused(command, kafka::ErrorCode::kNotCoordinator).index());
+  }
+}
+
+TEST(GroupKinds, EveryCommandHasAHandler) { expect_a_response_to_each(Command()); }
+
+TEST(GroupKinds, ARenamedStaticMemberFencesItsOldId) {
+  using kafka::ErrorCode;
+  Members<MemberIdentity> members;
+  MemberIdentity& member =
+      members.add(std::make_unique<MemberIdentity>(MemberIdentity{"old", "i", "", ""}));
+  members.rename(member, "new");
+  EXPECT_EQ(members.check("new", "i"), ErrorCode::kNone);
+  EXPECT_EQ(members.check("old", "i"), ErrorCode::kFencedInstanceId);
+  EXPECT_EQ(members.check("old", std::nullopt), ErrorCode::kUnknownMemberId);
+  EXPECT_EQ(members.check("new", "other"), ErrorCode::kUnknownMemberId);
+  members.take("new");
+  EXPECT_EQ(members.find_static("i"), nullptr);
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "broker/group/group_sizes.h"
+#include "broker/group/state/group_sizes.h"
 
 namespace barnabas::group {
 namespace {
@@ -38,23 +38,19 @@ Growth growth_of(const Shard& shard, const CommitOffsetsCommand& command) {
   return {shard.growth_by(command), &command.user, ErrorCode::kInvalidCommitOffsetSize};
 }
 
+// The heartbeat of any modern group.
 template <class Heartbeat>
-size_t heartbeat_bytes(const Heartbeat& command) {
-  return (command.member_epoch == 0
-              ? kMemberBytes + command.member_id.size() + command.client_id.size()
-              : 0) +
-         text_bytes(command.rack) + (command.topics.has_value() ? name_bytes(*command.topics) : 0);
-}
-
-Growth growth_of(const Shard& /*shard*/, const ConsumerHeartbeatCommand& command) {
-  if (command.member_epoch < 0) return {};
-  return {heartbeat_bytes(command) + text_bytes(command.instance_id) + text_bytes(command.regex),
-          &command.user};
-}
-
-Growth growth_of(const Shard& /*shard*/, const ShareHeartbeatCommand& command) {
-  if (command.member_epoch < 0) return {};
-  return {heartbeat_bytes(command), &command.user};
+  requires requires(Heartbeat command) { command.rack; }
+Growth growth_of(const Shard& /*shard*/, const Heartbeat& command) {
+  if (command.member_epoch < kJoinEpoch) return {};
+  size_t bytes = text_bytes(command.rack);
+  if (command.member_epoch == kJoinEpoch) {
+    bytes += kMemberBytes + command.member_id.size() + command.client_id.size();
+  }
+  if (command.topics.has_value()) bytes += name_bytes(*command.topics);
+  if constexpr (requires { command.instance_id; }) bytes += text_bytes(command.instance_id);
+  if constexpr (requires { command.regex; }) bytes += text_bytes(command.regex);
+  return {bytes, &command.user};
 }
 
 }  // namespace

@@ -11,7 +11,6 @@
 #include <optional>
 #include <string>
 
-#include "broker/group/routing.h"
 #include "broker/group/shard.h"
 #include "common/limits/memory_budget.h"
 

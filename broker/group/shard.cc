@@ -2,10 +2,15 @@
 
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
+#include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
-#include "broker/group/coordination.h"
+#include "broker/group/group_commands.h"
+#include "broker/group/kinds.h"
+#include "broker/group/offsets/offset_commands.h"
+#include "broker/group/state/group_sizes.h"
 #include "broker/group/state/refusals.h"
 #include "common/probe.h"
 #include "common/status.h"
@@ -14,41 +19,32 @@ namespace barnabas::group {
 
 using kafka::ErrorCode;
 
-std::optional<ErrorCode> Coordination::closed() const {
-  switch (phase) {
-    case Phase::kLoading:
-      return ErrorCode::kCoordinatorLoadInProgress;
-    case Phase::kResigned:
-      return ErrorCode::kNotCoordinator;
-    case Phase::kActive:
-      break;
+// The parts of a shard.
+class Coordination {
+ public:
+  Coordination(Options options, Random& random) : table(options), membership(table, random) {
+    add_kinds(table, membership, random);
   }
-  return std::nullopt;
-}
 
-void Coordination::drop(ErrorCode error, Effects& effects) {
-  for (const Answer& decided : table.uncommitted.drop()) {
-    effects.answers.push_back({decided.token, failure(decided.result, error)});
-  }
-  for (const auto& [name, group] : table.groups()) {
-    for (const auto& [id, member] : group->members()) {
-      if (member->join().has_value()) {
-        JoinAnswer answer;
-        answer.error = error;
-        answer.member_id = member->is_new ? "" : id;
-        effects.answers.push_back({*member->join(), std::move(answer)});
-      }
-      if (member->sync.has_value()) {
-        effects.answers.push_back({*member->sync, refusal(SyncCommand(), error)});
-      }
+  // Drops all state, and fails all open requests with `error`.
+  void drop(ErrorCode error, Effects& effects) {
+    for (const Answer& decided : table.uncommitted.drop()) {
+      effects.answers.push_back({decided.token, failure(decided.result, error)});
     }
+    for (const auto& kind : table.kinds) kind->drop(error, effects);
+    table.clear();
+    transactional.clear();
+    retention.reset();
   }
-  for (GroupKind* kind : table.kinds) kind->drop(error, effects);
-  consumers.drop();
-  table.clear();
-  transactional.clear();
-  retention.reset();
-}
+
+  GroupTable table;
+  Membership membership;
+  TransactionalOffsets transactional{table};
+  OffsetCommands offsets{table, transactional};
+  GroupCommands groups{table, membership};
+  std::optional<Timers::Handle> retention;
+  ErrorCode closed = ErrorCode::kCoordinatorLoadInProgress;  // for all commands; kNone: active
+};
 
 Shard::Shard(Options options, Random& random)
     : coordination_(std::make_unique<Coordination>(options, random)) {}
@@ -71,8 +67,7 @@ absl::Status Shard::replay(std::string_view key, std::optional<std::string_view>
       group.forget_membership();
     }
   } else {
-    RETURN_IF_ERROR(coordination_->consumers.replay(key, value));
-    for (GroupKind* kind : table.kinds) RETURN_IF_ERROR(kind->replay(key, value));
+    for (const auto& kind : table.kinds) RETURN_IF_ERROR(kind->replay(key, value));
   }
   return absl::OkStatus();
 }
@@ -95,146 +90,33 @@ void Shard::replay_marker(ProducerId producer, bool commit) {
 
 void Shard::loaded(Now now, Effects& effects) {
   GroupTable& table = coordination_->table;
-  coordination_->phase = Coordination::Phase::kActive;
-  coordination_->consumers.loaded(now);
-  std::vector<Group*> groups;
-  for (const auto& [name, group] : table.groups()) groups.push_back(group.get());
-  for (Group* group : groups) {
-    coordination_->membership.begin(*group, now, effects);
-    table.erase_if_unused(*group);
-  }
-  for (GroupKind* kind : table.kinds) kind->loaded(now, effects);
+  CHECK(coordination_->closed == ErrorCode::kCoordinatorLoadInProgress) << "loaded twice";
+  coordination_->closed = ErrorCode::kNone;
+  for (const auto& kind : table.kinds) kind->loaded(now, effects);
   coordination_->retention = table.timers.add({Due::Kind::kRetention, nullptr, nullptr, nullptr});
   table.timers.set(*coordination_->retention, now.steady + table.options.retention_check_interval);
 }
 
 // ---- Commands ----
 
-namespace {
-
-// If the shard is not active, responds with the phase's error and returns true.
-template <class Command>
-bool refused(const Coordination& coordination, Token token, const Command& command,
-             Effects& effects) {
-  const std::optional<ErrorCode> error = coordination.closed();
-  if (error.has_value()) effects.answers.push_back({token, refusal(command, *error)});
-  return error.has_value();
-}
-
-}  // namespace
-
-void Shard::join(Token token, JoinCommand command, Now now, Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  if (coordination_->table.kind_of(command.group) != nullptr) {
-    effects.answers.push_back({token, refusal(command, ErrorCode::kInconsistentGroupProtocol)});
+void Shard::handle(Token token, Command command, Now now, Effects& effects) {
+  if (!active()) return effects.answers.push_back({token, refused(command, coordination_->closed)});
+  if (dispatch(coordination_->offsets, token, command, now, effects) ||
+      dispatch(coordination_->transactional, token, command, now, effects) ||
+      dispatch(coordination_->groups, token, command, now, effects)) {
     return;
   }
-  if (ConsumerGroup* group = coordination_->consumers.find(command.group)) {
-    return coordination_->consumers.join(*group, token, std::move(command), now, effects);
+  for (const auto& kind : coordination_->table.kinds) {
+    if (kind->try_handle(token, command, now, effects)) return;
   }
-  coordination_->membership.join(token, std::move(command), now, effects);
-}
-
-void Shard::sync(Token token, SyncCommand command, Now now, Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  if (ConsumerGroup* group = coordination_->consumers.find(command.group)) {
-    return coordination_->consumers.sync(*group, token, command, effects);
-  }
-  coordination_->membership.sync(token, std::move(command), now, effects);
-}
-
-void Shard::heartbeat(Token token, const HeartbeatCommand& command, Now now, Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  if (ConsumerGroup* group = coordination_->consumers.find(command.group)) {
-    return coordination_->consumers.heartbeat(*group, token, command, now, effects);
-  }
-  coordination_->membership.heartbeat(token, command, now, effects);
-}
-
-void Shard::leave(Token token, const LeaveCommand& command, Now now, Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  if (ConsumerGroup* group = coordination_->consumers.find(command.group)) {
-    return coordination_->consumers.leave(*group, token, command, now, effects);
-  }
-  coordination_->membership.leave(token, command, now, effects);
-}
-
-void Shard::commit_offsets(Token token, CommitOffsetsCommand command, Now now, Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  coordination_->offsets.commit(token, std::move(command), now, effects);
-}
-
-void Shard::fetch_offsets(Token token, const FetchOffsetsCommand& command, Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  coordination_->offsets.fetch(token, command, effects);
-}
-
-void Shard::delete_offsets(Token token, const DeleteOffsetsCommand& command, Now now,
-                           Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  coordination_->offsets.remove(token, command, now, effects);
-}
-
-void Shard::delete_groups(Token token, const DeleteGroupsCommand& command, Now now,
-                          Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  coordination_->groups.remove(token, command, now, effects);
-}
-
-void Shard::list_groups(Token token, const ListGroupsCommand& command, Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  coordination_->groups.list(token, command, effects);
-}
-
-void Shard::describe_group(Token token, const DescribeGroupCommand& command, Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  coordination_->groups.describe(token, command, effects);
-}
-
-void Shard::write_marker(Token token, const MarkerCommand& command, Now now, Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  coordination_->transactional.write_marker(token, command, now, effects);
-}
-
-void Shard::handle(Token token, ConsumerHeartbeatCommand command, Now now, Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  coordination_->consumers.heartbeat(token, std::move(command), now, effects);
-}
-
-void Shard::handle(Token token, const DescribeConsumersCommand& command, Now /*now*/,
-                   Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  coordination_->consumers.describe(token, command, effects);
-}
-
-void Shard::handle(Token token, ShareHeartbeatCommand command, Now now, Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  coordination_->shares.handle(token, std::move(command), now, effects);
-}
-
-void Shard::handle(Token token, const DescribeShareGroupCommand& command, Now now,
-                   Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  coordination_->shares.handle(token, command, now, effects);
-}
-
-void Shard::handle(Token token, const BeginShareOperationCommand& command, Now now,
-                   Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  coordination_->shares.handle(token, command, now, effects);
-}
-
-void Shard::handle(Token token, const EndShareOperationCommand& command, Now now,
-                   Effects& effects) {
-  if (refused(*coordination_, token, command, effects)) return;
-  coordination_->shares.handle(token, command, now, effects);
+  LOG(FATAL) << "no group kind handles command " << command.index();
 }
 
 void Shard::partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects) {
   if (!active()) return;
   coordination_->offsets.partitions_deleted(deleted, now, effects);
   if (!deleted.partitions.empty()) return;
-  for (GroupKind* kind : coordination_->table.kinds)
+  for (const auto& kind : coordination_->table.kinds)
     kind->topic_deleted(deleted.topic, now, effects);
 }
 
@@ -255,7 +137,7 @@ void Shard::append_failed(AppendId id, ErrorCode error, Effects& effects) {
                           ? ErrorCode::kNotCoordinator
                           : ErrorCode::kCoordinatorNotAvailable,
                       effects);
-  coordination_->phase = Coordination::Phase::kLoading;
+  coordination_->closed = ErrorCode::kCoordinatorLoadInProgress;
   effects.reload = true;
 }
 
@@ -265,18 +147,17 @@ void Shard::append_refused(AppendId id, ErrorCode error, Effects& effects) {
 
 void Shard::resign(Effects& effects) {
   coordination_->drop(ErrorCode::kNotCoordinator, effects);
-  coordination_->phase = Coordination::Phase::kResigned;
+  coordination_->closed = ErrorCode::kNotCoordinator;
 }
 
 // ---- Time ----
 
 std::optional<Instant> Shard::next_deadline() const {
   std::optional<Instant> first = coordination_->table.timers.earliest();
-  const auto consider = [&](std::optional<Instant> deadline) {
+  for (const auto& kind : coordination_->table.kinds) {
+    const std::optional<Instant> deadline = kind->next_deadline();
     if (deadline.has_value() && (!first.has_value() || *deadline < *first)) first = deadline;
-  };
-  consider(coordination_->consumers.next_deadline());
-  for (const GroupKind* kind : coordination_->table.kinds) consider(kind->next_deadline());
+  }
   return first;
 }
 
@@ -292,45 +173,32 @@ void Shard::tick(Now now, Effects& effects) {
     table.timers.set(*coordination_->retention,
                      now.steady + table.options.retention_check_interval);
   }
-  coordination_->consumers.tick(now, effects);
-  for (GroupKind* kind : table.kinds) kind->tick(now, effects);
+  for (const auto& kind : table.kinds) kind->tick(now, effects);
 }
 
 void Shard::limit_appends(size_t bytes) { coordination_->table.options.max_append_bytes = bytes; }
 
 // ---- Inspection ----
 
-bool Shard::active() const { return coordination_->phase == Coordination::Phase::kActive; }
+bool Shard::active() const { return coordination_->closed == ErrorCode::kNone; }
 
 Statistics Shard::statistics() const {
   Statistics statistics = coordination_->table.counted;
+  coordination_->table.each_group([&](const ListedGroup& group, size_t members) {
+    ++statistics.groups_by_state[static_cast<size_t>(group.state)];
+    ++statistics.groups_by_type[static_cast<size_t>(group.type)];
+    statistics.members += members;
+  });
   for (const auto& [name, group] : coordination_->table.groups()) {
-    if (!GroupTable::visible(*group)) continue;
-    ++statistics.groups_by_state[static_cast<size_t>(group->state)];
-    ++statistics.groups_by_type[static_cast<size_t>(group->type())];
-    statistics.members += group->member_count();
     statistics.offsets += group->offsets.committed_count();
-  }
-  for (const GroupKind* kind : coordination_->table.kinds) {
-    kind->each_group([&](const ListedGroup& group, size_t members) {
-      ++statistics.groups_by_state[static_cast<size_t>(group.state)];
-      ++statistics.groups_by_type[static_cast<size_t>(group.type)];
-      statistics.members += members;
-    });
   }
   return statistics;
 }
 
 void Shard::each_group(
     absl::FunctionRef<void(std::string_view group, GroupState state, size_t members)> visit) const {
-  for (const auto& [name, group] : coordination_->table.groups()) {
-    if (GroupTable::visible(*group)) visit(name, group->state, group->member_count());
-  }
-  for (const GroupKind* kind : coordination_->table.kinds) {
-    kind->each_group([&](const ListedGroup& group, size_t members) {
-      visit(group.group, group.state, members);
-    });
-  }
+  coordination_->table.each_group(
+      [&](const ListedGroup& group, size_t members) { visit(group.group, group.state, members); });
 }
 
 void Shard::each_offset(absl::FunctionRef<void(std::string_view group, std::string_view topic,
@@ -345,6 +213,42 @@ void Shard::each_offset(absl::FunctionRef<void(std::string_view group, std::stri
   }
 }
 
+bool Shard::has_group(std::string_view group) const {
+  GroupTable& table = coordination_->table;
+  return table.lookup(group) != nullptr || table.kind_of(group) != nullptr;
+}
+
+size_t Shard::growth_by(const CommitOffsetsCommand& command) const {
+  const Group* group = coordination_->table.lookup(command.group);
+  size_t bytes = 0;
+  for (const TopicOffsetsToCommit& topic : command.topics) {
+    for (const OffsetToCommit& offset : topic.partitions) {
+      const StoredOffset* stored =
+          group == nullptr ? nullptr : group->offsets.find_committed(topic.topic, offset.partition);
+      const size_t metadata = offset.metadata.size();
+      if (command.transaction.has_value()) {
+        bytes += pending_offset_bytes(command.group, topic.topic) + metadata;
+      } else if (stored == nullptr) {
+        bytes += 2 * kOffsetBytes + topic.topic.size() + metadata;
+      } else {
+        bytes += metadata - std::min(metadata, stored->metadata.size());
+      }
+    }
+  }
+  return bytes;
+}
+
+void Shard::each_size(absl::FunctionRef<void(std::string_view group, size_t bytes)> visit) const {
+  for (const auto& [name, group] : coordination_->table.groups()) {
+    visit(name, group_bytes(name) + group->bytes());
+  }
+  for (const auto& kind : coordination_->table.kinds) kind->each_size(visit);
+  coordination_->table.pending_offsets.each_of_all(
+      [&](const std::string& group, const std::string& topic, int32_t, const StoredOffset& offset) {
+        visit(group, pending_offset_bytes(group, topic) + offset.metadata.size());
+      });
+}
+
 std::string Shard::stored_state() const {
   std::string out;
   for (const auto& [name, group] : coordination_->table.groups()) {
@@ -357,7 +261,7 @@ std::string Shard::stored_state() const {
       }
     }
     const bool settled = group->state == GroupState::kStable || group->state == GroupState::kEmpty;
-    if (!settled || !group->record_committed || group->consumer != nullptr) continue;
+    if (!settled || !group->record_committed || group->modern != nullptr) continue;
     const StoredGroup stored = group->to_store(nullptr);
     absl::StrAppend(&out, "group ", name, " ", stored.protocol_type, " ", stored.generation, " ",
                     stored.protocol.value_or("-"), " ", stored.leader.value_or("-"), " ",
@@ -370,8 +274,7 @@ std::string Shard::stored_state() const {
     }
     out.push_back('\n');
   }
-  coordination_->consumers.add_stored_state(out);
-  for (const GroupKind* kind : coordination_->table.kinds) kind->add_stored_state(out);
+  for (const auto& kind : coordination_->table.kinds) kind->add_stored_state(out);
   return out;
 }
 

@@ -70,23 +70,7 @@ class Shard {
   void loaded(Now now, Effects& effects);
 
   // ---- Commands ----
-  void join(Token token, JoinCommand command, Now now, Effects& effects);
-  void sync(Token token, SyncCommand command, Now now, Effects& effects);
-  void heartbeat(Token token, const HeartbeatCommand& command, Now now, Effects& effects);
-  void leave(Token token, const LeaveCommand& command, Now now, Effects& effects);
-  void commit_offsets(Token token, CommitOffsetsCommand command, Now now, Effects& effects);
-  void fetch_offsets(Token token, const FetchOffsetsCommand& command, Effects& effects);
-  void delete_offsets(Token token, const DeleteOffsetsCommand& command, Now now, Effects& effects);
-  void delete_groups(Token token, const DeleteGroupsCommand& command, Now now, Effects& effects);
-  void list_groups(Token token, const ListGroupsCommand& command, Effects& effects);
-  void describe_group(Token token, const DescribeGroupCommand& command, Effects& effects);
-  void write_marker(Token token, const MarkerCommand& command, Now now, Effects& effects);
-  void handle(Token token, ConsumerHeartbeatCommand command, Now now, Effects& effects);
-  void handle(Token token, const DescribeConsumersCommand& command, Now now, Effects& effects);
-  void handle(Token token, ShareHeartbeatCommand command, Now now, Effects& effects);
-  void handle(Token token, const DescribeShareGroupCommand& command, Now now, Effects& effects);
-  void handle(Token token, const BeginShareOperationCommand& command, Now now, Effects& effects);
-  void handle(Token token, const EndShareOperationCommand& command, Now now, Effects& effects);
+  void handle(Token token, Command command, Now now, Effects& effects);
   // Deletes the committed offsets of deleted partitions. An empty list means the whole topic.
   // Produces no response.
   void partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects);
@@ -122,7 +106,7 @@ class Shard {
   void each_offset(absl::FunctionRef<void(std::string_view group, std::string_view topic,
                                           int32_t partition, int64_t offset)>
                        visit) const;
-  // Estimates of memory (group_sizes.cc). A group may be visited several times.
+  // Estimates of memory (state/group_sizes.h). A group may be visited several times.
   bool has_group(std::string_view group) const;
   size_t growth_by(const CommitOffsetsCommand& command) const;
   void each_size(absl::FunctionRef<void(std::string_view group, size_t bytes)> visit) const;

@@ -39,10 +39,10 @@ TEST_F(GroupShard, S26_ServesNothingBeforeItIsLoaded) {
   const auto random = seeded_random(1);
   Shard shard({}, *random);
   Effects effects;
-  shard.join(1, consumer_join("a"), world.now(), effects);
-  shard.fetch_offsets(2, {"g", {}, false}, effects);
-  shard.describe_group(3, {"g"}, effects);
-  shard.delete_groups(4, {{"g"}}, world.now(), effects);
+  shard.handle(1, consumer_join("a"), world.now(), effects);
+  shard.handle(2, FetchOffsetsCommand{"g", {}, false}, world.now(), effects);
+  shard.handle(3, DescribeGroupCommand{"g"}, world.now(), effects);
+  shard.handle(4, DeleteGroupsCommand{{"g"}}, world.now(), effects);
   ASSERT_EQ(effects.answers.size(), 4U);
   EXPECT_EQ(std::get<JoinAnswer>(effects.answers[0].result).error,
             ErrorCode::kCoordinatorLoadInProgress);
@@ -200,7 +200,7 @@ TEST_F(GroupShard, AGroupThatIsLoadedAboveTheLimitGathersAnew) {
   JoinCommand again = consumer_join("a");
   for (const Token token : {0U, 1U, 2U}) {
     again.member_id = ids[token];
-    shard.join(token, again, large.now(), effects);
+    shard.handle(token, again, large.now(), effects);
   }
   ASSERT_FALSE(effects.answers.empty());
   EXPECT_EQ(effects.answers[0].token, 2U);
@@ -248,8 +248,8 @@ TEST_F(GroupShard, NonsenseInTheLogNeitherCrashesTheLoadingNorWhatFollows) {
     shard.loaded(world.now(), effects);
     JoinCommand join = consumer_join("a");
     join.require_member_id = false;
-    shard.join(1, join, world.now(), effects);
-    shard.commit_offsets(2, {"g", -1, "", {}, -1, false, {{"t", {{0, 1, 1, ""}}}}}, world.now(),
+    shard.handle(1, join, world.now(), effects);
+    shard.handle(2, CommitOffsetsCommand{"g", -1, "", {}, -1, false, {{"t", {{0, 1, 1, ""}}}}}, world.now(),
                          effects);
     Now later = world.now();
     for (int hour = 0; hour < 3; ++hour) {

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "common/uuid.h"
@@ -42,6 +43,16 @@ class Catalog {
   virtual metadata::ConsumerGroupSettings consumer_settings(std::string_view group) const = 0;
   virtual metadata::ShareGroupSettings share_settings(std::string_view group) const = 0;
 };
+
+// The named topics that exist, in the order of `names`.
+template <class Names>
+std::vector<TopicInfo> existing_topics(const Catalog& catalog, const Names& names) {
+  std::vector<TopicInfo> topics;
+  for (const std::string& name : names) {
+    if (auto topic = catalog.topic_by_name(name)) topics.push_back(*std::move(topic));
+  }
+  return topics;
+}
 
 // Changes when one of the topics is replaced or grows. Stored with the group epoch; 0: no topics.
 int64_t metadata_hash(const std::vector<TopicInfo>& topics);

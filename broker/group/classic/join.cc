@@ -73,7 +73,7 @@ ErrorCode Membership::check_join(JoinCommand& command) const {
   return error;
 }
 
-void Membership::join(Token token, JoinCommand command, Now now, Effects& effects) {
+void Membership::handle(Token token, JoinCommand command, Now now, Effects& effects) {
   Group* known = table_.lookup(command.group);
   const ErrorCode error = check_join(command);
   if (error != ErrorCode::kNone) {
@@ -159,7 +159,7 @@ void Membership::join_known(Group& group, Token token, JoinCommand command, Now 
   if (!command.instance_id.has_value() && forget_pending(group, member_id)) {
     return add_member(group, token, std::move(command), std::move(member_id), now, effects);
   }
-  const ErrorCode error = group.check(member_id, command.instance_id);
+  const ErrorCode error = group.members().check(member_id, command.instance_id);
   if (error != ErrorCode::kNone) {
     return refuse_join(&group, token, error, std::move(member_id), effects);
   }
@@ -264,7 +264,7 @@ JoinAnswer Membership::joined(const Group& group, const Member& member) const {
   if (!group.is_leader(member)) return answer;
   answer.members.reserve(group.size());
   for (const auto& [id, other] : group.members()) {
-    answer.members.push_back({id, other->instance_id, group.metadata_of(*other)});
+    answer.members.push_back({other->id, other->instance_id, group.metadata_of(*other)});
   }
   return answer;
 }

@@ -26,8 +26,7 @@ std::string id_of(Group& group, const LeavingMember& leaving) {
 
 }  // namespace
 
-void Membership::heartbeat(Token token, const HeartbeatCommand& command, Now now,
-                           Effects& effects) {
+void Membership::handle(Token token, const HeartbeatCommand& command, Now now, Effects& effects) {
   Group* known = table_.lookup(command.group);
   Group* group = table_.find(command.group);
   const auto answer = [&](ErrorCode error) {
@@ -35,7 +34,7 @@ void Membership::heartbeat(Token token, const HeartbeatCommand& command, Now now
   };
   if (command.group.empty()) return answer(ErrorCode::kInvalidGroupId);
   if (group == nullptr) return answer(ErrorCode::kUnknownMemberId);
-  const ErrorCode error = group->check(command.member_id, command.instance_id);
+  const ErrorCode error = group->members().check(command.member_id, command.instance_id);
   if (error != ErrorCode::kNone) return answer(error);
   if (command.generation != group->generation && !planted("group: skips the generation check")) {
     return answer(ErrorCode::kIllegalGeneration);
@@ -47,7 +46,7 @@ void Membership::heartbeat(Token token, const HeartbeatCommand& command, Now now
                                                          : ErrorCode::kNone);
 }
 
-void Membership::leave(Token token, const LeaveCommand& command, Now now, Effects& effects) {
+void Membership::handle(Token token, const LeaveCommand& command, Now now, Effects& effects) {
   Group* known = table_.lookup(command.group);
   Group* group = table_.find(command.group);
   LeaveAnswer answer;
@@ -91,7 +90,7 @@ ErrorCode Membership::leave_one(Group& group, const LeavingMember& leaving) {
     return known ? ErrorCode::kNone : ErrorCode::kUnknownMemberId;
   }
   if (forget_pending(group, leaving.member_id)) return ErrorCode::kNone;
-  return group.check(leaving.member_id, leaving.instance_id);
+  return group.members().check(leaving.member_id, leaving.instance_id);
 }
 
 void Membership::remove_member(Group& group, const std::string& member_id, Effects& effects) {
@@ -173,7 +172,7 @@ void Membership::dissolve(Group& group, Effects& effects) {
   for (const auto& [id, member] : group.members()) {
     if (member->join().has_value()) {
       refuse_join(&group, *member->join(), ErrorCode::kRebalanceInProgress,
-                  member->is_new ? "" : id, effects);
+                  member->is_new ? "" : member->id, effects);
     }
     if (member->sync.has_value()) {
       table_.reply(&group, *member->sync, refusal(SyncCommand(), ErrorCode::kRebalanceInProgress),

@@ -26,10 +26,10 @@ class Membership {
  public:
   Membership(GroupTable& table, Random& random) : table_(table), random_(random) {}
 
-  void join(Token token, JoinCommand command, Now now, Effects& effects);
-  void sync(Token token, SyncCommand command, Now now, Effects& effects);
-  void heartbeat(Token token, const HeartbeatCommand& command, Now now, Effects& effects);
-  void leave(Token token, const LeaveCommand& command, Now now, Effects& effects);
+  void handle(Token token, JoinCommand command, Now now, Effects& effects);
+  void handle(Token token, SyncCommand command, Now now, Effects& effects);
+  void handle(Token token, const HeartbeatCommand& command, Now now, Effects& effects);
+  void handle(Token token, const LeaveCommand& command, Now now, Effects& effects);
 
   // Starts the session timers of a loaded group, and a rebalance if the group needs one.
   void begin(Group& group, Now now, Effects& effects);

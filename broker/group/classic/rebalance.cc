@@ -39,11 +39,7 @@ void Membership::prepare(Group& group, RebalanceKind kind, std::string text, Now
   cancel_phase(group.sync_phase);
   group.initial_rebalance = group.state == GroupState::kEmpty;
   group.state = GroupState::kPreparingRebalance;
-  const int64_t before = group.last_rebalance == nullptr ? 0 : group.last_rebalance->number;
-  group.last_rebalance = std::make_unique<RebalanceReason>(
-      RebalanceReason{kind, std::move(text), now.wall, group.generation, before + 1});
-  ++table_.counted.rebalances[static_cast<size_t>(kind)];
-  effects.rebalances.push_back({group.id(), *group.last_rebalance, group.size()});
+  table_.begin_rebalance(group, kind, std::move(text), group.generation, now, effects);
 
   const Duration delay = table_.options.initial_rebalance_delay;
   if (group.initial_rebalance && delay > Duration::zero()) {
@@ -83,7 +79,8 @@ void Membership::complete_join(Group& group, Now now, Effects& effects) {
   cancel_phase(group.join_phase);
   std::vector<std::string> missing;
   for (const auto& [id, member] : group.members()) {
-    if (!member->waits_for_join() && !member->instance_id.has_value()) missing.push_back(id);
+    if (!member->waits_for_join() && !member->instance_id.has_value())
+      missing.push_back(member->id);
   }
   if (!missing.empty()) reached("group: a member missed a rebalance");
   for (const std::string& id : missing) remove_member(group, id, effects);
@@ -132,7 +129,7 @@ void Membership::sync_phase_due(Group& group, Now now, Effects& effects) {
   if (group.state != GroupState::kCompletingRebalance && group.state != GroupState::kStable) return;
   std::vector<std::string> missing;
   for (const auto& [id, member] : group.members()) {
-    if (member->must_sync()) missing.push_back(id);
+    if (member->must_sync()) missing.push_back(member->id);
   }
   if (missing.empty()) return;
   for (const std::string& id : missing) remove_member(group, id, effects);

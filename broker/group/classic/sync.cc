@@ -21,7 +21,7 @@ SyncAnswer assigned(const Group& group, const Member& member) {
 
 }  // namespace
 
-void Membership::sync(Token token, SyncCommand command, Now now, Effects& effects) {
+void Membership::handle(Token token, SyncCommand command, Now now, Effects& effects) {
   Group* known = table_.lookup(command.group);
   Group* group = table_.find(command.group);
   const auto refuse = [&](ErrorCode error) {
@@ -29,7 +29,7 @@ void Membership::sync(Token token, SyncCommand command, Now now, Effects& effect
   };
   if (command.group.empty()) return refuse(ErrorCode::kInvalidGroupId);
   if (group == nullptr) return refuse(ErrorCode::kUnknownMemberId);
-  const ErrorCode error = group->check(command.member_id, command.instance_id);
+  const ErrorCode error = group->members().check(command.member_id, command.instance_id);
   if (error != ErrorCode::kNone) return refuse(error);
   if (command.generation != group->generation && !planted("group: skips the generation check")) {
     return refuse(ErrorCode::kIllegalGeneration);
@@ -99,7 +99,7 @@ void Membership::became_stable(Group& group, std::map<std::string, std::string> 
   group.state = GroupState::kStable;
   ++table_.counted.completed_rebalances;
   for (const auto& [id, member] : group.members()) {
-    member->assignment = std::move(assignments[id]);
+    member->assignment = std::move(assignments[member->id]);
     if (const std::optional<Token> token = std::exchange(member->sync, std::nullopt);
         token.has_value()) {
       table_.reply(&group, *token, assigned(group, *member), effects);

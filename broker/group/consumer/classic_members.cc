@@ -14,18 +14,10 @@ namespace {
 
 using kafka::ErrorCode;
 
-ErrorCode check_member_ids(const ConsumerGroup& group, const std::string& member_id,
-                           const std::optional<std::string>& instance_id) {
-  const Consumer* member =
-      instance_id.has_value() ? group.find_static(*instance_id) : group.find(member_id);
-  if (member == nullptr) return ErrorCode::kUnknownMemberId;
-  return member->id == member_id ? ErrorCode::kNone : ErrorCode::kFencedInstanceId;
-}
-
 // For SyncGroup and Heartbeat.
 template <class Command>
 ErrorCode check_classic_sender(const ConsumerGroup& group, const Command& command) {
-  const ErrorCode error = check_member_ids(group, command.member_id, command.instance_id);
+  const ErrorCode error = group.members().check(command.member_id, command.instance_id);
   if (error != ErrorCode::kNone) return error;
   const Consumer& member = *group.find(command.member_id);
   if (member.classic == nullptr) return ErrorCode::kUnknownMemberId;
@@ -65,7 +57,7 @@ void ConsumerProtocol::join(ConsumerGroup& group, Token token, JoinCommand comma
         !downgrade(group, now, effects)) {
       return refuse(ErrorCode::kInconsistentGroupProtocol);
     }
-    return classic_.join(token, std::move(command), now, effects);
+    return classic_.handle(token, std::move(command), now, effects);
   }
   if (command.protocol_type != kConsumerProtocolType ||
       !shares_a_protocol(group, command.protocols)) {
@@ -96,7 +88,7 @@ void ConsumerProtocol::join(ConsumerGroup& group, Token token, JoinCommand comma
   if (!all_classic || !group.settings.may_downgrade) update_target(group, now, effects);
   group.reconcile(*member, &embedded->owned, /*force=*/true);
   keep_alive(group, *member, now);
-  start_rebalance_timer(*member, now);  // until its SyncGroup
+  timers_.start_rebalance(*member, now);  // until its SyncGroup
   append_changes(group, now, effects);
 
   JoinAnswer answer;
@@ -104,7 +96,8 @@ void ConsumerProtocol::join(ConsumerGroup& group, Token token, JoinCommand comma
   answer.protocol_type = kConsumerProtocolType;
   answer.protocol = command.protocols.front().name;
   answer.member_id = member->id;
-  if (downgrade(group, now, effects)) return classic_.join(token, std::move(command), now, effects);
+  if (downgrade(group, now, effects))
+    return classic_.handle(token, std::move(command), now, effects);
   table_.reply(&base, token, std::move(answer), effects);
 }
 
@@ -113,7 +106,7 @@ Consumer* ConsumerProtocol::admit(ConsumerGroup& group, JoinCommand& command, Er
                                   Now now, Effects& effects) {
   const bool is_static = command.instance_id.has_value();
   if (is_static && !command.member_id.empty()) {
-    error = check_member_ids(group, command.member_id, command.instance_id);
+    error = group.members().check(command.member_id, command.instance_id);
     if (error != ErrorCode::kNone) return nullptr;
   }
   Consumer* member =
@@ -162,7 +155,7 @@ void ConsumerProtocol::sync(ConsumerGroup& group, Token token, const SyncCommand
   if (member.epoch < group.assignment_epoch && member.state != ConsumerState::kUnrevoked) {
     return refuse(ErrorCode::kRebalanceInProgress);
   }
-  timers_.cancel(member.rebalance_timer);
+  timers_.end_rebalance(member);
   table_.reply(
       &group.base, token,
       SyncAnswer{ErrorCode::kNone, std::string(kConsumerProtocolType), protocol->name,
@@ -184,7 +177,7 @@ void ConsumerProtocol::heartbeat(ConsumerGroup& group, Token token, const Heartb
                            !group.target_is_free(member);
     if (!member.reconciled && !must_wait) {
       error = ErrorCode::kRebalanceInProgress;
-      if (!timers_.is_set(member.rebalance_timer)) start_rebalance_timer(member, now);
+      if (!timers_.in_rebalance(member)) timers_.start_rebalance(member, now);
     }
   }
   table_.reply(&group.base, token, HeartbeatAnswer{error}, effects);
@@ -200,8 +193,8 @@ void ConsumerProtocol::leave(ConsumerGroup& group, Token token, const LeaveComma
     const bool by_instance = leaving.member_id.empty() && leaving.instance_id.has_value();
     Consumer* member =
         by_instance ? group.find_static(*leaving.instance_id) : group.find(leaving.member_id);
-    const ErrorCode error = check_member_ids(
-        group, member != nullptr ? member->id : leaving.member_id, leaving.instance_id);
+    const ErrorCode error = group.members().check(
+        member != nullptr ? member->id : leaving.member_id, leaving.instance_id);
     answer.members.push_back({leaving.member_id, leaving.instance_id, error});
     if (error != ErrorCode::kNone || member == nullptr) continue;
     remove_member(group, *member,

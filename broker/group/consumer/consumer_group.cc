@@ -15,14 +15,14 @@ namespace barnabas::group {
 
 using kafka::ErrorCode;
 
-Consumer* ConsumerGroup::find(std::string_view member_id) const {
-  const auto found = members_.find(member_id);
-  return found == members_.end() ? nullptr : found->second.get();
-}
-
-Consumer* ConsumerGroup::find_static(std::string_view instance_id) const {
-  const auto found = static_members_.find(instance_id);
-  return found == static_members_.end() ? nullptr : found->second;
+size_t ConsumerGroup::bytes() const {
+  size_t sum = subscription_bytes(subscriptions_);
+  for (const auto& [regex, resolved] : regexes) sum += name_bytes(resolved.topics);
+  for (const auto& [id, member] : members_) {
+    sum += member->bytes();
+    if (member->classic != nullptr) sum += protocol_bytes(member->classic->protocols);
+  }
+  return sum;
 }
 
 bool ConsumerGroup::classic_members_support(const std::string& protocol) const {
@@ -35,16 +35,12 @@ bool ConsumerGroup::classic_members_support(const std::string& protocol) const {
 }
 
 Consumer& ConsumerGroup::add(std::string member_id, std::optional<std::string> instance_id) {
+  CHECK(find(member_id) == nullptr) << "a member id is in use";
   auto owned = std::make_unique<Consumer>();
-  Consumer& member = *owned;
-  member.id = std::move(member_id);
-  member.instance_id = std::move(instance_id);
-  member.subscription = subscriptions_.acquire({});
-  CHECK(members_.emplace(member.id, std::move(owned)).second) << "a member id is in use";
-  if (member.instance_id.has_value()) {
-    CHECK(static_members_.emplace(*member.instance_id, &member).second)
-        << "an instance id is in use";
-  }
+  owned->id = std::move(member_id);
+  owned->instance_id = std::move(instance_id);
+  owned->subscription = subscriptions_.acquire({});
+  Consumer& member = members_.add(std::move(owned));
   touch(member, Consumer::kMetadata);
   return member;
 }
@@ -57,19 +53,19 @@ void ConsumerGroup::remove(Consumer& member) {
   release_subscription(member.subscription);
   if (member.classic != nullptr) --classic_members_;
   if (member.reconciled) --reconciled_members_;
-  if (member.instance_id.has_value()) static_members_.erase(*member.instance_id);
   std::erase(changes.members, &member);
   changes.removed.push_back(member.id);
-  members_.erase(members_.find(member.id));
-  if (members_.empty()) owners_.rehash(0);  // an empty group may stay for days
+  members_.take(member.id);
+  if (!members_.empty()) return;
+  CHECK(classic_members_ == 0 && reconciled_members_ == 0 && subscriptions_.all().empty())
+      << "an empty consumer group still counts members";
+  owners_.rehash(0);  // an empty group may stay for days
 }
 
 void ConsumerGroup::rename(Consumer& member, std::string member_id) {
-  const auto found = members_.find(member.id);
-  std::unique_ptr<Consumer> owned = std::move(found->second);
-  members_.erase(found);
-  changes.removed.push_back(std::exchange(member.id, std::move(member_id)));
-  CHECK(members_.emplace(member.id, std::move(owned)).second) << "a member id is in use";
+  CHECK(find(member_id) == nullptr) << "a member id is in use";
+  changes.removed.push_back(member.id);
+  members_.rename(member, std::move(member_id));
   touch(member, Consumer::kMetadata | Consumer::kTarget | Consumer::kCurrent);
 }
 

@@ -5,7 +5,6 @@
 
 #pragma once
 
-#include <absl/container/btree_map.h>
 #include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
@@ -19,8 +18,9 @@
 #include "broker/group/assignment/partition_set.h"
 #include "broker/group/assignment/subscriptions.h"
 #include "broker/group/consumer/regex.h"
-#include "broker/group/state/consumer_members.h"
 #include "broker/group/state/group.h"
+#include "broker/group/state/modern_group.h"
+#include "broker/group/state/modern_member.h"
 #include "metadata/group_settings.h"
 
 namespace barnabas::group {
@@ -39,47 +39,25 @@ struct ClassicDetails {
   friend bool operator==(const ClassicDetails&, const ClassicDetails&) = default;
 };
 
-// Only ConsumerGroup changes the fields, except those marked "set directly".
-struct Consumer {
+// Only ConsumerGroup changes the fields, except the rack, client id and host, assignor and
+// rebalance timeout. Call ConsumerGroup::touch(kMetadata) after changing one of those.
+struct Consumer : ModernMember {
   // The member's three records in the log.
   enum Record : uint8_t { kMetadata = 1, kTarget = 2, kCurrent = 4 };
 
-  std::string id;
-  std::optional<std::string> instance_id;
-  const Subscription* subscription = nullptr;
+  Consumer() { previous_epoch = -1; }
+
   std::unique_ptr<ClassicDetails> classic;
-
-  // Set directly; call ConsumerGroup::touch(kMetadata) after a change.
-  std::optional<std::string> rack;
   std::optional<std::string> assignor;
-  std::string client_id;
-  std::string client_host;
   int32_t rebalance_timeout_ms = -1;
-
-  int32_t epoch = kJoinEpoch;
-  int32_t previous_epoch = -1;
-  // After a load, the member's real epoch may be as high as this, until its next heartbeat.
-  int32_t max_epoch = 0;
   ConsumerState state = ConsumerState::kStable;
   bool reconciled = false;  // stable in the group's assignment epoch
   uint8_t changed = 0;      // a set of Records
-  PartitionSet target;
-  PartitionSet assigned;
   PartitionSet revoking;
-
-  // Set directly.
-  uint32_t session_timer = 0;
-  uint32_t rebalance_timer = 0;
-
-  bool may_have_epoch(int32_t claimed) const {
-    return claimed == epoch || (claimed > epoch && claimed <= max_epoch);
-  }
 };
 
-class ConsumerGroup final : public ConsumerMembers {
+class ConsumerGroup final : public ModernGroup {
  public:
-  using Members = absl::btree_map<std::string_view, std::unique_ptr<Consumer>>;
-
   // The records that differ from the log.
   struct Changes {
     bool group = false;
@@ -96,8 +74,11 @@ class ConsumerGroup final : public ConsumerMembers {
   explicit ConsumerGroup(Group& group) : base(group) {}
   // Null unless `group` uses the consumer protocol.
   static ConsumerGroup* of(const Group* group) {
-    return group == nullptr ? nullptr : static_cast<ConsumerGroup*>(group->consumer.get());
+    if (group == nullptr || group->type() != GroupType::kConsumer) return nullptr;
+    return static_cast<ConsumerGroup*>(group->modern.get());
   }
+  GroupType type() const override { return GroupType::kConsumer; }
+  size_t bytes() const override;
 
   Group& base;  // the id, the offsets and the externally visible state
 
@@ -119,13 +100,13 @@ class ConsumerGroup final : public ConsumerMembers {
   bool too_large = false;  // the target assignment would not fit into the log
 
   // ---- Members ----
-  const Members& members() const { return members_; }
+  const Members<Consumer>& members() const { return members_; }
   size_t size() const override { return members_.size(); }
   size_t classic_members() const { return classic_members_; }
   // True if every classic member supports this protocol.
   bool classic_members_support(const std::string& protocol) const;
-  Consumer* find(std::string_view member_id) const;
-  Consumer* find_static(std::string_view instance_id) const;
+  Consumer* find(std::string_view member_id) const { return members_.find(member_id); }
+  Consumer* find_static(std::string_view id) const { return members_.find_static(id); }
   // Neither id may be in use.
   Consumer& add(std::string member_id, std::optional<std::string> instance_id);
   void remove(Consumer& member);
@@ -139,7 +120,6 @@ class ConsumerGroup final : public ConsumerMembers {
   // True if the member's subscription has changed. The new regex must be in `regexes`.
   bool subscribe(Consumer& member, Subscription subscription);
   bool subscribes(const Consumer& member, const std::string& topic) const;
-  const Subscriptions& subscriptions() const { return subscriptions_; }
   // The names and the regex's matches, sorted.
   std::vector<std::string> topics_of(const Subscription& subscription) const;
   Topics topics() const override;
@@ -189,8 +169,7 @@ class ConsumerGroup final : public ConsumerMembers {
   void update_reconciled(Consumer& member);
   void release_subscription(const Subscription* subscription);
 
-  Members members_;  // the keys point into the members
-  absl::btree_map<std::string_view, Consumer*> static_members_;
+  Members<Consumer> members_;
   Subscriptions subscriptions_;
   absl::flat_hash_map<PartitionId, Owner> owners_;
   size_t classic_members_ = 0;

@@ -14,10 +14,6 @@ namespace {
 
 using kafka::ErrorCode;
 
-size_t size_of(const std::optional<std::string>& text) {
-  return text.has_value() ? text->size() : 0;
-}
-
 // Null if the request is well-formed.
 const char* why_invalid(const ConsumerHeartbeatCommand& command, size_t max_bytes) {
   if (command.group.empty()) return "GroupId can't be empty.";
@@ -41,7 +37,7 @@ const char* why_invalid(const ConsumerHeartbeatCommand& command, size_t max_byte
   size_t bytes = 0;
   for (const size_t size :
        {command.group.size(), command.member_id.size(), command.client_id.size(),
-        size_of(command.instance_id), size_of(command.rack), size_of(command.regex)}) {
+        text_bytes(command.instance_id), text_bytes(command.rack), text_bytes(command.regex)}) {
     if (size > kMaxStoredText) return "An id or the regular expression exceeds 32767 bytes.";
     bytes += size;
   }
@@ -98,8 +94,8 @@ bool update_field(Field& field, Value& value) {
 
 }  // namespace
 
-void ConsumerProtocol::heartbeat(Token token, ConsumerHeartbeatCommand command, Now now,
-                                 Effects& effects) {
+void ConsumerProtocol::handle(Token token, ConsumerHeartbeatCommand command, Now now,
+                              Effects& effects) {
   Reply reply = respond(command, now, effects);
   table_.reply(table_.lookup(command.group), token, std::move(reply), effects);
 }
@@ -111,7 +107,7 @@ ConsumerHeartbeatAnswer ConsumerProtocol::respond(ConsumerHeartbeatCommand& comm
   }
   Group* base = table_.find(command.group);
   ConsumerGroup* group = ConsumerGroup::of(base);
-  if (group == nullptr && table_.kind_of(command.group) != nullptr) {
+  if (group == nullptr && table_.is_modern(command.group)) {
     return {ErrorCode::kGroupIdNotFound,
             absl::StrCat("Group ", shown_id(command.group), " is not a consumer group.")};
   }
@@ -143,7 +139,7 @@ ConsumerHeartbeatAnswer ConsumerProtocol::respond(ConsumerHeartbeatCommand& comm
                          absl::StrJoin(settings.assignors, ", "), ".")};
   }
   std::optional<ResolvedRegex> new_regex;
-  if (size_of(command.regex) > 0 &&
+  if (text_bytes(command.regex) > 0 &&
       (group == nullptr || !group->regexes.contains(*command.regex))) {
     absl::StatusOr<ResolvedRegex> resolved =
         resolve_regex(*command.regex, catalog(), command.may_describe, max_topics_bytes(), now);
@@ -265,9 +261,9 @@ ConsumerHeartbeatAnswer ConsumerProtocol::serve(ConsumerGroup& group, Consumer& 
   const bool reassigned = group.reconcile(
       member, command.owned.has_value() ? &*command.owned : nullptr, joining || resubscribed);
   if (member.state != ConsumerState::kUnrevoked) {
-    timers_.cancel(member.rebalance_timer);
+    timers_.end_rebalance(member);
   } else if (reassigned) {
-    start_rebalance_timer(member, now);
+    timers_.start_rebalance(member, now);
   }
   keep_alive(group, member, now);
   append_changes(group, now, effects);
@@ -289,7 +285,7 @@ ConsumerHeartbeatAnswer ConsumerProtocol::leave(ConsumerGroup& group,
   reply.member_id = command.member_id;
   reply.member_epoch = command.member_epoch;
   if (command.member_epoch == kStaticLeaveEpoch) {
-    timers_.cancel(member->rebalance_timer);
+    timers_.end_rebalance(*member);
     group.suspend(*member);
     append_changes(group, now, effects);
   } else {

@@ -1,4 +1,4 @@
-// Loading, timers, ConsumerGroupDescribe, and the steps that all requests share.
+// Dispatch, loading, timers, ConsumerGroupDescribe, and the steps that all requests share.
 
 #include "broker/group/consumer/consumer_protocol.h"
 
@@ -8,16 +8,34 @@
 #include <utility>
 
 #include "common/bytes.h"
-#include "common/probe.h"
 #include "kafka/messages/records_group.h"
 
 namespace barnabas::group {
 
-void ConsumerProtocol::loaded(Now now) {
+bool ConsumerProtocol::try_handle(Token token, Command& command, Now now, Effects& effects) {
+  if (dispatch(*this, token, command, now, effects)) return true;
+  ConsumerGroup* group = find(group_of(command));
+  if (group == nullptr) return false;
+  if (auto* joining = std::get_if<JoinCommand>(&command)) {
+    if (table_.kind_of(joining->group) != nullptr) return false;
+    join(*group, token, std::move(*joining), now, effects);
+  } else if (const auto* syncing = std::get_if<SyncCommand>(&command)) {
+    sync(*group, token, *syncing, effects);
+  } else if (const auto* beating = std::get_if<HeartbeatCommand>(&command)) {
+    heartbeat(*group, token, *beating, now, effects);
+  } else if (const auto* leaving = std::get_if<LeaveCommand>(&command)) {
+    leave(*group, token, *leaving, now, effects);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void ConsumerProtocol::loaded(Now now, Effects& /*effects*/) {
   for (const std::string& id : replayed_.ids()) {
     Group& base = table_.find_or_create(id);
     base.forget_membership();
-    base.consumer = replayed_.restore(base);
+    base.modern = replayed_.restore(base);
     ConsumerGroup& group = *ConsumerGroup::of(&base);
     base.protocol_type = kConsumerProtocolType;
     base.record_appended = base.record_committed = true;
@@ -25,15 +43,15 @@ void ConsumerProtocol::loaded(Now now) {
     base.state_timestamp_ms = group.assignment_ms;
     refresh_settings(group);
     for (const auto& [member_id, member] : group.members()) {
-      add_timers(group, *member);
+      timers_.add(group, *member);
       keep_alive(group, *member, now);
-      if (member->state == ConsumerState::kUnrevoked) start_rebalance_timer(*member, now);
+      if (member->state == ConsumerState::kUnrevoked) timers_.start_rebalance(*member, now);
     }
   }
   replayed_.clear();
 }
 
-void ConsumerProtocol::drop() {
+void ConsumerProtocol::drop(kafka::ErrorCode /*error*/, Effects& /*effects*/) {
   timers_.clear();
   replayed_.clear();
 }
@@ -66,8 +84,8 @@ void ConsumerProtocol::add_stored_state(std::string& out) const {
   }
 }
 
-void ConsumerProtocol::describe(Token token, const DescribeConsumersCommand& command,
-                                Effects& effects) {
+void ConsumerProtocol::handle(Token token, const DescribeConsumersCommand& command, Now /*now*/,
+                              Effects& effects) {
   DescribeConsumersAnswer answer;
   const Group* base = table_.lookup(command.group);
   ConsumerGroup* group = find(command.group);
@@ -98,25 +116,15 @@ void ConsumerProtocol::describe(Token token, const DescribeConsumersCommand& com
 
 // ---- Timers ----
 
-void ConsumerProtocol::add_timers(ConsumerGroup& group, Consumer& member) {
-  member.session_timer = timers_.add({&group, &member, true});
-  member.rebalance_timer = timers_.add({&group, &member, false});
-}
-
 void ConsumerProtocol::keep_alive(const ConsumerGroup& group, const Consumer& member, Now now) {
   const std::chrono::milliseconds timeout =
       member.classic == nullptr ? group.settings.session_timeout
                                 : std::chrono::milliseconds(member.classic->session_timeout_ms);
-  timers_.set(member.session_timer, now.steady + timeout);
-}
-
-void ConsumerProtocol::start_rebalance_timer(const Consumer& member, Now now) {
-  timers_.set(member.rebalance_timer,
-              now.steady + std::chrono::milliseconds(member.rebalance_timeout_ms));
+  timers_.keep_alive(member, now.steady + timeout);
 }
 
 void ConsumerProtocol::tick(Now now, Effects& effects) {
-  while (const std::optional<Timer> due = timers_.take_due(now.steady)) {
+  while (const auto due = timers_.take_due(now.steady)) {
     RebalanceKind kind = RebalanceKind::kSessionExpired;
     const char* why = "sent no heartbeat within its session timeout";
     if (!due->is_session) {
@@ -138,7 +146,7 @@ Consumer& ConsumerProtocol::add_member(ConsumerGroup& group, std::string member_
                                        std::optional<std::string> instance_id, Now now,
                                        Effects& effects) {
   Consumer& member = group.add(std::move(member_id), std::move(instance_id));
-  add_timers(group, member);
+  timers_.add(group, member);
   bump_epoch(group, RebalanceKind::kMemberJoined,
              absl::StrCat("member ", shown_id(member.id), " joined"), now, effects);
   return member;
@@ -147,8 +155,7 @@ Consumer& ConsumerProtocol::add_member(ConsumerGroup& group, std::string member_
 void ConsumerProtocol::remove_member(ConsumerGroup& group, Consumer& member, RebalanceKind kind,
                                      const char* why, Now now, Effects& effects) {
   bump_epoch(group, kind, absl::StrCat("member ", shown_id(member.id), " ", why), now, effects);
-  timers_.remove(member.session_timer);
-  timers_.remove(member.rebalance_timer);
+  timers_.remove(member);
   group.remove(member);
 }
 
@@ -167,13 +174,8 @@ void ConsumerProtocol::after_removal(ConsumerGroup& group, Now now, Effects& eff
 void ConsumerProtocol::bump_epoch(ConsumerGroup& group, RebalanceKind kind, std::string text,
                                   Now now, Effects& effects) {
   if (group.changes.group && group.epoch > group.assignment_epoch) return;
-  Group& base = group.base;
   if (!std::exchange(group.rebalancing, true)) {
-    const int64_t before = base.last_rebalance == nullptr ? 0 : base.last_rebalance->number;
-    base.last_rebalance = std::make_unique<RebalanceReason>(
-        RebalanceReason{kind, std::move(text), now.wall, group.epoch, before + 1});
-    ++table_.counted.rebalances[static_cast<size_t>(kind)];
-    effects.rebalances.push_back({base.id(), *base.last_rebalance, group.size()});
+    table_.begin_rebalance(group.base, kind, std::move(text), group.epoch, now, effects);
   }
   ++group.epoch;
   group.changes.group = true;
@@ -190,16 +192,7 @@ void ConsumerProtocol::append_changes(ConsumerGroup& group, Now now, Effects& ef
   if (group.changes.empty()) return;
   std::vector<LogRecord> records = changed_records(group);
   group.clear_changes();
-  append(base, std::move(records), now, effects);
-}
-
-void ConsumerProtocol::append(Group& base, std::vector<LogRecord> records, Now now,
-                              Effects& effects) {
-  base.record_appended = true;
-  base.last_append = table_.append_records(
-      std::move(records), now, effects, [&base](Now, Effects&) { base.record_committed = true; });
-  if (!planted("group: sends an assignment before its commit"))
-    base.last_state_append = base.last_append;
+  table_.append_state(base, std::move(records), now, effects);
 }
 
 }  // namespace barnabas::group

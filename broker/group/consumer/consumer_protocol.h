@@ -21,7 +21,6 @@
 #include <string>
 #include <string_view>
 
-#include "broker/coordinator/deadlines.h"
 #include "broker/group/classic/membership.h"
 #include "broker/group/classic/text.h"
 #include "broker/group/consumer/consumer_group.h"
@@ -37,47 +36,33 @@ inline std::string shown_id(std::string_view id) {
   return readable_utf8(cut_utf8(id, kMaxShownTextBytes));
 }
 
-class ConsumerProtocol {
+class ConsumerProtocol final : public GroupKind {
  public:
   ConsumerProtocol(GroupTable& table, Membership& classic, Random& random)
       : table_(table), classic_(classic), random_(random) {}
 
-  // ---- Loading and time (consumer_protocol.cc) ----
-  absl::Status replay(std::string_view key, std::optional<std::string_view> value) {
+  // ---- GroupKind (consumer_protocol.cc) ----
+  // Also takes the classic requests of a consumer group.
+  bool try_handle(Token token, Command& command, Now now, Effects& effects) override;
+  absl::Status replay(std::string_view key, std::optional<std::string_view> value) override {
     return replayed_.replay(key, value);
   }
-  // Call before Membership::begin() starts the classic groups.
-  void loaded(Now now);
-  // Call when the table is cleared.
-  void drop();
-  std::optional<Instant> next_deadline() const { return timers_.earliest(); }
-  void tick(Now now, Effects& effects);
-  void add_stored_state(std::string& out) const;
+  void loaded(Now now, Effects& effects) override;
+  void drop(kafka::ErrorCode error, Effects& effects) override;
+  std::optional<Instant> next_deadline() const override { return timers_.earliest(); }
+  void tick(Now now, Effects& effects) override;
+  void add_stored_state(std::string& out) const override;
 
-  // ---- Commands ----
-  void heartbeat(Token token, ConsumerHeartbeatCommand command, Now now, Effects& effects);
-  void describe(Token token, const DescribeConsumersCommand& command, Effects& effects);
-
-  // ---- Classic members (classic_members.cc) ----
-  // The group with this id, if it uses the consumer protocol. Its classic requests go here too.
-  ConsumerGroup* find(std::string_view group) const {
-    return ConsumerGroup::of(table_.find(group));
-  }
-  void join(ConsumerGroup& group, Token token, JoinCommand command, Now now, Effects& effects);
-  void sync(ConsumerGroup& group, Token token, const SyncCommand& command, Effects& effects);
-  void heartbeat(ConsumerGroup& group, Token token, const HeartbeatCommand& command, Now now,
-                 Effects& effects);
-  void leave(ConsumerGroup& group, Token token, const LeaveCommand& command, Now now,
-             Effects& effects);
+  void handle(Token token, ConsumerHeartbeatCommand command, Now now, Effects& effects);
+  void handle(Token token, const DescribeConsumersCommand& command, Now now, Effects& effects);
 
  private:
   using Reply = ConsumerHeartbeatAnswer;
-  struct Timer {
-    ConsumerGroup* group = nullptr;
-    Consumer* member = nullptr;
-    bool is_session = false;
-  };
 
+  // The group with this id, if it uses the consumer protocol.
+  ConsumerGroup* find(std::string_view group) const {
+    return ConsumerGroup::of(table_.find(group));
+  }
   // No record may exceed a batch, so each size that clients control gets a share of one.
   size_t max_member_bytes() const { return table_.options.max_append_bytes / 8; }
   size_t max_topics_bytes() const { return table_.options.max_append_bytes / 4; }
@@ -94,9 +79,7 @@ class ConsumerProtocol {
               Effects& effects);
 
   // ---- Shared steps (consumer_protocol.cc) ----
-  void add_timers(ConsumerGroup& group, Consumer& member);
   void keep_alive(const ConsumerGroup& group, const Consumer& member, Now now);
-  void start_rebalance_timer(const Consumer& member, Now now);
   Consumer& add_member(ConsumerGroup& group, std::string member_id,
                        std::optional<std::string> instance_id, Now now, Effects& effects);
   void remove_member(ConsumerGroup& group, Consumer& member, RebalanceKind kind, const char* why,
@@ -106,7 +89,6 @@ class ConsumerProtocol {
   void bump_epoch(ConsumerGroup& group, RebalanceKind kind, std::string text, Now now,
                   Effects& effects);
   void append_changes(ConsumerGroup& group, Now now, Effects& effects);
-  void append(Group& base, std::vector<LogRecord> records, Now now, Effects& effects);
 
   // ---- The target assignment (target_assignment.cc) ----
   void refresh_settings(ConsumerGroup& group) const;
@@ -118,6 +100,12 @@ class ConsumerProtocol {
   void update_target(ConsumerGroup& group, Now now, Effects& effects);
 
   // ---- Classic members (classic_members.cc) ----
+  void join(ConsumerGroup& group, Token token, JoinCommand command, Now now, Effects& effects);
+  void sync(ConsumerGroup& group, Token token, const SyncCommand& command, Effects& effects);
+  void heartbeat(ConsumerGroup& group, Token token, const HeartbeatCommand& command, Now now,
+                 Effects& effects);
+  void leave(ConsumerGroup& group, Token token, const LeaveCommand& command, Now now,
+             Effects& effects);
   Consumer* admit(ConsumerGroup& group, JoinCommand& command, kafka::ErrorCode& error, Now now,
                   Effects& effects);
 
@@ -132,7 +120,7 @@ class ConsumerProtocol {
   GroupTable& table_;
   Membership& classic_;
   Random& random_;
-  coordinator::Deadlines<Timer> timers_;
+  MemberTimers<ConsumerGroup, Consumer> timers_;
   ReplayedConsumerGroups replayed_;
 };
 

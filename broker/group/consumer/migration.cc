@@ -40,7 +40,7 @@ const char* copy_classic_members(ConsumerGroup& group, const Catalog& catalog) {
     if (assignment->has_user_data && !has_sticky_assignor(group.base)) {
       return "its assignor puts user data into assignments. Switch to a standard assignor first";
     }
-    Consumer& member = group.add(id, classic->instance_id);
+    Consumer& member = group.add(classic->id, classic->instance_id);
     member.rack = std::move(subscription->rack);
     member.client_id = classic->client_id;
     member.client_host = classic->client_host;
@@ -128,16 +128,16 @@ absl::StatusOr<ConsumerGroup*> ConsumerProtocol::upgrade(
   classic_.dissolve(base, effects);
   ConsumerGroup& upgraded = *group;
   upgraded.clear_changes();
-  base.consumer = std::move(group);
+  base.modern = std::move(group);
   base.protocol_type = kConsumerProtocolType;
   base.state = upgraded.state();
   base.state_timestamp_ms = upgraded.assignment_ms;
   refresh_settings(upgraded);
   for (const auto& [member_id, member] : upgraded.members()) {
-    add_timers(upgraded, *member);
+    timers_.add(upgraded, *member);
     keep_alive(upgraded, *member, now);
   }
-  append(base, std::move(records), now, effects);
+  table_.append_state(base, std::move(records), now, effects);
   return &upgraded;
 }
 
@@ -161,13 +161,10 @@ bool ConsumerProtocol::downgrade(ConsumerGroup& group, Now now, Effects& effects
     effects.log_lines.push_back(absl::StrCat("group ", shown_id(base.id()), " with ", group.size(),
                                              " members now uses the classic protocol"));
   }
-  for (const auto& [id, member] : group.members()) {
-    timers_.remove(member->session_timer);
-    timers_.remove(member->rebalance_timer);
-  }
-  base.consumer = nullptr;
+  for (const auto& [id, member] : group.members()) timers_.remove(*member);
+  base.modern = nullptr;
   base.load(*std::move(stored));
-  append(base, std::move(records), now, effects);
+  table_.append_state(base, std::move(records), now, effects);
   classic_.begin(base, now, effects);
   return true;
 }

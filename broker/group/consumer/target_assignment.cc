@@ -13,16 +13,6 @@
 namespace barnabas::group {
 namespace {
 
-// Sorted by name.
-std::vector<TopicInfo> existing_topics(const ConsumerGroup& group, const Catalog& catalog) {
-  std::vector<TopicInfo> topics;
-  for (const std::string& name : group.topics()) {
-    std::optional<TopicInfo> topic = catalog.topic_by_name(name);
-    if (topic.has_value()) topics.push_back(*std::move(topic));
-  }
-  return topics;
-}
-
 // The size of a member's record if it owns every partition.
 size_t largest_assignment_bytes(const std::vector<TopicInfo>& topics) {
   constexpr size_t kTopicBytes = 32;
@@ -137,7 +127,7 @@ void ConsumerProtocol::update_target(ConsumerGroup& group, Now now, Effects& eff
   const bool must_wait = now.steady < group.next_assignment;
   if (is_current ? group.topics_checked : must_wait) return;
 
-  std::vector<TopicInfo> topics = existing_topics(group, catalog());
+  std::vector<TopicInfo> topics = existing_topics(catalog(), group.topics());  // sorted by name
   const int64_t hash = metadata_hash(topics);
   group.topics_checked = true;
   if (is_current) {

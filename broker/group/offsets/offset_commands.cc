@@ -72,10 +72,10 @@ ErrorCode OffsetCommands::check_commit(const CommitOffsetsCommand& command, Grou
     // A non-member may only commit to an empty group, where it cannot overwrite a member's offsets.
     return ErrorCode::kUnknownMemberId;
   }
-  if (group->consumer != nullptr) {
-    return group->consumer->check_commit(command, *table_.options.catalog);
+  if (group->modern != nullptr) {
+    return group->modern->check_commit(command, *table_.options.catalog);
   }
-  const ErrorCode error = group->check(command.member_id, command.instance_id);
+  const ErrorCode error = group->members().check(command.member_id, command.instance_id);
   if (error != ErrorCode::kNone) return error;
   if (command.generation != group->generation && !planted("group: skips the generation check")) {
     reached("group: a commit of another generation was refused");
@@ -89,7 +89,7 @@ ErrorCode OffsetCommands::check_commit(const CommitOffsetsCommand& command, Grou
   return ErrorCode::kNone;
 }
 
-void OffsetCommands::commit(Token token, CommitOffsetsCommand command, Now now, Effects& effects) {
+void OffsetCommands::handle(Token token, CommitOffsetsCommand command, Now now, Effects& effects) {
   Group* known = table_.lookup(command.group);
   Group* group = table_.find(command.group);
   const ErrorCode error = check_commit(command, group);
@@ -156,11 +156,12 @@ void OffsetCommands::commit(Token token, CommitOffsetsCommand command, Now now, 
   table_.uncommitted.answer_after(id, {token, std::move(answer)}, effects);
 }
 
-void OffsetCommands::fetch(Token token, const FetchOffsetsCommand& command, Effects& effects) {
+void OffsetCommands::handle(Token token, const FetchOffsetsCommand& command, Now /*now*/,
+                            Effects& effects) {
   const Group* group = table_.lookup(command.group);
   FetchOffsetsAnswer answer;
-  if (group != nullptr && group->consumer != nullptr) {
-    answer.error = group->consumer->check_fetch(command);
+  if (group != nullptr && group->modern != nullptr) {
+    answer.error = group->modern->check_fetch(command);
     if (answer.error != ErrorCode::kNone) {
       return table_.reply(group, token, std::move(answer), effects);
     }
@@ -200,7 +201,7 @@ void OffsetCommands::fetch(Token token, const FetchOffsetsCommand& command, Effe
   effects.answers.push_back({token, std::move(answer)});
 }
 
-void OffsetCommands::remove(Token token, const DeleteOffsetsCommand& command, Now now,
+void OffsetCommands::handle(Token token, const DeleteOffsetsCommand& command, Now now,
                             Effects& effects) {
   Group* known = table_.lookup(command.group);
   Group* group = table_.find(command.group);

@@ -27,9 +27,9 @@ class OffsetCommands {
   OffsetCommands(GroupTable& table, TransactionalOffsets& transactional)
       : table_(table), transactional_(transactional) {}
 
-  void commit(Token token, CommitOffsetsCommand command, Now now, Effects& effects);
-  void fetch(Token token, const FetchOffsetsCommand& command, Effects& effects);
-  void remove(Token token, const DeleteOffsetsCommand& command, Now now, Effects& effects);
+  void handle(Token token, CommitOffsetsCommand command, Now now, Effects& effects);
+  void handle(Token token, const FetchOffsetsCommand& command, Now now, Effects& effects);
+  void handle(Token token, const DeleteOffsetsCommand& command, Now now, Effects& effects);
   void partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects);
   // Catches up on deletions that this shard has missed, and gives ids to offsets without one.
   void reconcile(Now now, Effects& effects);

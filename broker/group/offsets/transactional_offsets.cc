@@ -26,8 +26,8 @@ void TransactionalOffsets::commit(Answer answer, const partition::TransactionGua
   table_.uncommitted.answer_after(id, std::move(answer), effects);
 }
 
-void TransactionalOffsets::write_marker(Token token, const MarkerCommand& command, Now now,
-                                        Effects& effects) {
+void TransactionalOffsets::handle(Token token, const MarkerCommand& command, Now now,
+                                  Effects& effects) {
   const auto apply = [this, marker = command.args.marker](Now, Effects&) {
     apply_marker(marker.producer, marker.commit);
   };

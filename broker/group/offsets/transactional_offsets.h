@@ -25,7 +25,7 @@ class TransactionalOffsets {
   void commit(Answer answer, const partition::TransactionGuard& guard, std::string group,
               std::vector<OffsetChange> changes, std::vector<LogRecord> records, Now now,
               Effects& effects);
-  void write_marker(Token token, const MarkerCommand& command, Now now, Effects& effects);
+  void handle(Token token, const MarkerCommand& command, Now now, Effects& effects);
   // The marker is committed or replayed.
   void apply_marker(ProducerId producer, bool commit);
   void refused(AppendId id, kafka::ErrorCode error, Effects& effects);

@@ -52,7 +52,7 @@ void apply_share_value(const kafka::ShareGroupStatePartitionMetadataKey&,
 
 void apply_share_value(const kafka::ShareGroupMemberMetadataKey& key,
                        const kafka::ShareGroupMemberMetadataValue& value, ShareGroup& group) {
-  ShareMember& member = group.members[std::string(key.member_id)];
+  ShareMember& member = group.find_or_add(key.member_id);
   member.rack = owned_text(value.rack_id);
   member.client_id = value.client_id;
   member.client_host = value.client_host;
@@ -63,7 +63,7 @@ void apply_share_value(const kafka::ShareGroupMemberMetadataKey& key,
 void apply_share_value(const kafka::ShareGroupCurrentMemberAssignmentKey& key,
                        const kafka::ShareGroupCurrentMemberAssignmentValue& value,
                        ShareGroup& group) {
-  ShareMember& member = group.members[std::string(key.member_id)];
+  ShareMember& member = group.find_or_add(key.member_id);
   member.epoch = value.member_epoch;
   member.previous_epoch = value.previous_member_epoch;
   member.assigned = partition_set_of(value.assigned_partitions);
@@ -86,15 +86,13 @@ absl::Status replay_share_as(ByteReader& in, std::optional<std::string_view> byt
   ShareGroup& group = found->second;
   if constexpr (requires { key.member_id; }) {
     // The two tombstones of a member are adjacent, but a crash may keep only the first.
-    const auto member = group.members.find(key.member_id);
-    if (member == group.members.end()) return absl::OkStatus();
-    const Subscription* subscription = member->second.subscription;
+    ShareMember* member = group.members.find(key.member_id);
+    if (member == nullptr) return absl::OkStatus();
     if (Key::kRecordId == kafka::ShareGroupCurrentMemberAssignmentKey::kRecordId) {
-      member->second.epoch = member->second.previous_epoch = 0;
-      member->second.assigned.clear();
+      member->epoch = member->previous_epoch = 0;
+      member->assigned.clear();
     } else {
-      if (subscription != nullptr) group.subscriptions.release(subscription);
-      group.members.erase(member);
+      group.remove(*member);
     }
   } else if (Key::kRecordId == kafka::ShareGroupMetadataKey::kRecordId) {
     groups.erase(found);
@@ -105,6 +103,19 @@ absl::Status replay_share_as(ByteReader& in, std::optional<std::string_view> byt
 }
 
 }  // namespace
+
+ShareMember& ShareGroup::find_or_add(std::string_view member_id) {
+  if (ShareMember* member = members.find(member_id)) return *member;
+  auto member = std::make_unique<ShareMember>();
+  member->id = member_id;
+  return members.add(std::move(member));
+}
+
+void ShareGroup::remove(const ShareMember& member) {
+  if (member.subscription != nullptr) subscriptions.release(member.subscription);
+  members.take(member.id);
+  CHECK(!members.empty() || subscriptions.all().empty()) << "a subscription has no member";
+}
 
 void ShareGroup::subscribe(ShareMember& member, std::vector<std::string> names) {
   const Subscription* before = std::exchange(

@@ -14,22 +14,12 @@
 
 #include "broker/group/assignment/subscriptions.h"
 #include "broker/group/state/effects.h"
+#include "broker/group/state/modern_member.h"
 
 namespace barnabas::group {
 
-struct ShareMember {
-  std::optional<std::string> rack;
-  std::string client_id;
-  std::string client_host;
-  const Subscription* subscription = nullptr;  // null only during a replay
-  int32_t epoch = 0;
-  int32_t previous_epoch = 0;  // still valid: the member may have missed a response
-  PartitionSet assigned;       // as of `epoch`
-
-  // Not stored.
-  PartitionSet target;  // as of the group's epoch
-  uint32_t session = 0;
-};
+// Its target is not stored, and it has no instance id or rebalance timeout.
+using ShareMember = ModernMember;
 
 // Partitions [0, tracked) may have delivery state, and [0, initialized) do. A partition is tracked
 // before its state is created and until it is erased, so a deletion never misses any. Only
@@ -42,7 +32,7 @@ struct ShareTopic {
 
 struct ShareGroup {
   int32_t epoch = 0;
-  std::map<std::string, ShareMember, std::less<>> members;
+  Members<ShareMember> members;
   Subscriptions subscriptions;
   std::map<Uuid, ShareTopic> topics;
 
@@ -58,6 +48,8 @@ struct ShareGroup {
   Instant next_initialization{};
   kafka::ErrorCode initialization_error = kafka::ErrorCode::kNone;
 
+  ShareMember& find_or_add(std::string_view member_id);
+  void remove(const ShareMember& member);
   void subscribe(ShareMember& member, std::vector<std::string> names);
 };
 

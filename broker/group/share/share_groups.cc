@@ -103,8 +103,9 @@ void ShareGroups::handle(Token token, const DescribeShareGroupCommand& command, 
   std::ranges::sort(answer.topics, {}, &TopicInfo::name);
   if (command.with_members) {
     for (const auto& [id, member] : group.members) {
-      answer.members.push_back({id, member.rack, member.epoch, member.client_id, member.client_host,
-                                member.subscription->topics, member.assigned});
+      answer.members.push_back({member->id, member->rack, member->epoch, member->client_id,
+                                member->client_host, member->subscription->topics,
+                                member->assigned});
     }
   }
   reply(command.group, token, std::move(answer), effects);
@@ -113,36 +114,45 @@ void ShareGroups::handle(Token token, const DescribeShareGroupCommand& command, 
 void ShareGroups::loaded(Now now, Effects& /*effects*/) {
   for (Entry& entry : groups_) {
     ShareGroup& group = entry.second;
-    std::erase_if(group.members,
-                  [](const auto& member) { return member.second.subscription == nullptr; });
+    std::vector<const ShareMember*> incomplete;
+    for (const auto& [id, member] : group.members) {
+      if (member->subscription == nullptr) incomplete.push_back(member.get());
+    }
+    for (const ShareMember* member : incomplete) group.remove(*member);
     if (group.members.empty()) continue;
     const auto timeout = table_.options.catalog->share_settings(entry.first).session_timeout;
-    for (auto& [id, member] : group.members) {
-      member.target = member.assigned;
-      member.session = sessions_.add({&entry, &id});
-      sessions_.set(member.session, now.steady + timeout);
+    for (const auto& [id, member] : group.members) {
+      member->target = member->assigned;
+      timers_.add(entry, *member);
+      timers_.keep_alive(*member, now.steady + timeout);
     }
   }
 }
 
 void ShareGroups::drop(ErrorCode /*error*/, Effects& /*effects*/) {
   groups_.clear();
-  sessions_.clear();
+  timers_.clear();
   last_deletion_ = 0;
 }
 
 void ShareGroups::tick(Now now, Effects& effects) {
-  while (const std::optional<Session> session = sessions_.take_due(now.steady)) {
-    remove_member(*session->group, std::string(*session->member), RebalanceKind::kSessionExpired,
-                  now, effects);
+  while (const auto due = timers_.take_due(now.steady)) {
+    remove_member(*due->group, *due->member, RebalanceKind::kSessionExpired, now, effects);
   }
 }
 
-void ShareGroups::each_group(
-    absl::FunctionRef<void(const ListedGroup& group, size_t members)> visit) const {
+void ShareGroups::each_group(VisitGroup visit) const {
   for (const auto& [id, group] : groups_) {
     const GroupState state = group.members.empty() ? GroupState::kEmpty : GroupState::kStable;
     visit({id, "share", state, GroupType::kShare}, group.members.size());
+  }
+}
+
+void ShareGroups::each_size(VisitSize visit) const {
+  for (const auto& [id, group] : groups_) {
+    size_t bytes = subscription_bytes(group.subscriptions) + group.topics.size() * kOffsetBytes;
+    for (const auto& [member_id, member] : group.members) bytes += member->bytes();
+    visit(id, group_bytes(id) + bytes);
   }
 }
 
@@ -163,10 +173,10 @@ void ShareGroups::add_stored_state(std::string& out) const {
       absl::StrAppend(&out, " (", topic.name, " ", topic.initialized, "/", topic.tracked, ")");
     }
     for (const auto& [member_id, member] : group.members) {
-      absl::StrAppend(&out, " [", member_id, " ", member.rack.value_or("-"), " ", member.client_id,
-                      " ", member.client_host, " ", member.previous_epoch, " ", member.epoch, " ",
-                      absl::StrJoin(member.subscription->topics, ","));
-      for (const PartitionId& partition : member.assigned) {
+      absl::StrAppend(&out, " [", member->id, " ", member->rack.value_or("-"), " ",
+                      member->client_id, " ", member->client_host, " ", member->previous_epoch, " ",
+                      member->epoch, " ", absl::StrJoin(member->subscription->topics, ","));
+      for (const PartitionId& partition : member->assigned) {
         absl::StrAppend(&out, " ", partition.topic.text(), ":", partition.index);
       }
       out.push_back(']');

@@ -12,7 +12,6 @@
 #include <utility>
 #include <vector>
 
-#include "broker/coordinator/deadlines.h"
 #include "broker/group/share/share_group.h"
 #include "broker/group/state/group_table.h"
 
@@ -34,24 +33,26 @@ inline constexpr std::chrono::milliseconds kShareEagerHeartbeat{100};
 
 class ShareGroups final : public GroupKind {
  public:
-  explicit ShareGroups(GroupTable& table) : table_(table) { table.kinds.push_back(this); }
+  explicit ShareGroups(GroupTable& table) : table_(table) {}
 
   void handle(Token token, ShareHeartbeatCommand command, Now now, Effects& effects);
   void handle(Token token, const DescribeShareGroupCommand& command, Now now, Effects& effects);
   void handle(Token token, const BeginShareOperationCommand& command, Now now, Effects& effects);
   void handle(Token token, const EndShareOperationCommand& command, Now now, Effects& effects);
 
-  const ShareGroupMap& groups() const { return groups_; }
+  bool try_handle(Token token, Command& command, Now now, Effects& effects) override {
+    return dispatch(*this, token, command, now, effects);
+  }
   bool has(std::string_view group) const override { return groups_.contains(group); }
   absl::Status replay(std::string_view key, std::optional<std::string_view> value) override {
     return replay_share_record(key, value, groups_);
   }
   void loaded(Now now, Effects& effects) override;
   void drop(kafka::ErrorCode error, Effects& effects) override;
-  std::optional<Instant> next_deadline() const override { return sessions_.earliest(); }
+  std::optional<Instant> next_deadline() const override { return timers_.earliest(); }
   void tick(Now now, Effects& effects) override;
-  void each_group(
-      absl::FunctionRef<void(const ListedGroup& group, size_t members)> visit) const override;
+  void each_group(VisitGroup visit) const override;
+  void each_size(VisitSize visit) const override;
   Removal remove(const std::string& group, Now now, Effects& effects) override;
   void topic_deleted(const std::string& topic, Now now, Effects& effects) override;
   void add_stored_state(std::string& out) const override;
@@ -63,10 +64,6 @@ class ShareGroups final : public GroupKind {
     std::string message;
   };
   using Check = std::optional<Refusal>;
-  struct Session {
-    Entry* group = nullptr;
-    const std::string* member = nullptr;
-  };
 
   // share_groups.cc
   Entry* find(std::string_view id);
@@ -78,9 +75,9 @@ class ShareGroups final : public GroupKind {
   Check check_room(const ShareGroup* group, const std::vector<TopicInfo>& more) const;
   bool forget_deleted_topics(ShareGroup& group) const;
   void reply(const std::string& id, Token token, Result result, Effects& effects);
-  template <class Command>
-  void refuse(const Command& command, Token token, Refusal refusal, Effects& effects) {
-    typename Command::Answer answer;
+  template <class ShareCommand>
+  void refuse(const ShareCommand& command, Token token, Refusal refusal, Effects& effects) {
+    typename ShareCommand::Answer answer;
     answer.error = refusal.error;
     answer.message = std::move(refusal.message);
     reply(command.group, token, std::move(answer), effects);
@@ -91,7 +88,7 @@ class ShareGroups final : public GroupKind {
   Check check_join(const ShareHeartbeatCommand& command, const ShareGroup* group, Now now);
   ShareMember& update_member(Entry& entry, const ShareHeartbeatCommand& command,
                              std::vector<LogRecord>& records, Effects& effects);
-  void remove_member(Entry& entry, const std::string& member_id, RebalanceKind why, Now now,
+  void remove_member(Entry& entry, const ShareMember& member, RebalanceKind why, Now now,
                      Effects& effects);
   void refresh(Entry& entry, std::vector<LogRecord>& records, Effects& effects);
   void assign(ShareGroup& group);
@@ -109,7 +106,7 @@ class ShareGroups final : public GroupKind {
 
   GroupTable& table_;
   ShareGroupMap groups_;
-  coordinator::Deadlines<Session> sessions_;
+  MemberTimers<Entry, ShareMember> timers_;
   AppendId last_deletion_ = 0;  // a "not found" response waits for this append
   uint64_t last_operation_ = 0;
 };

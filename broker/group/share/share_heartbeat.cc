@@ -54,15 +54,6 @@ bool changes_share_member(const ShareHeartbeatCommand& command, const ShareMembe
          command.client_id != member.client_id || command.client_host != member.client_host;
 }
 
-std::vector<TopicInfo> existing_topics(const Catalog& catalog,
-                                       const std::vector<std::string>& names) {
-  std::vector<TopicInfo> topics;
-  for (const std::string& name : names) {
-    if (auto topic = catalog.topic_by_name(name)) topics.push_back(*std::move(topic));
-  }
-  return topics;
-}
-
 }  // namespace
 
 ShareGroups::Check ShareGroups::check_join(const ShareHeartbeatCommand& command,
@@ -85,11 +76,7 @@ ShareGroups::Check ShareGroups::check_heartbeat(const ShareHeartbeatCommand& com
     return Refusal{ErrorCode::kInvalidRequest, std::move(why)};
   }
   const int32_t epoch = command.member_epoch;
-  const ShareMember* member = nullptr;
-  if (group != nullptr) {
-    const auto found = group->members.find(command.member_id);
-    if (found != group->members.end()) member = &found->second;
-  }
+  const ShareMember* member = group == nullptr ? nullptr : group->members.find(command.member_id);
   if (member == nullptr) {
     if (epoch != kJoinEpoch && group == nullptr) return not_found(command.group);
     if (epoch != kJoinEpoch) {
@@ -98,7 +85,8 @@ ShareGroups::Check ShareGroups::check_heartbeat(const ShareHeartbeatCommand& com
                                   command.group, ".")};
     }
     if (Check refusal = check_join(command, group, now)) return refusal;
-  } else if (epoch > kJoinEpoch && epoch != member->epoch && epoch != member->previous_epoch) {
+  } else if (epoch > kJoinEpoch && !member->may_have_epoch(epoch) &&
+             epoch != member->previous_epoch) {
     ++table_.counted.fenced_members;
     return Refusal{ErrorCode::kFencedMemberEpoch,
                    absl::StrCat("The member's epoch is ", member->epoch, ", not ", epoch,
@@ -126,11 +114,12 @@ void ShareGroups::note_change(Entry& entry, RebalanceKind kind, const std::strin
 ShareMember& ShareGroups::update_member(Entry& entry, const ShareHeartbeatCommand& command,
                                         std::vector<LogRecord>& records, Effects& effects) {
   ShareGroup& group = entry.second;
-  const auto [place, is_new] = group.members.try_emplace(command.member_id);
-  ShareMember& member = place->second;
+  const size_t size_before = group.members.size();
+  ShareMember& member = group.find_or_add(command.member_id);
+  const bool is_new = group.members.size() > size_before;
   if (!is_new && !changes_share_member(command, member)) return member;
   if (is_new) {
-    member.session = sessions_.add({&entry, &place->first});
+    timers_.add(entry, member);
     if (group.members.size() == 1) group.next_initialization = {};
   }
   if (is_new || (command.topics.has_value() && *command.topics != member.subscription->topics)) {
@@ -146,13 +135,12 @@ ShareMember& ShareGroups::update_member(Entry& entry, const ShareHeartbeatComman
   return member;
 }
 
-void ShareGroups::remove_member(Entry& entry, const std::string& member_id, RebalanceKind why,
-                                Now now, Effects& effects) {
+void ShareGroups::remove_member(Entry& entry, const ShareMember& member, RebalanceKind why, Now now,
+                                Effects& effects) {
   ShareGroup& group = entry.second;
-  const ShareMember& member = group.members.at(member_id);
-  sessions_.remove(member.session);
-  group.subscriptions.release(member.subscription);
-  group.members.erase(member_id);
+  const std::string member_id = member.id;
+  timers_.remove(member);
+  group.remove(member);
   group.catalog_version = 0;
   note_change(entry, why, member_id, effects);
   append(group,
@@ -197,7 +185,8 @@ void ShareGroups::refresh(Entry& entry, std::vector<LogRecord>& records, Effects
 // the topics that they have in common.
 void ShareGroups::assign(ShareGroup& group) {
   std::map<const Subscription*, std::vector<ShareMember*>> alike;
-  for (auto& [id, member] : group.members) alike[member.subscription].push_back(&member);
+  for (const auto& [id, member] : group.members)
+    alike[member->subscription].push_back(member.get());
   for (const auto& [subscription, members] : alike) {
     PartitionSet partitions;
     for (const TopicInfo& topic : group.subscribed) {
@@ -224,7 +213,8 @@ void ShareGroups::handle(Token token, ShareHeartbeatCommand command, Now now, Ef
   }
   if (entry == nullptr) entry = &create(command.group, now, effects);
   if (command.member_epoch == kLeaveEpoch) {
-    remove_member(*entry, command.member_id, RebalanceKind::kMemberLeft, now, effects);
+    remove_member(*entry, *entry->second.members.find(command.member_id),
+                  RebalanceKind::kMemberLeft, now, effects);
     return reply(command.group, token, ShareHeartbeatAnswer{.member_epoch = kLeaveEpoch}, effects);
   }
   ShareGroup& group = entry->second;
@@ -246,7 +236,7 @@ void ShareGroups::handle(Token token, ShareHeartbeatCommand command, Now now, Ef
   }
   CHECK(member.assigned == member.target) << "an assignment changed within an epoch";
   append(group, std::move(records), now, effects);
-  sessions_.set(member.session, now.steady + group.settings.session_timeout);
+  timers_.keep_alive(member, now.steady + group.settings.session_timeout);
 
   ShareHeartbeatAnswer answer{.member_epoch = member.epoch};
   if (changes || resends) answer.assignment = member.assigned;

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -286,10 +287,21 @@ struct DescribeGroupAnswer {
   int64_t offsets_expire_ms = -1;
 };
 
+using Command =
+    std::variant<JoinCommand, SyncCommand, HeartbeatCommand, LeaveCommand, CommitOffsetsCommand,
+                 FetchOffsetsCommand, DeleteOffsetsCommand, DeleteGroupsCommand, ListGroupsCommand,
+                 DescribeGroupCommand, MarkerCommand, ConsumerHeartbeatCommand,
+                 DescribeConsumersCommand, ShareHeartbeatCommand, DescribeShareGroupCommand,
+                 BeginShareOperationCommand, EndShareOperationCommand>;
+
 using Result = std::variant<JoinAnswer, SyncAnswer, HeartbeatAnswer, LeaveAnswer,
                             CommitOffsetsAnswer, FetchOffsetsAnswer, DeleteOffsetsAnswer,
                             DeleteGroupsAnswer, ListGroupsAnswer, DescribeGroupAnswer, MarkerAnswer,
                             ConsumerHeartbeatAnswer, DescribeConsumersAnswer, ShareHeartbeatAnswer,
                             DescribeShareGroupAnswer, ShareOperationAnswer>;
+
+// The command's group id. DeleteGroups is sent for one group at a time, so its first group is used.
+// Empty for ListGroups and markers.
+std::string_view group_of(const Command& command);
 
 }  // namespace barnabas::group

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <utility>
 
-namespace barnabas::group {
+#include "broker/group/state/group_sizes.h"
 
-using kafka::ErrorCode;
+namespace barnabas::group {
 
 const char* name_of(GroupType type) {
   switch (type) {
@@ -45,58 +45,42 @@ bool same_protocols(const Member& member, const std::vector<Protocol>& protocols
   return member.protocols() == protocols;
 }
 
-Member* Group::find(std::string_view member_id) {
-  const auto found = members_.find(member_id);
-  return found == members_.end() ? nullptr : found->second.get();
-}
-
-Member* Group::find_static(std::string_view instance_id) {
-  const auto found = static_members_.find(std::string(instance_id));
-  return found == static_members_.end() ? nullptr : find(found->second);
-}
-
-ErrorCode Group::check(const std::string& member_id,
-                       const std::optional<std::string>& instance_id) {
-  if (instance_id.has_value()) {
-    const Member* owner = find_static(*instance_id);
-    if (owner == nullptr) return ErrorCode::kUnknownMemberId;
-    if (owner->id != member_id) return ErrorCode::kFencedInstanceId;
+size_t Group::bytes() const {
+  size_t sum = text_bytes(protocol_type);
+  for (const auto& [id, member] : members_) {
+    sum += kMemberBytes + 2 * id.size() + member->client_id.size() + member->assignment.size() +
+           text_bytes(member->instance_id) + protocol_bytes(member->protocols());
   }
-  return find(member_id) == nullptr ? ErrorCode::kUnknownMemberId : ErrorCode::kNone;
+  for (const auto& [id, timer] : pending_) sum += kMemberBytes + id.size();
+  offsets.each_working([&](const std::string&, int32_t, const StoredOffset& offset) {
+    sum += kOffsetBytes + offset.metadata.size();
+  });
+  for (const auto& [topic, partitions] : offsets.committed()) {
+    sum += kOffsetBytes + topic.size();
+  }
+  return sum + (modern == nullptr ? 0 : modern->bytes());
 }
 
 Member& Group::add(std::unique_ptr<Member> member, std::vector<Protocol> protocols) {
-  Member& added = *member;
+  Member& added = members_.add(std::move(member));
   if (leader_.empty()) leader_ = added.id;
-  if (added.instance_id.has_value()) static_members_[*added.instance_id] = added.id;
-  members_[added.id] = std::move(member);
   added.protocols_ = std::move(protocols);
   count(added.protocols_, 1);
   return added;
 }
 
 std::unique_ptr<Member> Group::remove(const std::string& member_id) {
-  const auto found = members_.find(member_id);
-  CHECK(found != members_.end()) << "member " << member_id << " is not in group " << id_;
-  std::unique_ptr<Member> member = std::move(found->second);
-  members_.erase(found);
+  std::unique_ptr<Member> member = members_.take(member_id);
+  CHECK(!member->join_.has_value() && !member->sync.has_value()) << "a parked request is lost";
   count(member->protocols_, -1);
-  if (member->join_.has_value()) --waiting_for_join_;
   set_must_sync(*member, false);
-  if (member->instance_id.has_value()) static_members_.erase(*member->instance_id);
   if (leader_ == member->id) leader_ = members_.empty() ? "" : members_.begin()->first;
   return member;
 }
 
 void Group::rename(Member& member, std::string new_id) {
-  const auto found = members_.find(member.id);
-  CHECK(found != members_.end()) << "member " << member.id << " is not in group " << id_;
-  std::unique_ptr<Member> owner = std::move(found->second);
-  members_.erase(found);
   if (leader_ == member.id) leader_ = new_id;
-  member.id = std::move(new_id);
-  if (member.instance_id.has_value()) static_members_[*member.instance_id] = member.id;
-  members_[member.id] = std::move(owner);
+  members_.rename(member, std::move(new_id));
 }
 
 void Group::set_protocols(Member& member, std::vector<Protocol> protocols) {
@@ -187,10 +171,10 @@ std::string Group::select_protocol() const {
       break;
     }
   }
-  const auto leader = members_.find(leader_);
-  CHECK(most > 0 && leader != members_.end())
+  const Member* leader = find(leader_);
+  CHECK(most > 0 && leader != nullptr)
       << "the members of group " << id_ << " have no protocol in common";
-  for (const Protocol& protocol : leader->second->protocols()) {
+  for (const Protocol& protocol : leader->protocols()) {
     const auto wanted = votes.find(protocol.name);
     if (wanted != votes.end() && wanted->second == most) return protocol.name;
   }
@@ -216,7 +200,7 @@ Duration Group::rebalance_timeout() const {
 }
 
 std::optional<Topics> Group::topics() const {
-  if (consumer != nullptr) return consumer->topics();
+  if (modern != nullptr) return modern->topics();
   if (!is_consumer_group()) return std::nullopt;
   Topics all;
   if (members_.empty()) return all;
@@ -246,12 +230,13 @@ StoredGroup Group::to_store(const std::map<std::string, std::string>* assignment
     std::string assignment;
     if (assignments == nullptr) {
       assignment = member->assignment;
-    } else if (const auto given = assignments->find(id); given != assignments->end()) {
+    } else if (const auto given = assignments->find(member->id); given != assignments->end()) {
       assignment = given->second;
     }
-    stored.members.push_back({id, member->instance_id, member->client_id, member->client_host,
-                              member->rebalance_timeout_ms, member->session_timeout_ms,
-                              metadata_of(*member), std::move(assignment)});
+    stored.members.push_back({member->id, member->instance_id, member->client_id,
+                              member->client_host, member->rebalance_timeout_ms,
+                              member->session_timeout_ms, metadata_of(*member),
+                              std::move(assignment)});
   }
   return stored;
 }
@@ -294,8 +279,7 @@ void Group::forget_membership() {
   record_appended = false;
   record_committed = false;
   loaded_without_leader = false;
-  members_.clear();
-  static_members_.clear();
+  members_ = {};
   support_.clear();
   leader_.clear();
   waiting_for_join_ = 0;

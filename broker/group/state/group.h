@@ -22,9 +22,10 @@
 
 #include "broker/coordinator/deadlines.h"
 #include "broker/group/state/commands.h"
-#include "broker/group/state/consumer_members.h"
 #include "broker/group/state/group_offsets.h"
 #include "broker/group/state/group_records.h"
+#include "broker/group/state/members.h"
+#include "broker/group/state/modern_group.h"
 #include "broker/group/state/subscription.h"
 
 namespace barnabas::group {
@@ -42,11 +43,7 @@ struct Due {
 };
 using Timers = coordinator::Deadlines<Due>;
 
-struct Member {
-  std::string id;
-  std::optional<std::string> instance_id;
-  std::string client_id;
-  std::string client_host;
+struct Member : MemberIdentity {
   int32_t session_timeout_ms = 0;
   int32_t rebalance_timeout_ms = 0;
   std::string assignment;
@@ -69,8 +66,6 @@ struct Member {
 
 class Group {
  public:
-  using Members = absl::btree_map<std::string, std::unique_ptr<Member>, std::less<>>;
-
   explicit Group(std::string id) : id_(std::move(id)) {}
   Group(const Group&) = delete;
   Group& operator=(const Group&) = delete;
@@ -107,23 +102,19 @@ class Group {
   // The group is deleted, but its tombstone is not committed. Decisions treat the group as absent.
   bool deleted = false;
 
-  // Set while the group uses the consumer protocol. It then has no classic members, and `state` is
-  // one of that protocol's.
-  std::unique_ptr<ConsumerMembers> consumer;
-  GroupType type() const {
-    return consumer == nullptr ? GroupType::kClassic : GroupType::kConsumer;
-  }
-  size_t member_count() const { return consumer == nullptr ? size() : consumer->size(); }
+  // Set while the group is not classic. It then has no classic members, and `state` is one of its
+  // own protocol's.
+  std::unique_ptr<ModernGroup> modern;
+  GroupType type() const { return modern == nullptr ? GroupType::kClassic : modern->type(); }
+  size_t member_count() const { return modern == nullptr ? size() : modern->size(); }
+  // An estimate of the memory of its members and offsets (group_sizes.h).
+  size_t bytes() const;
 
   // ---- Members ----
-  const Members& members() const { return members_; }
+  const Members<Member>& members() const { return members_; }
   size_t size() const { return members_.size(); }
-  Member* find(std::string_view member_id);
-  // Null if no member has this instance id.
-  Member* find_static(std::string_view instance_id);
-  // UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID unless the ids belong to a current member.
-  kafka::ErrorCode check(const std::string& member_id,
-                         const std::optional<std::string>& instance_id);
+  Member* find(std::string_view member_id) const { return members_.find(member_id); }
+  Member* find_static(std::string_view id) const { return members_.find_static(id); }
 
   Member& add(std::unique_ptr<Member> member, std::vector<Protocol> protocols);
   // The caller must first take the member's parked requests and respond to them.
@@ -186,8 +177,7 @@ class Group {
   void count(const std::vector<Protocol>& protocols, int by);
 
   const std::string id_;
-  Members members_;
-  absl::btree_map<std::string, std::string> static_members_;  // instance id -> member id
+  Members<Member> members_;
   std::map<std::string, Timers::Handle> pending_;
   absl::btree_map<std::string, int32_t> support_;  // protocol -> how many members support it
   std::string leader_;

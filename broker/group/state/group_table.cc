@@ -49,9 +49,23 @@ void GroupTable::clear() {
   pending_offsets.clear();
 }
 
+void GroupTable::each_group(GroupKind::VisitGroup visit) const {
+  for (const auto& [name, group] : groups_) {
+    if (!visible(*group)) continue;
+    visit({name, group->protocol_type.value_or(""), group->state, group->type()},
+          group->member_count());
+  }
+  for (const auto& kind : kinds) kind->each_group(visit);
+}
+
+bool GroupTable::is_modern(std::string_view name) {
+  const Group* group = find(name);
+  return (group != nullptr && group->modern != nullptr) || kind_of(name) != nullptr;
+}
+
 GroupKind* GroupTable::kind_of(std::string_view name) const {
-  for (GroupKind* kind : kinds) {
-    if (kind->has(name)) return kind;
+  for (const auto& kind : kinds) {
+    if (kind->has(name)) return kind.get();
   }
   return nullptr;
 }
@@ -63,6 +77,15 @@ void GroupTable::reply(const Group* group, Token token, Result result, Effects& 
 
 void GroupTable::keep_alive(Member& member, Now now) {
   timers.set(member.session, now.steady + std::chrono::milliseconds(member.session_timeout_ms));
+}
+
+void GroupTable::begin_rebalance(Group& group, RebalanceKind kind, std::string text,
+                                 int32_t generation, Now now, Effects& effects) {
+  const int64_t before = group.last_rebalance == nullptr ? 0 : group.last_rebalance->number;
+  group.last_rebalance = std::make_unique<RebalanceReason>(
+      RebalanceReason{kind, std::move(text), now.wall, generation, before + 1});
+  ++counted.rebalances[static_cast<size_t>(kind)];
+  effects.rebalances.push_back({group.id(), *group.last_rebalance, group.member_count()});
 }
 
 AppendId GroupTable::append_records(std::vector<LogRecord> records, Now now, Effects& effects,
@@ -82,6 +105,16 @@ AppendId GroupTable::append_records(std::vector<LogRecord> records, Now now, Eff
   return uncommitted.append(std::move(batch), now.wall, std::move(apply), effects);
 }
 
+void GroupTable::append_state(Group& group, std::vector<LogRecord> records, Now now,
+                              Effects& effects) {
+  group.record_appended = true;
+  group.last_append = append_records(std::move(records), now, effects,
+                                     [&group](Now, Effects&) { group.record_committed = true; });
+  if (!planted("group: sends an assignment before its commit")) {
+    group.last_state_append = group.last_append;
+  }
+}
+
 void GroupTable::append_changes(Group& group, std::vector<OffsetChange> all, bool whole_group,
                                 Now now, Effects& effects) {
   std::vector<OffsetChange> changes;
@@ -99,12 +132,12 @@ void GroupTable::append_changes(Group& group, std::vector<OffsetChange> all, boo
     if (!planted("group: forgets a tombstone")) records.push_back(std::move(record));
     changes.push_back(std::move(change));
   }
-  if (whole_group && group.consumer != nullptr) {
+  if (whole_group && group.modern != nullptr) {
     // In a batch of their own, because the last one above may be full.
     if (!changes.empty()) {
       append_offsets(group, std::exchange(changes, {}), std::move(records), false, now, effects);
     }
-    records = std::exchange(group.consumer, nullptr)->tombstones();
+    records = std::exchange(group.modern, nullptr)->tombstones();
   } else if (whole_group) {
     records.push_back(group_record(group.id(), std::nullopt));
   }

@@ -37,8 +37,8 @@ class GroupTable {
   Timers timers;
   coordinator::Uncommitted<Effects> uncommitted;
   PendingOffsets pending_offsets;
-  Statistics counted;             // only the counters, not the sizes
-  std::vector<GroupKind*> kinds;  // besides classic and consumer groups, which are in groups()
+  Statistics counted;  // only the counters, not the sizes
+  std::vector<std::unique_ptr<GroupKind>> kinds;
 
   const Groups& groups() const { return groups_; }
   // Also returns a group whose deletion is not committed yet. Null: no such group.
@@ -52,9 +52,13 @@ class GroupTable {
   // True if ListGroups, DescribeGroups and metrics show the group.
   static bool visible(const Group& group);
   void clear();
-  // The other kind that has a group with this id, or null.
+  // Visits the visible groups of all kinds.
+  void each_group(GroupKind::VisitGroup visit) const;
+  // True if a group with this id exists and is not classic.
+  bool is_modern(std::string_view name);
+  // The kind that keeps a group with this id outside the table, or null.
   GroupKind* kind_of(std::string_view name) const;
-  // True if a classic or consumer group, or a pending offset, uses this id.
+  // True if a group in the table, or a pending offset, uses this id.
   bool holds(const std::string& name) {
     return find(name) != nullptr || pending_offsets.contains(name);
   }
@@ -63,12 +67,17 @@ class GroupTable {
   void reply(const Group* group, Token token, Result result, Effects& effects);
   // Restarts the member's session timeout, as a heartbeat does.
   void keep_alive(Member& member, Now now);
+  // Records, counts and logs the start of a rebalance, which ends `generation`.
+  void begin_rebalance(Group& group, RebalanceKind kind, std::string text, int32_t generation,
+                       Now now, Effects& effects);
 
   // Appends at least one batch, and more if the records exceed max_append_bytes. A crash may keep
   // only the first batches. `apply` runs when the last one, whose id is returned, is committed.
   AppendId append_records(
       std::vector<LogRecord> records, Now now, Effects& effects,
       coordinator::Uncommitted<Effects>::Apply apply = [](Now, Effects&) {});
+  // Appends records of the group's own state. Every later reply() waits for their commit.
+  void append_state(Group& group, std::vector<LogRecord> records, Now now, Effects& effects);
   // Appends changes of a group's offsets, in as many batches as needed. With `whole_group`, the
   // group's own tombstone comes last.
   void append_changes(Group& group, std::vector<OffsetChange> all, bool whole_group, Now now,

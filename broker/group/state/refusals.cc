@@ -67,25 +67,15 @@ struct Failure {
     answer.member_id = decided.member_id;
     return answer;
   }
-  Result operator()(const SyncAnswer&) const { return refusal(SyncCommand(), error); }
-  Result operator()(const HeartbeatAnswer&) const { return HeartbeatAnswer{error}; }
-  Result operator()(const LeaveAnswer&) const { return LeaveAnswer{error, {}}; }
   Result operator()(CommitOffsetsAnswer answer) const {
     for (TopicErrors& topic : answer.topics) {
       for (PartitionError& partition : topic.partitions) partition.error = error;
     }
     return answer;
   }
-  Result operator()(const FetchOffsetsAnswer&) const { return FetchOffsetsAnswer{error, {}}; }
-  Result operator()(const DeleteOffsetsAnswer&) const { return DeleteOffsetsAnswer{error, {}}; }
   Result operator()(DeleteGroupsAnswer answer) const {
     for (DeletedGroup& group : answer.groups) group.error = error;
     return answer;
-  }
-  Result operator()(const MarkerAnswer&) const { return MarkerAnswer{error}; }
-  Result operator()(const ListGroupsAnswer&) const { return ListGroupsAnswer{error, {}}; }
-  Result operator()(const DescribeGroupAnswer&) const {
-    return refusal(DescribeGroupCommand(), error);
   }
   template <class OtherAnswer>
   Result operator()(const OtherAnswer&) const {
@@ -96,6 +86,10 @@ struct Failure {
 };
 
 }  // namespace
+
+Result refused(const Command& command, ErrorCode error) {
+  return std::visit([error](const auto& one) -> Result { return refusal(one, error); }, command);
+}
 
 Result failure(const Result& decided, ErrorCode error) {
   return std::visit(Failure{error}, decided);

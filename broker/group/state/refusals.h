@@ -19,12 +19,15 @@ DescribeGroupAnswer refusal(const DescribeGroupCommand& command, kafka::ErrorCod
 MarkerAnswer refusal(const MarkerCommand& command, kafka::ErrorCode error);
 
 // For commands that declare their Answer.
-template <class Command>
-typename Command::Answer refusal(const Command& /*command*/, kafka::ErrorCode error) {
-  typename Command::Answer answer;
+template <class OtherCommand>
+typename OtherCommand::Answer refusal(const OtherCommand& /*command*/, kafka::ErrorCode error) {
+  typename OtherCommand::Answer answer;
   answer.error = error;
   return answer;
 }
+
+// As refusal(), for a command of any type.
+Result refused(const Command& command, kafka::ErrorCode error);
 
 // Turns `decided` into an error response with the same shape, for a command whose append failed.
 Result failure(const Result& decided, kafka::ErrorCode error);

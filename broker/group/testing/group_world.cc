@@ -44,72 +44,13 @@ void GroupWorld::advance(Duration by) {
   move_to(end);
 }
 
-Token GroupWorld::ask(const std::function<void(Token, Effects&)>& command) {
+Token GroupWorld::send(Command command) {
   const Token token = next_token_++;
   open_.insert(token);
   Effects effects;
-  command(token, effects);
+  shard_->handle(token, std::move(command), now(), effects);
   carry_out(std::move(effects));
   return token;
-}
-
-Token GroupWorld::join(JoinCommand command) {
-  return ask([&](Token token, Effects& effects) {
-    shard_->join(token, std::move(command), now(), effects);
-  });
-}
-
-Token GroupWorld::sync(SyncCommand command) {
-  return ask([&](Token token, Effects& effects) {
-    shard_->sync(token, std::move(command), now(), effects);
-  });
-}
-
-Token GroupWorld::heartbeat(HeartbeatCommand command) {
-  return ask(
-      [&](Token token, Effects& effects) { shard_->heartbeat(token, command, now(), effects); });
-}
-
-Token GroupWorld::leave(LeaveCommand command) {
-  return ask([&](Token token, Effects& effects) { shard_->leave(token, command, now(), effects); });
-}
-
-Token GroupWorld::commit_offsets(CommitOffsetsCommand command) {
-  return ask([&](Token token, Effects& effects) {
-    shard_->commit_offsets(token, std::move(command), now(), effects);
-  });
-}
-
-Token GroupWorld::fetch_offsets(FetchOffsetsCommand command) {
-  return ask(
-      [&](Token token, Effects& effects) { shard_->fetch_offsets(token, command, effects); });
-}
-
-Token GroupWorld::delete_offsets(DeleteOffsetsCommand command) {
-  return ask([&](Token token, Effects& effects) {
-    shard_->delete_offsets(token, command, now(), effects);
-  });
-}
-
-Token GroupWorld::delete_groups(DeleteGroupsCommand command) {
-  return ask([&](Token token, Effects& effects) {
-    shard_->delete_groups(token, command, now(), effects);
-  });
-}
-
-Token GroupWorld::list_groups(ListGroupsCommand command) {
-  return ask([&](Token token, Effects& effects) { shard_->list_groups(token, command, effects); });
-}
-
-Token GroupWorld::describe_group(DescribeGroupCommand command) {
-  return ask(
-      [&](Token token, Effects& effects) { shard_->describe_group(token, command, effects); });
-}
-
-Token GroupWorld::send(Command command) {
-  return ask([&](Token token, Effects& effects) {
-    hand_over(*shard_, token, std::move(command), now(), effects);
-  });
 }
 
 void GroupWorld::partitions_deleted(const TopicPartitions& deleted) {

@@ -15,9 +15,9 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "broker/group/routing.h"
 #include "broker/group/shard.h"
 #include "common/random.h"
 
@@ -36,16 +36,16 @@ class GroupWorld {
   void advance(Duration by);
 
   // ---- Commands: each returns its token ----
-  Token join(JoinCommand command);
-  Token sync(SyncCommand command);
-  Token heartbeat(HeartbeatCommand command);
-  Token leave(LeaveCommand command);
-  Token commit_offsets(CommitOffsetsCommand command);
-  Token fetch_offsets(FetchOffsetsCommand command);
-  Token delete_offsets(DeleteOffsetsCommand command);
-  Token delete_groups(DeleteGroupsCommand command);
-  Token list_groups(ListGroupsCommand command);
-  Token describe_group(DescribeGroupCommand command);
+  Token join(JoinCommand command) { return send(std::move(command)); }
+  Token sync(SyncCommand command) { return send(std::move(command)); }
+  Token heartbeat(HeartbeatCommand command) { return send(std::move(command)); }
+  Token leave(LeaveCommand command) { return send(std::move(command)); }
+  Token commit_offsets(CommitOffsetsCommand command) { return send(std::move(command)); }
+  Token fetch_offsets(FetchOffsetsCommand command) { return send(std::move(command)); }
+  Token delete_offsets(DeleteOffsetsCommand command) { return send(std::move(command)); }
+  Token delete_groups(DeleteGroupsCommand command) { return send(std::move(command)); }
+  Token list_groups(ListGroupsCommand command) { return send(std::move(command)); }
+  Token describe_group(DescribeGroupCommand command) { return send(std::move(command)); }
   Token send(Command command);
   void partitions_deleted(const TopicPartitions& deleted);
 
@@ -118,8 +118,6 @@ class GroupWorld {
                            int32_t partition = 0);
 
  private:
-  // Calls `command` with a new token and empty effects, then carries the effects out.
-  Token ask(const std::function<void(Token, Effects&)>& command);
   void reload();
   void log(Append append);
 

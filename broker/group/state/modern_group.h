@@ -1,5 +1,5 @@
-// The members of a group that uses the consumer protocol (KIP-848), as the code for offsets and
-// deletion sees them. broker/group/consumer implements it.
+// A modern group (modern_member.h) that commits offsets, as the GroupTable and the code for offsets
+// and deletion see it.
 
 #pragma once
 
@@ -13,11 +13,14 @@
 
 namespace barnabas::group {
 
-class ConsumerMembers {
+class ModernGroup {
  public:
-  virtual ~ConsumerMembers() = default;
+  virtual ~ModernGroup() = default;
 
+  virtual GroupType type() const = 0;
   virtual size_t size() const = 0;
+  // An estimate of its memory (group_sizes.h).
+  virtual size_t bytes() const = 0;
   // The subscribed topics, including those that regular expressions match.
   virtual Topics topics() const = 0;
   virtual kafka::ErrorCode check_commit(const CommitOffsetsCommand& command,

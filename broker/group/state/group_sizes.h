@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/group/assignment/subscriptions.h"
 #include "broker/group/state/commands.h"
 
 namespace barnabas::group {
@@ -31,6 +32,14 @@ inline size_t text_bytes(const std::optional<std::string>& text) {
 inline size_t name_bytes(const std::vector<std::string>& names) {
   size_t bytes = 0;
   for (const std::string& name : names) bytes += kNameBytes + name.size();
+  return bytes;
+}
+
+inline size_t subscription_bytes(const Subscriptions& subscriptions) {
+  size_t bytes = 0;
+  for (const auto& [subscription, members] : subscriptions.all()) {
+    bytes += name_bytes(subscription.topics) + subscription.regex.size();
+  }
   return bytes;
 }
 
