@@ -9,6 +9,8 @@
 
 #pragma once
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -39,17 +41,17 @@ class Deadlines {
   }
 
   void set(Handle handle, Instant deadline) {
-    Slot& slot = slots_[handle];
+    Slot& slot = slot_of(handle);
     slot.deadline = deadline;
     slot.armed = true;
     if (!slot.queued || deadline < slot.queued_at) queue(handle, deadline);
   }
 
-  void cancel(Handle handle) { slots_[handle].armed = false; }
+  void cancel(Handle handle) { slot_of(handle).armed = false; }
 
   // Frees the handle for reuse by add().
   void remove(Handle handle) {
-    Slot& slot = slots_[handle];
+    Slot& slot = slot_of(handle);
     slot.armed = false;
     slot.queued = false;
     ++slot.stamp;
@@ -107,6 +109,11 @@ class Deadlines {
     Handle handle = 0;
     uint32_t stamp = 0;
   };
+
+  Slot& slot_of(Handle handle) {
+    CHECK_LT(handle, slots_.size()) << "a deadline's handle is from before clear()";
+    return slots_[handle];
+  }
 
   static bool later(const Entry& a, const Entry& b) {
     return a.at != b.at ? a.at > b.at : a.order > b.order;

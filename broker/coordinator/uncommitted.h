@@ -63,6 +63,7 @@ void Uncommitted<Effects>::answer_after(AppendId after, Answer answer, Effects& 
     effects.answers.push_back(std::move(answer));
     return;
   }
+  CHECK_LT(after, next_) << "a response waits for an append that does not exist";
   queue_[after - queue_.front().id].answers.push_back(std::move(answer));
 }
 

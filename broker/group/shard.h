@@ -112,6 +112,7 @@ class Shard {
   void each_size(absl::FunctionRef<void(std::string_view group, size_t bytes)> visit) const;
   // The state that a replay must reproduce, as text: one line per offset and group, in order. A
   // group that is rebalancing shows only its offsets, because its members are not stored yet.
+  // For tests: it also checks the invariants that are too expensive for a broker.
   std::string stored_state() const;
 
  private:

@@ -249,8 +249,8 @@ TEST_F(GroupShard, NonsenseInTheLogNeitherCrashesTheLoadingNorWhatFollows) {
     JoinCommand join = consumer_join("a");
     join.require_member_id = false;
     shard.handle(1, join, world.now(), effects);
-    shard.handle(2, CommitOffsetsCommand{"g", -1, "", {}, -1, false, {{"t", {{0, 1, 1, ""}}}}}, world.now(),
-                         effects);
+    shard.handle(2, CommitOffsetsCommand{"g", -1, "", {}, -1, false, {{"t", {{0, 1, 1, ""}}}}},
+                 world.now(), effects);
     Now later = world.now();
     for (int hour = 0; hour < 3; ++hour) {
       later.steady += std::chrono::hours(1);

@@ -55,6 +55,7 @@ Machine::Entry& Machine::create(std::string id, const std::string& user) {
 }
 
 void Machine::erase(Entry& entry) {
+  CHECK(entry.completion == nullptr) << "an id is erased before its markers are written";
   timers_.remove(entry.timer);
   idle_.remove(entry.place, entry.id);
   entries_.erase(entries_.find(entry.id));
@@ -165,6 +166,7 @@ AppendId Machine::append(coordinator::LogRecord record, Now now, Effects& effect
 }
 
 void Machine::store(Entry& entry, Now now, Effects& effects) {
+  CHECK_EQ(entry.metadata.prepared(), entry.completion != nullptr);
   entry.metadata.updated_ms = now.wall.time_since_epoch().count();
   note_idleness(entry);
   entry.last_append = append(encode_record(entry.id, &entry.metadata), now, effects);

@@ -44,6 +44,7 @@ void Machine::reply(const Entry* entry, Token token, Result result, Effects& eff
 }
 
 void Machine::park(Entry& entry, Token token, Command command, Now now, Effects& effects) {
+  CHECK(entry.completion != nullptr) << "a request is parked, but no markers are pending";
   std::vector<Parked>& parked = entry.completion->parked;
   if (parked.size() >= kMaxParkedPerId) {
     effects.answers.push_back({token, {.error = ErrorCode::kConcurrentTransactions}});
@@ -148,6 +149,7 @@ void Machine::verify(Token token, const Entry& entry, const AddCommand& command,
 }
 
 bool Machine::add_partitions(Entry& entry, const AddCommand& command, Now now, Effects& effects) {
+  CHECK(!entry.metadata.prepared()) << "a transaction starts before the previous one has ended";
   const bool starts = entry.metadata.state != State::kOngoing;
   if (!starts && std::ranges::all_of(command.partitions, [&](const NamedPartition& partition) {
         return entry.metadata.partitions.contains(partition);

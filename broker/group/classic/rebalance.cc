@@ -76,6 +76,7 @@ void Membership::join_phase_due(Group& group, Now now, Effects& effects) {
 }
 
 void Membership::complete_join(Group& group, Now now, Effects& effects) {
+  CHECK(group.state == GroupState::kPreparingRebalance) << "a generation without a join phase";
   cancel_phase(group.join_phase);
   std::vector<std::string> missing;
   for (const auto& [id, member] : group.members()) {

@@ -1,5 +1,7 @@
 // SyncGroup: stores the leader's assignment, then sends each member its part.
 
+#include <glog/logging.h>
+
 #include <utility>
 
 #include "broker/group/classic/membership.h"
@@ -95,6 +97,7 @@ void Membership::store_assignment(Group& group, const SyncCommand& command, Now 
 
 void Membership::became_stable(Group& group, std::map<std::string, std::string> assignments,
                                Now now, Effects& effects) {
+  CHECK(group.state == GroupState::kCompletingRebalance) << "an assignment of an ended generation";
   group.storing.reset();
   group.state = GroupState::kStable;
   ++table_.counted.completed_rebalances;

@@ -96,8 +96,9 @@ void ConsumerProtocol::join(ConsumerGroup& group, Token token, JoinCommand comma
   answer.protocol_type = kConsumerProtocolType;
   answer.protocol = command.protocols.front().name;
   answer.member_id = member->id;
-  if (downgrade(group, now, effects))
+  if (downgrade(group, now, effects)) {
     return classic_.handle(token, std::move(command), now, effects);
+  }
   table_.reply(&base, token, std::move(answer), effects);
 }
 

@@ -141,6 +141,8 @@ class ConsumerGroup final : public ModernGroup {
   void suspend(Consumer& member);
   void resume(Consumer& member);
   GroupState state() const;
+  // Visits every partition, so only for tests.
+  void check_invariants() const;
 
   // For loading and migration. Does nothing if the partition has an owner.
   void restore_partition(Consumer& member, const PartitionId& id, int32_t since, bool revoking);

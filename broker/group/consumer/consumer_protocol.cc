@@ -60,6 +60,7 @@ void ConsumerProtocol::add_stored_state(std::string& out) const {
   for (const auto& [id, base] : table_.groups()) {
     const ConsumerGroup* group = ConsumerGroup::of(base.get());
     if (group == nullptr) continue;
+    group->check_invariants();
     for (const auto& [member_id, member] : group->members()) {
       // The epoch of a stable member is not always stored.
       const bool stable = member->state == ConsumerState::kStable;

@@ -169,6 +169,22 @@ GroupState ConsumerGroup::state() const {
   return reconciled_members_ == size() ? GroupState::kStable : GroupState::kReconciling;
 }
 
+void ConsumerGroup::check_invariants() const {
+  size_t classic = 0;
+  size_t reconciled = 0;
+  for (const auto& [member_id, member] : members_) {
+    if (member->classic != nullptr) ++classic;
+    if (member->reconciled) ++reconciled;
+    for (const PartitionSet* set : {&member->assigned, &member->revoking}) {
+      for (const PartitionId& id : *set) {
+        CHECK(owners_.at(id).member == member.get()) << "a partition has two owners";
+      }
+    }
+  }
+  CHECK_EQ(classic, classic_members_);
+  CHECK_EQ(reconciled, reconciled_members_);
+}
+
 void ConsumerGroup::restore_partition(Consumer& member, const PartitionId& id, int32_t since,
                                       bool revoking) {
   if (!owners_.try_emplace(id, Owner{&member, since}).second) return;

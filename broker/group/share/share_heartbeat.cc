@@ -185,8 +185,9 @@ void ShareGroups::refresh(Entry& entry, std::vector<LogRecord>& records, Effects
 // the topics that they have in common.
 void ShareGroups::assign(ShareGroup& group) {
   std::map<const Subscription*, std::vector<ShareMember*>> alike;
-  for (const auto& [id, member] : group.members)
+  for (const auto& [id, member] : group.members) {
     alike[member->subscription].push_back(member.get());
+  }
   for (const auto& [subscription, members] : alike) {
     PartitionSet partitions;
     for (const TopicInfo& topic : group.subscribed) {

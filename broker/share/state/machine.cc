@@ -1,5 +1,7 @@
 #include "broker/share/state/machine.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -87,6 +89,7 @@ void Machine::append(std::vector<coordinator::LogRecord> records, Now now, Effec
 // Writes a snapshot once the updates since the last one have cost as much as it does. A small state
 // is therefore always written whole.
 void Machine::store(const Key& key, Entry& entry, Now now, Effects& effects) {
+  CHECK(closed_ == ErrorCode::kNone) << "a state is stored before the log is loaded";
   entry.update_cost += entry.since_snapshot.size() + 1;
   const bool snapshot = entry.update_cost >= entry.state.size();
   if (snapshot) {
@@ -226,7 +229,9 @@ ErrorCode Machine::write(Entry& entry, Command& command, Now now, Effects& effec
     trial.merge(command.start, command.batches);
     if (trial.size() > kMaxRanges) return ErrorCode::kPolicyViolation;
   }
+  const int64_t start_before = entry.start();
   entry.merge(command.start, command.batches);
+  CHECK_GE(entry.start(), start_before) << "a write has moved the start offset back";
   entry.dead_letter_error = std::move(command.dead_letter_error);
   ++writes_;
   store(command.key, entry, now, effects);
