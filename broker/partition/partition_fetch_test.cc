@@ -228,6 +228,20 @@ TEST_F(PartitionWithoutTail, WhatChangesWhileAReadWaitsForTheDiskCounts) {
   EXPECT_EQ(answer.records.size(), 0u);
 }
 
+TEST_F(PartitionWithoutTail, ASearchThatWaitsForTheDiskLetsProducersGoOn) {
+  std::future<std::optional<ProduceAnswer>> produced;
+  bool taken = false;
+  for (const ListOffsetsKind kind : {ListOffsetsKind::kTimestamp, ListOffsetsKind::kMaxTimestamp}) {
+    a.disk.make_cold(".log", [&] {
+      produced = std::async(std::launch::async, [&] { return a.produce({}, /*acks=*/1); });
+      taken = produced.wait_for(seconds(10)) == std::future_status::ready;
+    });
+    EXPECT_EQ(a.partition->list_offsets({.kind = kind, .timestamp_ms = 0}).offset, Offset{0});
+    ASSERT_TRUE(std::exchange(taken, false));
+    EXPECT_EQ(produced.get()->error, ErrorCode::kNone);
+  }
+}
+
 // ---- What the disk has changed ----
 
 class PartitionOnABadDisk : public PartitionWithoutTail {

@@ -10,6 +10,16 @@ namespace barnabas::storage {
 
 void ColdBytes::fetch() const { file->load(at, size); }
 
+bool ColdLoads::load(const ColdBytes& cold) {
+  const auto covers = [&](const Range& range) {
+    return range.file.lock() == cold.file && range.at <= cold.at && cold.at < range.at + range.size;
+  };
+  if (loaded_.size() == kMaxLoads || std::ranges::any_of(loaded_, covers)) return false;
+  loaded_.push_back({cold.file, cold.at, cold.size});
+  cold.fetch();
+  return true;
+}
+
 void File::load(uint64_t at, size_t size) const {
   constexpr size_t kPieceBytes = size_t{256} << 10;
   std::string piece(std::min(size, kPieceBytes), '\0');

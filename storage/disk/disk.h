@@ -60,16 +60,35 @@ struct ColdBytes {
   void fetch() const;
 };
 
+// Decides whether a read that missed the page cache is worth another attempt without waiting.
+class ColdLoads {
+ public:
+  static constexpr size_t kMaxLoads = 256;  // for one read
+
+  // Loads `cold` and waits for the disk. False, without loading: kMaxLoads is reached, or these
+  // bytes were loaded before, so they are unreadable or were evicted again.
+  bool load(const ColdBytes& cold);
+
+ private:
+  struct Range {
+    std::weak_ptr<File> file;  // does not keep the descriptor open
+    uint64_t at;
+    size_t size;
+  };
+  std::vector<Range> loaded_;
+};
+
 // Avoids waiting for the disk under a lock. `read(cold)` takes the lock, and returns early on a
-// page cache miss. The missing bytes are then loaded without the lock, and `read(nullptr)` tries
-// again, waiting if it still must.
+// page cache miss. The missing bytes are then loaded without the lock, and `read` starts again. If
+// loading does not help, `read(nullptr)` waits under the lock, so that the request cannot starve.
 template <class Read>
 auto read_around_lock(Read read) {
-  ColdBytes cold;
-  auto got = read(&cold);
-  if (cold.file == nullptr) return got;
-  cold.fetch();
-  return read(nullptr);
+  for (ColdLoads loads;;) {
+    ColdBytes cold;
+    auto got = read(&cold);
+    if (cold.file == nullptr) return got;
+    if (!loads.load(cold)) return read(nullptr);
+  }
 }
 
 // kCreate: read-write, created if absent. kWriteThrough: the same, but a write bypasses the page

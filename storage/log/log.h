@@ -1,9 +1,12 @@
 // A log of Kafka v2 record batches in segments, in Kafka's layout (docs/reference/formats.md).
 // Partitions, the coordinators' topics and the Raft log all use this class.
 //
-//   start <= durable_end <= end
+//   start <= local_start <= end        settled_end <= durable_end <= end
 //
-//   [start, end)      the readable offsets
+//   start             the log start offset: retention or DeleteRecords has deleted all below it. It
+//                     may pass durable_end, because records can be deleted before they are synced.
+//   local_start       the first offset that this replica's segments can serve. It equals start
+//                     while no records are stored elsewhere.
 //   durable_end       end of the contiguous prefix that is known to be on disk: raised only by
 //                     complete_flush(), lowered at once by truncation (S17). After an unclean
 //                     start it covers only data that was read past the page cache and synced (S18).
@@ -15,15 +18,18 @@
 // unless stated. The first append after a long idle period may also miss the page cache.
 //
 // Errors: kDataLoss is damage below the durable end. It is never reported as "end of log", which
-// would hide the loss. kOutOfRange: the offset is below start() or above end(). kResourceExhausted:
-// disk full; nothing was appended. Any other write error fails the log: later appends return it.
+// would hide the loss. kOutOfRange: the offset is outside [local_start, end].
+// kResourceExhausted: disk full; nothing was appended. Any other write error fails the log: later
+// appends return it.
 
 #pragma once
 
+#include <absl/container/inlined_vector.h>
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 #include <absl/types/span.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -41,10 +47,13 @@
 #include "storage/log/compaction_plan.h"
 #include "storage/log/retention.h"
 #include "storage/log/segment/gap.h"
+#include "storage/log/segment/segment_list.h"
+#include "storage/log/state/flush_state.h"
+#include "storage/log/state/side_files.h"
+#include "storage/log/tail_cache.h"
 
 namespace barnabas::storage {
 
-class SegmentIndex;
 class LogResources;  // storage/log/resources.h: descriptors and tail caches under common limits
 
 struct LogOptions {
@@ -126,76 +135,76 @@ struct TimestampHit {
   LeaderEpoch epoch = kNoLeaderEpoch;
 };
 
-// A file that no log needs any more.
-struct DeletedFile {
-  Disk* disk;
-  std::string path;
-  // Slow for a large file: do not call under a lock.
-  absl::Status remove() const;
-};
-
 class Log {
  public:
   // Opens or creates `directory` (files appear with the first append). Waits for the disk.
   static absl::StatusOr<std::unique_ptr<Log>> open(Disk& disk, std::string directory,
                                                    LogOptions options, RecoveryHints hints);
-  virtual ~Log() = default;
 
-  virtual Offset start() const = 0;
-  virtual Offset end() const = 0;
-  virtual Offset durable_end() const = 0;
-  virtual Offset settled_end() const = 0;
-  virtual uint64_t size_bytes() const = 0;
-  virtual const std::string& directory() const = 0;
-  virtual const RecoveryReport& recovery() const = 0;
+  Offset start() const { return start_; }
+  Offset local_start() const { return std::max(start_, segments_[0].base()); }
+  Offset end() const { return end_; }
+  Offset durable_end() const { return flush_.durable_end(); }
+  Offset settled_end() const { return flush_.settled_end(); }
+  uint64_t size_bytes() const { return segments_.bytes(); }
+  const std::string& directory() const { return home_.directory; }
+  const RecoveryReport& recovery() const { return report_; }
+  const SegmentList& segments() const { return segments_; }
+  // A producer snapshot is due at this offset whenever it changes.
+  Offset active_segment_base() const { return active().base(); }
+  SnapshotFiles& snapshots() { return snapshots_; }
+  const SnapshotFiles& snapshots() const { return snapshots_; }
+  TxnIndexFiles& txn_indexes() { return txn_indexes_; }
+  const TxnIndexFiles& txn_indexes() const { return txn_indexes_; }
 
   // ---- Append ----
   // `batches`: one or more whole, validated v2 batches from a client. They are stored unchanged,
   // except that base offset and leader epoch (both outside the CRC) are set to continue this log.
   // One gathered write copies the bytes into the page cache. `epoch` must not be older than
   // last_epoch(); a newer epoch begins with this append.
-  virtual absl::StatusOr<Appended> append_as_leader(std::string_view batches, LeaderEpoch epoch,
-                                                    WallTime now) = 0;
+  absl::StatusOr<Appended> append_as_leader(std::string_view batches, LeaderEpoch epoch,
+                                            WallTime now);
   // `batches` as fetched from the leader; the first must begin exactly at end(). An empty batch
   // from the leader's compaction may begin earlier, and is trimmed to end(). Ignores a partial last
   // batch, and batches beyond the 31-bit offset range of one segment: the result tells how much was
   // appended. Checks CRCs.
-  virtual absl::StatusOr<Appended> append_as_follower(std::string_view batches, WallTime now) = 0;
+  absl::StatusOr<Appended> append_as_follower(std::string_view batches, WallTime now);
 
   // ---- Read ----
+  // With `cold`, a page cache miss in a segment or an index returns kUnavailable instead of
+  // waiting, and `cold` names the bytes to load first (read_around_lock()).
+
   // Whole batches from the one that contains `from`, as many as fit max_bytes, none that holds an
   // offset at or above `below`. `at_least_one`: the first batch is returned even if it alone is
   // larger. Empty when from == end() or nothing lies below `below`.
-  // With `cold`, a page cache miss returns kUnavailable instead of waiting, and `cold` names the
-  // bytes to load first (read_around_lock()). Finding the batches' position may still wait.
-  virtual absl::StatusOr<Buffer> read(Offset from, size_t max_bytes, Offset below,
-                                      bool at_least_one, ColdBytes* cold = nullptr) const = 0;
+  absl::StatusOr<Buffer> read(Offset from, size_t max_bytes, Offset below, bool at_least_one,
+                              ColdBytes* cold = nullptr) const;
   // A leader's hint: offsets at or above `from` will be read soon and should stay in memory
   // (tail_cache.h). Applies until the next call or append_as_follower().
-  virtual void expect_reads(Offset from) = 0;
-  // Advances `from` past closed segments that compaction has reduced to one empty batch.
-  virtual Offset skip_emptied(Offset from) const = 0;
+  void expect_reads(Offset from) { tail_.keep_from(from); }
   // Where the segment that holds `offset` ends; one read goes no further.
-  virtual Offset segment_end(Offset offset) const = 0;
+  Offset segment_end(Offset offset) const;
   // Size of the batches from the one that holds `from` up to, but excluding, the one that holds
   // `to`. Looks up only the two ends.
-  virtual absl::StatusOr<uint64_t> bytes_between(Offset from, Offset to) const = 0;
+  absl::StatusOr<uint64_t> bytes_between(Offset from, Offset to, ColdBytes* cold = nullptr) const;
   // The first record below `below` with a timestamp at or after `timestamp_ms`, if any.
-  virtual absl::StatusOr<std::optional<TimestampHit>> find_timestamp(int64_t timestamp_ms,
-                                                                     Offset below) const = 0;
-  virtual absl::StatusOr<std::optional<TimestampHit>> max_timestamp(Offset below) const = 0;
+  absl::StatusOr<std::optional<TimestampHit>> find_timestamp(int64_t timestamp_ms, Offset below,
+                                                             ColdBytes* cold = nullptr) const;
+  absl::StatusOr<std::optional<TimestampHit>> max_timestamp(Offset below,
+                                                            ColdBytes* cold = nullptr) const;
 
   // ---- Epochs ----
-  virtual LeaderEpoch last_epoch() const = 0;  // -1 for an empty log that never had one
+  // -1 for an empty log that never had one.
+  LeaderEpoch last_epoch() const { return epochs_.cache().last(); }
   // The oldest epoch whose end offset is known. -1 as for last_epoch().
-  virtual LeaderEpoch first_epoch() const = 0;
+  LeaderEpoch first_epoch() const { return epochs_.cache().first(); }
   // Largest epoch <= `asked` and the offset where it ends (KIP-101, KIP-279).
   // {-1, -1} also if `asked` is newer than last_epoch().
-  virtual EpochEnd epoch_end(LeaderEpoch asked) const = 0;
+  EpochEnd epoch_end(LeaderEpoch asked) const;
   // Epoch of the record just below `offset`; -1 when there is none.
-  virtual LeaderEpoch epoch_before(Offset offset) const = 0;
+  LeaderEpoch epoch_before(Offset offset) const;
   // A leader begins its epoch at end() before it appends anything. Written lazily (S25).
-  virtual absl::Status begin_epoch(LeaderEpoch epoch) = 0;
+  absl::Status begin_epoch(LeaderEpoch epoch);
 
   // ---- Shape ----
   // Drops [to, end). A batch that holds `to` is dropped whole, so end() may be below `to`. Lowers
@@ -203,108 +212,140 @@ class Log {
   // ignored (S17). The caller should notify the flush scheduler: the next append waits for an fsync
   // unless a flush round has made the truncation durable, directory included. Until then, a crash
   // may bring back the dropped batches.
-  virtual absl::Status truncate(Offset to) = 0;
+  absl::Status truncate(Offset to);
   // Drops all batches and continues at `at` (for a follower that fell below the leader's log start
   // offset). Otherwise like truncate().
-  virtual absl::Status restart_at(Offset at) = 0;
+  absl::Status restart_at(Offset at);
   // Raises the log start offset to `to` (<= end()), never lowers it. Drops only whole segments.
-  virtual absl::Status advance_start(Offset to) = 0;
+  absl::Status advance_start(Offset to);
   // The log start offset that `rules` call for; start() if nothing has expired. Offsets at or above
   // `limit` are kept.
-  virtual absl::StatusOr<Offset> retention_start(const RetentionRules& rules, Offset limit,
-                                                 WallTime now) = 0;
+  absl::StatusOr<Offset> retention_start(const RetentionRules& rules, Offset limit, WallTime now);
   // Rolls the active segment if all of it is below the log start offset. Its file can be deleted
   // once a flush round has made the new segment's name durable.
-  virtual absl::Status roll_if_all_deleted() = 0;
+  absl::Status roll_if_all_deleted();
   // Returns up to `at_most` files that truncation or advance_start() renamed to `.deleted` at least
   // delete_delay ago. The caller must remove them.
-  virtual absl::StatusOr<std::vector<DeletedFile>> take_deleted(size_t at_most, Instant now) = 0;
+  absl::StatusOr<std::vector<DeletedFile>> take_deleted(size_t at_most, Instant now);
   // True while take_deleted() has files to return, now or later.
-  virtual bool has_deletions() const = 0;
+  bool has_deletions() const;
   // Rolls the active segment if it is older than segment_age. Cheap enough to call often.
-  virtual absl::Status roll_if_old(WallTime now) = 0;
+  absl::Status roll_if_old(WallTime now);
   // Frees a large in-memory index if nothing was appended since the last call. The index is written
   // to its files, which the next flush round syncs. The next append loads it again.
-  virtual absl::Status drop_idle_index() = 0;
+  absl::Status drop_idle_index();
   // Shortens the scan after a crash: writes the active segment's new index entries and the leader
   // epochs, if the segment has grown by `least_bytes` since the last save. Does not sync.
-  virtual absl::Status save_index(uint64_t least_bytes) = 0;
-  virtual void set_options(const LogOptions& options) = 0;
+  absl::Status save_index(uint64_t least_bytes);
+  void set_options(const LogOptions& options);
 
   // ---- Compaction (see compaction.h) ----
   // The segments to compact below `limit`; nullopt if compaction is not due under `rules`.
-  virtual absl::StatusOr<std::optional<CompactionPlan>> compaction_plan(
-      const CompactionRules& rules, Offset limit, WallTime now) = 0;
+  absl::StatusOr<std::optional<CompactionPlan>> compaction_plan(const CompactionRules& rules,
+                                                                Offset limit, WallTime now);
   // Replaces the segment's files with those that compaction wrote and synced. False: the log was
   // truncated or the segment deleted since, so the plan is invalid. If `segment` spans several
   // segments, they are merged (segment_merge.h), which waits for the disk.
-  virtual absl::StatusOr<bool> replace_segment(const CompactionPlan& plan,
-                                               const ClosedSegment& segment) = 0;
+  absl::StatusOr<bool> replace_segment(const CompactionPlan& plan, const ClosedSegment& segment);
   // False: the log was truncated or closed. Ignore any error that compaction has met since.
-  virtual bool is_valid(const CompactionPlan& plan) const = 0;
+  bool is_valid(const CompactionPlan& plan) const {
+    return plan.generation == flush_.generation() && !files_.closed();
+  }
   // Records that the plan has been carried out, durably, up to `to`.
-  virtual void compacted(const CompactionPlan& plan, Offset to) = 0;
+  void compacted(const CompactionPlan& plan, Offset to);
   // The offset that compaction has reached since this process started; 0 before the first pass.
-  virtual Offset compacted_to() const = 0;
+  Offset compacted_to() const { return compacted_to_; }
 
   // ---- Damage (see gap.h) ----
-  // The segment that holds `offset` or, below start(), the first readable one.
-  virtual std::optional<SegmentSnapshot> segment_at(Offset offset) const = 0;
+  // The segment that holds `offset` or, below local_start(), the first readable one.
+  std::optional<SegmentSnapshot> segment_at(Offset offset) const;
   // False: the segment was replaced, truncated or deleted since.
-  virtual bool is_current(const SegmentSnapshot& snapshot) const = 0;
+  bool is_current(const SegmentSnapshot& snapshot) const;
   // Base offsets of the segments in which reads have met unknown damage since the last call.
-  virtual std::vector<Offset> take_suspects() = 0;
-  virtual void suspect(Offset base) = 0;
+  std::vector<Offset> take_suspects();
+  void suspect(Offset base) { segments_.holding(base).suspect(); }
   // Reads of a gap fail with gap_error(); reads before it stop there. Not stored.
-  virtual void set_gaps(Offset base, std::vector<Gap> gaps) = 0;
-  // The first gap that ends after both `from` and start().
-  virtual std::optional<Gap> next_gap(Offset from) const = 0;
+  void set_gaps(Offset base, std::vector<Gap> gaps);
+  // The first gap that ends after both `from` and local_start().
+  std::optional<Gap> next_gap(Offset from) const;
   // Closes the active segment, unless it is empty or has never been flushed.
-  virtual absl::Status roll_now() = 0;
+  absl::Status roll_now();
   // Reads the suspect segments now and sets their gaps. They stay suspect. True: a gap is new.
-  virtual absl::StatusOr<bool> locate_damage() = 0;
+  absl::StatusOr<bool> locate_damage();
   // Declares that no batch can have `epoch` or a later one. If recovery took such an epoch only
   // from the last batch's header, where no checksum covers it, that batch becomes a gap.
-  virtual absl::Status reject_epochs_from(LeaderEpoch epoch) = 0;
+  absl::Status reject_epochs_from(LeaderEpoch epoch);
   // Stores `index`, which is sealed and covers the whole closed segment, if that is still current.
-  virtual absl::Status replace_index(const SegmentSnapshot& snapshot,
-                                     const SegmentIndex& index) = 0;
+  absl::Status replace_index(const SegmentSnapshot& snapshot, const SegmentIndex& index);
   // Removes damaged producer snapshots and brings the epoch checkpoint up to date. Returns the
   // paths of the damaged files.
-  virtual absl::StatusOr<std::vector<std::string>> restore_side_files() = 0;
+  absl::StatusOr<std::vector<std::string>> restore_side_files();
 
   // ---- Durability (see FlushScheduler) ----
   // Appends of up to `journal_room` bytes may go into the journal, if only records have changed.
   // The caller sets JournalEntry::log.
-  virtual std::optional<FlushWork> begin_flush(size_t journal_room) = 0;
+  std::optional<FlushWork> begin_flush(size_t journal_room);
   // True if durable_end() moved. Ignores tickets of another incarnation or generation (S17). An
   // error in `status` fails the log.
-  virtual bool complete_flush(const FlushTicket& ticket, const absl::Status& status) = 0;
+  bool complete_flush(const FlushTicket& ticket, const absl::Status& status);
   // True if the last round could not cover all records, so that another one is due without a new
   // append.
-  virtual bool has_staged_segments() const = 0;
-
-  // ---- Producer state, `%020d.snapshot` (the partition defines the content) ----
-  virtual absl::Status write_snapshot(Offset at, std::string_view bytes, Offset committed) = 0;
-  virtual absl::StatusOr<std::optional<std::pair<Offset, std::string>>> latest_snapshot(
-      Offset not_after) const = 0;
-  // Removes all snapshots. Waits for the disk.
-  virtual absl::Status drop_snapshots() = 0;
-  // A producer snapshot is due at this offset whenever it changes.
-  virtual Offset active_segment_base() const = 0;
-
-  // ---- Aborted transactions, `%020d.txnindex` (the partition defines the content) ----
-  // Base offset of the segment that holds `offset`; of the first one for an offset below it.
-  virtual Offset segment_base(Offset offset) const = 0;
-  // Replaces the file of that segment, without a sync of its own. No bytes: removes it. The file is
-  // also removed with its segment.
-  virtual absl::Status write_txn_index(Offset base, std::string_view bytes) = 0;
-  virtual absl::StatusOr<std::string> read_txn_index(Offset base) const = 0;
-  // The base offsets of the files that exist.
-  virtual std::vector<Offset> txn_indexes() const = 0;
-
+  bool has_staged_segments() const { return active().staged(); }
   // For a clean shutdown: syncs everything, indexes and epochs included. Waits for the disk.
-  virtual absl::Status close() = 0;
+  absl::Status close();
+
+ private:
+  using Batches = absl::InlinedVector<kafka::BatchView, 4>;
+
+  Log(Disk& disk, std::string directory, LogOptions options);
+  absl::Status recover(const RecoveryHints& hints);
+  void check_offsets() const;
+  Segment& active() const { return segments_.active(); }
+
+  absl::Status append(const Batches& batches, absl::Span<const std::string_view> pieces,
+                      size_t size, LeaderEpoch epoch, WallTime now);
+  absl::Status roll_before(const Batches& batches, size_t bytes, WallTime now);
+  absl::Status roll();
+  WallTime active_since(WallTime now);
+  bool is_old(std::chrono::milliseconds age) const;
+  std::chrono::milliseconds jitter_of(const Segment& segment) const;
+  absl::Status publish_staged();
+  std::optional<FlushWork> make_journal_work(size_t room);
+
+  absl::StatusOr<int64_t> newest_record_ms(Segment& segment) const;
+  absl::Status drop_unreadable();
+  absl::Status drop_segments_from(size_t first);
+  absl::Status set_aside(const Segment& segment);
+  // Where truncate(to) cuts its segment: at the batch or the gap that holds `to`.
+  absl::StatusOr<Boundary> find_cut(Segment& segment, Offset to);
+  void dropped_tail(Offset new_end);
+
+  // Uses the headers of the batches that end in [from, below).
+  absl::StatusOr<LargestTimestamp> largest_timestamp_within(Offset from, Offset below) const;
+  // Position, within its segment, of the batch that holds `offset`.
+  absl::StatusOr<uint64_t> position_of(Offset offset) const;
+
+  LogOptions options_;
+  std::shared_ptr<LogResources> resources_;
+  SegmentHome home_;
+  LogFiles files_{home_};
+  SegmentList segments_{home_};  // never empty after recover()
+  EpochCheckpoint epochs_;
+  SnapshotFiles snapshots_{files_};
+  TxnIndexFiles txn_indexes_{files_};
+  DeletedFiles deleted_;
+  FlushState flush_;
+  mutable PageCacheAdvice page_cache_;
+  TailCache tail_;
+
+  Offset start_{0};
+  Offset end_{0};
+  Offset compacted_to_{0};                // not persisted: one extra pass after a restart is cheap
+  std::optional<WallTime> active_since_;  // see active_since()
+  std::optional<Boundary> lone_epoch_;    // see RecoveredLog
+  RecoveryReport report_;
+  bool appended_ = false;    // since the last drop_idle_index()
+  bool keeps_gaps_ = false;  // see RecoveryHints
 };
 
 }  // namespace barnabas::storage

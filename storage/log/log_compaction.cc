@@ -1,4 +1,4 @@
-// The part of a SegmentedLog that plans compaction and swaps in compacted segments.
+// The part of a Log that plans compaction and swaps in compacted segments.
 
 #include <glog/logging.h>
 
@@ -6,38 +6,38 @@
 #include <chrono>
 
 #include "common/status.h"
+#include "storage/log/log.h"
 #include "storage/log/segment/file_names.h"
-#include "storage/log/segmented_log.h"
 
 namespace barnabas::storage {
 
 // Records without a timestamp are as old as their file. -1: the segment has no records.
-absl::StatusOr<int64_t> SegmentedLog::newest_record_ms(Segment& segment) const {
+absl::StatusOr<int64_t> Log::newest_record_ms(Segment& segment) const {
   if (segment.size() == 0) return -1;
   ASSIGN_OR_RETURN(const LargestTimestamp newest, segment.largest_timestamp());
   if (newest.timestamp >= 0) return newest.timestamp;
   ASSIGN_OR_RETURN(const Segment::Head first, segment.head());
   if (first.records == 0 && first.is_only_batch) return -1;
-  ASSIGN_OR_RETURN(const WallTime written, disk_.modified(segment.path(kLogSuffix)));
+  ASSIGN_OR_RETURN(const WallTime written, home_.disk.modified(segment.path(kLogSuffix)));
   return written.time_since_epoch().count();
 }
 
-absl::StatusOr<std::optional<CompactionPlan>> SegmentedLog::compaction_plan(
-    const CompactionRules& rules, Offset limit, WallTime now) {
-  RETURN_IF_ERROR(usable());
+absl::StatusOr<std::optional<CompactionPlan>> Log::compaction_plan(const CompactionRules& rules,
+                                                                   Offset limit, WallTime now) {
+  RETURN_IF_ERROR(files_.usable());
   const int64_t now_ms =
       std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
   CompactionPlan plan{.segments = {},
-                      .compacted_to = std::max(compacted_to_, segments_.front()->base()),
-                      .generation = generation_,
+                      .compacted_to = std::max(compacted_to_, segments_[0].base()),
+                      .generation = flush_.generation(),
                       .index_interval_bytes = home_.index_interval_bytes};
-  if (!snapshots_.empty()) plan.oldest_snapshot = snapshots_.front();
+  if (!snapshots_.offsets().empty()) plan.oldest_snapshot = snapshots_.offsets().front();
   uint64_t bytes = 0;
   uint64_t dirty = 0;
   bool overdue = false;
   for (size_t i = 0; i + 1 < segments_.size(); ++i) {
-    Segment& segment = *segments_[i];
-    const Offset end = segments_[i + 1]->base();
+    Segment& segment = segments_[i];
+    const Offset end = segments_[i + 1].base();
     if (end > limit || segment.staged()) break;
     if (end > compacted_to_) {
       if (rules.lag_min_ms > 0) {
@@ -64,43 +64,39 @@ absl::StatusOr<std::optional<CompactionPlan>> SegmentedLog::compaction_plan(
   return plan;
 }
 
-absl::StatusOr<bool> SegmentedLog::replace_segment(const CompactionPlan& plan,
-                                                   const ClosedSegment& old) {
+absl::StatusOr<bool> Log::replace_segment(const CompactionPlan& plan, const ClosedSegment& old) {
   if (!is_valid(plan)) return false;
-  RETURN_IF_ERROR(usable());
-  const size_t at = segment_index(old.base);
-  if (at + 1 >= segments_.size() || segments_[at]->base() != old.base) return false;
-  const size_t behind = segment_index(old.end);
-  CHECK_EQ(segments_[behind]->base(), old.end);
+  RETURN_IF_ERROR(files_.usable());
+  const size_t at = segments_.index_of(old.base);
+  if (at + 1 >= segments_.size() || segments_[at].base() != old.base) return false;
+  const size_t behind = segments_.index_of(old.end);
+  CHECK_EQ(segments_[behind].base(), old.end);
   // Open the new file before renaming anything, because the process may be out of descriptors.
-  ASSIGN_OR_RETURN(
-      const FilePtr file,
-      disk_.open(segments_[at]->path(kLogSuffix) + std::string(kTemporarySuffix), OpenMode::kRead));
+  ASSIGN_OR_RETURN(const FilePtr file,
+                   home_.disk.open(segments_[at].path(kLogSuffix) + std::string(kTemporarySuffix),
+                                   OpenMode::kRead));
   // A crash may keep the new indexes without the new log file, or the reverse. That is safe: an
   // index entry is used only if the batch at its position matches.
   for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
-    const std::string path = segments_[at]->path(suffix);
-    const absl::Status renamed = disk_.rename(path + std::string(kTemporarySuffix), path);
-    if (!renamed.ok()) return failed_halfway(renamed);
+    const std::string path = segments_[at].path(suffix);
+    const absl::Status renamed = home_.disk.rename(path + std::string(kTemporarySuffix), path);
+    if (!renamed.ok()) return files_.failed_halfway(renamed);
   }
   if (behind > at + 1) {
     // The merged segment must be durable before the segments that it absorbed are deleted.
-    RETURN_IF_ERROR(
-        failed_halfway(disk_.sync_and_wait({.files = {}, .directories = {directory()}})));
+    RETURN_IF_ERROR(files_.failed_halfway(files_.sync_directory()));
     for (size_t i = at + 1; i < behind; ++i) {
-      RETURN_IF_ERROR(failed_halfway(set_aside(*segments_[i])));
+      RETURN_IF_ERROR(files_.failed_halfway(set_aside(segments_[i])));
     }
-    segments_.erase(segments_.begin() + static_cast<std::ptrdiff_t>(at + 1),
-                    segments_.begin() + static_cast<std::ptrdiff_t>(behind));
+    segments_.erase(at + 1, behind);
   }
-  segments_[at] = std::make_unique<Segment>(home_, old.base, file->size());
-  directory_dirty_ = true;
-  forget_hints();
+  segments_.reopen(at, file->size());
+  files_.mark_directory_dirty();
   tail_.clear();  // in a small log, the cache may include the replaced segment
   return true;
 }
 
-void SegmentedLog::compacted(const CompactionPlan& plan, Offset to) {
+void Log::compacted(const CompactionPlan& plan, Offset to) {
   if (is_valid(plan)) compacted_to_ = std::max(compacted_to_, to);
 }
 

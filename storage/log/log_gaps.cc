@@ -1,4 +1,4 @@
-// The part of a SegmentedLog that keeps track of damaged segments (gap.h).
+// The part of a Log that tracks damaged segments (gap.h) and restores damaged files.
 
 #include <glog/logging.h>
 
@@ -7,71 +7,71 @@
 
 #include "common/probe.h"
 #include "common/status.h"
+#include "storage/log/log.h"
 #include "storage/log/segment/file_names.h"
 #include "storage/log/segment/segment_walk.h"
-#include "storage/log/segmented_log.h"
 
 namespace barnabas::storage {
 
-std::optional<SegmentSnapshot> SegmentedLog::segment_at(Offset offset) const {
-  if (!usable().ok() || std::max(offset, start_) >= end_) return std::nullopt;
-  const size_t at = segment_index(std::max(offset, start_));
-  const Segment& segment = *segments_[at];
+std::optional<SegmentSnapshot> Log::segment_at(Offset offset) const {
+  if (!files_.usable().ok() || std::max(offset, local_start()) >= end_) return std::nullopt;
+  const size_t at = segments_.index_of(std::max(offset, local_start()));
+  const Segment& segment = segments_[at];
   const bool closed = at + 1 < segments_.size();
   return SegmentSnapshot{.id = segment.id(),
-                         .generation = generation_,
+                         .generation = flush_.generation(),
                          .path = segment.path(kLogSuffix),
                          .base = segment.base(),
-                         .end = {segment.size(), closed ? segments_[at + 1]->base() : end_},
+                         .end = {segment.size(), closed ? segments_[at + 1].base() : end_},
                          .closed = closed,
                          .log_start = start_,
-                         .settled_end = settled_end_,
-                         .epochs = epochs_,
+                         .settled_end = flush_.settled_end(),
+                         .epochs = epochs_.cache(),
                          .index_interval_bytes = home_.index_interval_bytes,
                          .gaps = segment.gaps()};
 }
 
-bool SegmentedLog::is_current(const SegmentSnapshot& snapshot) const {
-  if (!usable().ok() || snapshot.generation != generation_) return false;
-  const Segment& segment = *segments_[segment_index(snapshot.base)];
+bool Log::is_current(const SegmentSnapshot& snapshot) const {
+  if (!files_.usable().ok() || snapshot.generation != flush_.generation()) return false;
+  const Segment& segment = segments_.holding(snapshot.base);
   // The path changes when a staged segment is published.
   return segment.id() == snapshot.id && segment.path(kLogSuffix) == snapshot.path;
 }
 
-std::vector<Offset> SegmentedLog::take_suspects() {
+std::vector<Offset> Log::take_suspects() {
   std::vector<Offset> bases;
-  for (const std::unique_ptr<Segment>& segment : segments_) {
-    if (segment->take_suspicion()) bases.push_back(segment->base());
+  for (size_t i = 0; i < segments_.size(); ++i) {
+    if (segments_[i].take_suspicion()) bases.push_back(segments_[i].base());
   }
   return bases;
 }
 
-void SegmentedLog::set_gaps(Offset base, std::vector<Gap> gaps) {
-  Segment& segment = *segments_[segment_index(base)];
+void Log::set_gaps(Offset base, std::vector<Gap> gaps) {
+  Segment& segment = segments_.holding(base);
   CHECK_EQ(segment.base(), base);
   // A repair may bring back records that compaction had removed here.
   if (!gaps.empty()) compacted_to_ = std::min(compacted_to_, base);
   segment.set_gaps(std::move(gaps));
 }
 
-std::optional<Gap> SegmentedLog::next_gap(Offset from) const {
-  from = std::max(from, start_);
-  for (size_t i = segment_index(from); i < segments_.size(); ++i) {
-    for (const Gap& gap : segments_[i]->gaps()) {
+std::optional<Gap> Log::next_gap(Offset from) const {
+  from = std::max(from, local_start());
+  for (size_t i = segments_.index_of(from); i < segments_.size(); ++i) {
+    for (const Gap& gap : segments_[i].gaps()) {
       if (gap.end.offset > from) return gap;
     }
   }
   return std::nullopt;
 }
 
-absl::StatusOr<bool> SegmentedLog::locate_damage() {
+absl::StatusOr<bool> Log::locate_damage() {
   if (!keeps_gaps_) return false;
   bool found = false;
   for (const Offset base : take_suspects()) {
     suspect(base);
     std::optional<SegmentSnapshot> snapshot = segment_at(base);
     if (!snapshot.has_value() || snapshot->base != base) continue;
-    SegmentWalk walk(disk_, *std::move(snapshot), SegmentWalk::Source::kPageCache);
+    SegmentWalk walk(home_.disk, *std::move(snapshot), SegmentWalk::Source::kPageCache);
     while (!walk.done()) RETURN_IF_ERROR(walk.next().status());
     const auto same = [](const Gap& a, const Gap& b) {
       return a.begin == b.begin && a.end == b.end;
@@ -83,23 +83,22 @@ absl::StatusOr<bool> SegmentedLog::locate_damage() {
   return found;
 }
 
-absl::Status SegmentedLog::reject_epochs_from(LeaderEpoch epoch) {
+absl::Status Log::reject_epochs_from(LeaderEpoch epoch) {
   const std::optional<Boundary> batch = std::exchange(lone_epoch_, std::nullopt);
-  if (!batch.has_value() || last_epoch() < epoch || epochs_.last_start() != batch->offset ||
+  if (!batch.has_value() || last_epoch() < epoch || epochs_.cache().last_start() != batch->offset ||
       planted("storage: the epoch of the last batch is believed")) {
     return absl::OkStatus();
   }
-  RETURN_IF_ERROR(usable());
-  Segment& segment = *segments_[segment_index(batch->offset)];
+  RETURN_IF_ERROR(files_.usable());
+  Segment& segment = segments_.holding(batch->offset);
   std::vector<Gap> gaps = segment.gaps();
   gaps.push_back({*batch, {segment.size(), end_}});
   set_gaps(segment.base(), std::move(gaps));
-  epochs_.truncate_end(batch->offset);
-  RETURN_IF_ERROR(write_epochs_after_cut());
+  RETURN_IF_ERROR(epochs_.truncate_end(batch->offset));
   return roll_now();
 }
 
-absl::StatusOr<Boundary> SegmentedLog::find_cut(Segment& segment, Offset to) {
+absl::StatusOr<Boundary> Log::find_cut(Segment& segment, Offset to) {
   for (bool located = false;; located = true) {
     for (const Gap& gap : segment.gaps()) {
       if (gap.begin.offset <= to && to < gap.end.offset) return gap.begin;
@@ -114,10 +113,25 @@ absl::StatusOr<Boundary> SegmentedLog::find_cut(Segment& segment, Offset to) {
   }
 }
 
-absl::Status SegmentedLog::roll_now() {
-  RETURN_IF_ERROR(usable());
-  if (active().size() == 0 || !name_is_durable(active())) return absl::OkStatus();
-  return failed_with(roll());
+absl::Status Log::roll_now() {
+  RETURN_IF_ERROR(files_.usable());
+  if (active().size() == 0 || !flush_.name_is_durable(active())) return absl::OkStatus();
+  return files_.failed_with(roll());
+}
+
+absl::Status Log::replace_index(const SegmentSnapshot& snapshot, const SegmentIndex& index) {
+  if (!snapshot.closed || !is_current(snapshot)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto stored, segments_.holding(snapshot.base).replace_index(index));
+  files_.mark_created(stored);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<std::string>> Log::restore_side_files() {
+  RETURN_IF_ERROR(files_.usable());
+  ASSIGN_OR_RETURN(std::vector<std::string> damaged, snapshots_.drop_damaged());
+  // Without records, an epoch in the file would protect nothing.
+  if (start_ < end_) RETURN_IF_ERROR(epochs_.restore(damaged));
+  return damaged;
 }
 
 }  // namespace barnabas::storage

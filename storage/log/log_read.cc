@@ -1,4 +1,4 @@
-// Reading a SegmentedLog, by offset and by timestamp.
+// Reading a Log, by offset and by timestamp.
 
 #include <absl/strings/str_cat.h>
 
@@ -9,7 +9,7 @@
 #include "common/status.h"
 #include "kafka/records/compression.h"
 #include "kafka/records/record.h"
-#include "storage/log/segmented_log.h"
+#include "storage/log/log.h"
 
 namespace barnabas::storage {
 namespace {
@@ -80,123 +80,92 @@ std::optional<RecordAt> newest_record(const kafka::BatchView& batch, Offset from
 
 }  // namespace
 
-absl::StatusOr<Buffer> SegmentedLog::read(Offset from, size_t max_bytes, Offset below,
-                                          bool at_least_one, ColdBytes* cold) const {
-  RETURN_IF_ERROR(usable());
-  if (from < start_ || from > end_) {
+absl::StatusOr<Buffer> Log::read(Offset from, size_t max_bytes, Offset below, bool at_least_one,
+                                 ColdBytes* cold) const {
+  RETURN_IF_ERROR(files_.usable());
+  if (from < local_start() || from > end_) {
     return absl::OutOfRangeError(absl::StrCat("read of offset ", from.value(), " of ", directory(),
-                                              ", which holds ", start_.value(), " to ",
+                                              ", which holds ", local_start().value(), " to ",
                                               end_.value()));
   }
   if (from == end_ || from >= below) return Buffer();
   if (std::optional<Buffer> cached = tail_.read(from, max_bytes, below, at_least_one)) {
     return *std::move(cached);
   }
-  return read_segments({from, max_bytes, below, at_least_one, cold});
+  page_cache_.segment_read();
+  const NonBlockingReads scope(home_, cold);
+  return segments_.read({from, max_bytes, below, at_least_one}, epochs_.cache());
 }
 
-absl::StatusOr<Buffer> SegmentedLog::read_segments(const ReadRequest& request) const {
-  read_ = true;
-  for (size_t i = segment_index(request.from); i < segments_.size(); ++i) {
-    Segment& segment = *segments_[i];
-    if (segment.size() == 0 && i + 1 == segments_.size()) break;
-    const auto hint = std::find_if(hints_.begin(), hints_.end(), [&](const Hint& known) {
-      return known.offset == request.from && known.segment == &segment;
-    });
-    const bool exact = hint != hints_.end() || segment.base() == request.from;
-    uint64_t position = 0;
-    if (hint != hints_.end()) {
-      position = hint->position;
-    } else if (!exact) {
-      if (request.cold != nullptr) {
-        *request.cold = segment.cold_part_of_seek(request);
-        if (request.cold->file != nullptr)
-          return absl::UnavailableError("the index is not in memory");
-      }
-      ASSIGN_OR_RETURN(position, segment.position_before(request.from));
-    }
-    ASSIGN_OR_RETURN(Segment::Slice slice, segment.read(request, position, exact, epochs_));
-    // The bounds of the request allow nothing.
-    if (slice.bytes.empty()) return Buffer();
-    Hint& remembered = hint != hints_.end() ? *hint : hints_[next_hint_++ % hints_.size()];
-    remembered = {slice.next, &segment, slice.next_position};
-    return std::move(slice.bytes);
-  }
-  return Buffer();
+Offset Log::segment_end(Offset offset) const {
+  const size_t next = segments_.index_of(offset) + 1;
+  return next < segments_.size() ? segments_[next].base() : end_;
 }
 
-Offset SegmentedLog::skip_emptied(Offset from) const {
-  // A segment of exactly one header's size holds no records.
-  for (size_t i = segment_index(from);
-       i + 1 < segments_.size() && segments_[i]->size() == kafka::kBatchHeaderSize; ++i) {
-    from = segments_[i + 1]->base();
-  }
-  return from;
-}
-
-Offset SegmentedLog::segment_end(Offset offset) const {
-  const size_t next = segment_index(offset) + 1;
-  return next < segments_.size() ? segments_[next]->base() : end_;
-}
-
-absl::StatusOr<uint64_t> SegmentedLog::position_of(Offset offset) const {
-  Segment& segment = *segments_[segment_index(offset)];
+absl::StatusOr<uint64_t> Log::position_of(Offset offset) const {
+  Segment& segment = segments_.holding(offset);
   if (offset == segment.base()) return 0;
   if (offset == end_) return segment.size();
   ASSIGN_OR_RETURN(const std::optional<Segment::Found> found, segment.find(offset));
   return found.has_value() ? found->position : segment.size();
 }
 
-absl::StatusOr<uint64_t> SegmentedLog::bytes_between(Offset from, Offset to) const {
-  RETURN_IF_ERROR(usable());
-  from = std::max(from, start_);
+absl::StatusOr<uint64_t> Log::bytes_between(Offset from, Offset to, ColdBytes* cold) const {
+  RETURN_IF_ERROR(files_.usable());
+  const NonBlockingReads scope(home_, cold);
+  from = std::max(from, local_start());
   to = std::min(to, end_);
   if (from >= to) return 0;
   ASSIGN_OR_RETURN(const uint64_t first, position_of(from));
   ASSIGN_OR_RETURN(uint64_t bytes, position_of(to));
-  for (size_t i = segment_index(from); i < segment_index(to); ++i) bytes += segments_[i]->size();
+  for (size_t i = segments_.index_of(from); i < segments_.index_of(to); ++i)
+    bytes += segments_[i].size();
   return bytes - first;
 }
 
-absl::StatusOr<std::optional<TimestampHit>> SegmentedLog::find_timestamp(int64_t timestamp_ms,
-                                                                         Offset below) const {
-  RETURN_IF_ERROR(usable());
-  for (const std::unique_ptr<Segment>& segment : segments_) {
-    if (segment->size() == 0 || segment->base() >= below) continue;
-    ASSIGN_OR_RETURN(const LargestTimestamp largest, segment->largest_timestamp());
+absl::StatusOr<std::optional<TimestampHit>> Log::find_timestamp(int64_t timestamp_ms, Offset below,
+                                                                ColdBytes* cold) const {
+  RETURN_IF_ERROR(files_.usable());
+  const NonBlockingReads scope(home_, cold);
+  for (size_t i = 0; i < segments_.size(); ++i) {
+    Segment& segment = segments_[i];
+    if (segment.size() == 0 || segment.base() >= below) continue;
+    ASSIGN_OR_RETURN(const LargestTimestamp largest, segment.largest_timestamp());
     if (largest.timestamp < timestamp_ms) continue;
-    ASSIGN_OR_RETURN(const uint64_t position, segment->position_for_timestamp(timestamp_ms));
-    BatchScanner batches = segment->scan(position);
+    ASSIGN_OR_RETURN(const uint64_t position, segment.position_for_timestamp(timestamp_ms));
+    BatchScanner batches = segment.scan(position);
     std::optional<Offset> expected;
-    if (position == 0) expected = segment->base();
+    if (position == 0) expected = segment.base();
     while (true) {
       ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch,
-                       segment->next_sound(batches, expected));
+                       segment.next_sound(batches, expected));
       if (!batch.has_value()) break;
       if (batch->base_offset() >= below) return std::nullopt;
-      if (batch->max_timestamp() < timestamp_ms || batch->last_offset() < start_) continue;
-      const std::optional<RecordAt> hit = find_record(*batch, timestamp_ms, start_);
+      if (batch->max_timestamp() < timestamp_ms || batch->last_offset() < local_start()) continue;
+      const std::optional<RecordAt> hit = find_record(*batch, timestamp_ms, local_start());
       if (!hit.has_value()) continue;
       if (hit->offset >= below) return std::nullopt;
-      return TimestampHit{hit->offset, hit->timestamp, epochs_.epoch_at(hit->offset)};
+      return TimestampHit{hit->offset, hit->timestamp, epochs_.cache().epoch_at(hit->offset)};
     }
   }
   return std::nullopt;
 }
 
-absl::StatusOr<std::optional<TimestampHit>> SegmentedLog::max_timestamp(Offset below) const {
-  RETURN_IF_ERROR(usable());
+absl::StatusOr<std::optional<TimestampHit>> Log::max_timestamp(Offset below,
+                                                               ColdBytes* cold) const {
+  RETURN_IF_ERROR(files_.usable());
+  const NonBlockingReads scope(home_, cold);
   // A header may promise a timestamp that no readable record has: the log starts inside the batch,
   // or compaction has emptied it. Then the batches before and after it are searched, too.
   constexpr int kMaxBatchesOpened = 64;
   std::optional<RecordAt> best;
-  std::vector<std::pair<Offset, Offset>> ranges = {{start_, below}};
+  std::vector<std::pair<Offset, Offset>> ranges = {{local_start(), below}};
   for (int opened = 0; !ranges.empty() && opened < kMaxBatchesOpened;) {
     const auto [from, to] = ranges.back();
     ranges.pop_back();
     ASSIGN_OR_RETURN(const LargestTimestamp promised, largest_timestamp_within(from, to));
     if (promised.timestamp < (best.has_value() ? best->timestamp : 0)) continue;
-    Segment& segment = *segments_[segment_index(promised.offset)];
+    Segment& segment = segments_.holding(promised.offset);
     ASSIGN_OR_RETURN(const std::optional<Segment::Found> found, segment.find(promised.offset));
     if (!found.has_value()) continue;
     BatchScanner batch_there = segment.scan(found->position);
@@ -205,7 +174,7 @@ absl::StatusOr<std::optional<TimestampHit>> SegmentedLog::max_timestamp(Offset b
                      segment.next_sound(batch_there, expected));
     if (!batch.has_value()) continue;
     ++opened;
-    const std::optional<RecordAt> hit = newest_record(*batch, start_);
+    const std::optional<RecordAt> hit = newest_record(*batch, local_start());
     if (hit.has_value() && hit->timestamp >= 0 &&
         (!best.has_value() || hit->timestamp > best->timestamp ||
          (hit->timestamp == best->timestamp && hit->offset < best->offset))) {
@@ -216,16 +185,15 @@ absl::StatusOr<std::optional<TimestampHit>> SegmentedLog::max_timestamp(Offset b
     ranges.emplace_back(batch->next_offset(), to);
   }
   if (!best.has_value()) return std::nullopt;
-  return TimestampHit{best->offset, best->timestamp, epochs_.epoch_at(best->offset)};
+  return TimestampHit{best->offset, best->timestamp, epochs_.cache().epoch_at(best->offset)};
 }
 
-absl::StatusOr<LargestTimestamp> SegmentedLog::largest_timestamp_within(Offset from,
-                                                                        Offset below) const {
+absl::StatusOr<LargestTimestamp> Log::largest_timestamp_within(Offset from, Offset below) const {
   LargestTimestamp best;
   if (from >= std::min(below, end_)) return best;
   // Newest segment first: its timestamp usually makes searching the others unnecessary.
-  for (size_t i = segments_.size(), first = segment_index(from); i-- > first;) {
-    Segment& segment = *segments_[i];
+  for (size_t i = segments_.size(), first = segments_.index_of(from); i-- > first;) {
+    Segment& segment = segments_[i];
     if (segment.size() == 0 || segment.base() >= below) continue;
     ASSIGN_OR_RETURN(LargestTimestamp largest, segment.largest_timestamp());
     if (largest.timestamp < best.timestamp) continue;

@@ -102,5 +102,11 @@ TEST_F(Logs, TheMaxTimestampAfterATrimIsThatOfARemainingRecord) {
   }
 }
 
+TEST_F(Logs, AnAppendCannotOverflowTheLogEndOffset) {
+  ASSERT_TRUE(log_->restart_at(Offset{INT64_MAX - 10}).ok());
+  const auto appended = log_->append_as_leader(client_batch(1, "v"), LeaderEpoch{0}, wall(1000));
+  EXPECT_TRUE(absl::IsInvalidArgument(appended.status()));
+}
+
 }  // namespace
 }  // namespace barnabas::storage

@@ -213,13 +213,13 @@ TEST_F(Logs, F33_AFullDiskRefusesAppendsAndTheLogGoesOnWithSpace) {
 TEST_F(Logs, F33_ATruncationOnAFullDiskIsWholeAndOnlyTheNextAppendWaitsForSpace) {
   append(2, 50, 1);
   append(2, 50, 5);
-  ASSERT_TRUE(log_->write_snapshot(Offset{4}, "of what goes", Offset{4}).ok());
+  ASSERT_TRUE(log_->snapshots().write(Offset{4}, "of what goes", Offset{4}).ok());
   ASSERT_TRUE(flush());
   disk_.set_capacity(1);
   EXPECT_TRUE(log_->truncate(Offset{2}).ok());
   EXPECT_EQ(log_->end(), Offset{2});
   EXPECT_EQ(log_->last_epoch(), LeaderEpoch{1});
-  EXPECT_FALSE(log_->latest_snapshot(Offset{9})->has_value());
+  EXPECT_FALSE(log_->snapshots().latest(Offset{9})->has_value());
   EXPECT_TRUE(absl::IsResourceExhausted(
       log_->append_as_leader(client_batch(1, "x"), LeaderEpoch{6}, wall(0)).status()));
   disk_.set_capacity(1 << 20);
@@ -403,27 +403,27 @@ TEST_F(Logs, ARestartDropsEverythingAndRemembersWhereItGoesOn) {
 
 TEST_F(Logs, SnapshotsAreFoundByOffsetAndGoWithTheirRecords) {
   append(4);
-  EXPECT_FALSE(log_->latest_snapshot(Offset{9})->has_value());
-  ASSERT_TRUE(log_->write_snapshot(Offset{1}, "one", Offset{1}).ok());
-  ASSERT_TRUE(log_->write_snapshot(Offset{3}, "three", Offset{3}).ok());
-  ASSERT_TRUE(log_->write_snapshot(Offset{4}, "four", Offset{4}).ok());
-  EXPECT_EQ((*log_->latest_snapshot(Offset{3}))->second, "three");
-  EXPECT_FALSE(log_->latest_snapshot(Offset{2})->has_value()) << "the two newest are kept";
+  EXPECT_FALSE(log_->snapshots().latest(Offset{9})->has_value());
+  ASSERT_TRUE(log_->snapshots().write(Offset{1}, "one", Offset{1}).ok());
+  ASSERT_TRUE(log_->snapshots().write(Offset{3}, "three", Offset{3}).ok());
+  ASSERT_TRUE(log_->snapshots().write(Offset{4}, "four", Offset{4}).ok());
+  EXPECT_EQ((*log_->snapshots().latest(Offset{3}))->second, "three");
+  EXPECT_FALSE(log_->snapshots().latest(Offset{2})->has_value()) << "the two newest are kept";
   EXPECT_TRUE(flush());
   open({});
-  EXPECT_EQ((*log_->latest_snapshot(Offset{9}))->first, Offset{4});
+  EXPECT_EQ((*log_->snapshots().latest(Offset{9}))->first, Offset{4});
   ASSERT_TRUE(log_->truncate(Offset{0}).ok());
-  EXPECT_FALSE(log_->latest_snapshot(Offset{9})->has_value());
+  EXPECT_FALSE(log_->snapshots().latest(Offset{9})->has_value());
 }
 
 // A truncation would otherwise have the log read from its start.
 TEST_F(Logs, OfSnapshotsOneStaysThatNoTruncationTakes) {
   for (int i = 0; i < 40; ++i) append(1);
   for (int64_t at = 1; at < 40; ++at) {
-    ASSERT_TRUE(log_->write_snapshot(Offset{at}, "state", Offset{3}).ok());
+    ASSERT_TRUE(log_->snapshots().write(Offset{at}, "state", Offset{3}).ok());
   }
   ASSERT_TRUE(log_->truncate(Offset{3}).ok());
-  EXPECT_EQ((*log_->latest_snapshot(Offset{9}))->first, Offset{3});
+  EXPECT_EQ((*log_->snapshots().latest(Offset{9}))->first, Offset{3});
 }
 
 TEST_F(Logs, AnIdlePartitionKeepsNoDescriptorBeyondTheLimit) {

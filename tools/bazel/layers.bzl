@@ -14,7 +14,7 @@ _FOLDERS = {
     "security": ["acl", "tls", "audit", "sasl"],
     "proto": [""],
     "kafka": ["", "wire", "messages", "records", "extensions", "vectors"],
-    "storage": ["disk", "directory", "kv", "journal", "log/segment", "log", "format"],
+    "storage": ["disk", "directory", "kv", "journal", "log/segment", "log/state", "log", "format"],
     "raft": ["core", "formation", "store", "transport", "node"],
     "metadata": [""],
     "controller": [

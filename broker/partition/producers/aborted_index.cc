@@ -81,7 +81,7 @@ absl::Status AbortedIndex::restore(const storage::Log& log, const std::vector<Su
 }
 
 absl::Status AbortedIndex::load(const storage::Log& log, Part& part) {
-  const absl::StatusOr<std::string> file = log.read_txn_index(part.summary.base);
+  const absl::StatusOr<std::string> file = log.txn_indexes().read(part.summary.base);
   if (!file.ok() && !absl::IsNotFound(file.status())) return file.status();
   const size_t size = part.summary.count * storage::kTxnIndexEntrySize;
   const std::string_view listed = file.ok() ? std::string_view(*file).substr(0, size) : "";
@@ -101,7 +101,7 @@ AbortedIndex::FileState AbortedIndex::check_file(const storage::Log& log, Offset
   const auto part =
       std::ranges::find(parts_, base, [](const Part& one) { return one.summary.base; });
   if (part == parts_.end() || !part->stored) return FileState::kSound;
-  const absl::StatusOr<std::string> file = log.read_txn_index(base);
+  const absl::StatusOr<std::string> file = log.txn_indexes().read(base);
   // Another error says nothing about the file.
   if (file.ok() ? crc32c(*file) == part->summary.crc : !absl::IsNotFound(file.status())) {
     return FileState::kSound;
@@ -122,15 +122,15 @@ void AbortedIndex::evict(const Part* in_use) {
 }
 
 absl::Status AbortedIndex::store(storage::Log& log) {
-  for (const Offset base : log.txn_indexes()) {
-    if (!has_segment(base)) RETURN_IF_ERROR(log.write_txn_index(base, ""));
+  for (const Offset base : log.txn_indexes().bases()) {
+    if (!has_segment(base)) RETURN_IF_ERROR(log.txn_indexes().write(base, ""));
   }
   for (Part& part : parts_) {
     if (part.stored) continue;
     std::string bytes;
     bytes.reserve(part.entries.size() * storage::kTxnIndexEntrySize);
     for (const AbortedTransaction& entry : part.entries) bytes += storage::txn_index_entry(entry);
-    RETURN_IF_ERROR(log.write_txn_index(part.summary.base, bytes));
+    RETURN_IF_ERROR(log.txn_indexes().write(part.summary.base, bytes));
     part.stored = true;
   }
   evict(nullptr);

@@ -27,7 +27,7 @@ bool is_tracked(const kafka::BatchView& batch) {
 void DerivedState::apply(const storage::Log& log, const kafka::BatchView& batch, Offset base,
                          WallTime now, std::optional<LeaderEpoch> stamped) {
   if (const auto aborted = producers_.apply(batch, base, now, stamped)) {
-    aborted_.add(log.segment_base(aborted->last), *aborted);
+    aborted_.add(log.segments().holding(aborted->last).base(), *aborted);
   }
 }
 
@@ -109,7 +109,7 @@ absl::Status DerivedState::replay(const storage::Log& log, Offset not_after, Wal
 Offset DerivedState::restore_newest(const storage::Log& log, Offset not_after, WallTime now) {
   while (true) {
     absl::StatusOr<std::optional<std::pair<Offset, std::string>>> found =
-        log.latest_snapshot(not_after);
+        log.snapshots().latest(not_after);
     if (found.ok() && !found->has_value()) break;
     if (!found.ok()) {
       LOG(WARNING) << log.directory()
@@ -117,16 +117,16 @@ Offset DerivedState::restore_newest(const storage::Log& log, Offset not_after, W
       break;
     }
     const auto& [at, bytes] = **found;
-    // The records between this snapshot and the log start are deleted, so its state may be stale.
-    if (at < log.start()) break;
+    // The records right after this snapshot are no longer here, so its state may be stale.
+    if (at < log.local_start()) break;
     const absl::Status status = restore(log, bytes, now);
     if (status.ok()) return at;
     LOG(WARNING) << log.directory() << ": snapshot at " << at << ": " << status.message();
-    if (at <= log.start()) break;
+    if (at <= log.local_start()) break;
     not_after = Offset(at.value() - 1);
   }
   clear();
-  return log.start();
+  return log.local_start();
 }
 
 absl::Status DerivedState::read_repaired(const storage::Log& log, WallTime now) {
@@ -150,9 +150,9 @@ absl::Status DerivedState::read_repaired(const storage::Log& log, WallTime now) 
 absl::StatusOr<DerivedState::Found> DerivedState::look_into(const storage::Log& log,
                                                             const Skipped& range) {
   // The marker of an open transaction may have been deleted unread.
-  if (range.begin < log.start() && range.first_open != kNoOffset) return Found::kProducers;
-  Found found = range.begin < log.start() ? Found::kGivenUp : Found::kNothing;
-  for (Offset at = std::max(range.begin, log.start()); at < range.end;) {
+  if (range.begin < log.local_start() && range.first_open != kNoOffset) return Found::kProducers;
+  Found found = range.begin < log.local_start() ? Found::kGivenUp : Found::kNothing;
+  for (Offset at = std::max(range.begin, log.local_start()); at < range.end;) {
     const absl::StatusOr<Buffer> bytes = log.read(at, kReadBytes, log.end(), true);
     if (absl::IsDataLoss(bytes.status())) {
       found = Found::kDamage;
@@ -178,7 +178,7 @@ absl::StatusOr<DerivedState::Found> DerivedState::look_into(const storage::Log& 
 
 absl::Status DerivedState::write_snapshot(storage::Log& log, Offset at, Offset committed) {
   RETURN_IF_ERROR(aborted_.store(log));
-  return log.write_snapshot(at, producers_.snapshot(trailer()), committed);
+  return log.snapshots().write(at, producers_.snapshot(trailer()), committed);
 }
 
 // The state that Kafka's snapshot format has no field for. Kafka's reader ignores the trailer.

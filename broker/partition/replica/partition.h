@@ -95,8 +95,8 @@ struct FetchArgs {
   absl::InlinedVector<BrokerId, 3> nearby;
   // A repair also wants the batches that compaction has emptied: they hold producers' sequences.
   bool with_emptied = false;
-  // If set, fetch() does not wait for records that are not in memory. It stores their location here
-  // instead, and the caller must discard the response.
+  // If set, fetch() does not wait for records or indexes that are not in memory. It stores their
+  // location here instead, and the caller must discard the response.
   storage::ColdBytes* cold = nullptr;
 };
 

@@ -325,7 +325,7 @@ AfterFetch FollowerSync::discard_now(Offset leader_start, const char* why, Outco
 
 absl::Status FollowerSync::start_anew(Offset at, Outcome& outcome) {
   // A crash may leave the old log with the lower start. Its snapshots lack the transactions there.
-  if (at < log().start()) RETURN_IF_ERROR(log().drop_snapshots());
+  if (at < log().start()) RETURN_IF_ERROR(log().snapshots().drop_all());
   RETURN_IF_ERROR(recovery_point_.lower_for_restart(at));
   RETURN_IF_ERROR(log().restart_at(at));
   core_.truncated(at);

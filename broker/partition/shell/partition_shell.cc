@@ -271,15 +271,17 @@ bool PartitionShell::watch(const FetchArgs& args, const std::weak_ptr<Waiter>& w
 }
 
 ListOffsetsAnswer PartitionShell::list_offsets(const ListOffsetsArgs& args) {
-  Outcome outcome;
-  ListOffsetsAnswer answer;
-  {
-    MutexLock lock(mutex_);
-    answer = serve_list_offsets(replica_, producers_, args, outcome);
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
-  return answer;
+  return storage::read_around_lock([&](storage::ColdBytes* cold) {
+    Outcome outcome;
+    ListOffsetsAnswer answer;
+    {
+      MutexLock lock(mutex_);
+      answer = serve_list_offsets(replica_, producers_, args, cold, outcome);
+      settle(outcome);
+    }
+    carry_out(std::move(outcome));
+    return answer;
+  });
 }
 
 EpochEndAnswer PartitionShell::epoch_end(LeaderEpoch asked, LeaderEpoch current) {

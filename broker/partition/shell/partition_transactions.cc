@@ -62,7 +62,7 @@ void PartitionShell::patch_log(bool transactional,
     MutexLock lock(mutex_);
     if (replica_.is_out_of_service()) return;
     const bool affected = producers_.is_affected_by_patch(transactional);
-    absl::Status status = affected ? replica_.log().drop_snapshots() : absl::OkStatus();
+    absl::Status status = affected ? replica_.log().snapshots().drop_all() : absl::OkStatus();
     if (status.ok()) status = use(replica_.log());
     if (!status.ok()) replica_.log_failed(status, "repairing", outcome);
     if (affected && !replica_.is_out_of_service()) {

@@ -119,7 +119,7 @@ absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, Offset fro
   constexpr int kReadsAtMost = 1000;  // each read may find a segment with several empty batches
   Buffer last;
   for (int i = 0; i < kReadsAtMost && from < below; ++i) {
-    if (const Offset next = log.skip_emptied(from); next < below) from = next;
+    if (const Offset next = log.segments().skip_emptied(from); next < below) from = next;
     ASSIGN_OR_RETURN(const Buffer bytes, log.read(from, max_bytes, below, at_least_one, cold));
     if (bytes.empty()) break;
     if (Buffer filled = with_records(bytes, from); !filled.empty()) return filled;
@@ -139,7 +139,7 @@ absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, Offset fro
 absl::Status look_into_log(const storage::Log& log, const FetchArgs& args, Offset below,
                            FetchAnswer& answer, storage::ColdBytes* cold) {
   if (args.count_from != kNoOffset) {
-    ASSIGN_OR_RETURN(answer.counted_bytes, log.bytes_between(args.count_from, below));
+    ASSIGN_OR_RETURN(answer.counted_bytes, log.bytes_between(args.count_from, below, cold));
   } else if (args.offset < below && (args.max_bytes > 0 || args.at_least_one)) {
     ASSIGN_OR_RETURN(answer.records,
                      args.replica.has_value() || args.with_emptied
@@ -268,7 +268,7 @@ bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableRe
 }
 
 ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& producers,
-                                     const ListOffsetsArgs& args, Outcome& outcome) {
+                                     const ListOffsetsArgs& args, storage::ColdBytes* cold, Outcome& outcome) {
   ListOffsetsAnswer answer;
   answer.error = replica.check_epoch(args.leader_epoch, args.any_replica);
   if (answer.error != ErrorCode::kNone) return answer;
@@ -291,9 +291,9 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& pr
       return answer;
     case ListOffsetsKind::kEarliest:
     case ListOffsetsKind::kEarliestLocal:
-      answer.offset = log.start();
+      answer.offset = args.kind == ListOffsetsKind::kEarliest ? log.start() : log.local_start();
       answer.leader_epoch =
-          log.start() < log.end() ? log.epoch_before(log.start().next()) : log.last_epoch();
+          answer.offset < log.end() ? log.epoch_before(answer.offset.next()) : log.last_epoch();
       return answer;
     case ListOffsetsKind::kMaxTimestamp:
       // The largest timestamp may be in committed records above the high watermark.
@@ -301,12 +301,13 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& pr
         answer.error = ErrorCode::kOffsetNotAvailable;
         return answer;
       }
-      hit = log.max_timestamp(below);
+      hit = log.max_timestamp(below, cold);
       break;
     case ListOffsetsKind::kTimestamp:
-      hit = log.find_timestamp(args.timestamp_ms, below);
+      hit = log.find_timestamp(args.timestamp_ms, below, cold);
       break;
   }
+  if (cold != nullptr && cold->file != nullptr) return answer;  // cold read: the caller retries
   if (!hit.ok()) {
     answer.error = replica.read_failed(hit.status(), "looking for a timestamp", outcome);
     return answer;

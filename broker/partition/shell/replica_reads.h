@@ -24,7 +24,8 @@ bool fetch_is_ready(const Replica& replica, const ProducerTracker& producers,
                                 Outcome& outcome);
 
 ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& producers,
-                                     const ListOffsetsArgs& args, Outcome& outcome);
+                                     const ListOffsetsArgs& args, storage::ColdBytes* cold,
+                                     Outcome& outcome);
 EpochEndAnswer serve_epoch_end(const Replica& replica, LeaderEpoch asked, LeaderEpoch current);
 // As Partition::read_log().
 absl::StatusOr<Buffer> serve_read_log(Replica& replica, Offset from, size_t max_bytes, Offset below,

@@ -47,10 +47,6 @@ absl::StatusOr<FilePtr> Segment::file() const {
                          [this] { return path(kLogSuffix); });
 }
 
-absl::StatusOr<FilePtr> Segment::index_file(FileCache::Slot& slot, std::string_view suffix) const {
-  return home_.files.get(slot, home_.disk, OpenMode::kReadWrite, [&] { return path(suffix); });
-}
-
 absl::Status Segment::damaged(uint64_t position, absl::string_view what) const {
   const std::string name = path(kLogSuffix);
   if (const Gap* gap = gap_at_byte(position)) return gap_error(name, *gap);
@@ -148,15 +144,6 @@ absl::Status Segment::save_index() {
                          index_->time_bytes(saved_.time_bytes / TimeEntry::kSize)));
   saved_.log_bytes = size_;
   return absl::OkStatus();
-}
-
-BatchScanner Segment::scan(uint64_t from, size_t read_bytes) const {
-  return BatchScanner(
-      [this](uint64_t at, absl::Span<char> into) -> absl::StatusOr<size_t> {
-        ASSIGN_OR_RETURN(const FilePtr log, file());
-        return log->read(at, into);
-      },
-      from, size_, read_bytes);
 }
 
 absl::StatusOr<bool> Segment::restore_index(SegmentIndex& index) {

@@ -37,6 +37,19 @@ struct SegmentHome {
   FileCache& files;
   std::string directory;
   int32_t index_interval_bytes;
+  mutable ColdBytes* cold = nullptr;  // see NonBlockingReads
+};
+
+// While this exists and `cold` is not null, a segment's read that misses the page cache fails with
+// kUnavailable and stores the bytes to load in `cold`. The lookup can then be repeated.
+class NonBlockingReads {
+ public:
+  NonBlockingReads(const SegmentHome& home, ColdBytes* cold) : home_(home) { home_.cold = cold; }
+  ~NonBlockingReads() { home_.cold = nullptr; }
+  NonBlockingReads(const NonBlockingReads&) = delete;
+
+ private:
+  const SegmentHome& home_;
 };
 
 struct ReadRequest {
@@ -44,7 +57,6 @@ struct ReadRequest {
   size_t max_bytes;
   Offset below;
   bool at_least_one;
-  ColdBytes* cold;  // as in Log::read
 };
 
 class Segment {
@@ -101,8 +113,6 @@ class Segment {
   // ---- Reading ----
   // Position of the batch that holds `offset`, or of one before it.
   absl::StatusOr<uint64_t> position_before(Offset offset);
-  // The bytes that position_before(request.from) would wait for; without a file if there are none.
-  ColdBytes cold_part_of_seek(const ReadRequest& request) const;
   // The first batch whose last offset is at or above `offset`: its position, base and last offset.
   struct Found {
     uint64_t position;
@@ -186,8 +196,9 @@ class Segment {
   // `expected`: the first batch's base offset, if known.
   Walk walk(std::string_view bytes, uint64_t position, std::optional<Offset> expected,
             const ReadRequest& request, const EpochCache& epochs) const;
-  absl::Status fill(absl::Span<char> into, const FilePtr& log, uint64_t position,
-                    ColdBytes* cold) const;
+  // As File::read, but obeys NonBlockingReads. After a miss, `ahead` more bytes are loaded.
+  absl::StatusOr<size_t> read_at(const FilePtr& log, uint64_t at, absl::Span<char> into,
+                                 size_t ahead = 0) const;
   absl::Status continues(const kafka::BatchView& batch, std::optional<Offset> expected,
                          uint64_t position) const;
   absl::Status verify(std::string_view batches, uint64_t position, const EpochCache& epochs) const;

@@ -38,7 +38,7 @@ absl::StatusOr<bool> Segment::entry_fits(const OffsetEntry& entry) const {
   if (entry.position < 0 || position + kafka::kBatchHeaderSize > size_) return false;
   std::array<char, kafka::kBatchHeaderSize> header;
   ASSIGN_OR_RETURN(const FilePtr log, file());
-  ASSIGN_OR_RETURN(const size_t got, log->read(position, absl::MakeSpan(header)));
+  ASSIGN_OR_RETURN(const size_t got, read_at(log, position, absl::MakeSpan(header)));
   if (got != header.size() || header[16] != kafka::kBatchMagic) return false;
   const int64_t last =
       load_big_endian<int64_t>(header.data()) + load_big_endian<int32_t>(header.data() + 23);
@@ -181,19 +181,6 @@ absl::Status Segment::verify(std::string_view batches, uint64_t position,
   return absl::OkStatus();
 }
 
-absl::Status Segment::fill(absl::Span<char> into, const FilePtr& log, uint64_t position,
-                           ColdBytes* cold) const {
-  if (cold == nullptr) {
-    ASSIGN_OR_RETURN(const size_t got, log->read(position, into));
-    if (got == into.size()) return absl::OkStatus();
-    return damaged(position + got, "the file is shorter than it was");
-  }
-  const size_t got = log->read_cached(position, into);
-  if (got == into.size()) return absl::OkStatus();
-  *cold = {log, position + got, into.size() - got};
-  return absl::UnavailableError("the batches are not in memory");
-}
-
 absl::StatusOr<Segment::Slice> Segment::read(const ReadRequest& request, uint64_t position,
                                              bool exact, const EpochCache& epochs) {
   ASSIGN_OR_RETURN(const Stretch intact, intact_around(request.from));
@@ -208,7 +195,8 @@ absl::StatusOr<Segment::Slice> Segment::read(const ReadRequest& request, uint64_
     wanted = static_cast<size_t>(std::min<uint64_t>(wanted, intact.end - position));
     // Not zeroed: the read fills it.
     auto bytes = std::make_shared_for_overwrite<char[]>(wanted);
-    RETURN_IF_ERROR(fill(absl::MakeSpan(bytes.get(), wanted), log, position, request.cold));
+    ASSIGN_OR_RETURN(const size_t got, read_at(log, position, absl::MakeSpan(bytes.get(), wanted)));
+    if (got < wanted) return damaged(position + got, "the file is shorter than it was");
     const Walk found = walk({bytes.get(), wanted}, position, expected, request, epochs);
     RETURN_IF_ERROR(found.status);
     if (found.end > found.first) {

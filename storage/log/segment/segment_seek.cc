@@ -1,56 +1,65 @@
-// Finds out whether a lookup in a segment's index would wait for the disk.
+// The file reads of a segment's lookups. All of them obey NonBlockingReads.
 
-#include <array>
+#include <utility>
 
-#include "storage/log/segment/file_names.h"
+#include "common/status.h"
 #include "storage/log/segment/segment.h"
 
 namespace barnabas::storage {
 namespace {
 
-// A read-only view that fails with kUnavailable instead of waiting.
-class CachedPartOfFile final : public File {
+// A read-only view of an index. A miss asks for the whole file, because a binary search would
+// otherwise miss once per step.
+class NonBlockingIndex final : public File {
  public:
-  explicit CachedPartOfFile(const File& file) : file_(file) {}
+  NonBlockingIndex(FilePtr file, ColdBytes& cold) : file_(std::move(file)), cold_(cold) {}
 
   absl::StatusOr<size_t> read(uint64_t at, absl::Span<char> into) const override {
-    const size_t got = read_cached(at, into);
-    if (got == into.size() || at + got >= size()) return got;
-    return absl::UnavailableError("not in memory");
+    if (read_cached(at, into) == into.size()) return into.size();
+    cold_ = {file_, 0, size()};
+    return absl::UnavailableError("the index is not in memory");
   }
   size_t read_cached(uint64_t at, absl::Span<char> into) const override {
-    return file_.read_cached(at, into);
+    return file_->read_cached(at, into);
   }
   absl::Status write(uint64_t, absl::Span<const std::string_view>) override { return read_only(); }
   absl::Status truncate(uint64_t) override { return read_only(); }
-  uint64_t size() const override { return file_.size(); }
+  uint64_t size() const override { return file_->size(); }
 
  private:
   static absl::Status read_only() { return absl::PermissionDeniedError("a read-only view"); }
 
-  const File& file_;
+  const FilePtr file_;
+  ColdBytes& cold_;
 };
 
 }  // namespace
 
-// Every other failure is left for the lookup itself to find.
-ColdBytes Segment::cold_part_of_seek(const ReadRequest& request) const {
-  const int64_t relative = distance(base_, request.from);
-  std::optional<OffsetEntry> entry;
-  if (index_.has_value()) {
-    entry = index_->floor_offset(relative);
-  } else if (const auto index = index_file(offset_index_slot_, kOffsetIndexSuffix); index.ok()) {
-    const auto stored = floor_in_offset_index(CachedPartOfFile(**index), relative);
-    if (absl::IsUnavailable(stored.status())) return {*index, 0, (*index)->size()};
-    if (stored.ok()) entry = *stored;
-  }
-  const absl::StatusOr<FilePtr> log = file();
-  if (!entry.has_value() || entry->position < 0 || !log.ok()) return {};
-  const auto position = static_cast<uint64_t>(entry->position);
-  std::array<char, kafka::kBatchHeaderSize> header;
-  if (CachedPartOfFile(**log).read(position, absl::MakeSpan(header)).ok()) return {};
-  return {*log, position,
-          header.size() + request.max_bytes + static_cast<size_t>(home_.index_interval_bytes)};
+absl::StatusOr<FilePtr> Segment::index_file(FileCache::Slot& slot, std::string_view suffix) const {
+  absl::StatusOr<FilePtr> index =
+      home_.files.get(slot, home_.disk, OpenMode::kReadWrite, [&] { return path(suffix); });
+  if (!index.ok() || home_.cold == nullptr) return index;
+  return FilePtr(std::make_shared<NonBlockingIndex>(*std::move(index), *home_.cold));
+}
+
+// A short file or a read error also counts as a miss. The last, blocking attempt reports it.
+absl::StatusOr<size_t> Segment::read_at(const FilePtr& log, uint64_t at, absl::Span<char> into,
+                                        size_t ahead) const {
+  if (home_.cold == nullptr) return log->read(at, into);
+  const size_t got = log->read_cached(at, into);
+  if (got == into.size()) return got;
+  *home_.cold = {log, at + got, into.size() - got + ahead};
+  return absl::UnavailableError("the batches are not in memory");
+}
+
+BatchScanner Segment::scan(uint64_t from, size_t read_bytes) const {
+  return BatchScanner(
+      [this, from](uint64_t at, absl::Span<char> into) -> absl::StatusOr<size_t> {
+        ASSIGN_OR_RETURN(const FilePtr log, file());
+        // A scan starts again after each miss. Doubling the loaded range keeps its cost linear.
+        return read_at(log, at, into, at > from ? at - from : 0);
+      },
+      from, size_, read_bytes);
 }
 
 }  // namespace barnabas::storage

@@ -48,6 +48,7 @@ absl::StatusOr<LargestTimestamp> Segment::largest_timestamp() {
     absl::StatusOr<FilePtr> index = index_file(time_index_slot_, kTimeIndexSuffix);
     absl::StatusOr<std::optional<TimeEntry>> last =
         index.ok() ? last_of_time_index(**index) : index.status();
+    if (absl::IsUnavailable(last.status())) return last.status();  // not in the page cache
     if (last.ok() && last->has_value()) {
       RETURN_IF_ERROR(check_largest(claim_of(**last), kQuickCheckBytes));
     } else {

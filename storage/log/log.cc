@@ -1,18 +1,19 @@
-#include "storage/log/segmented_log.h"
+#include "storage/log/log.h"
 
 #include <absl/strings/str_cat.h>
+#include <glog/logging.h>
 
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <limits>
 #include <utility>
 
 #include "common/crc32c.h"
-#include "common/probe.h"
 #include "common/status.h"
 #include "kafka/records/builder.h"
 #include "kafka/records/stamp.h"
+#include "storage/log/recovery.h"
+#include "storage/log/resources.h"
 #include "storage/log/segment/file_names.h"
 
 namespace barnabas::storage {
@@ -33,12 +34,6 @@ int32_t index_interval(const LogOptions& options) {
   return std::min(options.index_interval_bytes, int32_t{1} << 20);
 }
 
-// Unique only within this process, which is enough: flush tickets do not outlive it.
-uint64_t next_incarnation() {
-  static std::atomic<uint64_t> last = 0;
-  return ++last;
-}
-
 // Whether `batch` is empty (only a header) and straddles `end`. Compaction merges emptied batches,
 // and a follower's log may end between two of the original ones.
 bool is_empty_batch_across(const kafka::BatchView& batch, Offset end) {
@@ -50,84 +45,57 @@ bool is_empty_batch_across(const kafka::BatchView& batch, Offset end) {
 
 absl::StatusOr<std::unique_ptr<Log>> Log::open(Disk& disk, std::string directory,
                                                LogOptions options, RecoveryHints hints) {
-  auto log = std::make_unique<SegmentedLog>(disk, std::move(directory), std::move(options));
+  std::unique_ptr<Log> log(new Log(disk, std::move(directory), std::move(options)));
   RETURN_IF_ERROR(log->recover(hints));
   return log;
 }
 
-SegmentedLog::SegmentedLog(Disk& disk, std::string directory, LogOptions options)
-    : disk_(disk),
-      options_(std::move(options)),
+Log::Log(Disk& disk, std::string directory, LogOptions options)
+    : options_(std::move(options)),
       resources_(options_.resources != nullptr ? options_.resources
                                                : std::make_shared<LogResources>()),
       home_{disk, resources_->files(), std::move(directory), index_interval(options_)},
-      tail_(resources_->tail_budget()),
-      incarnation_(next_incarnation()) {}
+      epochs_(files_, options_.checksums),
+      tail_(resources_->tail_budget()) {}
 
-absl::Status SegmentedLog::recover(const RecoveryHints& hints) {
-  ASSIGN_OR_RETURN(RecoveredLog found, recover_log(home_, hints, wants_checksums()));
-  segments_ = std::move(found.segments);
-  epochs_ = std::move(found.epochs);
-  epoch_checksum_ = std::move(found.epoch_checksum);
+absl::Status Log::recover(const RecoveryHints& hints) {
+  ASSIGN_OR_RETURN(RecoveredLog found, recover_log(home_, hints, epochs_.wants_checksums()));
+  segments_.recovered(std::move(found.segments));
+  epochs_.recovered(std::move(found.epochs), std::move(found.epoch_checksum),
+                    !hints.clean || found.epochs_derived, found.epochs_owed);
+  snapshots_.recovered(std::move(found.snapshots));
+  txn_indexes_.recovered(found.txn_indexes);
   lone_epoch_ = found.lone_epoch;
-  epochs_dirty_ = !hints.clean || found.epochs_derived ||
-                  (wants_checksums() && epoch_checksum_.empty() && !epochs_.empty());
-  epochs_owed_ = found.epochs_owed;
-  snapshots_ = std::move(found.snapshots);
-  txn_indexes_.insert(found.txn_indexes.begin(), found.txn_indexes.end());
   report_ = found.report;
   keeps_gaps_ = hints.keep_gaps;
   start_ = found.start;
-  end_ = durable_end_ = settled_end_ = found.end;
-  directory_dirty_ = parent_dirty_ = found.names_unsynced;
+  end_ = found.end;
+  flush_.set_synced_end(end_);
+  check_offsets();
   if (found.names_unsynced) {
-    void_from_ = start_;  // the journal may hold batches of an earlier log of this partition
-    // partition.metadata is created with the directory, and synced with the first records.
-    const absl::StatusOr<std::string> identity = read_file(disk_, identity_path(directory()));
-    if (!identity.ok() && !absl::IsNotFound(identity.status())) return identity.status();
-    if (identity.ok()) unsynced_identity_ = crc32c(*identity);
+    flush_.void_journal_from(start_);  // it may hold batches of an earlier log of this partition
+    RETURN_IF_ERROR(files_.mark_directory_new());
   } else if (active().size() == 0) {
-    early_name_ = {active().base(), Name::kDurable};
+    flush_.set_early_name(active().base(), FlushState::Name::kDurable);
   }
   // A snapshot above the end describes lost batches. A crash must not revive it over new ones.
-  truncation_pending_ = !snapshots_.empty() && snapshots_.back() > end_;
-  RETURN_IF_ERROR(drop_snapshots_above(end_));
+  if (!snapshots_.offsets().empty() && snapshots_.offsets().back() > end_) files_.mark_truncated();
+  RETURN_IF_ERROR(snapshots_.drop_above(end_));
   // Save memory: a broker may have very many logs, and append to few of them.
   const absl::Status dropped = drop_idle_index();
   return absl::IsResourceExhausted(dropped) ? absl::OkStatus() : dropped;
 }
 
-uint64_t SegmentedLog::size_bytes() const {
-  uint64_t sum = 0;
-  for (const std::unique_ptr<Segment>& segment : segments_) sum += segment->size();
-  return sum;
+// FlushState::complete() checks durable_end <= end, where a flush could break it.
+void Log::check_offsets() const {
+  CHECK_GT(segments_.size(), 0U) << directory();
+  CHECK_LE(start_, end_) << directory();
+  CHECK_LE(settled_end(), durable_end()) << directory();
 }
 
-size_t SegmentedLog::segment_index(Offset offset) const {
-  const auto behind = std::upper_bound(segments_.begin(), segments_.end(), offset,
-                                       [](Offset asked, const std::unique_ptr<Segment>& segment) {
-                                         return asked < segment->base();
-                                       });
-  return behind == segments_.begin() ? 0 : static_cast<size_t>(behind - segments_.begin()) - 1;
-}
-
-absl::Status SegmentedLog::usable() const {
-  if (!failure_.ok()) return failure_;
-  if (closed_) return absl::FailedPreconditionError(absl::StrCat(directory(), " is closed"));
-  return absl::OkStatus();
-}
-
-absl::Status SegmentedLog::failed_with(const absl::Status& status) {
-  // A full disk leaves the log unchanged; any other error leaves it in an unknown state.
-  if (!status.ok() && !absl::IsResourceExhausted(status) && failure_.ok()) {
-    failure_ = annotate(status, absl::StrCat("the log ", directory(), " failed"));
-  }
-  return status;
-}
-
-absl::StatusOr<Appended> SegmentedLog::append_as_leader(std::string_view bytes, LeaderEpoch epoch,
-                                                        WallTime now) {
-  RETURN_IF_ERROR(usable());
+absl::StatusOr<Appended> Log::append_as_leader(std::string_view bytes, LeaderEpoch epoch,
+                                               WallTime now) {
+  RETURN_IF_ERROR(files_.usable());
   if (epoch < last_epoch()) {
     return absl::FailedPreconditionError(absl::StrCat(
         "append in epoch ", epoch.value(), " to a log that is in epoch ", last_epoch().value()));
@@ -163,12 +131,12 @@ absl::StatusOr<Appended> SegmentedLog::append_as_leader(std::string_view bytes, 
   const Offset first = end_;
   RETURN_IF_ERROR(append(batches, pieces, bytes.size(), epoch, now));
   tail_.append(first, end_, pieces);
-  copied_ = false;
+  page_cache_.appended(/*as_follower=*/false);
   return Appended{first, end_};
 }
 
-absl::StatusOr<Appended> SegmentedLog::append_as_follower(std::string_view bytes, WallTime now) {
-  RETURN_IF_ERROR(usable());
+absl::StatusOr<Appended> Log::append_as_follower(std::string_view bytes, WallTime now) {
+  RETURN_IF_ERROR(files_.usable());
   Batches batches;
   kafka::BatchStream stream(bytes);
   Offset next = end_;
@@ -217,97 +185,72 @@ absl::StatusOr<Appended> SegmentedLog::append_as_follower(std::string_view bytes
   } else {
     tail_.clear();
   }
-  copied_ = true;
+  page_cache_.appended(/*as_follower=*/true);
   return Appended{first, end_};
 }
 
 // `epoch` applies to all batches; with kNoLeaderEpoch, each batch carries its own.
-absl::Status SegmentedLog::append(const Batches& batches, absl::Span<const std::string_view> pieces,
-                                  size_t size, LeaderEpoch epoch, WallTime now) {
-  // This replica began an epoch as leader and wrote nothing in it. Remove that epoch from the
-  // checkpoint, or recovery would treat the older epoch's batches as damaged.
-  if ((epoch == kNoLeaderEpoch ? batches.front().leader_epoch() : epoch) < last_epoch()) {
-    epochs_.truncate_end(end_);
-    epochs_owed_ = true;
+absl::Status Log::append(const Batches& batches, absl::Span<const std::string_view> pieces,
+                         size_t size, LeaderEpoch epoch, WallTime now) {
+  // An append adds at most 2^31 offsets. A peer or a damaged file can name any log start offset.
+  if (end_.value() > INT64_MAX - (int64_t{1} << 32)) {
+    return absl::InvalidArgumentError("append beyond the largest offset");
   }
-  RETURN_IF_ERROR(failed_with(mark_identity_dirty()));
-  RETURN_IF_ERROR(failed_with(settle_truncation()));
-  RETURN_IF_ERROR(failed_with(roll_before(batches, size, now)));
+  epochs_.prepare_append(epoch == kNoLeaderEpoch ? batches.front().leader_epoch() : epoch, end_);
+  RETURN_IF_ERROR(files_.failed_with(files_.mark_identity_dirty()));
+  RETURN_IF_ERROR(files_.failed_with(epochs_.write_if_owed()));
+  RETURN_IF_ERROR(files_.failed_with(files_.settle_truncation()));
+  RETURN_IF_ERROR(files_.failed_with(roll_before(batches, size, now)));
   if (!active().active()) {
     absl::Status activated = active().activate().status();
     // Its tail was damaged while it was idle. The next read or scrub reports that.
     if (absl::IsDataLoss(activated) && keeps_gaps_) activated = roll();
-    RETURN_IF_ERROR(failed_with(activated));
+    RETURN_IF_ERROR(files_.failed_with(activated));
   }
   active_since_ = active().size() == 0 ? now : active_since(now);
   appended_ = true;
   Segment& segment = active();
+  CHECK(segment.active()) << "appending to a segment without an index";
   const bool first_write = segment.size() == 0;
   uint64_t position = segment.size();
   absl::StatusOr<FilePtr> file = segment.file();
-  if (!file.ok()) return failed_with(file.status());
+  if (!file.ok()) return files_.failed_with(file.status());
   const absl::Status written = segment.write(pieces);
   if (absl::IsResourceExhausted(written) && batches.size() > 1) {
     // The first batches may have reached the disk whole, and their rollback is not durable yet.
-    mark_dirty(*file);
-    cut_pending_ = true;
+    files_.mark_dirty(*file);
+    files_.mark_rolled_back();
   }
-  RETURN_IF_ERROR(failed_with(written));
-  if (first_write) directory_dirty_ = true;
-  mark_dirty(*file);
+  RETURN_IF_ERROR(files_.failed_with(written));
+  if (first_write) files_.mark_directory_dirty();
+  files_.mark_dirty(*file);
   for (const kafka::BatchView& batch : batches) {
     const LeaderEpoch of_batch = epoch == kNoLeaderEpoch ? batch.leader_epoch() : epoch;
-    if (of_batch > last_epoch()) {
-      epochs_.begin(of_batch, end_);
-      epochs_dirty_ = true;
-    }
+    epochs_.begin(of_batch, end_);
     segment.added(batch, end_, position);
     position += batch.size();
     end_ = advance(end_, int64_t{batch.last_offset_delta()} + 1);
-    last_ = {of_batch, batch.stored_crc()};
+    flush_.appended({of_batch, batch.stored_crc()});
   }
+  CHECK_EQ(position, segment.size()) << "the index and the file differ";
+  check_offsets();
   return absl::OkStatus();
 }
 
-// Makes a truncation durable before an append. Otherwise a crash could mix new and dropped batches
-// into a log that never existed, and recovery could not tell: the offsets may line up, and the new
-// batches may have an older epoch. Usually a flush round has already done the work.
-absl::Status SegmentedLog::settle_truncation() {
-  if (epochs_owed_) RETURN_IF_ERROR(write_epochs());
-  if (!truncation_pending_ && !cut_pending_) return absl::OkStatus();
-  if (planted("storage: what replaces a suffix may be there before it is gone")) {
-    return absl::OkStatus();
-  }
-  reached("storage: an append waited for a truncation to be durable");
-  // Include the files of the flush round in progress.
-  SyncSet set = in_flight_;
-  set.files.insert(set.files.end(), dirty_files_.begin(), dirty_files_.end());
-  set.directories.push_back(directory());
-  RETURN_IF_ERROR(disk_.sync_and_wait(set));
-  truncation_pending_ = cut_pending_ = false;
-  return absl::OkStatus();
-}
-
-void SegmentedLog::mark_dirty(const FilePtr& file) {
-  if (std::find(dirty_files_.begin(), dirty_files_.end(), file) == dirty_files_.end()) {
-    dirty_files_.push_back(file);
-  }
-}
-
-bool SegmentedLog::is_old(std::chrono::milliseconds age) const {
+bool Log::is_old(std::chrono::milliseconds age) const {
   return age > options_.segment_age - jitter_of(active());
 }
 
 // Keeps segments that began together from rolling together. Derived from the file name, so that
 // each call returns the same value.
-std::chrono::milliseconds SegmentedLog::jitter_of(const Segment& segment) const {
+std::chrono::milliseconds Log::jitter_of(const Segment& segment) const {
   const auto most = std::min(options_.segment_jitter, options_.segment_age);
   if (most.count() <= 0) return std::chrono::milliseconds(0);
   const std::string name = segment.path(kLogSuffix);
   return std::chrono::milliseconds(crc32c(name) % static_cast<uint64_t>(most.count()));
 }
 
-absl::Status SegmentedLog::roll_before(const Batches& batches, size_t bytes, WallTime now) {
+absl::Status Log::roll_before(const Batches& batches, size_t bytes, WallTime now) {
   const Segment& segment = active();
   if (segment.size() == 0) return absl::OkStatus();
   int64_t newest_timestamp = -1;
@@ -328,58 +271,34 @@ absl::Status SegmentedLog::roll_before(const Batches& batches, size_t bytes, Wal
   if (!full && !far && !is_old(age)) return absl::OkStatus();
   const bool may_roll =
       options_.sync_each_segment_deletion
-          ? name_is_durable(segment)
-          : segments_.size() - segment_index(durable_end_) <= kMaxUnflushedSegments;
+          ? flush_.name_is_durable(segment)
+          : segments_.size() - segments_.index_of(flush_.durable_end()) <= kMaxUnflushedSegments;
   if (may_roll) return roll();
   if (segment.size() + bytes <= kMaxSegmentBytes && !far) return absl::OkStatus();
   return absl::ResourceExhaustedError(
       absl::StrCat("the log ", directory(), " holds a whole segment that is not flushed yet"));
 }
 
-bool SegmentedLog::name_is_durable(const Segment& segment) const {
-  return durable_end_ > segment.base() ||
-         (early_name_.has_value() && early_name_->base == segment.base() &&
-          early_name_->state == Name::kDurable);
-}
-
 // A crash may keep a later file name and lose an earlier one. Recovery detects a gap, but a log
 // without its first segment would look trimmed. So new segments are staged until the first name is
 // durable, and their records do not count as durable until they are published.
-absl::Status SegmentedLog::roll() {
-  const bool staged =
-      active().staged() || !(name_is_durable(*segments_.front()) || name_is_durable(active()));
+absl::Status Log::roll() {
+  const bool staged = active().staged() ||
+                      !(flush_.name_is_durable(segments_[0]) || flush_.name_is_durable(active()));
   ASSIGN_OR_RETURN(const std::vector<FilePtr> indexes, active().close());
-  for (const FilePtr& file : indexes) mark_dirty(file);
-  directory_dirty_ = true;
-  segments_.push_back(std::make_unique<Segment>(home_, end_, 0));
+  files_.mark_created(indexes);
+  segments_.add(end_);
   if (staged) active().stage();
   active_since_.reset();
   // Writing the checkpoint at each roll is enough: recovery derives missing epochs from batches.
-  return epochs_dirty_ ? write_epochs() : absl::OkStatus();
-}
-
-absl::Status SegmentedLog::publish_staged() {
-  for (const std::unique_ptr<Segment>& segment : segments_) {
-    if (!segment->staged()) continue;
-    RETURN_IF_ERROR(segment->publish());
-    directory_dirty_ = true;
-  }
-  return absl::OkStatus();
-}
-
-Offset SegmentedLog::published_end() const {
-  Offset end = end_;
-  for (auto at = segments_.rbegin(); at != segments_.rend() && (*at)->staged(); ++at) {
-    end = (*at)->base();
-  }
-  return end;
+  return epochs_.write_if_dirty();
 }
 
 // When the active segment got its first record. After a restart, that record's timestamp stands in
 // for it. If it has none, or is backfilled history, the time of the last write does.
-WallTime SegmentedLog::active_since(WallTime now) {
+WallTime Log::active_since(WallTime now) {
   if (!active_since_.has_value()) {
-    const WallTime written = disk_.modified(active().path(kLogSuffix)).value_or(now);
+    const WallTime written = home_.disk.modified(active().path(kLogSuffix)).value_or(now);
     const WallTime first(std::chrono::milliseconds(active().first_timestamp().value_or(-1)));
     const bool plausible = first >= WallTime() && written - first <= options_.segment_age;
     active_since_ = std::min(now, plausible ? first : written);
@@ -387,38 +306,38 @@ WallTime SegmentedLog::active_since(WallTime now) {
   return *active_since_;
 }
 
-absl::Status SegmentedLog::roll_if_old(WallTime now) {
-  RETURN_IF_ERROR(usable());
+absl::Status Log::roll_if_old(WallTime now) {
+  RETURN_IF_ERROR(files_.usable());
   tail_.drop_if_idle();
   const bool old = active().size() > 0 && is_old(now - active_since(now));
-  if (!old || !name_is_durable(active())) return absl::OkStatus();
-  return failed_with(roll());
+  if (!old || !flush_.name_is_durable(active())) return absl::OkStatus();
+  return files_.failed_with(roll());
 }
 
-absl::Status SegmentedLog::drop_idle_index() {
-  RETURN_IF_ERROR(usable());
+absl::Status Log::drop_idle_index() {
+  RETURN_IF_ERROR(files_.usable());
   if (std::exchange(appended_, false) || active().index_memory() <= options_.idle_index_bytes) {
     return absl::OkStatus();
   }
   const absl::StatusOr<std::vector<FilePtr>> indexes = active().close();
-  if (!indexes.ok()) return failed_with(indexes.status());
-  for (const FilePtr& file : *indexes) mark_dirty(file);
-  directory_dirty_ = directory_dirty_ || !indexes->empty();
+  if (!indexes.ok()) return files_.failed_with(indexes.status());
+  if (!indexes->empty()) files_.mark_created(*indexes);
   return absl::OkStatus();
 }
 
-absl::Status SegmentedLog::save_index(uint64_t least_bytes) {
-  RETURN_IF_ERROR(usable());
+absl::Status Log::save_index(uint64_t least_bytes) {
+  RETURN_IF_ERROR(files_.usable());
   Segment& segment = active();
   if (!segment.active() || segment.staged() || segment.bytes_since_index_saved() < least_bytes) {
     return absl::OkStatus();
   }
-  if (epochs_dirty_) RETURN_IF_ERROR(write_epochs());
+  RETURN_IF_ERROR(epochs_.write_if_dirty());
   return segment.save_index();
 }
 
-void SegmentedLog::set_options(const LogOptions& options) {
+void Log::set_options(const LogOptions& options) {
   options_ = options;
+  epochs_.set_checksums(options.checksums);
   home_.index_interval_bytes = index_interval(options);
 }
 

@@ -1,0 +1,106 @@
+// Lookups that miss the page cache.
+
+#include <gtest/gtest.h>
+
+#include "storage/log/testing/log_fixture.h"
+
+namespace barnabas::storage {
+namespace {
+
+class UncachedLog : public Logs {
+ protected:
+  // 40 records with the timestamps 1000 to 1039, in segments that nothing has read yet.
+  UncachedLog() {
+    for (int64_t i = 0; i < 40; ++i) {
+      const std::string batch = record_at(1000 + i, std::string(50, 'v'));
+      EXPECT_TRUE(log_->append_as_leader(batch, LeaderEpoch{0}, wall(1000)).ok());
+      flush();
+    }
+    EXPECT_TRUE(log_->close().ok());
+  }
+  void reopen_log() { open({.clean = true}); }
+
+  // Runs `lookup` as a partition does. Counts the attempts, and those that may wait under the lock.
+  template <class Lookup>
+  auto attempt(Lookup lookup) {
+    attempts_ = blocking_ = 0;
+    return read_around_lock([&](ColdBytes* cold) {
+      ++attempts_;
+      blocking_ += cold == nullptr ? 1 : 0;
+      locked_ = true;
+      auto result = lookup(cold);
+      locked_ = false;
+      return result;
+    });
+  }
+  auto search() {
+    return attempt([&](ColdBytes* cold) { return log_->find_timestamp(1013, log_->end(), cold); });
+  }
+  void evict(const char* suffix) {
+    reopen_log();
+    disk_.make_cold(suffix, [this] { EXPECT_FALSE(locked_); });
+  }
+
+  size_t attempts_ = 0;
+  size_t blocking_ = 0;
+  bool locked_ = false;
+};
+
+TEST_F(UncachedLog, ATimestampSearchLoadsEachFileOutsideTheLock) {
+  for (const char* suffix : {".timeindex", ".index", ".log"}) {
+    evict(suffix);
+    const uint64_t changes = disk_.changes();
+    EXPECT_EQ(search().value().value().offset, Offset{13}) << suffix;
+    EXPECT_EQ(attempts_, 2U) << suffix;
+    EXPECT_EQ(disk_.changes(), changes) << "a miss is no reason to rebuild an index";
+    EXPECT_TRUE(log_->take_suspects().empty());
+  }
+}
+
+TEST_F(UncachedLog, AReadLoadsTheIndexAndThenTheRecordsOutsideTheLock) {
+  reopen_log();
+  disk_.make_cold(".index", [this] {
+    EXPECT_FALSE(locked_);
+    disk_.make_cold(".log", [this] { EXPECT_FALSE(locked_); });
+  });
+  const auto got =
+      attempt([&](ColdBytes* cold) { return log_->read(Offset{3}, 1, log_->end(), true, cold); });
+  EXPECT_EQ(kafka::BatchView::parse(got.value().view())->base_offset(), Offset{3});
+  EXPECT_EQ(attempts_, 3U);
+  EXPECT_EQ(blocking_, 0U);
+}
+
+TEST_F(UncachedLog, CountingBytesLoadsTheIndexOutsideTheLock) {
+  evict(".index");
+  const auto bytes =
+      attempt([&](ColdBytes* cold) { return log_->bytes_between(Offset{3}, log_->end(), cold); });
+  EXPECT_EQ(bytes.value(), log_->size_bytes() / 40 * 37);
+  EXPECT_EQ(attempts_, 2U);
+}
+
+TEST_F(UncachedLog, ACacheThatKeepsNothingDoesNotStarveASearch) {
+  reopen_log();
+  disk_.set_call_latency(std::chrono::milliseconds(1));
+  EXPECT_EQ(search().value().value().offset, Offset{13});
+  EXPECT_EQ(blocking_, 1U);
+  EXPECT_LT(attempts_, 10U);
+}
+
+TEST_F(UncachedLog, AReadErrorIsReportedByTheLastAttempt) {
+  reopen_log();
+  disk_.fail_reads(".log");
+  EXPECT_TRUE(absl::IsInternal(search().status()));
+  EXPECT_EQ(attempts_, 3U);
+}
+
+TEST_F(UncachedLog, EndlessMissesEndInOneBlockingAttempt) {
+  const FilePtr segment = disk_.open(file(0), OpenMode::kRead).value();
+  EXPECT_TRUE(attempt([&](ColdBytes* cold) {
+    if (cold != nullptr) *cold = {segment, attempts_, 1};
+    return cold == nullptr;
+  }));
+  EXPECT_EQ(attempts_, ColdLoads::kMaxLoads + 2);
+}
+
+}  // namespace
+}  // namespace barnabas::storage

@@ -1,0 +1,64 @@
+#include "storage/log/segment/segment_list.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+
+#include "common/status.h"
+
+namespace barnabas::storage {
+
+size_t SegmentList::index_of(Offset offset) const {
+  const auto behind = std::ranges::upper_bound(segments_, offset, {}, &Segment::base);
+  return behind == segments_.begin() ? 0 : static_cast<size_t>(behind - segments_.begin()) - 1;
+}
+
+uint64_t SegmentList::bytes() const {
+  uint64_t sum = 0;
+  for (const std::unique_ptr<Segment>& segment : segments_) sum += segment->size();
+  return sum;
+}
+
+Offset SegmentList::skip_emptied(Offset from) const {
+  // A segment of exactly one header's size holds no records.
+  for (size_t i = index_of(from); i + 1 < size() && segments_[i]->size() == kafka::kBatchHeaderSize;
+       ++i) {
+    from = segments_[i + 1]->base();
+  }
+  return from;
+}
+
+absl::StatusOr<Buffer> SegmentList::read(const ReadRequest& request,
+                                         const EpochCache& epochs) const {
+  Segment& segment = holding(request.from);
+  if (segment.size() == 0 && &segment == &active()) return Buffer();
+  const auto hint = std::find_if(hints_.begin(), hints_.end(), [&](const Hint& known) {
+    return known.offset == request.from && known.segment == &segment;
+  });
+  const bool exact = hint != hints_.end() || segment.base() == request.from;
+  uint64_t position = hint != hints_.end() ? hint->position : 0;
+  if (!exact) {
+    ASSIGN_OR_RETURN(position, segment.position_before(request.from));
+  }
+  ASSIGN_OR_RETURN(Segment::Slice slice, segment.read(request, position, exact, epochs));
+  // The bounds of the request allow nothing.
+  if (slice.bytes.empty()) return Buffer();
+  Hint& remembered = hint != hints_.end() ? *hint : hints_[next_hint_++ % hints_.size()];
+  remembered = {slice.next, &segment, slice.next_position};
+  return std::move(slice.bytes);
+}
+
+void SegmentList::erase(size_t from, size_t to) {
+  CHECK(from <= to && to <= size());
+  segments_.erase(segments_.begin() + static_cast<std::ptrdiff_t>(from),
+                  segments_.begin() + static_cast<std::ptrdiff_t>(to));
+  forget_positions();
+}
+
+void SegmentList::reopen(size_t index, uint64_t size) {
+  CHECK_LT(index + 1, segments_.size()) << "replacing the active segment";
+  segments_[index] = std::make_unique<Segment>(home_, segments_[index]->base(), size);
+  forget_positions();
+}
+
+}  // namespace barnabas::storage

@@ -1,0 +1,51 @@
+// The segments of one log in offset order, and the positions where its readers stopped. The last
+// segment is the active one.
+
+#pragma once
+
+#include <array>
+#include <memory>
+#include <vector>
+
+#include "storage/log/segment/segment.h"
+
+namespace barnabas::storage {
+
+class SegmentList {
+ public:
+  explicit SegmentList(const SegmentHome& home) : home_(home) {}
+  void recovered(std::vector<std::unique_ptr<Segment>> segments) {
+    segments_ = std::move(segments);
+  }
+
+  size_t size() const { return segments_.size(); }
+  Segment& operator[](size_t index) const { return *segments_[index]; }
+  Segment& active() const { return *segments_.back(); }
+  // The last segment that begins at or before `offset`; the first one if there is none.
+  size_t index_of(Offset offset) const;
+  Segment& holding(Offset offset) const { return *segments_[index_of(offset)]; }
+  uint64_t bytes() const;
+  // Advances `from` past closed segments that compaction has reduced to one empty batch.
+  Offset skip_emptied(Offset from) const;
+  absl::StatusOr<Buffer> read(const ReadRequest& request, const EpochCache& epochs) const;
+
+  void add(Offset base) { segments_.push_back(std::make_unique<Segment>(home_, base, 0)); }
+  void erase(size_t from, size_t to);
+  void reopen(size_t index, uint64_t size);  // after its files were replaced
+  void forget_positions() { hints_ = {}; }   // after a segment was truncated
+
+ private:
+  // Where a reader stopped: the next read of a sequential reader needs no index.
+  struct Hint {
+    Offset offset = kNoOffset;
+    const Segment* segment = nullptr;
+    uint64_t position = 0;
+  };
+
+  const SegmentHome& home_;
+  std::vector<std::unique_ptr<Segment>> segments_;
+  mutable std::array<Hint, 4> hints_;
+  mutable size_t next_hint_ = 0;
+};
+
+}  // namespace barnabas::storage
