@@ -1,5 +1,7 @@
 #include "broker/partition/replica/recovery_point.h"
 
+#include <glog/logging.h>
+
 #include "common/status.h"
 #include "kafka/records/batch.h"
 
@@ -15,6 +17,7 @@ CheckpointView RecoveryPoint::checkpoint(bool restart_pending) {
   out.recovery_point = std::min(replica_.core().high_watermark(), log().settled_end());
   // A crash during a log restart may leave any part of the old log.
   if (restart_pending) out.recovery_point = std::min(out.recovery_point, promised_);
+  CHECK_LE(out.recovery_point, log().durable_end()) << "recovery would trust unsynced records";
   out.valid = true;
   raise(out.recovery_point);
   return out;

@@ -213,6 +213,7 @@ absl::Status FollowerSync::truncate(Offset to, Outcome& outcome) {
   if (absl::Status status = log().truncate(to); !status.ok()) return status;
   reached("partition: a follower cut its log where it diverged");
   core_.truncated(log().end());
+  CHECK_LE(core_.high_watermark(), log().end());
   reported_.reset();
   producers_.log_truncated();
   outcome.dirty = true;
@@ -253,6 +254,7 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
       replica_.log_failed(status, "starting anew", outcome);
       return AfterFetch::kWait;
     }
+    CHECK(core_.role() == Role::kFollowing) << "only a follower copies batches";
     absl::StatusOr<storage::Appended> appended =
         log().append_as_follower(data.records, replica_.clock().wall());
     if (!appended.ok()) {

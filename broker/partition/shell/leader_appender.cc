@@ -202,6 +202,7 @@ bool LeaderAppender::awaits_repair(const kafka::BatchView& batch) {
 }
 
 ProduceAnswer LeaderAppender::write(std::string_view batch, Offset& end, Outcome& outcome) {
+  CHECK(core_.leading()) << "only the leader assigns offsets";
   const Instant now = replica_.clock().now();
   core_.before_append(log().end(), now);
   log().expect_reads(core_.high_watermark());

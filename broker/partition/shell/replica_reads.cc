@@ -1,5 +1,7 @@
 #include "broker/partition/shell/replica_reads.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <optional>
 
@@ -174,6 +176,7 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   const bool follower = args.replica.has_value();
   answer.high_watermark = core.high_watermark();
   answer.last_stable_offset = producers.last_stable();
+  CHECK_LE(answer.last_stable_offset, answer.high_watermark);
   answer.log_start = log.start();
   // A follower that ends in the deleted range has nothing to truncate that matters.
   const bool in_deleted = follower && replica.verified_data() && args.offset <= log.start();
@@ -268,7 +271,8 @@ bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableRe
 }
 
 ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& producers,
-                                     const ListOffsetsArgs& args, storage::ColdBytes* cold, Outcome& outcome) {
+                                     const ListOffsetsArgs& args, storage::ColdBytes* cold,
+                                     Outcome& outcome) {
   ListOffsetsAnswer answer;
   answer.error = replica.check_epoch(args.leader_epoch, args.any_replica);
   if (answer.error != ErrorCode::kNone) return answer;
