@@ -52,7 +52,7 @@ class DerivedState {
   int64_t lost_offsets_after(Offset offset) const;
   // Processes the skipped ranges that have since been repaired or deleted.
   absl::Status read_repaired(const storage::Log& log, WallTime now);
-  // `at`: the offset after the last applied batch. `committed` is as in Log::write_snapshot().
+  // `at`: the offset after the last applied batch. `committed` is as in SnapshotFiles::write().
   absl::Status write_snapshot(storage::Log& log, Offset at, Offset committed);
 
  private:

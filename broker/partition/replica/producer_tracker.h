@@ -41,7 +41,7 @@ class ProducerTracker {
   // Whether a patch from a replica that has compacted more, or less, may change which transactions
   // the log holds. `transactional`: the patch has batches of transactions.
   bool is_affected_by_patch(bool transactional) const;
-  // After such a patch, and Log::drop_snapshots(): reads the transactions from the whole log.
+  // After such a patch, and SnapshotFiles::drop_all(): reads the transactions from the whole log.
   absl::Status reread_transactions();
   // As Partition::restore_derived_files().
   absl::StatusOr<uint64_t> restore_files(Offset segment, bool whole_log);
