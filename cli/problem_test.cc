@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/output/problem_text.h"
+#include "client/text/json.h"
 
 namespace barnabas::cli {
 namespace {
@@ -17,7 +18,7 @@ TEST(Problem, HasFourPartsWithCodeAndNumber) {
 
 TEST(Problem, IsOneLineOfJsonWhereJsonWasAskedFor) {
   const Problem problem{ExitCode::kTimedOut, "x", "said \"no\"", "", "y"};
-  EXPECT_EQ(to_json(problem),
+  EXPECT_EQ(client::to_json(problem),
             R"({"error":{"exit":7,"tried":"x","came_back":"said \"no\"","cause":"","next":"y"}})");
 }
 

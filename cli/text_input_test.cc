@@ -7,7 +7,6 @@
 #include <sstream>
 
 #include "cli/framework/shell_line.h"
-#include "cli/output/json_text.h"
 #include "common/utf8.h"
 
 namespace barnabas::cli {

@@ -7,9 +7,9 @@
 #include "cli/output/data_text.h"
 #include "cli/output/duration.h"
 #include "cli/output/json_text.h"
-#include "cli/output/nearest.h"
 #include "cli/output/record_layout.h"
 #include "cli/output/table.h"
+#include "client/text/words.h"
 #include "common/utf8.h"
 
 namespace barnabas::cli {
@@ -55,17 +55,17 @@ TEST(Sizes, AreHumanised) {
 
 TEST(Nearest, IsTheWordWithTheFewestEdits) {
   const std::vector<std::string> verbs = {"status", "topic", "quorum", "produce", "consume"};
-  EXPECT_EQ(nearest("stauts", verbs), "status");
-  EXPECT_EQ(nearest("topics", verbs), "topic");
-  EXPECT_EQ(nearest("prodcue", verbs), "produce");
-  EXPECT_EQ(nearest("comsume", verbs), "consume");
+  EXPECT_EQ(client::nearest("stauts", verbs), "status");
+  EXPECT_EQ(client::nearest("topics", verbs), "topic");
+  EXPECT_EQ(client::nearest("prodcue", verbs), "produce");
+  EXPECT_EQ(client::nearest("comsume", verbs), "consume");
 }
 
 TEST(Nearest, IsNothingWhereNoWordIsNear) {
   const std::vector<std::string> verbs = {"status", "topic", "quorum"};
-  EXPECT_EQ(nearest("explode", verbs), "");
-  EXPECT_EQ(nearest("x", verbs), "");
-  EXPECT_EQ(nearest("-z", {"-k", "-q"}), "-k");  // one edit: worth naming
+  EXPECT_EQ(client::nearest("explode", verbs), "");
+  EXPECT_EQ(client::nearest("x", verbs), "");
+  EXPECT_EQ(client::nearest("-z", {"-k", "-q"}), "-k");  // one edit: worth naming
 }
 
 RecordView record() { return {"board", 2, 17, 1'700'000'000'000, "k", "v\tw", {}}; }
@@ -134,15 +134,13 @@ TEST(Data, IsTheSameInYamlAndInLines) {
 }
 
 TEST(Data, ObjectsAreWrittenFieldByField) {
-  EXPECT_EQ(JsonObject()
-                .add("text", "a\"b")
-                .add("number", int64_t{-5})
-                .add("flag", true)
-                .add_null("none")
-                .add_json("list", json_strings({"x", "y"}))
-                .text(),
+  EXPECT_EQ(json_text({{"text", "a\"b"},
+                       {"number", int64_t{-5}},
+                       {"flag", true},
+                       {"none", nullptr},
+                       {"list", std::vector<std::string>{"x", "y"}}}),
             R"({"text":"a\"b","number":-5,"flag":true,"none":null,"list":["x","y"]})");
-  EXPECT_EQ(JsonObject().text(), "{}");
+  EXPECT_EQ(json_text(Json::object()), "{}");
 }
 
 TEST(Layout, NamesItsFirstMistake) {
@@ -165,7 +163,7 @@ TEST(Position, IsStartEndACountAnOffsetOrATime) {
 }
 
 TEST(Json, EscapesWhatWouldEndAStringAndControlCharacters) {
-  EXPECT_EQ(json_string("a\"b\\c\n\t\r\x01z"), "\"a\\\"b\\\\c\\n\\t\\r\\u0001z\"");
+  EXPECT_EQ(client::json_string("a\"b\\c\n\t\r\x01z"), "\"a\\\"b\\\\c\\n\\t\\r\\u0001z\"");
 }
 
 TEST(Json, SaysWhereBytesAreNotText) {

@@ -5,9 +5,8 @@
 
 #include <algorithm>
 
-#include "cli/output/json_text.h"
-#include "cli/output/problem_text.h"
 #include "client/find_brokers.h"
+#include "client/text/json.h"
 #include "common/escape.h"
 #include "common/version.h"
 #include "console/access/credentials.h"
@@ -63,7 +62,7 @@ std::string cookie_name(const http::Request& request) {
 }  // namespace
 
 http::Response error_response(int status, const Problem& problem) {
-  http::Response response = json_response(status, cli::to_json(problem));
+  http::Response response = json_response(status, client::to_json(problem));
   // With Basic, the browser would show its own login dialog.
   if (status == 401) response.headers.emplace_back("WWW-Authenticate", "Cookie");
   return response;
@@ -115,11 +114,11 @@ void ApiService::run_on_worker(Work work, Respond respond) {
 }
 
 http::Response ApiService::describe_session(const Session* session) const {
-  cli::JsonObject object;
-  object.add("version", kVersion).add("read_only", options_.read_only);
-  object.add("needs_login", anonymous_ == nullptr);
-  object.add("user", session == nullptr ? "" : session->user());
-  return json_response(200, object.text());
+  Json object{{"version", kVersion},
+              {"read_only", options_.read_only},
+              {"needs_login", anonymous_ == nullptr},
+              {"user", session == nullptr ? "" : session->user()}};
+  return json_response(200, client::json_text(object));
 }
 
 client::WireCluster ApiService::connect_brokers(const Session& session,

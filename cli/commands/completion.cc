@@ -4,10 +4,11 @@
 
 #include <algorithm>
 
-#include "cli/commands/config/settings.h"
 #include "cli/commands/quorum/quorum_verbs.h"
 #include "cli/commands/table.h"
 #include "client/connection/error_advice.h"
+#include "client/health/health.h"
+#include "client/operations/settings.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {
@@ -81,7 +82,7 @@ std::vector<std::string> nodes(AdminClient& client) {
 
 std::vector<std::string> controllers(AdminClient& client) {
   std::vector<std::string> out;
-  const auto quorum = describe_quorum(client);
+  const auto quorum = client::describe_quorum(client);
   if (!quorum.ok()) return out;
   for (const auto* members :
        {&quorum.value().voters(), &quorum.value().learners(), &quorum.value().observers()}) {
@@ -117,9 +118,9 @@ std::vector<std::string> names(AdminClient& client, ClusterPort& brokers, Comple
     case Completion::Names::kBrokerKeys:
       return names_of(metadata::broker_keys());
     case Completion::Names::kAllKeys:
-      return all_keys();
+      return client::all_keys();
     case Completion::Names::kErrors: {
-      std::vector<std::string> out = all_keys();
+      std::vector<std::string> out = client::all_keys();
       for (const client::ErrorAdvice& advice : client::all_error_advice()) {
         out.emplace_back(kafka::error_name(advice.code));
       }

@@ -4,9 +4,9 @@
 
 #include <set>
 
-#include "cli/commands/config/settings.h"
 #include "cli/commands/testing/verb_test.h"
 #include "client/connection/error_advice.h"
+#include "client/operations/settings.h"
 
 namespace barnabas::cli {
 namespace {
@@ -57,7 +57,7 @@ class ConfigVerbs : public VerbTest {
       told.set_type(resource.type());
       told.set_name(resource.name());
       for (const proto::ConfigChange& change : resource.changes()) {
-        if (find_key(change.key()) == nullptr) {
+        if (client::find_key(change.key()) == nullptr) {
           told.mutable_error()->set_code(40);
           told.mutable_error()->set_message("There is no key " + change.key() + ".");
         } else if (!request.validate_only()) {

@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 
 #include "cli/commands/doctor/doctor_recovery.h"
-#include "cli/commands/health.h"
 #include "cli/commands/testing/verb_test.h"
+#include "client/health/health.h"
 
 namespace barnabas::cli {
 namespace {
@@ -23,11 +23,11 @@ class ElectionVerbs : public VerbTest {
 };
 
 TEST_F(ElectionVerbs, StatusNamesAWaitingElectionAndBothWaysToEndIt) {
-  const Health health = judge(cluster(R"(
+  const client::Health health = client::judge(cluster(R"(
       brokers { id: 1 state: "running" } leaderless: 1
       waiting_elections {
         count: 1 first { topic: "orders" partition: 4 running: 1 absent: 2 absent: 3 } })"),
-                              nullptr);
+                                              nullptr);
   EXPECT_EQ(health.level, kStatusDegraded);
   EXPECT_THAT(health.reasons, Contains(AllOf(HasSubstr("1 partition waits for a second replica"),
                                              HasSubstr("start broker 2 or 3"),
@@ -37,7 +37,7 @@ TEST_F(ElectionVerbs, StatusNamesAWaitingElectionAndBothWaysToEndIt) {
 TEST_F(ElectionVerbs, StatusIsDegradedWhileABrokerKeepsTruncatedRecords) {
   const auto& kept =
       cluster(R"(brokers { id: 2 state: "running" kept_replicas: 1 kept_tails: 1 })");
-  const Health health = judge(kept, nullptr);
+  const client::Health health = client::judge(kept, nullptr);
   EXPECT_EQ(health.level, kStatusDegraded);
   EXPECT_THAT(health.reasons, Contains(HasSubstr("broker 2 has set aside records of 1 log")));
   EXPECT_TRUE(advise_kept_replicas(kept).empty());

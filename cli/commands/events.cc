@@ -7,8 +7,8 @@
 
 #include "cli/commands/table.h"
 #include "cli/output/duration.h"
-#include "cli/output/message_json.h"
 #include "cli/output/record_layout.h"
+#include "client/text/message_json.h"
 
 namespace barnabas::cli {
 namespace {
@@ -38,9 +38,11 @@ std::string event_line(const proto::Event& event) {
 void print_event(const Output& output, const proto::Event& event) {
   if (output.format == Format::kYaml) {
     output.out << "---\n";
-    output.print_data(message_json(event));
+    output.print_data(client::message_json(event));
   } else {
-    output.out << (output.data() ? message_json(event) : event_line(event)) << '\n';
+    output.out << (output.data() ? client::json_text(client::message_json(event))
+                                 : event_line(event))
+               << '\n';
   }
 }
 
@@ -77,7 +79,7 @@ int list_events(const Context& context, const EventsOptions& options) {
     more = page.more();
   }
   all.set_next_page_token(next.page_token());
-  if (one_document) output.print_data(message_json(all), "events");
+  if (one_document) output.print_data(client::message_json(all), "events");
   return 0;
 }
 

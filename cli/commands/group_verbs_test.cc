@@ -2,9 +2,9 @@
 
 #include "cli/commands/group/group_verbs.h"
 
-#include "cli/commands/group/group_facts.h"
 #include "cli/commands/testing/verb_test.h"
 #include "cli/commands/topic/topic_verbs.h"
+#include "client/operations/group_facts.h"
 
 namespace barnabas::cli {
 namespace {
@@ -77,25 +77,25 @@ TEST_F(GroupVerbs, LagIsRecordsAndTheAgeOfTheFirstOneThatIsUnread) {
   expect_golden("group_lag", [&](const Output& output) {
     return group_lag(brokers, output, {{"readers", "idle"}}, kNow);
   });
-  const auto facts = gather(brokers, {"readers"}, kNow).value().front();
+  const auto facts = client::gather(brokers, {"readers"}, kNow).value().front();
   EXPECT_EQ(facts.lag(), 60);
   EXPECT_EQ(facts.lag_ms(), 100'000);
   ASSERT_EQ(facts.partitions.size(), 3U);
   EXPECT_EQ(facts.partitions[1].lag, 0);
   EXPECT_EQ(facts.partitions[1].lag_ms, 0);
-  EXPECT_EQ(facts.partitions[2].lag, kUnknown);  // assigned, and nothing committed yet
+  EXPECT_EQ(facts.partitions[2].lag, client::kUnknown);  // assigned, and nothing committed yet
 }
 
 TEST_F(GroupVerbs, LagCountsOnlyWhatCanStillBeRead) {
-  const auto facts = gather(brokers, {"idle"}, kNow).value().front();
+  const auto facts = client::gather(brokers, {"idle"}, kNow).value().front();
   EXPECT_EQ(facts.partitions[0].lag, 90);
   EXPECT_EQ(facts.partitions[0].lag_ms, 600'000);
   EXPECT_EQ(facts.partitions[1].code, 3);
-  EXPECT_EQ(facts.partitions[1].lag, kUnknown);
+  EXPECT_EQ(facts.partitions[1].lag, client::kUnknown);
 }
 
 TEST_F(GroupVerbs, GroupsAtDifferentPlacesOfOnePartitionHaveEachTheirOwnAge) {
-  const auto facts = gather(brokers, {"readers", "idle"}, kNow).value();
+  const auto facts = client::gather(brokers, {"readers", "idle"}, kNow).value();
   EXPECT_EQ(facts[0].partitions[0].lag_ms, 100'000);
   EXPECT_EQ(facts[1].partitions[0].lag_ms, 600'000);
 }

@@ -3,8 +3,8 @@
 
 #include "cli/commands/doctor/doctor_moves.h"
 #include "cli/commands/moves/move_options.h"
-#include "cli/commands/moves/replication_factor.h"
 #include "cli/commands/testing/verb_test.h"
+#include "client/operations/replication_factor.h"
 
 namespace barnabas::cli {
 namespace {
@@ -30,13 +30,13 @@ class MoveVerbsTest : public VerbTest {
 };
 
 TEST(MoveRates, HaveDecimalAndBinaryUnits) {
-  EXPECT_EQ(parse_rate("500"), 500);
-  EXPECT_EQ(parse_rate("50MB"), 50'000'000);
-  EXPECT_EQ(parse_rate("50m"), 50'000'000);
-  EXPECT_EQ(parse_rate("1.5KiB/s"), 1536);
-  EXPECT_EQ(parse_rate("off"), 0);
+  EXPECT_EQ(client::parse_rate("500"), 500);
+  EXPECT_EQ(client::parse_rate("50MB"), 50'000'000);
+  EXPECT_EQ(client::parse_rate("50m"), 50'000'000);
+  EXPECT_EQ(client::parse_rate("1.5KiB/s"), 1536);
+  EXPECT_EQ(client::parse_rate("off"), 0);
   for (const char* bad : {"", "MB", "-1", "0.1", "5iB", "5TB", "nan", "inf", "1e30", "5 Mbit"}) {
-    EXPECT_EQ(parse_rate(bad), std::nullopt) << bad;
+    EXPECT_EQ(client::parse_rate(bad), std::nullopt) << bad;
   }
 }
 
@@ -112,9 +112,11 @@ TEST(ReplicationFactor, NewReplicasGoToOtherRacksAndLaggingOnesAreRemovedFirst) 
   partitions[0].add_replicas(2);
   partitions[0].add_replicas(1);
   partitions[0].add_in_sync(1);
-  EXPECT_THAT(*with_replication_factor(partitions, cluster, 3), ElementsAre(ElementsAre(2, 1, 4)));
-  EXPECT_THAT(*with_replication_factor(partitions, cluster, 1), ElementsAre(ElementsAre(1)));
-  EXPECT_EQ(with_replication_factor(partitions, cluster, 5), std::nullopt);
+  EXPECT_THAT(*client::with_replication_factor(partitions, cluster, 3),
+              ElementsAre(ElementsAre(2, 1, 4)));
+  EXPECT_THAT(*client::with_replication_factor(partitions, cluster, 1),
+              ElementsAre(ElementsAre(1)));
+  EXPECT_EQ(client::with_replication_factor(partitions, cluster, 5), std::nullopt);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include "cli/commands/quorum/quorum_verbs.h"
 
 #include "cli/commands/testing/verb_test.h"
+#include "client/health/health.h"
 
 namespace barnabas::cli {
 namespace {
@@ -142,7 +143,7 @@ TEST_F(QuorumVerbs, WhoKnowsOfALeaderIsPreferredToWhoDoesNot) {
         return std::make_unique<Leaderless>();
       },
       patience, "0123456789abcdef", Milliseconds(1000));
-  const auto seen = describe_quorum(two);
+  const auto seen = client::describe_quorum(two);
   ASSERT_TRUE(seen.ok());
   EXPECT_EQ(seen.value().leader(), 2);
 }
@@ -153,7 +154,7 @@ TEST_F(QuorumVerbs, TheLeaderIsFoundBehindARemovedControllerThatNamesAFormerOne)
     quorum().set_answered_by(ask == 1 ? 4 : ask == 2 ? 3 : 2);
     quorum().set_leader(ask == 1 ? 3 : 2);
   };
-  const auto seen = describe_quorum(client);
+  const auto seen = client::describe_quorum(client);
   ASSERT_TRUE(seen.ok());
   EXPECT_EQ(seen.value().answered_by(), 2);
 }

@@ -9,33 +9,17 @@
 #include <set>
 #include <string>
 
-#include "cli/commands/doctor/doctor_conditions.h"
-#include "cli/commands/health.h"
-#include "cli/commands/quorum/quorum_verbs.h"
 #include "cli/commands/table.h"
 #include "cli/output/duration.h"
-#include "cli/output/json_text.h"
-#include "cli/output/message_json.h"
 #include "cli/output/table.h"
 #include "client/find_brokers.h"
+#include "client/health/health.h"
 
 namespace barnabas::cli {
 namespace {
 
 using client::address_of;
 using client::without_name;
-
-void print_json(const Output& output, const Health& health,
-                const proto::DescribeClusterAnswer* cluster,
-                const proto::DescribeQuorumAnswer* quorum) {
-  output.print_data(JsonObject()
-                        .add("verdict", health.word())
-                        .add_json("reasons", json_strings(health.reasons))
-                        .add_json("warnings", json_strings(health.warnings))
-                        .add_json("cluster", cluster == nullptr ? "null" : message_json(*cluster))
-                        .add_json("quorum", quorum == nullptr ? "null" : message_json(*quorum))
-                        .text());
-}
 
 // How much of the disk is taken, by whomever.
 std::string disk_text(const proto::BrokerView& broker) {
@@ -44,7 +28,7 @@ std::string disk_text(const proto::BrokerView& broker) {
   return absl::StrCat((total - broker.disk_free_bytes()) * 100 / total, "%");
 }
 
-std::string verdict(const Output& output, const Health& health) {
+std::string verdict(const Output& output, const client::Health& health) {
   return output.painted(health.word(), health.level == 0   ? kGreen
                                        : health.level == 1 ? kYellow
                                                            : kRed);
@@ -157,42 +141,25 @@ void print_moves(const Output& output, const proto::DescribeClusterAnswer& clust
   }
 }
 
-// Without an active controller records still flow, and nobody can say how the partitions are.
-int without_cluster(const Output& output, const Problem& problem,
-                    const Result<proto::DescribeQuorumAnswer>& quorum) {
-  // A refused caller has learned nothing about the cluster's health.
-  if (problem.exit == ExitCode::kUnauthorised) return output.fail(problem);
-  Health health;
-  const bool silent = !quorum.ok();
-  health.level = silent ? kStatusDown : kStatusDegraded;
-  health.reasons.emplace_back(silent ? "no controller answers" : "no controller is active");
-  if (output.data()) {
-    print_json(output, health, nullptr, quorum.ok() ? &quorum.value() : nullptr);
-  } else if (!output.quiet) {
-    output.out << "cluster " << verdict(output, health) << ": "
-               << absl::StrJoin(health.reasons, "; ") << '\n';
-  }
-  if (!output.data()) output.fail(silent ? quorum.problem() : problem);
-  return health.level;
-}
-
 }  // namespace
 
 int status(AdminClient& client, const Output& output) {
-  const auto quorum = describe_quorum(client);
-  if (!quorum.ok()) return without_cluster(output, quorum.problem(), quorum);
-  proto::AdminRequest request;
-  request.mutable_describe_cluster();
-  const auto answer = client.call(std::move(request), "ask for the state of the cluster");
-  if (!answer.ok()) return without_cluster(output, answer.problem(), quorum);
-  proto::DescribeClusterAnswer cluster = answer.value().describe_cluster();
-  std::sort(cluster.mutable_brokers()->begin(), cluster.mutable_brokers()->end(),
-            [](const auto& a, const auto& b) { return a.id() < b.id(); });
-  const Health health = judge(cluster, &quorum.value(), ask_each_voter(client, quorum.value()));
+  const auto found = client::cluster_status(client);
+  if (!found.ok()) return output.fail(found.problem());
+  const auto& [health, quorum, described, problem] = found.value();
   if (output.data()) {
-    print_json(output, health, &cluster, &quorum.value());
+    output.print_data(client::status_json(found.value()));
     return health.level;
   }
+  if (!described.has_value()) {
+    if (!output.quiet) {
+      output.out << "cluster " << verdict(output, health) << ": "
+                 << absl::StrJoin(health.reasons, "; ") << '\n';
+    }
+    output.fail(*problem);
+    return health.level;
+  }
+  const proto::DescribeClusterAnswer& cluster = *described;
   if (output.quiet) {
     output.out << health.word() << '\n';
     return health.level;

@@ -11,7 +11,7 @@ namespace {
 
 int version(const Output& output) {
   if (output.data()) {
-    output.print_data(JsonObject().add("name", "barnabas").add("version", kVersion).text());
+    output.print_data(Json{{"name", "barnabas"}, {"version", kVersion}});
   } else {
     output.out << "barnabas " << kVersion << '\n';
   }

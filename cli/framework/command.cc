@@ -17,4 +17,10 @@ void Command::pairs(const char* names, const char* label,
   validate([label, &words, &target](const Input&) { return parse_pairs(label, words, target); });
 }
 
+Option& topics_option(Command& command, std::vector<TopicChoice>& topics, const char* help) {
+  auto& words = command.store<std::vector<std::string>>();
+  command.validate([&](const Input&) { return client::parse_choices(words, topics); });
+  return command.option("--topic", words, help);
+}
+
 }  // namespace barnabas::cli

@@ -149,4 +149,7 @@ class Command {
   std::vector<Validator> validators_;
 };
 
+// Declares --topic TOPIC[:PARTITION,...], which may be repeated.
+Option& topics_option(Command& command, std::vector<TopicChoice>& topics, const char* help);
+
 }  // namespace barnabas::cli

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "cli/framework/grammar.h"
-#include "cli/output/nearest.h"
+#include "client/text/words.h"
 
 namespace barnabas::cli {
 namespace {
@@ -26,10 +26,11 @@ Problem unknown_word(const CLI::App* app, const std::string& word) {
       candidates.push_back(verb->get_name());
     }
   }
-  const std::string meant = nearest(word, candidates);
+  const std::string meant = client::nearest(word, candidates);
   const std::string path = path_of(app);
   return usage_problem(
-      absl::StrCat(path, " has no ", is_flag ? "flag " : "verb ", word), cause_of_unknown(meant),
+      absl::StrCat(path, " has no ", is_flag ? "flag " : "verb ", word),
+      client::cause_of_unknown(meant),
       meant.empty() ? absl::StrCat(path, " --help") : absl::StrCat(path, " ", meant));
 }
 

@@ -11,8 +11,20 @@
 
 #include "cli/output/output.h"
 #include "client/connection/connection_settings.h"
+#include "client/operations/arguments.h"
 
 namespace barnabas::cli {
+
+using client::key_value;
+using client::parse_choice;
+using client::parse_duration;
+using client::parse_pairs;
+using client::parse_place;
+using client::parse_position;
+using client::parse_time;
+using client::Position;
+using client::TopicChoice;
+using client::usage_problem;
 
 struct CommonOptions {
   Format format = Format::kTable;
@@ -26,34 +38,5 @@ struct CommonOptions {
   // For `profile add`: --command-config, then the addresses that were typed, then -X.
   std::vector<std::pair<std::string, std::string>> given_properties;
 };
-
-// Where to start reading, or to set a group.
-struct Position {
-  enum class Kind { kStart, kEnd, kLast, kOffset, kTime, kShift };
-  Kind kind = Kind::kEnd;
-  // Records before the end, offset, milliseconds since 1970, or how far from where it is now.
-  int64_t value = 0;
-};
-
-// "board" or "board:0,3".
-struct TopicChoice {
-  std::string topic;
-  std::vector<int32_t> partitions;  // empty: all
-};
-
-// "start", "end", "-10", "1200", "@2026-11-20T14:00", "@-5m".
-std::optional<Position> parse_position(std::string_view text, int64_t now_ms);
-
-// "key=value"; nothing without a key.
-std::optional<std::pair<std::string, std::string>> key_value(const std::string& text);
-Problem usage_problem(std::string came_back, std::string cause, std::string next);
-
-// These parse the value of a flag into `out`, or return a usage problem.
-std::optional<Problem> parse_pairs(const char* flag, const std::vector<std::string>& words,
-                                   std::vector<std::pair<std::string, std::string>>& out);
-// With `shifts`, -10 and +10 are relative to the current offset.
-std::optional<Problem> parse_place(const char* flag, const std::string& word, int64_t now_ms,
-                                   bool shifts, Position& out);
-std::optional<Problem> parse_choice(const std::string& word, TopicChoice& out);
 
 }  // namespace barnabas::cli

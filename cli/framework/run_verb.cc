@@ -6,11 +6,11 @@
 
 #include "cli/framework/confirm.h"
 #include "cli/framework/watch.h"
-#include "cli/output/nearest.h"
 #include "cli/output/still_trying.h"
 #include "client/admin_grpc.h"
 #include "client/find_brokers.h"
 #include "client/kafka_admin/wire_cluster.h"
+#include "client/text/words.h"
 
 namespace barnabas::cli {
 
@@ -76,7 +76,7 @@ std::string nearest_topic(AdminClient& client, const std::string& name) {
     if (topic.name() == name) return "";  // it is there: a partition is not
     names.push_back(topic.name());
   }
-  return nearest(name, names);
+  return client::nearest(name, names);
 }
 
 int64_t wall_ms() {

@@ -18,28 +18,22 @@ namespace {
 
 constexpr char kLogDirsPurpose[] = "Show the usage of the brokers' log directories.";
 
-std::string partition_json(std::string_view topic,
-                           const kafka::DescribeLogDirsResponse::DescribeLogDirsPartition& in) {
-  return absl::StrCat(
-      "{\"partition\":", json_string(absl::StrCat(std::string(topic), "-", in.partition_index)),
-      ",\"size\":", in.partition_size, ",\"offsetLag\":", in.offset_lag,
-      ",\"isFuture\":", in.is_future_key ? "true" : "false", "}");
-}
-
 // `topics`: only these; empty: all.
-std::string directory_json(const kafka::DescribeLogDirsResponse::DescribeLogDirsResult& in,
-                           const std::set<std::string>& topics) {
-  std::vector<std::string> partitions;
+Json directory_json(const kafka::DescribeLogDirsResponse::DescribeLogDirsResult& in,
+                    const std::set<std::string>& topics) {
+  std::vector<Json> partitions;
   for (const auto& topic : in.topics) {
     if (!topics.empty() && !topics.contains(std::string(topic.name))) continue;
     for (const auto& partition : topic.partitions) {
-      partitions.push_back(partition_json(topic.name, partition));
+      partitions.push_back(client::packed(
+          {{"partition", absl::StrCat(std::string(topic.name), "-", partition.partition_index)},
+           {"size", partition.partition_size},
+           {"offsetLag", partition.offset_lag},
+           {"isFuture", partition.is_future_key}}));
     }
   }
-  const std::string error =
-      in.error_code == 0 ? "null" : json_string(exception_class(in.error_code));
-  return absl::StrCat("{\"partitions\":[", absl::StrJoin(partitions, ","), "],\"error\":", error,
-                      ",\"logDir\":", json_string(in.log_dir), "}");
+  const Json error = in.error_code == 0 ? Json() : Json(exception_class(in.error_code));
+  return {{"partitions", std::move(partitions)}, {"error", error}, {"logDir", in.log_dir}};
 }
 
 absl::Status run_log_dirs(const Arguments& arguments, Streams streams) {
@@ -67,20 +61,20 @@ absl::Status run_log_dirs(const Arguments& arguments, Streams streams) {
   kafka::DescribeLogDirsRequest request;
   request.topics.reset();
   streams.out << "Querying brokers for log directories information\n";
-  std::vector<std::string> answers;
+  std::vector<Json> answers;
   for (const int32_t broker : brokers) {
     const auto answer =
         (*cluster)->pool().ask_broker<kafka::DescribeLogDirsResponse>(broker, request);
     if (!answer.ok()) return answer.status();
-    std::vector<std::string> directories;
+    std::vector<Json> directories;
     for (const auto& directory : answer->body.results) {
       directories.push_back(directory_json(directory, topics));
     }
-    answers.push_back(absl::StrCat("{\"broker\":", broker, ",\"logDirs\":[",
-                                   absl::StrJoin(directories, ","), "]}"));
+    answers.push_back(client::packed({{"broker", broker}, {"logDirs", std::move(directories)}}));
   }
   streams.out << "Received log directory information from brokers " << absl::StrJoin(brokers, ",")
-              << "\n{\"brokers\":[" << absl::StrJoin(answers, ",") << "],\"version\":1}\n";
+              << '\n'
+              << json_text({{"brokers", std::move(answers)}, {"version", 1}}) << '\n';
   return absl::OkStatus();
 }
 

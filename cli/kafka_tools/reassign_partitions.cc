@@ -27,17 +27,14 @@ std::string dashed_list(const Assignments& partitions) {
 const char* plural_s(size_t count) { return count == 1 ? "" : "s"; }
 
 std::string assignment_json(const Assignments& assignments) {
-  std::vector<std::string> entries;
+  std::vector<Json> entries;
   for (const auto& [id, replicas] : assignments) {
-    entries.push_back(
-        JsonObject()
-            .add("topic", id.topic)
-            .add("partition", id.partition)
-            .add_json("replicas", "[" + absl::StrJoin(replicas, ",") + "]")
-            .add_json("log_dirs", json_strings(std::vector<std::string>(replicas.size(), "any")))
-            .text());
+    entries.push_back(Json{{"topic", id.topic},
+                           {"partition", id.partition},
+                           {"replicas", replicas},
+                           {"log_dirs", std::vector<std::string>(replicas.size(), "any")}});
   }
-  return JsonObject().add("version", 1).add_json("partitions", json_list(entries)).text();
+  return json_text({{"version", 1}, {"partitions", std::move(entries)}});
 }
 
 class ReassignTool {

@@ -7,6 +7,7 @@
 #include <iostream>
 
 #include "cli/output/data_text.h"
+#include "client/text/json.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {
@@ -20,8 +21,12 @@ int Output::fail(const Problem& problem) const {
     }
     return fail(told);
   }
-  err << (data() ? to_json(problem) + "\n" : to_text(problem)) << std::flush;
+  err << (data() ? client::to_json(problem) + "\n" : to_text(problem)) << std::flush;
   return static_cast<int>(problem.exit);
+}
+
+void Output::print_data(const Json& data, const char* list) const {
+  print_data(client::json_text(data), list);
 }
 
 void Output::print_data(const std::string& json, const char* list) const {
@@ -45,10 +50,6 @@ void Output::note(const std::string& text) const {
 std::string Output::painted(const std::string& text, const char* colour_code) const {
   const std::string safe = escape_text(text, "\n");
   return colour ? std::string("\033[") + colour_code + "m" + safe + "\033[0m" : safe;
-}
-
-std::string counted(int64_t n, const char* one, const char* many) {
-  return std::to_string(n) + " " + (n == 1 ? one : many);
 }
 
 Output terminal_output(Format format, bool quiet, bool headers) {

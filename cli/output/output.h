@@ -6,13 +6,18 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <nlohmann/json_fwd.hpp>
 #include <ostream>
 #include <string>
 
 #include "cli/output/problem_text.h"
 #include "cli/output/table.h"
+#include "client/text/words.h"
 
 namespace barnabas::cli {
+
+using client::counted;
+using Json = nlohmann::ordered_json;
 
 // kWide: a table with everything in it, nothing shortened and no number rounded.
 enum class Format { kTable, kWide, kJson, kYaml, kJsonl };
@@ -33,7 +38,8 @@ struct Output {
   bool wide() const { return format == Format::kWide; }
   // Prints a verb's whole data in the form that was asked for; jsonl has a line for each element
   // of its field `list`.
-  void print_data(const std::string& json, const char* list = "") const;
+  void print_data(const Json& data, const char* list = "") const;
+  void print_data(const std::string& json, const char* list = "") const;  // JSON text
   void print(const Table& table) const;
   // Prints it where and how it belongs; returns its exit code.
   int fail(const Problem& problem) const;
@@ -44,9 +50,6 @@ struct Output {
 
 // For the process: stdout and stderr as they are.
 Output terminal_output(Format format, bool quiet, bool headers = true);
-
-// "1 partition", "3 partitions"
-std::string counted(int64_t n, const char* one, const char* many);
 
 inline constexpr const char* kGreen = "32";
 inline constexpr const char* kYellow = "33";

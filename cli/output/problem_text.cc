@@ -2,7 +2,6 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "cli/output/json_text.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {
@@ -14,13 +13,6 @@ std::string to_text(const Problem& problem) {
                       "\n  came back: ", escape_text(problem.came_back, keep),
                       "\n  cause:     ", escape_text(problem.cause, keep),
                       "\n  next:      ", escape_text(problem.next, keep), "\n");
-}
-
-std::string to_json(const Problem& problem) {
-  return absl::StrCat(
-      "{\"error\":{\"exit\":", static_cast<int>(problem.exit),
-      ",\"tried\":", json_string(problem.tried), ",\"came_back\":", json_string(problem.came_back),
-      ",\"cause\":", json_string(problem.cause), ",\"next\":", json_string(problem.next), "}}");
 }
 
 }  // namespace barnabas::cli

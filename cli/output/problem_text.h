@@ -1,4 +1,4 @@
-// Formats a Problem for stderr, as text or as one JSON object.
+// Formats a Problem for stderr, as text.
 
 #pragma once
 
@@ -20,6 +20,5 @@ using client::problem_of;
 using client::Result;
 
 std::string to_text(const Problem& problem);
-std::string to_json(const Problem& problem);  // one line, no line break
 
 }  // namespace barnabas::cli

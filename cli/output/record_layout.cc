@@ -1,11 +1,13 @@
 #include "cli/output/record_layout.h"
 
+#include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 #include <absl/time/time.h>
 
 #include "cli/output/duration.h"
-#include "cli/output/json_text.h"
+#include "client/text/json.h"
 #include "common/escape.h"
+#include "common/utf8.h"
 
 namespace barnabas::cli {
 namespace {
@@ -120,17 +122,24 @@ std::string laid_out(std::string_view layout, const RecordView& record, bool for
   return out;
 }
 
+std::string json_bytes_field(std::string_view name, std::optional<std::string_view> bytes) {
+  using client::json_string;
+  if (!bytes.has_value()) return json_string(name) + ":null";
+  if (is_utf8(*bytes)) return json_string(name) + ":" + json_string(*bytes);
+  const std::string encoded = absl::Base64Escape(absl::string_view(bytes->data(), bytes->size()));
+  return json_string(std::string(name) + "_base64") + ":" + json_string(encoded);
+}
+
 std::string record_json(const RecordView& record) {
-  std::string out =
-      absl::StrCat("{\"topic\":", json_string(record.topic), ",\"partition\":", record.partition,
-                   ",\"offset\":", record.offset, ",\"timestamp_ms\":", record.timestamp_ms, ",");
-  absl::StrAppend(&out, record.key ? json_bytes_field("key", *record.key) : "\"key\":null", ",");
-  absl::StrAppend(&out, record.value ? json_bytes_field("value", *record.value) : "\"value\":null",
-                  ",\"headers\":[");
+  std::string out = absl::StrCat("{\"topic\":", client::json_string(record.topic),
+                                 ",\"partition\":", record.partition, ",\"offset\":", record.offset,
+                                 ",\"timestamp_ms\":", record.timestamp_ms, ",");
+  absl::StrAppend(&out, json_bytes_field("key", record.key), ",");
+  absl::StrAppend(&out, json_bytes_field("value", record.value), ",\"headers\":[");
   const char* comma = "";
   for (const auto& [name, value] : record.headers) {
     absl::StrAppend(&out, comma, "{", json_bytes_field("key", name), ",",
-                    value ? json_bytes_field("value", *value) : "\"value\":null", "}");
+                    json_bytes_field("value", value), "}");
     comma = ",";
   }
   return out + "]}";

@@ -31,6 +31,9 @@ std::string check_layout(std::string_view layout);
 // `layout` has been checked. An absent key or value prints as nothing. `for_terminal` escapes the
 // control characters of each field, except line feeds and tabs.
 std::string laid_out(std::string_view layout, const RecordView& record, bool for_terminal = false);
+// `"name":"text"`, `"name":null`, or `"name_base64":"..."` if the bytes are not UTF-8.
+std::string json_bytes_field(std::string_view name, std::optional<std::string_view> bytes);
+// Written without a Json tree, since this runs for each consumed record.
 std::string record_json(const RecordView& record);
 
 // "2026-11-20T14:00:05.250Z"; "-" for a time that is not known.

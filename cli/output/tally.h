@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include <optional>
+
 #include "cli/output/output.h"
 
 namespace barnabas::cli {
@@ -15,6 +17,11 @@ class Tally {
   void failed(const Problem& problem) {
     output_.fail(problem);
     if (failed_++ == 0) first_ = problem.exit;
+  }
+  // Returns true if there is no problem.
+  bool add(const std::optional<Problem>& problem) {
+    problem.has_value() ? failed(*problem) : done();
+    return !problem.has_value();
   }
   int exit() const {
     if (failed_ == 0) return static_cast<int>(ExitCode::kOk);

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cli/commands/acl/cluster_acls.h"
+#include "client/acls/cluster_acls.h"
 #include "client/connection/security_settings.h"
 #include "client/connection/tls_client.h"
 #include "kafka/errors.h"
@@ -74,7 +74,7 @@ client::Result<client::ConnectionSettings> without_credentials(
 }
 
 std::optional<Problem> check_login(client::AdminClient& controllers, client::ClusterPort& brokers) {
-  const auto stored = cli::read_acls(controllers, {.resource = acl::Resource::kCluster});
+  const auto stored = client::read_acls(controllers, {.resource = acl::Resource::kCluster});
   if (!stored.ok()) {
     // Only an authenticated user gets as far as the authorizer.
     if (is_cluster_denial(stored.problem())) return std::nullopt;
@@ -83,7 +83,7 @@ std::optional<Problem> check_login(client::AdminClient& controllers, client::Clu
     return problem;
   }
   if (stored.value().controller.enabled) return std::nullopt;
-  const auto access = cli::read_broker_access(controllers, brokers);
+  const auto access = client::read_broker_access(controllers, brokers);
   if (!access.ok() && !is_cluster_denial(access.problem())) return access.problem();
   if (access.ok() && access.value().empty()) {
     return Problem{ExitCode::kPrecondition, "log in", "no broker is running",

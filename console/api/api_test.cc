@@ -55,7 +55,7 @@ TEST(Paging, APageBeyondTheEndIsTheLastOne) {
   Paging paging(params);
   std::vector<int> rows = {1, 2, 3, 4, 5};
   EXPECT_THAT(paging.select(rows), ElementsAre(5));
-  EXPECT_EQ(paging.json({}).text(), R"({"total":5,"page":3,"page_size":2,"rows":[]})");
+  EXPECT_EQ(paging.json({}), R"({"total":5,"page":3,"page_size":2,"rows":[]})");
   rows.clear();
   EXPECT_TRUE(paging.select(rows).empty());
   EXPECT_TRUE(paging.matches("Orders"));

@@ -1,188 +1,351 @@
-// Runs a `barnabas` command in this process, so the console has the CLI's checks and advice:
+// The operations that the pages share with the CLI. They have the CLI's names and options:
 //
 //   {"command": "topic create", "names": ["orders"], "--partitions": 3}
 //
-// No command line is parsed. Values go straight into the command's options, and only into those
-// that kAllowedCommands lists, so a request cannot name a file or other credentials.
+// The response is {"result": what the CLI prints as JSON, "notes": [...]}.
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
-#include <set>
-#include <sstream>
 
-#include "cli/commands/table.h"
-#include "cli/output/json_text.h"
+#include "client/acls/changes.h"
+#include "client/acls/decisions.h"
 #include "client/admin_grpc.h"
-#include "console/api/routes.h"
+#include "client/health/health.h"
+#include "client/operations/configs.h"
+#include "client/operations/moves.h"
+#include "client/operations/share_groups.h"
+#include "client/operations/topics.h"
+#include "client/operations/transactions.h"
+#include "client/operations/users.h"
+#include "client/text/message_json.h"
+#include "common/escape.h"
+#include "console/api/command_options.h"
 
 namespace barnabas::console {
 namespace {
 
-enum class Effect {
-  kReads,
-  kChanges,
-  kChangesWithExecute,  // a preview without --execute
-};
+using Response = client::Result<std::string>;
+using Notes = std::vector<std::string>;
 
-struct AllowedCommand {
-  const char* name;
-  void (*define)(cli::Command&);
-  Effect effect;
-  // Separated by spaces. "!" marks an option that a request must have.
-  const char* options;
-  const char* fixed_flags = "";  // always set
-};
-
-constexpr AllowedCommand kAllowedCommands[] = {
-    {"status", cli::define_status, Effect::kReads, ""},
-    {"config describe", cli::define_config_describe, Effect::kReads, "--topic --group --node"},
-    {"config set", cli::define_config_set, Effect::kChanges, "--topic --group changes --unset"},
-    {"topic create", cli::define_topic_create, Effect::kChanges,
-     "names --partitions --replicas --config"},
-    {"topic add-partitions", cli::define_topic_add_partitions, Effect::kChanges,
-     "topic --partitions"},
-    {"topic delete", cli::define_topic_delete, Effect::kChanges, "topics"},
-    {"group seek", cli::define_group_seek, Effect::kChangesWithExecute,
-     "group --topic --to --execute"},
-    {"group delete", cli::define_group_delete, Effect::kChanges, "groups"},
-    {"share reset", cli::define_share_reset, Effect::kChangesWithExecute,
-     "group --topic --to --execute"},
-    {"share delete", cli::define_share_delete, Effect::kChanges, "group"},
-    {"txn describe", cli::define_txn_describe, Effect::kReads, "ids"},
-    {"txn find-hanging", cli::define_txn_find_hanging, Effect::kReads, ""},
-    {"txn abort", cli::define_txn_abort, Effect::kChanges, "id --topic --start-offset"},
-    {"partition move", cli::define_partition_move, Effect::kChanges,
-     "topic --to --replication-factor --throttle --cancel", "--no-wait"},
-    {"balance --plan", cli::define_balance, Effect::kReads, "", "--plan"},
-    {"balance", cli::define_balance, Effect::kChanges, "--throttle --cancel", "--yes --no-wait"},
-    // Without a password, these two would read stdin.
-    {"user add", cli::define_user_add, Effect::kChanges, "name !--password"},
-    {"user passwd", cli::define_user_passwd, Effect::kChanges, "name !--password"},
-    {"user delete", cli::define_user_delete, Effect::kChanges, "name"},
-    {"acl add", cli::define_acl_add, Effect::kChanges,
-     "principal --op --topic --group --transactional-id --cluster --prefix --host --deny"},
-    {"acl remove", cli::define_acl_remove, Effect::kChanges,
-     "principal --op --topic --group --transactional-id --cluster --prefix --host --deny"},
-    {"acl test", cli::define_acl_test, Effect::kReads,
-     "principal --op --topic --group --transactional-id --cluster --host"},
-};
-
-using Names = std::set<std::string>;
-
-Names split_names(const char* text, char separator) {
-  return absl::StrSplit(text, separator, absl::SkipEmpty());
-}
-
-// Copies one parameter into the variable of an option.
-struct AssignOption {
-  Params& params;
-  const std::string& name;
-  const cli::Option& option;
-
-  template <class Number>
-  Number number() const {
-    std::pair limits(std::numeric_limits<Number>::min(), std::numeric_limits<Number>::max());
-    if (const auto* own = std::get_if<decltype(limits)>(&option.limits)) limits = *own;
-    return static_cast<Number>(params.number(name, 0, limits.first, limits.second));
-  }
-  std::string text() const {
-    return option.choices.empty() ? params.text(name)
-                                  : option.choices[params.choice(name, option.choices)];
-  }
-
-  void operator()(bool* target) const { *target = params.flag(name); }
-  void operator()(int32_t* target) const { *target = number<int32_t>(); }
-  void operator()(int64_t* target) const { *target = number<int64_t>(); }
-  void operator()(std::optional<int32_t>* target) const { *target = number<int32_t>(); }
-  void operator()(std::string* target) const { *target = text(); }
-  void operator()(std::optional<std::string>* target) const { *target = text(); }
-  void operator()(std::optional<double>*) const { params.reject(name + " is not supported"); }
-  void operator()(std::vector<std::string>* target) const {
-    *target = params.list(name);
-    for (const std::string& value : *target) {
-      if (value.size() <= kMaxParamBytes) continue;
-      params.reject(absl::StrCat(name, " is longer than ", kMaxParamBytes, " bytes"));
-    }
-  }
-};
-
-void assign_options(const AllowedCommand& allowed, const cli::Command& command, Params& params) {
-  const Names listed = split_names(allowed.options, ' ');
-  const Names fixed = split_names(allowed.fixed_flags, ' ');
-  Names assigned = {"command"};
-  for (const cli::Option& option : command.options()) {
-    bool is_set = false;
-    bool is_required = option.is_required;
-    for (const std::string& name : split_names(option.names, ',')) {
-      if (fixed.contains(name)) *std::get<bool*>(option.target) = true;
-      is_required |= listed.contains("!" + name);
-      if (!params.has(name) || !(listed.contains(name) || listed.contains("!" + name))) continue;
-      std::visit(AssignOption{params, name, option}, option.target);
-      assigned.insert(name);
-      is_set = true;
-    }
-    if (is_required && !is_set) params.reject(absl::StrCat(option.names, " is missing"));
-    if (is_set && option.excluded != nullptr && params.has(option.excluded)) {
-      params.reject(absl::StrCat(option.names, " excludes ", option.excluded));
-    }
-  }
-  for (const auto& [name, values] : params.values()) {
-    if (!assigned.contains(name)) {
-      params.reject(absl::StrCat(allowed.name, " takes no ", name.substr(0, 100), " here"));
-    }
-  }
-}
-
-// For the log.
-std::string options_text(const Params& params) {
-  constexpr size_t kMaxLoggedBytes = 1000;
-  std::string text;
-  for (const auto& [name, values] : params.values()) {
-    if (name == "command" || name == "--password") continue;
-    absl::StrAppend(&text, " ", name, "=", absl::StrJoin(values, ","));
-  }
-  return text.substr(0, kMaxLoggedBytes);
-}
-
-// The inverse of cli::to_json().
-std::optional<client::Problem> parse_problem(const std::string& line) {
-  if (!line.starts_with("{\"error\":{\"exit\":")) return std::nullopt;
-  const auto document = nlohmann::json::parse(line, nullptr, /*allow_exceptions=*/false);
-  if (document.is_discarded()) return std::nullopt;
-  const nlohmann::json& error = document["error"];
-  const auto text = [&](const char* name) {
-    const auto found = error.find(name);
-    return found != error.end() && found->is_string() ? found->get<std::string>() : "";
-  };
-  const auto exit = error["exit"].is_number_integer() ? error["exit"].get<client::ExitCode>()
-                                                      : client::ExitCode::kFailed;
-  return client::Problem{exit, text("tried"), text("came_back"), text("cause"), text("next")};
-}
-
-client::Result<std::string> command_response(const std::string& out, const std::string& err) {
-  std::vector<std::string> notes;
-  std::vector<client::Problem> problems;
-  for (const absl::string_view line : absl::StrSplit(err, '\n', absl::SkipEmpty())) {
-    if (auto problem = parse_problem(std::string(line))) {
-      problems.push_back(*std::move(problem));
-    } else {
-      notes.emplace_back(line);
-    }
-  }
+// Empty notes are left out.
+Response respond(Json result, const Notes& notes = {}, std::vector<client::Problem> problems = {}) {
   if (problems.size() > 1) {
     absl::StrAppend(&problems[0].came_back, " (the first of ", problems.size(), " errors)");
   }
   if (!problems.empty()) return problems[0];
-  const std::string result = out.substr(0, out.find('\n'));
-  return cli::JsonObject()
-      .add_json("result", result.starts_with('{') ? result : "null")
-      .add_json("notes", cli::json_strings(notes))
-      .text();
+  Notes lines;
+  for (const std::string& note : notes) {
+    const Notes split = absl::StrSplit(escape_text(note, "\n\t"), '\n', absl::SkipEmpty());
+    lines.insert(lines.end(), split.begin(), split.end());
+  }
+  return client::json_text({{"result", std::move(result)}, {"notes", lines}});
 }
+
+template <class Items, class ProblemOf>
+std::vector<client::Problem> problems_of(const Items& items, ProblemOf problem_of) {
+  std::vector<client::Problem> problems;
+  for (const auto& item : items) {
+    if (auto problem = std::invoke(problem_of, item)) problems.push_back(*std::move(problem));
+  }
+  return problems;
+}
+
+template <class Answer>
+Response respond_with_topics(const Answer& answer, const Notes& notes = {}) {
+  const auto problem = [](const auto& topic) { return client::topic_problem(topic); };
+  return respond(client::message_json(answer), notes, problems_of(answer.topics(), problem));
+}
+
+Notes effect_warnings(const client::KeyValues& settings, Notes notes = {}) {
+  for (const auto& [key, value] : settings) {
+    notes.push_back(client::effect_warning(key, value).value_or(""));
+  }
+  return notes;
+}
+
+Response show_status(Call& call, CommandOptions& given) {
+  if (auto problem = given.begin(/*changes=*/false)) return *problem;
+  const auto status = client::cluster_status(call.controllers);
+  if (!status.ok()) return status.problem();
+  return respond(client::status_json(status.value()));
+}
+
+Response config_describe(Call& call, CommandOptions& given) {
+  const client::TargetNames names{given.list("--topic"), given.list("--group"),
+                                  given.list("--node")};
+  if (auto problem = given.begin(/*changes=*/false)) return *problem;
+  client::ConfigOptions options;
+  if (auto problem = client::parse_targets(names, 1, 1, options)) return *problem;
+  const client::ConfigTarget& target = options.targets.front();
+  std::string note;
+  const auto settings = client::settings_of(call.controllers, &call.brokers, target, note);
+  if (!settings.ok()) return settings.problem();
+  return respond(client::settings_json(target, settings.value(), /*all=*/true), {note});
+}
+
+Response config_set(Call& call, CommandOptions& given) {
+  const client::TargetNames names{given.list("--topic"), given.list("--group"), {}};
+  const auto changes = given.list("changes");
+  client::ConfigOptions options;
+  options.unset = given.list("--unset");
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  if (auto problem = client::parse_targets(names, 1, 1, options)) return *problem;
+  if (auto problem = client::parse_pairs("", changes, options.changes)) return *problem;
+  if (auto problem = client::check_config_changes(options)) return *problem;
+  const auto changed = client::change_settings(call.controllers, options.targets.front(), options);
+  if (!changed.ok()) return changed.problem();
+  return respond(client::changes_json(options, changed.value().changes),
+                 effect_warnings(options.changes, {changed.value().note}));
+}
+
+Response topic_create(Call& call, CommandOptions& given) {
+  client::TopicCreateOptions options;
+  options.names = given.required_list("names");
+  options.partitions =
+      static_cast<int32_t>(given.number("--partitions", 1, INT32_MAX).value_or(-1));
+  options.replicas = static_cast<int32_t>(given.number("--replicas", 1, INT32_MAX).value_or(-1));
+  const auto configs = given.list("--config");
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  if (auto problem = client::parse_pairs("--config", configs, options.configs)) return *problem;
+  const auto created = client::create_topics(call.controllers, options);
+  if (!created.ok()) return created.problem();
+  return respond_with_topics(created.value(), effect_warnings(options.configs));
+}
+
+Response topic_add_partitions(Call& call, CommandOptions& given) {
+  client::AddPartitionsOptions options;
+  options.name = given.required_text("topic");
+  options.total = static_cast<int32_t>(given.number("--partitions", 1, INT32_MAX).value_or(-1));
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  if (auto problem = client::check_partition_count(options)) return *problem;
+  const auto added = client::add_partitions(call.controllers, options);
+  if (!added.ok()) return added.problem();
+  return respond_with_topics(added.value().answer);
+}
+
+Response topic_delete(Call& call, CommandOptions& given) {
+  const auto names = given.required_list("topics");
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  const auto deleted = client::delete_topics(call.controllers, names);
+  if (!deleted.ok()) return deleted.problem();
+  return respond_with_topics(deleted.value());
+}
+
+template <bool kIsShareGroup>
+Response group_seek(Call& call, CommandOptions& given) {
+  client::GroupSeekOptions options;
+  options.group = given.required_text("group");
+  const auto topics = given.list("--topic");
+  const std::string to = given.required_text("--to");
+  options.execute = given.flag("--execute");
+  if (auto problem = given.begin(/*changes=*/options.execute)) return *problem;
+  if (auto problem = client::parse_choices(topics, options.topics)) return *problem;
+  if (auto problem = client::parse_place("--to", to, call.now_ms, true, options.to))
+    return *problem;
+  const auto plan = [&] {
+    if (!kIsShareGroup) return client::seek_group(call.brokers, options);
+    client::ShareContext shares(call.controllers, call.connection, call.timeout);
+    return client::reset_share_group(shares, options);
+  }();
+  if (!plan.ok()) return plan.problem();
+  return respond(client::offset_changes_json(options, plan.value(), !kIsShareGroup),
+                 {plan.value().note},
+                 problems_of(plan.value().offsets, &client::OffsetChange::problem));
+}
+
+Response group_delete(Call& call, CommandOptions& given) {
+  const auto names = given.required_list("groups");
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  const auto groups = client::delete_named_groups(call.brokers, names);
+  if (!groups.ok()) return groups.problem();
+  return respond(client::deleted_groups_json(groups.value()), {},
+                 problems_of(groups.value(), &client::DeletedGroup::problem));
+}
+
+Response share_delete(Call& call, CommandOptions& given) {
+  const std::string group = given.required_text("group");
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  client::ShareContext shares(call.controllers, call.connection, call.timeout);
+  if (auto problem = client::delete_share_group(shares, group)) return *problem;
+  return respond(client::deleted_share_json(group, /*whole=*/true, {}));
+}
+
+Response txn_describe(Call& call, CommandOptions& given) {
+  const auto ids = given.required_list("ids");
+  if (auto problem = given.begin(/*changes=*/false)) return *problem;
+  const auto views = call.brokers.transactions().describe({ids.begin(), ids.end()});
+  if (!views.ok()) return views.problem();
+  const auto problem = [](const auto& one) {
+    return client::transaction_problem(one.first, one.second);
+  };
+  return respond(client::transactions_json(views.value(), call.now_ms), {},
+                 problems_of(views.value(), problem));
+}
+
+Response txn_find_hanging(Call& call, CommandOptions& given) {
+  if (auto problem = given.begin(/*changes=*/false)) return *problem;
+  const auto found = client::find_hanging(call.brokers, {});
+  if (!found.ok()) return found.problem();
+  return respond(client::found_transactions_json(found.value()), {}, found.value().problems);
+}
+
+Response txn_abort(Call& call, CommandOptions& given) {
+  client::TxnAbortOptions options;
+  options.id = given.text("id");
+  const std::string topic = given.text("--topic").value_or("");
+  options.start_offset = given.number("--start-offset", 0, INT64_MAX).value_or(-1);
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  if (auto problem = client::parse_abort(topic, options)) return *problem;
+  const auto result = client::abort_transaction(call.brokers.transactions(), options);
+  if (!result.ok()) return result.problem();
+  return respond(client::abort_json(options, result.value()));
+}
+
+Response partition_move(Call& call, CommandOptions& given) {
+  client::PartitionMoveOptions options;
+  options.word = given.required_text("topic");
+  options.to = given.text("--to");
+  options.factor = given.number("--replication-factor", 1, INT16_MAX);
+  const auto throttle = given.text("--throttle");
+  options.cancel = given.flag("--cancel");
+  given.exclude("--cancel", "--throttle");
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  if (auto problem = client::parse_throttle(throttle, options.throttle)) return *problem;
+  if (auto problem = client::parse_move(options)) return *problem;
+  const client::Patience patience = client::real_patience();
+  const auto moved = client::move_partitions({call.controllers, patience, call.timeout}, options);
+  if (!moved.ok()) return moved.problem();
+  return respond(client::moves_json(options.choice.topic, moved.value().moves.size(),
+                                    options.cancel ? "cancelled" : "moving"),
+                 {}, moved.value().problems);
+}
+
+Response balance_plan(Call& call, CommandOptions& given) {
+  if (auto problem = given.begin(/*changes=*/false)) return *problem;
+  const client::Patience patience = client::real_patience();
+  const auto plan = client::plan_balance({call.controllers, patience, call.timeout});
+  if (!plan.ok()) return plan.problem();
+  return respond(client::message_json(plan.value()), {client::in_progress_note(plan.value())});
+}
+
+Response balance(Call& call, CommandOptions& given) {
+  const auto rate = given.text("--throttle");
+  const bool cancel = given.flag("--cancel");
+  given.exclude("--cancel", "--throttle");
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  std::optional<int64_t> throttle;
+  if (auto problem = client::parse_throttle(rate, throttle)) return *problem;
+  const client::Patience patience = client::real_patience();
+  const client::MoveRequests requests(call.controllers, patience, call.timeout);
+  if (cancel) {
+    const auto cancelled = client::cancel_all_moves(requests);
+    if (!cancelled.ok()) return cancelled.problem();
+    return respond(client::cancelled_json(cancelled.value()), {}, cancelled.value().problems);
+  }
+  const auto planned = client::plan_balance(requests);
+  if (!planned.ok()) return planned.problem();
+  const proto::PlanBalanceAnswer& plan = planned.value();
+  if (plan.moves().empty() && plan.moves_in_progress() == 0) {
+    return respond(client::message_json(plan));
+  }
+  const auto started = client::start_balance(requests, plan, throttle);
+  if (!started.ok()) return started.problem();
+  return respond(client::message_json(plan),
+                 {client::in_progress_note(plan), client::kBalanceStarted},
+                 started.value().problems);
+}
+
+template <bool kIsNew>
+Response user_password(Call& call, CommandOptions& given) {
+  const client::NewPassword user{given.required_text("name"), given.required_text("--password")};
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  if (auto problem = client::check_user_argument(user.name, kIsNew)) return *problem;
+  if (auto problem = client::check_password_size(user.password)) return *problem;
+  if (auto problem = client::set_password(call.controllers, user, kIsNew)) return *problem;
+  return respond({{"name", user.name}});
+}
+
+Response user_delete(Call& call, CommandOptions& given) {
+  const std::string name = given.required_text("name");
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  if (auto problem = client::check_user_argument(name, /*is_new=*/false)) return *problem;
+  const auto note = client::delete_user(call.controllers, name);
+  if (!note.ok()) return note.problem();
+  return respond({{"name", name}}, {note.value()});
+}
+
+client::AclFlags read_acl_flags(CommandOptions& given) {
+  client::AclFlags flags;
+  flags.principal = given.required_text("principal");
+  flags.operation_words = given.list("--op");
+  flags.topics = given.list("--topic");
+  flags.groups = given.list("--group");
+  flags.transactional_ids = given.list("--transactional-id");
+  flags.cluster = given.flag("--cluster");
+  return flags;
+}
+
+template <bool kAdds>
+Response acl_change(Call& call, CommandOptions& given) {
+  client::AclFlags flags = read_acl_flags(given);
+  client::AclChange change;
+  change.prefix = given.flag("--prefix");
+  change.hosts = given.list("--host");
+  change.deny = given.flag("--deny");
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  if (auto problem = client::parse_acl_flags(flags, /*needs_principal=*/true)) return *problem;
+  const auto parse = kAdds ? client::parse_new_acls : client::parse_removed_acls;
+  if (auto problem = parse(flags, change)) return *problem;
+  const auto changed = kAdds ? client::add_acls(call.controllers, call.brokers, change)
+                             : client::remove_acls(call.controllers, call.brokers, flags, change);
+  if (!changed.ok()) return changed.problem();
+  return respond(client::changed_acls_json(changed.value()), changed.value().notes,
+                 changed.value().problems);
+}
+
+Response acl_test(Call& call, CommandOptions& given) {
+  client::AclFlags flags = read_acl_flags(given);
+  const std::string host = given.text("--host").value_or("");
+  if (auto problem = given.begin(/*changes=*/false)) return *problem;
+  if (auto problem = client::parse_acl_flags(flags, /*needs_principal=*/true)) return *problem;
+  if (auto problem = client::check_one_action(flags)) return *problem;
+  const auto test =
+      client::test_access(call.controllers, call.brokers, flags, host, /*as_node=*/false);
+  if (!test.ok()) return test.problem();
+  return respond(client::access_test_json(test.value()), test.value().notes);
+}
+
+struct AllowedCommand {
+  const char* name;
+  Response (*run)(Call& call, CommandOptions& given);
+};
+
+constexpr AllowedCommand kAllowedCommands[] = {
+    {"status", show_status},
+    {"config describe", config_describe},
+    {"config set", config_set},
+    {"topic create", topic_create},
+    {"topic add-partitions", topic_add_partitions},
+    {"topic delete", topic_delete},
+    {"group seek", group_seek<false>},
+    {"group delete", group_delete},
+    {"share reset", group_seek<true>},
+    {"share delete", share_delete},
+    {"txn describe", txn_describe},
+    {"txn find-hanging", txn_find_hanging},
+    {"txn abort", txn_abort},
+    {"partition move", partition_move},
+    {"balance --plan", balance_plan},
+    {"balance", balance},
+    {"user add", user_password<true>},
+    {"user passwd", user_password<false>},
+    {"user delete", user_delete},
+    {"acl add", acl_change<true>},
+    {"acl remove", acl_change<false>},
+    {"acl test", acl_test},
+};
 
 }  // namespace
 
@@ -192,34 +355,12 @@ client::Result<std::string> run_command(Call& call) {
   if (allowed == std::end(kAllowedCommands)) {
     return bad_request("the console does not run the command " + name.substr(0, 100));
   }
-  cli::Command command;
-  allowed->define(command);
-  assign_options(*allowed, command, call.params);
-  const bool changes =
-      allowed->effect == Effect::kChanges ||
-      (allowed->effect == Effect::kChangesWithExecute && call.params.flag("--execute"));
-  if (call.params.problem()) return *call.params.problem();
-  if (changes) {
-    if (auto problem = call.begin_change("run " + name)) return *problem;
-    call.change += options_text(call.params);
-  }
-  cli::CommonOptions common;
-  common.format = cli::Format::kJson;
-  common.timeout = call.timeout;
-  common.connection = call.connection;
-  const std::vector<std::string> no_words;
-  for (const cli::Command::Validator& validate : command.validators()) {
-    if (auto problem = validate({common, no_words, call.now_ms})) {
-      if (problem->exit == client::ExitCode::kUsage) problem->tried = "run " + name;
-      return *problem;
-    }
-  }
-  std::ostringstream out;
-  std::ostringstream err;
-  const cli::Output output{out, err, cli::Format::kJson};
-  const client::Patience patience = client::real_patience();
-  command.run({call.controllers, call.brokers, output, common, patience, call.now_ms});
-  return command_response(out.str(), err.str());
+  CommandOptions given(call, name);
+  Response response = allowed->run(call, given);
+  if (response.ok() || response.problem().tried != client::kUsageTried) return response;
+  client::Problem problem = response.problem();
+  problem.tried = "run " + name;
+  return problem;
 }
 
 }  // namespace barnabas::console

@@ -6,8 +6,8 @@
 #include <deque>
 #include <map>
 
-#include "cli/output/json_text.h"
-#include "cli/output/message_json.h"
+#include "client/text/json.h"
+#include "client/text/message_json.h"
 #include "console/api/routes.h"
 
 namespace barnabas::console {
@@ -39,15 +39,12 @@ class EventRows {
     rows_.push_back({event});
   }
 
-  std::string json() const {
-    std::vector<std::string> rows;
+  Json json() const {
+    std::vector<Json> rows;
     for (const Row& row : rows_) {
-      rows.push_back(cli::JsonObject()
-                         .add_json("event", cli::message_json(row.event))
-                         .add("similar", row.similar)
-                         .text());
+      rows.push_back(Json{{"event", client::message_json(row.event)}, {"similar", row.similar}});
     }
-    return cli::json_list(rows);
+    return rows;
   }
 
  private:
@@ -98,11 +95,7 @@ client::Result<std::string> list_events(Call& call) {
     more = page.more();
     token.value() = page.next_page_token();
   }
-  return cli::JsonObject()
-      .add_json("rows", rows.json())
-      .add("cursor", token.value())
-      .add("gap", gap)
-      .text();
+  return client::json_text({{"rows", rows.json()}, {"cursor", token.value()}, {"gap", gap}});
 }
 
 }  // namespace barnabas::console

@@ -5,25 +5,24 @@
 #include <string>
 #include <vector>
 
-#include "cli/output/json_text.h"
 #include "client/kafka_admin/cluster_port.h"
+#include "client/text/json.h"
 
 namespace barnabas::console {
+
+using client::Json;
 
 // A member may own thousands of partitions.
 inline constexpr size_t kMaxAssignedShown = 100;
 
 // {"count": 3, "partitions": [{"topic": "a", "partition": 0}, ...]}
-inline std::string assignment_json(const std::vector<client::TopicPartition>& assigned) {
-  std::vector<std::string> shown;
+inline Json assignment_json(const std::vector<client::TopicPartition>& assigned) {
+  std::vector<Json> shown;
   for (const auto& [topic, partition] : assigned) {
     if (shown.size() == kMaxAssignedShown) break;
-    shown.push_back(cli::JsonObject().add("topic", topic).add("partition", partition).text());
+    shown.push_back(Json{{"topic", topic}, {"partition", partition}});
   }
-  return cli::JsonObject()
-      .add("count", assigned.size())
-      .add_json("partitions", cli::json_list(shown))
-      .text();
+  return {{"count", assigned.size()}, {"partitions", shown}};
 }
 
 // Empty if there is no error.

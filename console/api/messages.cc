@@ -5,8 +5,9 @@
 
 #include <algorithm>
 
-#include "cli/framework/places.h"
-#include "cli/output/json_text.h"
+#include "client/operations/places.h"
+#include "client/text/json.h"
+#include "client/text/words.h"
 #include "console/api/routes.h"
 #include "console/records/cursor.h"
 #include "console/records/scan.h"
@@ -21,15 +22,15 @@ constexpr client::Milliseconds kMaxScanTime{1000};
 
 struct MessageQuery {
   std::string topic;
-  int32_t partition = -1;  // -1: all
-  cli::Position position;  // without a cursor
+  int32_t partition = -1;     // -1: all
+  client::Position position;  // without a cursor
   std::optional<Cursor> cursor;
   client::Isolation isolation = client::Isolation::kReadCommitted;
   ScanOptions options;
 };
 
 MessageQuery read_message_query(Params& params) {
-  using Kind = cli::Position::Kind;
+  using Kind = client::Position::Kind;
   constexpr Kind kStarts[] = {Kind::kEnd, Kind::kStart, Kind::kOffset, Kind::kTime};
   MessageQuery query;
   query.topic = params.required_text("topic");
@@ -57,7 +58,7 @@ MessageQuery read_message_query(Params& params) {
   return query;
 }
 
-client::Result<std::map<client::TopicPartition, cli::Place>> find_places(
+client::Result<std::map<client::TopicPartition, client::Place>> find_places(
     client::ClusterPort& brokers, const MessageQuery& query) {
   auto known = brokers.partitions({query.topic});
   if (!known.ok()) return known.problem();
@@ -71,18 +72,18 @@ client::Result<std::map<client::TopicPartition, cli::Place>> find_places(
     return client::Problem{client::ExitCode::kNotFound, "read records",
                            absl::StrCat("the topic has no partition ", query.partition), "", ""};
   }
-  return cli::places_of(brokers, wanted, query.cursor ? cli::Position() : query.position, {});
+  return client::places_of(brokers, wanted, query.cursor ? client::Position() : query.position, {});
 }
 
 // Where to start in a partition, as a position of a cursor.
-int64_t start_position(const MessageQuery& query, int32_t partition, const cli::Place& place) {
+int64_t start_position(const MessageQuery& query, int32_t partition, const client::Place& place) {
   if (query.cursor.has_value()) {
     const auto found = query.cursor->positions.find(partition);
     return found == query.cursor->positions.end() ? 0 : found->second;
   }
   if (place.code == 0) return place.offset;
-  if (query.position.kind == cli::Position::Kind::kOffset) return query.position.value;
-  return query.position.kind == cli::Position::Kind::kStart ? 0 : client::kAtEnd;
+  if (query.position.kind == client::Position::Kind::kOffset) return query.position.value;
+  return query.position.kind == client::Position::Kind::kStart ? 0 : client::kAtEnd;
 }
 
 client::Result<client::FetchedBatches> fetch_from_leader(client::BrokerPool& pool,
@@ -107,27 +108,21 @@ client::Result<client::FetchedBatches> fetch_from_leader(client::BrokerPool& poo
   return result;
 }
 
-std::string shown_json(const std::optional<ShownBytes>& bytes) {
-  if (!bytes.has_value()) return "null";
-  return absl::StrCat("{\"base64\":\"", absl::Base64Escape(bytes->prefix),
-                      "\",\"size\":", bytes->size, "}");
+Json shown_json(const std::optional<ShownBytes>& bytes) {
+  if (!bytes.has_value()) return nullptr;
+  return {{"base64", absl::Base64Escape(bytes->prefix)}, {"size", bytes->size}};
 }
 
-std::string record_json(const ScannedRecord& record) {
-  std::vector<std::string> headers;
+Json record_json(const ScannedRecord& record) {
+  std::vector<Json> headers;
   for (const auto& [key, value] : record.headers) {
-    headers.push_back(cli::JsonObject()
-                          .add_json("key", shown_json(key))
-                          .add_json("value", shown_json(value))
-                          .text());
+    headers.push_back(Json{{"key", shown_json(key)}, {"value", shown_json(value)}});
   }
-  cli::JsonObject object;
-  object.add("partition", record.partition).add("offset", record.offset);
-  object.add("timestamp_ms", record.timestamp);
-  object.add_json("key", shown_json(record.key)).add_json("value", shown_json(record.value));
-  object.add_json("headers", cli::json_list(headers)).add("header_count", record.header_count);
-  object.add("codec", kafka::codec_name(record.codec)).add("producer_id", record.producer_id);
-  return object.add("transactional", record.transactional).text();
+  return {{"partition", record.partition},       {"offset", record.offset},
+          {"timestamp_ms", record.timestamp},    {"key", shown_json(record.key)},
+          {"value", shown_json(record.value)},   {"headers", headers},
+          {"header_count", record.header_count}, {"codec", kafka::codec_name(record.codec)},
+          {"producer_id", record.producer_id},   {"transactional", record.transactional}};
 }
 
 }  // namespace
@@ -180,17 +175,20 @@ client::Result<std::string> read_messages(Call& call) {
   }
   if (result.visited < ranges.size()) next.first_partition = ranges[result.visited].partition;
   for (const auto& [code, count] : unavailable) {
-    result.notes.push_back(absl::StrCat(cli::counted(count, "partition", "partitions"),
+    result.notes.push_back(absl::StrCat(client::counted(count, "partition", "partitions"),
                                         " could not be read: ", client::code_text(code)));
   }
-  std::vector<std::string> rows;
-  for (const ScannedRecord& record : result.records) rows.push_back(record_json(record));
-  cli::JsonObject object;
-  object.add_json("rows", cli::json_list(rows)).add("more", result.more);
-  object.add("cursor", to_text(next)).add("tail_cursor", to_text(tail));
-  object.add("scanned", result.scanned_records).add("remaining", remaining);
-  object.add("all_partitions", result.visited == ranges.size());
-  return object.add_json("notes", cli::json_strings(result.notes)).text();
+  std::vector<Json> rows;
+  for (const ScannedRecord& record : result.records)
+    rows.push_back(client::packed(record_json(record)));
+  return client::json_text({{"rows", std::move(rows)},
+                            {"more", result.more},
+                            {"cursor", to_text(next)},
+                            {"tail_cursor", to_text(tail)},
+                            {"scanned", result.scanned_records},
+                            {"remaining", remaining},
+                            {"all_partitions", result.visited == ranges.size()},
+                            {"notes", result.notes}});
 }
 
 }  // namespace barnabas::console

@@ -1,6 +1,6 @@
 // The list of replica moves, with their totals.
 
-#include "cli/output/message_json.h"
+#include "client/text/message_json.h"
 #include "console/api/paging.h"
 #include "console/api/routes.h"
 
@@ -15,12 +15,12 @@ client::Result<std::string> list_moves(Call& call) {
   if (!answer.ok()) return answer.problem();
   proto::ListReassignmentsAnswer& list = *answer.value().mutable_list_reassignments();
   const size_t first = paging.set_total(static_cast<size_t>(list.running() + list.queued()));
-  std::vector<std::string> rows;
+  std::vector<Json> rows;
   for (auto i = static_cast<int>(first); i < list.moves_size(); ++i) {
-    rows.push_back(cli::message_json(list.moves(i)));
+    rows.push_back(client::message_json(list.moves(i)));
   }
   list.clear_moves();
-  return paging.json(rows).add_json("totals", cli::message_json(list)).text();
+  return paging.json(rows, {{"totals", client::message_json(list)}});
 }
 
 }  // namespace barnabas::console

@@ -24,11 +24,10 @@ size_t Paging::set_total(size_t total) {
   return (page_ - 1) * size_;
 }
 
-cli::JsonObject Paging::json(const std::vector<std::string>& rows) const {
-  cli::JsonObject object;
-  object.add("total", total_).add("page", page_).add("page_size", size_);
-  object.add_json("rows", cli::json_list(rows));
-  return object;
+std::string Paging::json(const std::vector<Json>& rows, const Json& more) const {
+  Json object{{"total", total_}, {"page", page_}, {"page_size", size_}, {"rows", rows}};
+  object.update(more);
+  return client::json_text(object);
 }
 
 }  // namespace barnabas::console

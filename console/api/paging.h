@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/output/json_text.h"
+#include "client/text/json.h"
 #include "console/api/params.h"
 
 namespace barnabas::console {
@@ -33,8 +33,9 @@ class Paging {
   // Returns the index of the page's first row.
   size_t set_total(size_t total);
 
-  // After select() or set_total(). The fields `total`, `page`, `page_size` and `rows`.
-  cli::JsonObject json(const std::vector<std::string>& rows) const;
+  // After select() or set_total(). The fields `total`, `page`, `page_size` and `rows`, and then
+  // those of `more`.
+  std::string json(const std::vector<Json>& rows, const Json& more = Json::object()) const;
 
  private:
   std::string filter_;

@@ -12,8 +12,11 @@
 #include <vector>
 
 #include "client/connection/problem.h"
+#include "client/text/json.h"
 
 namespace barnabas::console {
+
+using client::Json;
 
 inline constexpr size_t kMaxParamValues = 2000;
 // Of a name, a filter or a setting. Record contents and cursors are limited by the request's size.

@@ -6,7 +6,7 @@
 #include <absl/strings/str_cat.h>
 #include <librdkafka/rdkafka.h>
 
-#include "cli/output/json_text.h"
+#include "client/text/json.h"
 #include "console/api/routes.h"
 #include "kafka/records/builder.h"
 
@@ -103,7 +103,7 @@ client::Result<std::string> produce_message(Call& call) {
         return client::problem_of(result.error_code, result.error_message.value_or(""), tried,
                                   topic);
       }
-      return cli::JsonObject().add("partition", partition).add("offset", result.base_offset).text();
+      return client::json_text({{"partition", partition}, {"offset", result.base_offset}});
     }
   }
   return pool.broken(absl::DataLossError("the response names no partition"), tried);

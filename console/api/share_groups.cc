@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cli/commands/group/group_facts.h"
+#include "client/operations/group_facts.h"
 #include "client/share/share_admin.h"
 #include "console/api/group_json.h"
 #include "console/api/paging.h"
@@ -14,46 +14,48 @@ namespace {
 using client::SharePartitionView;
 
 void add_share_totals(const client::ShareGroupView& view, const client::ShareOffsets& offsets,
-                      cli::JsonObject& object) {
+                      Json& object) {
   const auto add_sum = [&](const char* name, int64_t SharePartitionView::* field) {
-    int64_t sum = cli::kUnknown;
+    int64_t sum = client::kUnknown;
     for (const auto& [partition, state] : offsets) {
       if (state.*field >= 0) sum = std::max<int64_t>(sum, 0) + state.*field;
     }
-    cli::add_number(object, name, sum);
+    object[name] = client::number_or_null(sum);
   };
-  object.add("members", view.members.size()).add("partitions", offsets.size());
+  object["members"] = view.members.size();
+  object["partitions"] = offsets.size();
   add_sum("lag", &SharePartitionView::lag);
   add_sum("waiting", &SharePartitionView::waiting);
   add_sum("dead_letters_pending", &SharePartitionView::dead_letters_pending);
   const auto blocked = std::ranges::find_if(
       offsets, [](const auto& entry) { return !entry.second.dead_letter_error.empty(); });
-  object.add("dead_letter_error",
-             blocked == offsets.end() ? "" : blocked->second.dead_letter_error);
+  object["dead_letter_error"] = blocked == offsets.end() ? "" : blocked->second.dead_letter_error;
 }
 
-std::vector<std::string> share_offset_rows(const client::ShareOffsets& offsets, Paging& paging) {
+std::vector<Json> share_offset_rows(const client::ShareOffsets& offsets, Paging& paging) {
   std::vector<const client::ShareOffsets::value_type*> entries;
   for (const auto& entry : offsets) entries.push_back(&entry);
-  std::vector<std::string> rows;
+  std::vector<Json> rows;
   for (const auto* entry : paging.select(entries)) {
     const auto& [partition, state] = *entry;
-    cli::JsonObject object;
-    object.add("topic", partition.topic).add("partition", partition.partition);
-    cli::add_number(object, "start_offset", state.start_offset);
-    cli::add_number(object, "lag", state.lag);
-    cli::add_number(object, "waiting", state.waiting);
-    cli::add_number(object, "dead_letters_pending", state.dead_letters_pending);
-    rows.push_back(object.add("error", error_text(state.code)).text());
+    rows.push_back(
+        Json{{"topic", partition.topic},
+             {"partition", partition.partition},
+             {"start_offset", client::number_or_null(state.start_offset)},
+             {"lag", client::number_or_null(state.lag)},
+             {"waiting", client::number_or_null(state.waiting)},
+             {"dead_letters_pending", client::number_or_null(state.dead_letters_pending)},
+             {"error", error_text(state.code)}});
   }
   return rows;
 }
 
-std::string share_member_row(const client::ShareMemberView& member) {
-  cli::JsonObject object;
-  object.add("id", member.id).add("epoch", member.epoch);
-  object.add("client", member.client_id).add("host", member.host);
-  return object.add_json("assigned", assignment_json(member.assigned)).text();
+Json share_member_row(const client::ShareMemberView& member) {
+  return {{"id", member.id},
+          {"epoch", member.epoch},
+          {"client", member.client_id},
+          {"host", member.host},
+          {"assigned", assignment_json(member.assigned)}};
 }
 
 }  // namespace
@@ -66,23 +68,21 @@ client::Result<std::string> list_share_groups(Call& call) {
   if (!listed.ok()) return listed.problem();
   std::erase_if(listed.value(), [&](const auto& group) { return !paging.matches(group.id); });
   const auto page = paging.select(listed.value());
-  if (page.empty()) return paging.json({}).add("missing", "").text();
+  if (page.empty()) return paging.json({}, {{"missing", ""}});
   std::vector<std::string> names;
   for (const client::GroupListing& group : page) names.push_back(group.id);
   const auto views = admin.describe(names);
   if (!views.ok()) return views.problem();
   auto offsets = admin.offsets({names.begin(), names.end()});
-  std::vector<std::string> rows;
+  std::vector<Json> rows;
   for (size_t i = 0; i < page.size(); ++i) {
-    cli::JsonObject object;
-    object.add("group", names[i])
-        .add("state", page[i].state)
-        .add("coordinator", page[i].coordinator);
+    Json object{
+        {"group", names[i]}, {"state", page[i].state}, {"coordinator", page[i].coordinator}};
     add_share_totals(views.value()[i],
                      offsets.ok() ? offsets.value()[names[i]] : client::ShareOffsets(), object);
-    rows.push_back(object.text());
+    rows.push_back(object);
   }
-  return paging.json(rows).add("missing", offsets.ok() ? "" : offsets.problem().came_back).text();
+  return paging.json(rows, {{"missing", offsets.ok() ? "" : offsets.problem().came_back}});
 }
 
 client::Result<std::string> describe_share_group(Call& call) {
@@ -99,17 +99,18 @@ client::Result<std::string> describe_share_group(Call& call) {
   }
   auto offsets = admin.offsets({name});
   if (!offsets.ok()) return offsets.problem();
-  std::vector<std::string> rows;
+  std::vector<Json> rows;
   if (list_members) {
     for (const auto& member : paging.select(view.members)) rows.push_back(share_member_row(member));
   } else {
     rows = share_offset_rows(offsets.value()[name], paging);
   }
-  cli::JsonObject object = paging.json(rows);
-  object.add("group", name).add("state", view.state).add("epoch", view.epoch);
-  object.add("coordinator", view.coordinator.id);
+  Json object{{"group", name},
+              {"state", view.state},
+              {"epoch", view.epoch},
+              {"coordinator", view.coordinator.id}};
   add_share_totals(view, offsets.value()[name], object);
-  return object.text();
+  return paging.json(rows, object);
 }
 
 }  // namespace barnabas::console

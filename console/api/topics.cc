@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "cli/commands/group/group_facts.h"
-#include "cli/commands/topic/partition_logs.h"
-#include "cli/output/message_json.h"
+#include "client/operations/group_facts.h"
+#include "client/operations/partition_logs.h"
+#include "client/text/message_json.h"
 #include "console/api/paging.h"
 #include "console/api/routes.h"
 
@@ -20,33 +20,35 @@ bool is_unhealthy(const proto::TopicView& topic) {
   return topic.leaderless() > 0 || topic.under_replicated() > 0;
 }
 
-cli::JsonObject topic_json(const proto::TopicView& topic) {
-  cli::JsonObject object;
-  object.add("name", topic.name()).add("internal", topic.internal());
-  object.add("partitions", topic.partition_count());
-  object.add("replication_factor", topic.replication_factor());
-  object.add("under_replicated", topic.under_replicated()).add("leaderless", topic.leaderless());
-  return object;
+Json topic_json(const proto::TopicView& topic) {
+  return {{"name", topic.name()},
+          {"internal", topic.internal()},
+          {"partitions", topic.partition_count()},
+          {"replication_factor", topic.replication_factor()},
+          {"under_replicated", topic.under_replicated()},
+          {"leaderless", topic.leaderless()}};
 }
 
 // Of one replica of each partition. Unknown if any partition's is.
-void add_topic_size(const proto::TopicView& topic, const cli::PartitionLogs& logs,
-                    cli::JsonObject& object) {
+void add_topic_size(const proto::TopicView& topic, const client::PartitionLogs& logs,
+                    Json& object) {
   int64_t records = 0;
   int64_t bytes = 0;
   const auto add = [](int64_t& sum, int64_t part) {
-    sum = sum < 0 || part < 0 ? cli::kUnknown : sum + part;
+    sum = sum < 0 || part < 0 ? client::kUnknown : sum + part;
   };
   for (int32_t index = 0; index < topic.partition_count(); ++index) {
     const auto found = logs.logs.find({topic.name(), index});
-    const cli::PartitionLog log = found == logs.logs.end() ? cli::PartitionLog() : found->second;
-    int64_t largest = cli::kUnknown;
-    for (const cli::ReplicaLog& replica : log.replicas) largest = std::max(largest, replica.bytes);
-    add(records, log.start < 0 || log.end < 0 ? cli::kUnknown : log.end - log.start);
+    const client::PartitionLog log =
+        found == logs.logs.end() ? client::PartitionLog() : found->second;
+    int64_t largest = client::kUnknown;
+    for (const client::ReplicaLog& replica : log.replicas)
+      largest = std::max(largest, replica.bytes);
+    add(records, log.start < 0 || log.end < 0 ? client::kUnknown : log.end - log.start);
     add(bytes, largest);
   }
-  cli::add_number(object, "records", records);
-  cli::add_number(object, "bytes", bytes);
+  object["records"] = client::number_or_null(records);
+  object["bytes"] = client::number_or_null(bytes);
 }
 
 client::Result<proto::TopicView> named_topic(Call& call, bool with_partitions) {
@@ -65,17 +67,16 @@ client::Result<proto::TopicView> named_topic(Call& call, bool with_partitions) {
   return bad_request("topic must be a topic name");
 }
 
-std::string partition_row(const proto::PartitionView& partition, const cli::PartitionLog& log) {
-  std::vector<std::string> replicas;
-  for (const cli::ReplicaLog& replica : log.replicas) {
-    replicas.push_back(cli::JsonObject().add("node", replica.node).add("lag", replica.lag).text());
+Json partition_row(const proto::PartitionView& partition, const client::PartitionLog& log) {
+  std::vector<Json> replicas;
+  for (const client::ReplicaLog& replica : log.replicas) {
+    replicas.push_back(Json{{"node", replica.node}, {"lag", replica.lag}});
   }
-  cli::JsonObject object;
-  object.add_json("state", cli::message_json(partition));
-  cli::add_number(object, "start", log.start);
-  cli::add_number(object, "end", log.end);
-  cli::add_number(object, "bytes", log.bytes_on(partition.leader()));
-  return object.add_json("replicas", cli::json_list(replicas)).text();
+  return {{"state", client::message_json(partition)},
+          {"start", client::number_or_null(log.start)},
+          {"end", client::number_or_null(log.end)},
+          {"bytes", client::number_or_null(log.bytes_on(partition.leader()))},
+          {"replicas", replicas}};
 }
 
 }  // namespace
@@ -111,20 +112,20 @@ client::Result<std::string> list_topics(Call& call) {
       sized.insert({topic->name(), index});
     }
   }
-  const cli::PartitionLogs logs = cli::look_at_logs(call.brokers, sized);
-  std::vector<std::string> rows;
+  const client::PartitionLogs logs = client::look_at_logs(call.brokers, sized);
+  std::vector<Json> rows;
   for (const proto::TopicView* topic : page) {
-    cli::JsonObject object = topic_json(*topic);
+    Json object = topic_json(*topic);
     if (with_sizes) add_topic_size(*topic, logs, object);
-    rows.push_back(object.text());
+    rows.push_back(object);
   }
-  return paging.json(rows).add("missing", logs.missing).text();
+  return paging.json(rows, {{"missing", logs.missing}});
 }
 
 client::Result<std::string> describe_topic(Call& call) {
   const auto topic = named_topic(call, /*with_partitions=*/false);
   if (!topic.ok()) return topic.problem();
-  return topic_json(topic.value()).text();
+  return client::json_text(topic_json(topic.value()));
 }
 
 client::Result<std::string> list_partitions(Call& call) {
@@ -144,12 +145,12 @@ client::Result<std::string> list_partitions(Call& call) {
   for (const proto::PartitionView* partition : page) {
     if (partition->leader() >= 0) led.insert({name, partition->index()});
   }
-  cli::PartitionLogs logs = cli::look_at_logs(call.brokers, led);
-  std::vector<std::string> rows;
+  client::PartitionLogs logs = client::look_at_logs(call.brokers, led);
+  std::vector<Json> rows;
   for (const proto::PartitionView* partition : page) {
     rows.push_back(partition_row(*partition, logs.logs[{name, partition->index()}]));
   }
-  return paging.json(rows).add("missing", logs.missing).text();
+  return paging.json(rows, {{"missing", logs.missing}});
 }
 
 }  // namespace barnabas::console

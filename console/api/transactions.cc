@@ -1,9 +1,9 @@
 // The list of transactional ids, open transactions first.
 
+#include "client/operations/transactions.h"
+
 #include <algorithm>
 
-#include "cli/commands/group/group_facts.h"
-#include "cli/commands/txn/txn_text.h"
 #include "console/api/paging.h"
 #include "console/api/routes.h"
 
@@ -28,18 +28,18 @@ client::Result<std::string> list_transactions(Call& call) {
   for (const client::TransactionListing& listing : page) ids.insert(listing.id);
   auto described = port.describe(ids);
   if (!described.ok()) return described.problem();
-  std::vector<std::string> rows;
+  std::vector<Json> rows;
   for (const client::TransactionListing& listing : page) {
     const client::TransactionView& view = described.value()[listing.id];
-    cli::JsonObject object;
-    object.add("id", listing.id).add("state", view.code == 0 ? view.state : listing.state);
-    object.add("producer_id", listing.producer_id).add("coordinator", listing.coordinator);
-    object.add("partitions", view.partitions.size());
-    cli::add_number(object, "open_ms", cli::open_ms(view, call.now_ms));
-    cli::add_number(object, "timeout_ms", view.timeout_ms);
-    rows.push_back(object.text());
+    rows.push_back(Json{{"id", listing.id},
+                        {"state", view.code == 0 ? view.state : listing.state},
+                        {"producer_id", listing.producer_id},
+                        {"coordinator", listing.coordinator},
+                        {"partitions", view.partitions.size()},
+                        {"open_ms", client::number_or_null(client::open_ms(view, call.now_ms))},
+                        {"timeout_ms", client::number_or_null(view.timeout_ms)}});
   }
-  return paging.json(rows).text();
+  return paging.json(rows);
 }
 
 }  // namespace barnabas::console

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "cli/commands/acl/acl_flags.h"
-#include "cli/commands/acl/cluster_acls.h"
-#include "cli/output/message_json.h"
+#include "client/acls/cluster_acls.h"
+#include "client/acls/selection.h"
+#include "client/text/message_json.h"
 #include "console/api/paging.h"
 #include "console/api/routes.h"
 
@@ -22,29 +22,28 @@ client::Result<std::string> list_users(Call& call) {
     if (paging.matches(user.name())) users.push_back(&user);
   }
   std::ranges::sort(users, [](const auto* a, const auto* b) { return a->name() < b->name(); });
-  std::vector<std::string> rows;
-  for (const proto::UserView* user : paging.select(users)) rows.push_back(cli::message_json(*user));
-  return paging.json(rows).text();
+  std::vector<Json> rows;
+  for (const proto::UserView* user : paging.select(users))
+    rows.push_back(client::message_json(*user));
+  return paging.json(rows);
 }
 
 client::Result<std::string> list_acls(Call& call) {
   Paging paging(call.params);
   if (call.params.problem()) return *call.params.problem();
-  auto stored = cli::read_acls(call.controllers, {});
+  auto stored = client::read_acls(call.controllers, {});
   if (!stored.ok()) return stored.problem();
   std::vector<acl::Acl>& acls = stored.value().acls;
   std::erase_if(acls, [&](const acl::Acl& one) {
     return !paging.matches(one.principal) && !paging.matches(one.name);
   });
-  std::vector<std::string> rows;
-  for (const acl::Acl& one : paging.select(acls)) rows.push_back(cli::acl_json(one));
+  std::vector<Json> rows;
+  for (const acl::Acl& one : paging.select(acls)) rows.push_back(client::acl_json(one));
   const AuthorizerConfig& config = stored.value().controller;
-  cli::JsonObject object = paging.json(rows);
-  object.add("enforced", config.enabled);
-  object.add("allow_everyone_if_no_acl_found", config.allow_everyone_if_no_acl_found);
-  object.add_json("super_users",
-                  cli::json_strings({config.super_users.begin(), config.super_users.end()}));
-  return object.text();
+  return paging.json(rows,
+                     {{"enforced", config.enabled},
+                      {"allow_everyone_if_no_acl_found", config.allow_everyone_if_no_acl_found},
+                      {"super_users", config.super_users}});
 }
 
 }  // namespace barnabas::console

@@ -78,7 +78,7 @@ _FOLDERS = {
         "server",
         "",
     ],
-    "client": ["connection", "kafka_admin", "", "share"],
+    "client": ["connection", "kafka_admin", "", "share", "text", "health", "operations", "acls"],
     "console": ["web", "access", "records", "api", ""],
     "cli": [
         "output",
@@ -125,14 +125,13 @@ _USERS = {
     "proto": ["raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "kafka": ["controller/rpc", "broker", "client", "cli", "console"],
     "controller/recovery": ["cli"],
-    "controller/plan": ["cli"],
+    "controller/plan": ["client/operations", "cli"],
     "kafka/records": ["storage", "raft"],
     "storage": ["raft", "metadata", "controller", "broker", "cli"],
     "raft": ["controller"],
-    "metadata": ["controller", "broker", "cli"],
+    "metadata": ["controller", "broker", "client/health", "client/operations", "cli"],
     "client": ["cli", "console"],
-    # The console runs CLI commands, and two commands start the console.
-    "cli": ["console"],
+    # Two commands start the console.
     "console": ["cli/commands/console", "cli/commands/dev"],
     # `barnabas dev` runs both daemons, and `barnabas config check` reads their files.
     "broker/config": ["cli"],

@@ -54,29 +54,25 @@ Table Report::table() const {
 }
 
 std::string Report::json() const {
-  std::vector<std::string> results;
+  // With six decimals.
+  const auto fixed = [](double number) { return client::verbatim_json(std::to_string(number)); };
+  std::vector<Json> results;
   for (const auto& [name, row] : rows_) {
-    JsonObject latency;
+    Json latency = Json::object();
     for (const LatencyFigure& figure : latency_figures(row.latency)) {
-      latency.add(figure.field, figure.ms);
+      latency[figure.field] = fixed(figure.ms);
     }
     results.push_back(
-        JsonObject()
-            .add("test", name)
-            .add("records", row.records)
-            .add("bytes", row.bytes)
-            .add("seconds", to_seconds(row.elapsed))
-            .add("rebalance_seconds", to_seconds(row.rebalancing))
-            .add("records_per_second", row.records_per_second())
-            .add("bytes_per_second", per_second(static_cast<double>(row.bytes), row.elapsed))
-            .add_json("latency_ms", row.latency.count() == 0 ? "null" : latency.text())
-            .text());
+        Json{{"test", name},
+             {"records", row.records},
+             {"bytes", row.bytes},
+             {"seconds", fixed(to_seconds(row.elapsed))},
+             {"rebalance_seconds", fixed(to_seconds(row.rebalancing))},
+             {"records_per_second", fixed(row.records_per_second())},
+             {"bytes_per_second", fixed(per_second(static_cast<double>(row.bytes), row.elapsed))},
+             {"latency_ms", row.latency.count() == 0 ? Json() : latency}});
   }
-  return JsonObject()
-      .add("topic", topic_)
-      .add("failed", failed_)
-      .add_json("results", json_list(results))
-      .text();
+  return json_text({{"topic", topic_}, {"failed", failed_}, {"results", results}});
 }
 
 std::string progress_line(const Measurement& interval, const Totals& so_far) {

@@ -43,20 +43,20 @@ const char* severity_of(const ConfigFinding& finding) {
   return finding.is_warning ? "warning" : "remark";
 }
 
-std::string as_json(const ConfigFinding& finding) {
-  JsonObject json;
-  json.add("severity", severity_of(finding));
+Json as_json(const ConfigFinding& finding) {
+  Json json{{"severity", severity_of(finding)}};
   if (finding.line > 0) {
-    json.add("line", finding.line);
+    json["line"] = finding.line;
   } else {
-    json.add_null("line");
+    json["line"] = nullptr;
   }
   if (finding.key.empty()) {
-    json.add_null("key");
+    json["key"] = nullptr;
   } else {
-    json.add("key", finding.key);
+    json["key"] = finding.key;
   }
-  return json.add("text", finding.text).text();
+  json["text"] = finding.text;
+  return json;
 }
 
 }  // namespace
@@ -93,13 +93,16 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
   const int exit = errors == 0 ? 0 : static_cast<int>(ExitCode::kFailed);
 
   if (output.data()) {
-    std::vector<std::string> list;
+    std::vector<Json> list;
     for (const ConfigFinding& finding : findings) list.push_back(as_json(finding));
-    JsonObject json;
-    json.add("file", options.file).add("role", role).add("ok", errors == 0);
-    json.add("settings", properties.entries().size()).add("errors", errors);
-    json.add("remarks", remarks).add_json("findings", json_list(list));
-    output.print_data(json.text(), "findings");
+    output.print_data(Json{{"file", options.file},
+                           {"role", role},
+                           {"ok", errors == 0},
+                           {"settings", properties.entries().size()},
+                           {"errors", errors},
+                           {"remarks", remarks},
+                           {"findings", list}},
+                      "findings");
     return exit;
   }
   for (const ConfigFinding& finding : findings) {

@@ -2,8 +2,6 @@
 
 #pragma once
 
-#include <string>
-
 #include "cli/commands/config/config_verbs.h"
 
 namespace barnabas::cli {
@@ -12,7 +10,5 @@ namespace barnabas::cli {
 void target_options(Command& command, ConfigOptions& options, size_t min, size_t max);
 // Declares the positional list of config names.
 void keys_option(Command& command, ConfigOptions& options);
-// Expands the short name "advertised".
-std::string full_key(std::string name);
 
 }  // namespace barnabas::cli

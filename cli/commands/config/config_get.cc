@@ -4,9 +4,9 @@
 
 #include "cli/commands/config/config_flags.h"
 #include "cli/commands/config/config_verbs.h"
-#include "cli/commands/config/settings.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
+#include "client/operations/settings.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {
@@ -14,36 +14,10 @@ namespace {
 
 std::string text(std::string_view view) { return std::string(view); }
 
-JsonObject target_json(const ConfigTarget& target) {
-  JsonObject object;
-  object.add("kind", target.kind == ConfigTarget::Kind::kTopic   ? "topic"
-                     : target.kind == ConfigTarget::Kind::kGroup ? "group"
-                     : target.kind == ConfigTarget::Kind::kNode  ? "node"
-                                                                 : "cluster");
-  return object.add("name", target.name);
-}
-
-std::string setting_json(const Setting& setting, bool all) {
-  JsonObject object;
-  object.add("key", setting.key).add("value", setting.value).add("source", setting.source);
-  if (setting.about != nullptr) {
-    object.add("default", text(setting.about->default_value))
-        .add("type", text(metadata::type_name(setting.about->type)));
-    if (all) {
-      object.add("allowed", metadata::allowed_values(*setting.about))
-          .add("has_effect", setting.about->has_effect)
-          .add("documentation", text(setting.about->documentation));
-    }
-  }
-  return object.text();
-}
-
 void print(const Output& output, const ConfigTarget& target, const std::vector<Setting>& settings,
            bool all) {
   if (output.data()) {
-    std::vector<std::string> rows;
-    for (const Setting& setting : settings) rows.push_back(setting_json(setting, all));
-    output.print_data(target_json(target).add_json("configs", json_list(rows)).text(), "configs");
+    output.print_data(client::settings_json(target, settings, all), "configs");
     return;
   }
   if (output.quiet) {
@@ -71,7 +45,7 @@ int show(AdminClient& client, ClusterPort& brokers, const Output& output,
          const ConfigOptions& options, bool all) {
   const ConfigTarget& target = options.targets.front();
   std::string note;
-  auto settings = settings_of(client, &brokers, target, note);
+  auto settings = client::settings_of(client, &brokers, target, note);
   if (!settings.ok()) return output.fail(settings.problem());
   auto wanted = chosen(settings.value(), options.keys,
                        absl::StrCat("read the settings of ", name_of(target)));
@@ -119,7 +93,7 @@ int config_diff(AdminClient& client, ClusterPort& brokers, const Output& output,
   std::vector<std::vector<Setting>> sides;
   for (const ConfigTarget& target : options.targets) {
     std::string note;
-    auto settings = settings_of(client, &brokers, target, note);
+    auto settings = client::settings_of(client, &brokers, target, note);
     if (!settings.ok()) return output.fail(settings.problem());
     if (!note.empty()) output.note(note);
     sides.push_back(std::move(settings.value()));
@@ -127,29 +101,25 @@ int config_diff(AdminClient& client, ClusterPort& brokers, const Output& output,
   if (sides.size() == 1) return own_diff(output, options.targets[0], std::move(sides[0]));
   const std::string left = name_of(options.targets[0]);
   const std::string right = name_of(options.targets[1]);
-  std::vector<std::string> rows;
+  std::vector<Json> rows;
   Table table({{"key"}, {left}, {right}});
   for (const Setting& one : sides[0]) {
     auto other = chosen(sides[1], {one.key}, "");
     const std::string value = other.ok() ? other.value()[0].value : "-";
     const std::string source = other.ok() ? other.value()[0].source : "";
     if (one.value == value) continue;
-    rows.push_back(JsonObject()
-                       .add("key", one.key)
-                       .add("left", one.value)
-                       .add("left_source", one.source)
-                       .add("right", value)
-                       .add("right_source", source)
-                       .text());
+    rows.push_back(Json{{"key", one.key},
+                        {"left", one.value},
+                        {"left_source", one.source},
+                        {"right", value},
+                        {"right_source", source}});
     table.add({one.key, absl::StrCat(one.value, " (", one.source, ")"),
                absl::StrCat(value, source.empty() ? "" : absl::StrCat(" (", source, ")"))});
   }
   if (output.data()) {
-    output.print_data(JsonObject()
-                          .add_json("left", target_json(options.targets[0]).text())
-                          .add_json("right", target_json(options.targets[1]).text())
-                          .add_json("differences", json_list(rows))
-                          .text(),
+    output.print_data(Json{{"left", client::target_json(options.targets[0])},
+                           {"right", client::target_json(options.targets[1])},
+                           {"differences", rows}},
                       "differences");
   } else if (rows.empty()) {
     output.note(absl::StrCat(left, " and ", right, " have the same settings"));

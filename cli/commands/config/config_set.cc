@@ -3,123 +3,20 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
-#include <algorithm>
-
 #include "cli/commands/config/config_flags.h"
 #include "cli/commands/config/config_verbs.h"
 #include "cli/commands/config/record_loss.h"
-#include "cli/commands/config/settings.h"
 #include "cli/commands/table.h"
-#include "cli/output/json_text.h"
 #include "cli/output/tally.h"
+#include "client/operations/settings.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
 
-struct Change {
-  std::string key;
-  std::string before, before_source;
-  std::string after, after_source;
-};
-
-const Setting* find(const std::vector<Setting>& settings, const std::string& key) {
-  const auto found = std::find_if(settings.begin(), settings.end(),
-                                  [&](const Setting& one) { return one.key == key; });
-  return found == settings.end() ? nullptr : &*found;
-}
-
-proto::AdminRequest request_of(const ConfigTarget& target, const ConfigOptions& options) {
-  proto::AdminRequest request;
-  request.mutable_alter_configs()->set_validate_only(options.validate_only);
-  proto::ConfigResource& resource = *request.mutable_alter_configs()->add_resources();
-  resource.set_type(target.kind == ConfigTarget::Kind::kTopic   ? kTopic
-                    : target.kind == ConfigTarget::Kind::kGroup ? kGroup
-                                                                : kBroker);
-  resource.set_name(target.name);
-  for (const auto& [key, value] : options.changes) {
-    proto::ConfigChange& change = *resource.add_changes();
-    change.set_key(key);
-    change.set_value(value);
-    change.set_operation(proto::ConfigChange::SET);
-  }
-  for (const std::string& key : options.unset) {
-    proto::ConfigChange& change = *resource.add_changes();
-    change.set_key(key);
-    change.set_operation(proto::ConfigChange::DELETE);
-  }
-  return request;
-}
-
-const char* source_of(const ConfigTarget& target) {
-  switch (target.kind) {
-    case ConfigTarget::Kind::kTopic:
-      return "topic";
-    case ConfigTarget::Kind::kGroup:
-      return "group";
-    case ConfigTarget::Kind::kNode:
-      return "node";
-    default:
-      return "cluster";
-  }
-}
-
-// What holds once the changes are made; where they are only checked: what would.
-Result<std::vector<Setting>> settings_after(AdminClient& client, const ConfigTarget& target,
-                                            const ConfigOptions& options,
-                                            const std::vector<Setting>& before) {
-  std::string ignored;
-  if (!options.validate_only) return settings_of(client, nullptr, target, ignored);
-  std::vector<Setting> after = before;
-  const auto drop = [&](const std::string& key) {
-    std::erase_if(after, [&](const Setting& one) { return one.key == key; });
-  };
-  if (!options.unset.empty()) {
-    const auto below = settings_below(client, target);
-    if (!below.ok()) return below.problem();
-    for (const std::string& key : options.unset) {
-      drop(key);
-      if (const Setting* found = find(below.value(), key)) after.push_back(*found);
-    }
-  }
-  for (const auto& [key, value] : options.changes) {
-    drop(key);
-    after.push_back({key, value, source_of(target)});
-  }
-  return after;
-}
-
-// What holds before and after; what the controllers do not know of stands in the broker's file.
-std::vector<Change> changes_of(const ConfigOptions& options, const std::vector<Setting>& before,
-                               const std::vector<Setting>& after) {
-  std::vector<std::string> keys = options.unset;
-  for (const auto& [key, value] : options.changes) keys.push_back(key);
-  const Setting of_file{"", "", "file"};
-  std::vector<Change> out;
-  for (const std::string& key : keys) {
-    const Setting* old = find(before, key);
-    const Setting* now = find(after, key);
-    if (old == nullptr) old = &of_file;
-    if (now == nullptr) now = &of_file;
-    out.push_back({key, old->value, old->source, now->value, now->source});
-  }
-  return out;
-}
-
 std::string shown(const std::string& value, const std::string& source) {
   return source == "file" && value.empty() ? "as its file says"
                                            : absl::StrCat(escape_text(value), " (", source, ")");
-}
-
-std::string change_json(const ConfigTarget& target, const Change& change) {
-  return JsonObject()
-      .add("of", name_of(target))
-      .add("key", change.key)
-      .add("before", change.before)
-      .add("before_source", change.before_source)
-      .add("after", change.after)
-      .add("after_source", change.after_source)
-      .text();
 }
 
 ConfigOptions as_changes(const TopicAlterOptions& options) {
@@ -135,60 +32,33 @@ ConfigOptions as_changes(const TopicAlterOptions& options) {
 
 }  // namespace
 
+void warn_if_without_effect(const Output& output, const std::string& key,
+                            const std::string& value) {
+  if (const auto warning = client::effect_warning(key, value)) output.err << *warning << '\n';
+}
+
 int config_set(AdminClient& client, const Output& output, const ConfigOptions& options) {
   Tally tally(output);
-  std::vector<std::string> rows;
+  std::vector<client::SettingChange> changes;
   for (const ConfigTarget& target : options.targets) {
-    const std::string tried =
-        absl::StrCat(options.validate_only ? "check the settings of " : "change the settings of ",
-                     name_of(target));
-    std::string note;
-    auto before = settings_of(client, nullptr, target, note);
-    if (!before.ok()) {
-      Problem problem = before.problem();
-      problem.tried = tried;
-      tally.failed(problem);
-      continue;
-    }
-    const auto answer = client.call(request_of(target, options), tried);
-    if (!answer.ok()) {
-      tally.failed(answer.problem());
-      continue;
-    }
-    bool failed = false;
-    for (const proto::AlteredResource& resource : answer.value().alter_configs().resources()) {
-      if (resource.error().code() == 0) continue;
-      failed = true;
-      tally.failed(
-          problem_of(resource.error().code(), resource.error().message(), tried, target.name));
-    }
-    if (failed) continue;
-    const auto after = settings_after(client, target, options, before.value());
-    if (!after.ok()) {
-      tally.failed(after.problem());
+    const auto changed = client::change_settings(client, target, options);
+    if (!changed.ok()) {
+      tally.failed(changed.problem());
       continue;
     }
     tally.done();
-    if (!note.empty() && !options.unset.empty()) output.note(note);
+    if (!changed.value().note.empty()) output.note(changed.value().note);
     for (const auto& [key, value] : options.changes) warn_if_without_effect(output, key, value);
-    for (const Change& change : changes_of(options, before.value(), after.value())) {
-      if (output.data()) {
-        rows.push_back(change_json(target, change));
-      } else if (!output.quiet) {
-        output.out << escape_text(name_of(target)) << "  " << change.key << ": "
-                   << shown(change.before, change.before_source) << " -> "
-                   << shown(change.after, change.after_source)
-                   << (options.validate_only ? "  would be" : "") << '\n';
-      }
+    for (const client::SettingChange& change : changed.value().changes) {
+      changes.push_back(change);
+      if (output.data() || output.quiet) continue;
+      output.out << escape_text(change.of) << "  " << change.key << ": "
+                 << shown(change.before, change.before_source) << " -> "
+                 << shown(change.after, change.after_source)
+                 << (options.validate_only ? "  would be" : "") << '\n';
     }
   }
-  if (output.data()) {
-    output.print_data(JsonObject()
-                          .add("executed", !options.validate_only)
-                          .add_json("changes", json_list(rows))
-                          .text(),
-                      "changes");
-  }
+  if (output.data()) output.print_data(client::changes_json(options, changes), "changes");
   return tally.exit();
 }
 
@@ -200,9 +70,9 @@ std::string loss_by_settings(AdminClient& client, ConfigOptions options) {
   std::vector<std::string> losses;
   for (const ConfigTarget& target : options.targets) {
     std::string ignored;
-    const auto before = settings_of(client, nullptr, target, ignored);
+    const auto before = client::settings_of(client, nullptr, target, ignored);
     if (!before.ok()) continue;
-    const auto after = settings_after(client, target, options, before.value());
+    const auto after = client::settings_after(client, target, options, before.value());
     if (!after.ok()) continue;
     const std::vector<std::string> changes = record_losses(before.value(), after.value());
     if (changes.empty()) continue;
@@ -243,15 +113,7 @@ void define_config_set(Command& command) {
   command.option("--unset", options.unset, "Reset this config to its default; repeatable");
   command.option("--validate-only", options.validate_only,
                  "Validate the request without applying it");
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (options.changes.empty() && options.unset.empty()) {
-      return usage_problem("nothing to set", "neither key=value nor --unset is there",
-                           "barnabas config set --topic NAME retention.ms=86400000");
-    }
-    for (auto& [key, value] : options.changes) key = full_key(key);
-    for (std::string& key : options.unset) key = full_key(key);
-    return std::nullopt;
-  });
+  command.validate([&](const Input&) { return client::check_config_changes(options); });
   command.destroys(
       [&](const Context& context) { return loss_by_settings(context.client, options); });
   command.run = [&](const Context& context) {

@@ -4,18 +4,14 @@
 
 #include <string>
 
-#include "cli/commands/config/settings.h"
 #include "cli/framework/command.h"
+#include "client/operations/configs.h"
 
 namespace barnabas::cli {
 
-struct ConfigOptions {
-  std::vector<ConfigTarget> targets;
-  std::vector<std::string> keys;
-  std::vector<std::pair<std::string, std::string>> changes;
-  std::vector<std::string> unset;
-  bool validate_only = false;
-};
+using client::ConfigOptions;
+using client::ConfigTarget;
+using client::Setting;
 
 struct TopicAlterOptions {
   std::vector<std::string> names;
@@ -34,6 +30,7 @@ int config_set(AdminClient& client, const Output& output, const ConfigOptions& o
 // Which of these changes let the brokers delete records, as for Command::destroys(). Empty also if
 // the settings cannot be read: the change then reports why.
 std::string loss_by_settings(AdminClient& client, ConfigOptions options);
+void warn_if_without_effect(const Output& output, const std::string& key, const std::string& value);
 // config_set() for several topics at once.
 int topic_alter(AdminClient& client, const Output& output, const TopicAlterOptions& options);
 // All keys there are, without asking anybody.

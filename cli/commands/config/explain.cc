@@ -9,11 +9,11 @@
 
 #include "cli/commands/config/config_flags.h"
 #include "cli/commands/config/config_verbs.h"
-#include "cli/commands/config/settings.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
-#include "cli/output/nearest.h"
 #include "client/connection/error_advice.h"
+#include "client/operations/settings.h"
+#include "client/text/words.h"
 
 namespace barnabas::cli {
 namespace {
@@ -107,14 +107,12 @@ int print_error(const Output& output, const client::ErrorAdvice& advice) {
   const std::string name = string_of(kafka::error_name(advice.code));
   const bool retriable = kafka::is_retriable(advice.code);
   if (output.data()) {
-    output.print_data(JsonObject()
-                          .add("error", name)
-                          .add("code", static_cast<int>(advice.code))
-                          .add("retriable", retriable)
-                          .add("exit", static_cast<int>(advice.exit))
-                          .add("cause", advice.cause)
-                          .add("next", next)
-                          .text());
+    output.print_data(Json{{"error", name},
+                           {"code", static_cast<int>(advice.code)},
+                           {"retriable", retriable},
+                           {"exit", static_cast<int>(advice.exit)},
+                           {"cause", advice.cause},
+                           {"next", next}});
     return 0;
   }
   output.out << name << ' ' << static_cast<int>(advice.code)
@@ -127,11 +125,7 @@ int print_error(const Output& output, const client::ErrorAdvice& advice) {
 
 int print_exit(const Output& output, const ExitMeaning& exit) {
   if (output.data()) {
-    output.print_data(JsonObject()
-                          .add("exit", exit.code)
-                          .add("meaning", exit.meaning)
-                          .add("next", exit.next)
-                          .text());
+    output.print_data(Json{{"exit", exit.code}, {"meaning", exit.meaning}, {"next", exit.next}});
     return 0;
   }
   output.out << "exit code " << exit.code << '\n';
@@ -175,17 +169,15 @@ int print_key(const Output& output, const ConfigKey& key) {
                                          : "broker";
   if (output.data()) {
     output.print_data(
-        JsonObject()
-            .add("key", string_of(key.name))
-            .add("of", of)
-            .add("type", string_of(metadata::type_name(key.type)))
-            .add("default", string_of(key.default_value))
-            .add("allowed", metadata::allowed_values(key))
-            .add(of_group ? "for_all_groups" : "for_all_topics", string_of(key.broker_key))
-            .add("has_effect", key.has_effect)
-            .add("change", how(key, of_topic))
-            .add("documentation", string_of(key.documentation))
-            .text());
+        Json{{"key", string_of(key.name)},
+             {"of", of},
+             {"type", string_of(metadata::type_name(key.type))},
+             {"default", string_of(key.default_value)},
+             {"allowed", metadata::allowed_values(key)},
+             {of_group ? "for_all_groups" : "for_all_topics", string_of(key.broker_key)},
+             {"has_effect", key.has_effect},
+             {"change", how(key, of_topic)},
+             {"documentation", string_of(key.documentation)}});
     return 0;
   }
   output.out << string_of(key.name) << "   (" << of << ")\n  " << string_of(key.documentation)
@@ -209,9 +201,9 @@ std::vector<std::string> error_names() {
 
 int unknown(const Output& output, const std::string& what, const std::string& kind,
             const std::vector<std::string>& candidates, const char* next) {
-  const std::string meant = nearest(what, candidates);
+  const std::string meant = client::nearest(what, candidates);
   return output.fail({ExitCode::kNotFound, absl::StrCat("explain ", what),
-                      absl::StrCat(what, " is no ", kind), cause_of_unknown(meant),
+                      absl::StrCat(what, " is no ", kind), client::cause_of_unknown(meant),
                       meant.empty() ? next : absl::StrCat("barnabas explain ", meant)});
 }
 
@@ -235,18 +227,18 @@ int explain(const Output& output, const std::string& what) {
     return unknown(output, what, "error code of Kafka's", {}, "a number from -1 to 136");
   }
   if (const client::ErrorAdvice* advice = advice_by_name(what)) return print_error(output, *advice);
-  if (const ConfigKey* key = find_key(what)) return print_key(output, *key);
+  if (const ConfigKey* key = client::find_key(what)) return print_key(output, *key);
   std::vector<std::string> candidates = error_names();
-  for (std::string& key : all_keys()) candidates.push_back(std::move(key));
+  for (std::string& key : client::all_keys()) candidates.push_back(std::move(key));
   const bool like_error = what.find('.') == std::string::npos;
-  return unknown(output, like_error && nearest(what, candidates).empty() ? upper : what,
+  return unknown(output, like_error && client::nearest(what, candidates).empty() ? upper : what,
                  "error of Kafka's and no setting", candidates,
                  "barnabas config list   or a number from -1 to 136");
 }
 
 int config_explain(const Output& output, const std::string& key) {
-  if (const ConfigKey* found = find_key(key)) return print_key(output, *found);
-  return unknown(output, key, "setting", all_keys(), "barnabas config list");
+  if (const ConfigKey* found = client::find_key(key)) return print_key(output, *found);
+  return unknown(output, key, "setting", client::all_keys(), "barnabas config list");
 }
 
 int config_list(const Output& output, const ConfigOptions& options) {
@@ -276,19 +268,17 @@ int config_list(const Output& output, const ConfigOptions& options) {
     for (const ConfigKey& key : metadata::controller_keys()) rows.push_back({&key, "controller"});
   }
   if (output.data()) {
-    std::vector<std::string> keys;
+    std::vector<Json> keys;
     for (const Row& row : rows) {
-      keys.push_back(JsonObject()
-                         .add("key", string_of(row.key->name))
-                         .add("of", row.of)
-                         .add("type", string_of(metadata::type_name(row.key->type)))
-                         .add("default", string_of(row.key->default_value))
-                         .add("allowed", metadata::allowed_values(*row.key))
-                         .add("has_effect", row.key->has_effect)
-                         .add("documentation", string_of(row.key->documentation))
-                         .text());
+      keys.push_back(Json{{"key", string_of(row.key->name)},
+                          {"of", row.of},
+                          {"type", string_of(metadata::type_name(row.key->type))},
+                          {"default", string_of(row.key->default_value)},
+                          {"allowed", metadata::allowed_values(*row.key)},
+                          {"has_effect", row.key->has_effect},
+                          {"documentation", string_of(row.key->documentation)}});
     }
-    output.print_data(JsonObject().add_json("keys", json_list(keys)).text(), "keys");
+    output.print_data(Json{{"keys", keys}}, "keys");
     return 0;
   }
   Table table({{"key"}, {"of"}, {"type"}, {"default"}, {"allowed"}, {"note"}, {"meaning"}});
@@ -316,7 +306,7 @@ void define_config_explain(Command& command) {
   auto& key = command.store<std::string>();
   command.option("key", key, "Config name, such as retention.ms").required();
   command.validate([&](const Input&) -> std::optional<Problem> {
-    key = full_key(key);
+    key = client::full_key(key);
     return std::nullopt;
   });
   command.run = [&](const Context& context) { return config_explain(context.output, key); };

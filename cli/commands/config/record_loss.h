@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/commands/config/settings.h"
+#include "client/operations/settings.h"
 
 namespace barnabas::cli {
 

@@ -32,9 +32,9 @@ int serve_console(const Output& output, const console::Options& options) {
   if (!started.ok()) return output.fail(started.problem());
   const console::Console& server = *started.value();
   if (output.data()) {
-    JsonObject about;
-    about.add("url", server.url()).add("read_only", options.read_only);
-    output.print_data(about.add("needs_login", server.needs_login()).text());
+    output.print_data(Json{{"url", server.url()},
+                           {"read_only", options.read_only},
+                           {"needs_login", server.needs_login()}});
   } else {
     output.out << server.url() << '\n';
   }

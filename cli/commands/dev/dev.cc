@@ -94,19 +94,19 @@ class DevRun {
     std::ostream& out = options_.command.has_value() ? output_.err : output_.out;
     const std::optional<Endpoint> operations = nodes_->operations();
     if (output_.data()) {
-      JsonObject about;
-      about.add("ready_ms", took_ms)
-          .add("nodes", plan_.nodes)
-          .add("cluster_id", nodes_->cluster_id());
-      about.add("brokers", plan_.bootstrap()).add("controllers", plan_.controllers_list());
-      about.add("data", plan_.directory);
-      if (operations.has_value()) about.add("metrics", operations_url(plan_, *operations));
-      if (console_ != nullptr) about.add("console", console_->url());
+      Json about{{"ready_ms", took_ms},
+                 {"nodes", plan_.nodes},
+                 {"cluster_id", nodes_->cluster_id()},
+                 {"brokers", plan_.bootstrap()},
+                 {"controllers", plan_.controllers_list()},
+                 {"data", plan_.directory}};
+      if (operations.has_value()) about["metrics"] = operations_url(plan_, *operations);
+      if (console_ != nullptr) about["console"] = console_->url();
       if (plan_.secure) {
         for (const auto& [name, path] : dev_client_variables(plan_))
-          about.add(absl::AsciiStrToLower(name), path);
+          about[absl::AsciiStrToLower(name)] = path;
       }
-      out << about.text() << std::endl;
+      out << json_text(about) << std::endl;
       return;
     }
     if (options_.command.has_value()) {

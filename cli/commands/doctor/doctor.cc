@@ -12,10 +12,7 @@
 
 #include "cli/commands/doctor/doctor_acls.h"
 #include "cli/commands/doctor/doctor_advice.h"
-#include "cli/commands/doctor/doctor_conditions.h"
-#include "cli/commands/doctor/doctor_damage.h"
 #include "cli/commands/doctor/doctor_disk.h"
-#include "cli/commands/doctor/doctor_elections.h"
 #include "cli/commands/doctor/doctor_groups.h"
 #include "cli/commands/doctor/doctor_lost_replicas.h"
 #include "cli/commands/doctor/doctor_moves.h"
@@ -33,6 +30,10 @@
 #include "client/admin_grpc.h"
 #include "client/connection/addresses.h"
 #include "client/connection/wire.h"
+#include "client/health/conditions.h"
+#include "client/health/damage.h"
+#include "client/health/elections.h"
+#include "client/health/health.h"
 #include "metadata/feature_levels.h"
 #include "security/sasl/mechanism.h"
 
@@ -324,14 +325,14 @@ class Doctor {
   }
 
   bool examine_acls() {
-    std::optional<StoredAcls> stored;
+    std::optional<client::StoredAcls> stored;
     if (!controllers_.empty()) {
       ConnectionSettings settings = options_.connection;
       settings.controllers = controllers_;
       // examine_damage() reports controllers that cannot be reached.
       AdminClient client =
           client::connect_controllers(settings, std::min(options_.timeout, kAclsLimit));
-      if (auto read = read_acls(client, {}); read.ok()) stored = std::move(read.value());
+      if (auto read = client::read_acls(client, {}); read.ok()) stored = std::move(read.value());
     }
     const AclFindings findings = advise_acls(access_, stored.has_value() ? &*stored : nullptr);
     for (const Advice& advice : findings.warnings) report_.warn("acls", advice);
@@ -341,8 +342,8 @@ class Doctor {
 
   bool examine_damage(const ClusterView& view) {
     if (controllers_.empty()) return true;
-    const auto cluster =
-        ask_controllers(options_.connection, controllers_, view.cluster_id, options_.timeout);
+    const auto cluster = client::ask_controllers(options_.connection, controllers_, view.cluster_id,
+                                                 options_.timeout);
     if (!cluster.has_value()) {
       report_.warn("damage",
                    {"damaged records were not looked for",
@@ -360,10 +361,11 @@ class Doctor {
                     "barnabas upgrade status, then barnabas upgrade finalize"});
     }
     for (const Advice& advice : advise_kept_replicas(*cluster)) report_.warn("recovery", advice);
-    for (const Advice& advice : advise_kept_tails(*cluster)) report_.warn("elections", advice);
-    const std::optional<Advice> waiting = advise_waiting_elections(*cluster);
+    for (const Advice& advice : client::advise_kept_tails(*cluster))
+      report_.warn("elections", advice);
+    const std::optional<Advice> waiting = client::advise_waiting_elections(*cluster);
     if (waiting.has_value()) report_.fail("elections", "", *waiting);
-    const std::vector<Advice> damage = advise_damage(*cluster);
+    const std::vector<Advice> damage = client::advise_damage(*cluster);
     for (const Advice& advice : damage) report_.fail("damage", "", advice);
     examine_nodes_and_topics(*cluster);
     return damage.empty() && !waiting.has_value();
@@ -374,10 +376,10 @@ class Doctor {
     settings.controllers = controllers_;
     AdminClient admin = client::connect_controllers(settings, options_.timeout);
     for (const Advice& advice : advise_moves(admin, cluster)) report_.warn("moves", advice);
-    const auto quorum = describe_quorum(admin);
+    const auto quorum = client::describe_quorum(admin);
     std::vector<proto::DescribeQuorumAnswer> voters;
-    if (quorum.ok()) voters = ask_each_voter(admin, quorum.value());
-    for (const ConditionAdvice& one : advise_conditions(cluster, voters)) {
+    if (quorum.ok()) voters = client::ask_each_voter(admin, quorum.value());
+    for (const client::ConditionAdvice& one : client::advise_conditions(cluster, voters)) {
       if (!one.has_own_check) report_.warn("conditions", one.advice);
     }
     for (const Advice& advice : advise_degraded(cluster, quorum.ok() ? &quorum.value() : nullptr)) {
@@ -391,7 +393,7 @@ class Doctor {
   Endpoint given_;
   std::vector<std::string> controllers_;
   ShadowedLines shadowed_;
-  std::map<int32_t, BrokerAccess> access_;
+  std::map<int32_t, client::BrokerAccess> access_;
 };
 
 }  // namespace

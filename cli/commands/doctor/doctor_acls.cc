@@ -21,7 +21,7 @@ bool decide_alike(const AuthorizerConfig& a, const AuthorizerConfig& b) {
          a.allow_everyone_if_no_acl_found == b.allow_everyone_if_no_acl_found;
 }
 
-void advise_stored_acls(const StoredAcls& stored, bool enforced, std::vector<Advice>& out) {
+void advise_stored_acls(const client::StoredAcls& stored, bool enforced, std::vector<Advice>& out) {
   if (enforced && !stored.controller.enabled) {
     out.push_back({"the controllers do not enforce ACLs",
                    "anyone who can use a controller's admin API can change topics and ACLs",
@@ -39,8 +39,8 @@ void advise_stored_acls(const StoredAcls& stored, bool enforced, std::vector<Adv
 
 }  // namespace
 
-std::optional<BrokerAccess> ask_broker_access(client::Connection& broker, int32_t node,
-                                              client::Deadline deadline) {
+std::optional<client::BrokerAccess> ask_broker_access(client::Connection& broker, int32_t node,
+                                                      client::Deadline deadline) {
   const std::string name = std::to_string(node);
   kafka::DescribeConfigsRequest request;
   auto& resource = request.resources.emplace_back();
@@ -56,10 +56,11 @@ std::optional<BrokerAccess> ask_broker_access(client::Connection& broker, int32_
   for (const auto& config : received->body.results[0].configs) {
     settings.emplace(config.name, config.value.value_or(""));
   }
-  return broker_access(settings);
+  return client::broker_access(settings);
 }
 
-AclFindings advise_acls(const std::map<int32_t, BrokerAccess>& brokers, const StoredAcls* stored) {
+AclFindings advise_acls(const std::map<int32_t, client::BrokerAccess>& brokers,
+                        const client::StoredAcls* stored) {
   AclFindings out;
   const acl::AclSet acls = stored == nullptr ? acl::AclSet() : stored->as_set();
   std::vector<int32_t> open;

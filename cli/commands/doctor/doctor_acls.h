@@ -7,15 +7,15 @@
 #include <optional>
 #include <vector>
 
-#include "cli/commands/acl/cluster_acls.h"
 #include "cli/commands/doctor/doctor_advice.h"
+#include "client/acls/cluster_acls.h"
 #include "client/connection/connection.h"
 
 namespace barnabas::cli {
 
 // nullopt if the broker does not tell: the other checks report that.
-std::optional<BrokerAccess> ask_broker_access(client::Connection& broker, int32_t node,
-                                              client::Deadline deadline);
+std::optional<client::BrokerAccess> ask_broker_access(client::Connection& broker, int32_t node,
+                                                      client::Deadline deadline);
 
 struct AclFindings {
   std::vector<Advice> warnings;
@@ -23,6 +23,7 @@ struct AclFindings {
 };
 
 // `stored` is null if the controllers did not tell.
-AclFindings advise_acls(const std::map<int32_t, BrokerAccess>& brokers, const StoredAcls* stored);
+AclFindings advise_acls(const std::map<int32_t, client::BrokerAccess>& brokers,
+                        const client::StoredAcls* stored);
 
 }  // namespace barnabas::cli

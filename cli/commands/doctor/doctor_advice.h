@@ -8,17 +8,13 @@
 #include <string>
 
 #include "client/connection/wire.h"
+#include "client/health/advice.h"
 #include "common/transport.h"
 
 namespace barnabas::cli {
 
+using client::Advice;
 using client::Reach;
-
-struct Advice {
-  std::string met;  // "nobody listens at 10.0.0.5:9092"
-  std::string cause;
-  std::string fix;
-};
 
 // What was tried: the address that the person gave, or the one that node `id` advertises.
 struct Attempt {

@@ -8,9 +8,9 @@
 #include <set>
 #include <string>
 
-#include "cli/commands/config/settings.h"
-#include "cli/commands/doctor/doctor_conditions.h"
 #include "cli/output/output.h"
+#include "client/health/conditions.h"
+#include "client/operations/settings.h"
 
 namespace barnabas::cli {
 namespace {
@@ -66,9 +66,10 @@ struct TopicReview {
 
 std::string default_min_in_sync(client::AdminClient& client) {
   std::string note;
-  const auto settings = settings_of(client, nullptr, {}, note);
+  const auto settings = client::settings_of(client, nullptr, {}, note);
   if (!settings.ok()) return "";
-  const auto found = std::ranges::find(settings.value(), "min.insync.replicas", &Setting::key);
+  const auto found =
+      std::ranges::find(settings.value(), "min.insync.replicas", &client::Setting::key);
   return found == settings.value().end() ? "" : found->value;
 }
 
@@ -102,7 +103,7 @@ std::vector<Advice> advise_degraded(const proto::DescribeClusterAnswer& cluster,
   }
   if (quorum != nullptr && quorum->answered_by() == quorum->leader()) {
     for (const proto::VoterView& voter : quorum->voters()) {
-      if (voter.id() == quorum->leader() || is_heard(voter)) continue;
+      if (voter.id() == quorum->leader() || client::is_heard(voter)) continue;
       out.push_back({absl::StrCat("controller ", voter.id(), " is not heard from"),
                      "the quorum can lose one controller fewer",
                      "start it; barnabas quorum status shows the voters"});

@@ -6,15 +6,9 @@
 #include "cli/output/output.h"
 #include "client/admin_grpc.h"
 #include "client/connection/addresses.h"
+#include "client/health/health.h"
 
 namespace barnabas::cli {
-
-std::optional<Advice> advise_pending_recovery(const proto::DescribeClusterAnswer& cluster) {
-  if (!cluster.recovery_pending()) return std::nullopt;
-  return Advice{"a disaster recovery is pending",
-                "after barnabas quorum recover, brokers report their logs and accept no clients",
-                "start every broker, then run barnabas quorum resume"};
-}
 
 std::optional<Advice> ask_for_pending_recovery(const client::ConnectionSettings& settings) {
   constexpr Milliseconds kLimit{500};
@@ -26,7 +20,7 @@ std::optional<Advice> ask_for_pending_recovery(const client::ConnectionSettings&
   request.mutable_describe_cluster();
   const auto response = client::connect_controllers(settings, kLimit)
                             .call(std::move(request), "describe the cluster");
-  return response.ok() ? advise_pending_recovery(response.value().describe_cluster())
+  return response.ok() ? client::advise_pending_recovery(response.value().describe_cluster())
                        : std::nullopt;
 }
 

@@ -11,7 +11,6 @@
 
 namespace barnabas::cli {
 
-std::optional<Advice> advise_pending_recovery(const proto::DescribeClusterAnswer& cluster);
 // For when no broker responds. It skips the default controllers, which may be another cluster's.
 std::optional<Advice> ask_for_pending_recovery(const client::ConnectionSettings& settings);
 std::vector<Advice> advise_kept_replicas(const proto::DescribeClusterAnswer& cluster);

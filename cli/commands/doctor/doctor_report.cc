@@ -6,9 +6,7 @@
 namespace barnabas::cli {
 
 void DoctorReport::ok(const std::string& step, const std::string& text) {
-  JsonObject json;
-  json.add("step", step).add("ok", true).add("text", text);
-  steps_.push_back(json.text());
+  steps_.push_back(Json{{"step", step}, {"ok", true}, {"text", text}});
   if (!output_.data() && !output_.quiet) {
     output_.out << ' ' << output_.painted("ok", kGreen) << "   " << escape_text(text) << std::endl;
   }
@@ -16,10 +14,11 @@ void DoctorReport::ok(const std::string& step, const std::string& text) {
 
 void DoctorReport::fail(const std::string& step, const std::string& what, const Advice& advice) {
   ++failures_;
-  JsonObject json;
-  json.add("step", step).add("ok", false).add("text", what + advice.met);
-  json.add("cause", advice.cause).add("fix", advice.fix);
-  steps_.push_back(json.text());
+  steps_.push_back(Json{{"step", step},
+                        {"ok", false},
+                        {"text", what + advice.met},
+                        {"cause", advice.cause},
+                        {"fix", advice.fix}});
   if (output_.data()) return;
   output_.out << ' ' << output_.painted("FAIL", kRed) << ' ' << escape_text(what + advice.met)
               << '\n'
@@ -29,10 +28,12 @@ void DoctorReport::fail(const std::string& step, const std::string& what, const 
 
 void DoctorReport::warn(const std::string& step, const Advice& advice) {
   ++warnings_;
-  JsonObject json;
-  json.add("step", step).add("ok", true).add("warning", true).add("text", advice.met);
-  json.add("cause", advice.cause).add("fix", advice.fix);
-  steps_.push_back(json.text());
+  steps_.push_back(Json{{"step", step},
+                        {"ok", true},
+                        {"warning", true},
+                        {"text", advice.met},
+                        {"cause", advice.cause},
+                        {"fix", advice.fix}});
   if (output_.data()) return;
   output_.out << ' ' << output_.painted("WARN", kYellow) << ' ' << escape_text(advice.met) << '\n'
               << "      cause: " << escape_text(advice.cause) << '\n'
@@ -41,10 +42,9 @@ void DoctorReport::warn(const std::string& step, const Advice& advice) {
 
 void DoctorReport::finish(int exit, const std::string& verdict) const {
   if (output_.data()) {
-    JsonObject json;
-    json.add("ok", failures_ == 0).add("verdict", verdict).add("exit", exit);
-    json.add_json("steps", json_list(steps_));
-    output_.print_data(json.text(), "steps");
+    output_.print_data(
+        Json{{"ok", failures_ == 0}, {"verdict", verdict}, {"exit", exit}, {"steps", steps_}},
+        "steps");
     return;
   }
   if (!output_.quiet) output_.out << verdict << '\n';

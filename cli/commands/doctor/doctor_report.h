@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cli/commands/doctor/doctor_advice.h"
+#include "cli/output/json_text.h"
 #include "cli/output/output.h"
 
 namespace barnabas::cli {
@@ -28,7 +29,7 @@ class DoctorReport {
 
  private:
   const Output& output_;
-  std::vector<std::string> steps_;  // JSON
+  std::vector<Json> steps_;
   size_t failures_ = 0;
   size_t warnings_ = 0;
 };

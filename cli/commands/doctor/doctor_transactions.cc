@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <map>
 
-#include "cli/commands/txn/txn_text.h"
 #include "cli/framework/run_verb.h"
 #include "cli/output/duration.h"
 #include "cli/output/output.h"
 #include "client/kafka_admin/wire_cluster.h"
+#include "client/operations/transactions.h"
 #include "kafka/messages/describe_producers.h"
 
 namespace barnabas::cli {
@@ -20,7 +20,7 @@ using client::OpenTransaction;
 // "board:0 at offset 7 and 2 more partitions"
 std::string blocked_text(const OpenTransaction& first, int64_t partitions) {
   std::string text =
-      absl::StrCat(" blocks read_committed consumers of ", partition_text(first.partition),
+      absl::StrCat(" blocks read_committed consumers of ", client::partition_text(first.partition),
                    " at offset ", first.producer.transaction_start);
   if (partitions == 1) return text;
   return absl::StrCat(text, " and of ",
@@ -31,8 +31,8 @@ Advice advise_open(const OpenTransaction& first, const client::TransactionView& 
                    int64_t partitions, int64_t now_ms) {
   const auto text = [](int64_t ms) { return text_of(std::chrono::milliseconds(ms)); };
   const std::string met =
-      absl::StrCat("the transaction of ", owner.id, ", open for ", text(open_ms(owner, now_ms)),
-                   ",", blocked_text(first, partitions));
+      absl::StrCat("the transaction of ", owner.id, ", open for ",
+                   text(client::open_ms(owner, now_ms)), ",", blocked_text(first, partitions));
   if (owner.state != "Ongoing") {
     return {met, absl::StrCat("it is in state ", owner.state, ", and a partition takes no marker"),
             "barnabas status; start the missing brokers"};
@@ -40,7 +40,7 @@ Advice advise_open(const OpenTransaction& first, const client::TransactionView& 
   return {met,
           absl::StrCat("its producer is slow or has stopped; the coordinator aborts it after ",
                        text(owner.timeout_ms)),
-          "restart the producer, or run: " + abort_command(first)};
+          "restart the producer, or run: " + client::abort_command(first)};
 }
 
 }  // namespace
@@ -60,8 +60,9 @@ std::vector<Advice> advise_transactions(client::TransactionPort& port, int64_t n
       out.push_back({absl::StrCat("a hanging transaction of producer ", each.producer.id,
                                   blocked_text(each, 1)),
                      "no transactional id that you may describe has it, so it never times out",
-                     abort_command(each)});
-    } else if (each.owner.has_value() && open_ms(*each.owner, now_ms) >= kBlockingAge.count()) {
+                     client::abort_command(each)});
+    } else if (each.owner.has_value() &&
+               client::open_ms(*each.owner, now_ms) >= kBlockingAge.count()) {
       by_id[each.owner->id].push_back(&each);
     }
   }

@@ -5,54 +5,39 @@
 
 #include "cli/commands/group/group_verbs.h"
 #include "cli/commands/table.h"
-#include "cli/framework/places.h"
 #include "cli/output/json_text.h"
 #include "cli/output/tally.h"
+#include "client/operations/places.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {
 
 int group_delete(ClusterPort& brokers, const Output& output, const GroupNames& options) {
-  auto codes = brokers.delete_groups(options.names);
-  if (!codes.ok()) return output.fail(codes.problem());
+  const auto groups = client::delete_named_groups(brokers, options.names);
+  if (!groups.ok()) return output.fail(groups.problem());
   Tally tally(output);
-  std::vector<std::string> rows;
-  for (const std::string& name : options.names) {
-    const int code = codes.value()[name];
-    if (output.data()) {
-      rows.push_back(JsonObject().add("group", name).add("error_code", code).text());
-    }
-    if (code != 0) {
-      tally.failed(problem_of(code, "", absl::StrCat("delete group ", name), name));
-      continue;
-    }
-    tally.done();
-    if (!output.data() && !output.quiet)
-      output.out << "deleted group " << escape_text(name) << '\n';
+  for (const auto& [name, problem] : groups.value()) {
+    if (!tally.add(problem) || output.data() || output.quiet) continue;
+    output.out << "deleted group " << escape_text(name) << '\n';
   }
-  if (output.data()) {
-    output.print_data(JsonObject().add_json("groups", json_list(rows)).text(), "groups");
-  }
+  if (output.data()) output.print_data(client::deleted_groups_json(groups.value()), "groups");
   return tally.exit();
 }
 
 int group_offset_delete(ClusterPort& brokers, const Output& output,
                         const OffsetDeleteOptions& options) {
   const std::string tried = absl::StrCat("delete offsets of group ", options.group);
-  auto wanted = expand(brokers, options.topics, tried);
+  auto wanted = client::expand(brokers, options.topics, tried);
   if (!wanted.ok()) return output.fail(wanted.problem());
   auto codes = brokers.delete_offsets(options.group, wanted.value());
   if (!codes.ok()) return output.fail(codes.problem());
   Tally tally(output);
-  std::vector<std::string> rows;
+  std::vector<Json> rows;
   for (const TopicPartition& one : wanted.value()) {
     const int code = codes.value()[one];
     if (output.data()) {
-      rows.push_back(JsonObject()
-                         .add("topic", one.topic)
-                         .add("partition", one.partition)
-                         .add("error_code", code)
-                         .text());
+      rows.push_back(
+          Json{{"topic", one.topic}, {"partition", one.partition}, {"error_code", code}});
     }
     const std::string what =
         absl::StrCat("of group ", options.group, " on ", one.topic, ":", one.partition);
@@ -66,9 +51,7 @@ int group_offset_delete(ClusterPort& brokers, const Output& output,
       output.out << "deleted the offset " << escape_text(what) << '\n';
   }
   if (output.data()) {
-    output.print_data(
-        JsonObject().add("group", options.group).add_json("offsets", json_list(rows)).text(),
-        "offsets");
+    output.print_data(Json{{"group", options.group}, {"offsets", rows}}, "offsets");
   }
   return tally.exit();
 }

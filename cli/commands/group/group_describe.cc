@@ -5,110 +5,108 @@
 
 #include <algorithm>
 
-#include "cli/commands/group/group_facts.h"
 #include "cli/commands/group/group_verbs.h"
 #include "cli/commands/table.h"
+#include "cli/output/duration.h"
+#include "cli/output/json_text.h"
 #include "cli/output/record_layout.h"
 #include "cli/output/tally.h"
+#include "client/operations/group_facts.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
 
-std::string partition_json(const PartitionLag& lag) {
-  JsonObject object;
-  object.add("topic", lag.partition.topic).add("partition", lag.partition.partition);
-  add_number(object, "committed", lag.committed);
-  add_number(object, "start", lag.start);
-  add_number(object, "end", lag.end);
-  add_number(object, "lag", lag.lag);
-  add_seconds(object, "lag_seconds", lag.lag_ms);
-  object.add("metadata", lag.metadata);
+Json partition_json(const client::PartitionLag& lag) {
+  Json object{{"topic", lag.partition.topic},
+              {"partition", lag.partition.partition},
+              {"committed", number_or_null(lag.committed)},
+              {"start", number_or_null(lag.start)},
+              {"end", number_or_null(lag.end)},
+              {"lag", number_or_null(lag.lag)},
+              {"lag_seconds", seconds_or_null(lag.lag_ms)},
+              {"metadata", lag.metadata}};
   if (lag.member.empty()) {
-    object.add_null("member");
+    object["member"] = nullptr;
   } else {
-    object.add("member", lag.member);
+    object["member"] = lag.member;
   }
-  return object.add("error_code", lag.code).text();
+  object["error_code"] = lag.code;
+  return object;
 }
 
-std::string assignment_json(const std::vector<TopicPartition>& partitions) {
-  std::vector<std::string> objects;
+Json assignment_json(const std::vector<TopicPartition>& partitions) {
+  std::vector<Json> objects;
   objects.reserve(partitions.size());
   for (const TopicPartition& one : partitions) {
-    objects.push_back(JsonObject().add("topic", one.topic).add("partition", one.partition).text());
+    objects.push_back(Json{{"topic", one.topic}, {"partition", one.partition}});
   }
-  return json_list(objects);
+  return objects;
 }
 
 const char* protocol_of(const GroupMember& member) {
   return member.upgraded == false ? "classic" : "consumer";
 }
 
-std::string member_json(const GroupMember& member) {
-  JsonObject object;
-  object.add("id", member.id);
+Json member_json(const GroupMember& member) {
+  Json object{{"id", member.id}};
   if (member.instance.has_value()) {
-    object.add("instance", *member.instance);
+    object["instance"] = *member.instance;
   } else {
-    object.add_null("instance");
+    object["instance"] = nullptr;
   }
-  object.add("client", member.client_id)
-      .add("host", member.host)
-      .add_json("assigned", assignment_json(member.assigned));
-  if (!member.epoch.has_value()) return object.text();
-  return object.add_json("target", assignment_json(member.target))
-      .add("epoch", *member.epoch)
-      .add("protocol", protocol_of(member))
-      .add_json("topics", json_strings(member.subscribed_topics))
-      .add("regex", member.subscribed_regex)
-      .text();
+  object["client"] = member.client_id;
+  object["host"] = member.host;
+  object["assigned"] = assignment_json(member.assigned);
+  if (!member.epoch.has_value()) return object;
+  object["target"] = assignment_json(member.target);
+  object["epoch"] = *member.epoch;
+  object["protocol"] = protocol_of(member);
+  object["topics"] = member.subscribed_topics;
+  object["regex"] = member.subscribed_regex;
+  return object;
 }
 
-std::string last_rebalance_json(const kafka::LastRebalance& last) {
-  return JsonObject()
-      .add("reason", last.reason)
-      .add("text", last.text)
-      .add("at_ms", last.at_ms)
-      .add("generation", last.generation)
-      .add("number", last.number)
-      .text();
+Json last_rebalance_json(const kafka::LastRebalance& last) {
+  return {{"reason", last.reason},
+          {"text", last.text},
+          {"at_ms", last.at_ms},
+          {"generation", last.generation},
+          {"number", last.number}};
 }
 
-std::string group_json(const GroupFacts& group) {
-  std::vector<std::string> members;
-  std::vector<std::string> offsets;
+Json group_json(const client::GroupFacts& group) {
+  std::vector<Json> members;
+  std::vector<Json> offsets;
   for (const GroupMember& member : group.view.members) members.push_back(member_json(member));
-  for (const PartitionLag& lag : group.partitions) offsets.push_back(partition_json(lag));
-  JsonObject object;
-  object.add("group", group.view.id)
-      .add("state", group.view.state)
-      .add("protocol_type", group.view.protocol_type)
-      .add("type", group.view.type)
-      .add("assignor", group.view.assignor)
-      .add_json("coordinator", JsonObject()
-                                   .add("id", group.view.coordinator.id)
-                                   .add("endpoint", group.view.coordinator.endpoint)
-                                   .text());
+  for (const client::PartitionLag& lag : group.partitions)
+    offsets.push_back(client::packed(partition_json(lag)));
+  Json object{{"group", group.view.id},
+              {"state", group.view.state},
+              {"protocol_type", group.view.protocol_type},
+              {"type", group.view.type},
+              {"assignor", group.view.assignor},
+              {"coordinator", Json{{"id", group.view.coordinator.id},
+                                   {"endpoint", group.view.coordinator.endpoint}}}};
   const kafka::GroupDetails& details = group.view.details;
-  add_number(object, "generation", details.generation);
+  object["generation"] = number_or_null(details.generation);
   if (group.view.assignment_epoch.has_value()) {
-    object.add("assignment_epoch", *group.view.assignment_epoch);
+    object["assignment_epoch"] = *group.view.assignment_epoch;
   }
-  add_number(object, "offsets_expire_ms", details.offsets_expire_ms);
+  object["offsets_expire_ms"] = number_or_null(details.offsets_expire_ms);
   if (details.last_rebalance.has_value()) {
-    object.add_json("last_rebalance", last_rebalance_json(*details.last_rebalance));
+    object["last_rebalance"] = last_rebalance_json(*details.last_rebalance);
   } else {
-    object.add_null("last_rebalance");
+    object["last_rebalance"] = nullptr;
   }
-  add_number(object, "lag", group.lag());
-  add_seconds(object, "lag_seconds", group.lag_ms());
-  return object.add_json("members", json_list(members))
-      .add_json("offsets", json_list(offsets))
-      .text();
+  object["lag"] = number_or_null(group.lag());
+  object["lag_seconds"] = seconds_or_null(group.lag_ms());
+  object["members"] = members;
+  object["offsets"] = offsets;
+  return object;
 }
 
-const GroupMember* member_of(const GroupFacts& group, const std::string& id) {
+const GroupMember* member_of(const client::GroupFacts& group, const std::string& id) {
   for (const GroupMember& member : group.view.members) {
     if (member.id == id) return &member;
   }
@@ -165,7 +163,7 @@ void print_members(const Output& output, const GroupView& view) {
   output.print(table);
 }
 
-void print_group(const Output& output, const GroupFacts& group, int64_t now_ms) {
+void print_group(const Output& output, const client::GroupFacts& group, int64_t now_ms) {
   const GroupView& view = group.view;
   output.out << "group " << escape_text(view.id) << "   "
              << output.painted(view.state, view.state == "Stable"  ? kGreen
@@ -201,13 +199,13 @@ void print_group(const Output& output, const GroupFacts& group, int64_t now_ms) 
                  {"member"},
                  {"metadata"},
                  {"note"}});
-    for (const PartitionLag& lag : group.partitions) {
+    for (const client::PartitionLag& lag : group.partitions) {
       const GroupMember* member = member_of(group, lag.member);
       table.add({lag.partition.topic, absl::StrCat(lag.partition.partition),
                  number_text(lag.committed), output.wide() ? number_text(lag.start) : "",
                  number_text(lag.end), number_text(lag.lag),
-                 output.wide() && lag.lag_ms != kUnknown ? absl::StrCat(lag.lag_ms, " ms")
-                                                         : age_text(lag.lag_ms),
+                 output.wide() && lag.lag_ms != client::kUnknown ? absl::StrCat(lag.lag_ms, " ms")
+                                                                 : age_text(lag.lag_ms),
                  member == nullptr ? "" : member->client_id, output.wide() ? lag.member : "",
                  output.wide() ? lag.metadata : "", lag.code == 0 ? "" : code_text(lag.code)});
     }
@@ -220,24 +218,24 @@ void print_group(const Output& output, const GroupFacts& group, int64_t now_ms) 
 
 int group_describe(ClusterPort& brokers, const Output& output, const GroupNames& options,
                    int64_t now_ms) {
-  auto groups = gather(brokers, options.names, now_ms);
+  auto groups = client::gather(brokers, options.names, now_ms);
   if (!groups.ok()) return output.fail(groups.problem());
   Tally tally(output);
-  std::vector<std::string> shown;
-  for (const GroupFacts& group : groups.value()) {
+  std::vector<Json> shown;
+  for (const client::GroupFacts& group : groups.value()) {
     if (group.view.code != 0) {
       tally.failed(problem_of(group.view.code, group.view.message,
                               absl::StrCat("describe group ", group.view.id), group.view.id));
       continue;
     }
     tally.done();
-    shown.push_back(output.data() ? group_json(group) : "");
+    shown.push_back(output.data() ? client::packed(group_json(group)) : Json());
     if (output.data()) continue;
     if (shown.size() > 1) output.out << '\n';
     print_group(output, group, now_ms);
   }
   if (output.data()) {
-    output.print_data(JsonObject().add_json("groups", json_list(shown)).text(), "groups");
+    output.print_data(Json{{"groups", shown}}, "groups");
   } else if (groups.value().empty()) {
     output.note("there are no groups; one begins with its first member or its first commit");
   }

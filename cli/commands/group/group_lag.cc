@@ -5,10 +5,12 @@
 
 #include <algorithm>
 
-#include "cli/commands/group/group_facts.h"
 #include "cli/commands/group/group_verbs.h"
 #include "cli/commands/table.h"
+#include "cli/output/duration.h"
+#include "cli/output/json_text.h"
 #include "cli/output/tally.h"
+#include "client/operations/group_facts.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {
@@ -16,59 +18,58 @@ namespace {
 
 struct TopicLag {
   int partitions = 0;
-  int64_t lag = kUnknown;
-  int64_t lag_ms = kUnknown;
+  int64_t lag = client::kUnknown;
+  int64_t lag_ms = client::kUnknown;
   bool is_lower_bound = false;
 };
 
-std::map<std::string, TopicLag> by_topic(const GroupFacts& group) {
+std::map<std::string, TopicLag> by_topic(const client::GroupFacts& group) {
   std::map<std::string, TopicLag> topics;
-  for (const PartitionLag& one : group.partitions) {
+  for (const client::PartitionLag& one : group.partitions) {
     TopicLag& topic = topics[one.partition.topic];
     ++topic.partitions;
     topic.is_lower_bound |= one.code != 0;
-    if (one.lag != kUnknown) topic.lag = std::max<int64_t>(topic.lag, 0) + one.lag;
+    if (one.lag != client::kUnknown) topic.lag = std::max<int64_t>(topic.lag, 0) + one.lag;
     topic.lag_ms = std::max(topic.lag_ms, one.lag_ms);
   }
   return topics;
 }
 
-std::string lag_json(const GroupFacts& group) {
-  std::vector<std::string> topics;
+Json lag_json(const client::GroupFacts& group) {
+  std::vector<Json> topics;
   for (const auto& [name, topic] : by_topic(group)) {
-    std::vector<std::string> partitions;
-    for (const PartitionLag& one : group.partitions) {
+    std::vector<Json> partitions;
+    for (const client::PartitionLag& one : group.partitions) {
       if (one.partition.topic != name) continue;
-      JsonObject object;
-      object.add("partition", one.partition.partition);
-      add_number(object, "lag", one.lag);
-      add_seconds(object, "lag_seconds", one.lag_ms);
-      partitions.push_back(object.text());
+      partitions.push_back(Json{{"partition", one.partition.partition},
+                                {"lag", number_or_null(one.lag)},
+                                {"lag_seconds", seconds_or_null(one.lag_ms)}});
     }
-    JsonObject object;
-    object.add("topic", name);
-    add_number(object, "lag", topic.lag);
-    add_seconds(object, "lag_seconds", topic.lag_ms);
-    topics.push_back(object.add_json("partitions", json_list(partitions)).text());
+    topics.push_back(Json{{"topic", name},
+                          {"lag", number_or_null(topic.lag)},
+                          {"lag_seconds", seconds_or_null(topic.lag_ms)},
+                          {"partitions", partitions}});
   }
-  JsonObject object;
-  object.add("group", group.view.id).add("state", group.view.state);
-  add_number(object, "lag", group.lag());
-  add_seconds(object, "lag_seconds", group.lag_ms());
+  Json object{{"group", group.view.id},
+              {"state", group.view.state},
+              {"lag", number_or_null(group.lag())},
+              {"lag_seconds", seconds_or_null(group.lag_ms())}};
   if (const auto unknown = group.unknown_partitions(); !unknown.empty()) {
-    object.add("lower_bound", true).add_json("unknown_partitions", json_strings(unknown));
+    object["lower_bound"] = true;
+    object["unknown_partitions"] = unknown;
   }
-  return object.add_json("topics", json_list(topics)).text();
+  object["topics"] = topics;
+  return object;
 }
 
 }  // namespace
 
 int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& options,
               int64_t now_ms) {
-  auto groups = gather(brokers, options.names, now_ms);
+  auto groups = client::gather(brokers, options.names, now_ms);
   if (!groups.ok()) return output.fail(groups.problem());
   Tally tally(output);
-  std::vector<std::string> rows;
+  std::vector<Json> rows;
   Table table({{"group"},
                {"state"},
                {"topic"},
@@ -76,7 +77,7 @@ int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& opti
                {"partitions", Align::kRight},
                {"lag", Align::kRight},
                {"behind", Align::kRight}});
-  for (const GroupFacts& group : groups.value()) {
+  for (const client::GroupFacts& group : groups.value()) {
     const GroupView& view = group.view;
     if (view.code != 0) {
       tally.failed(problem_of(view.code, view.message,
@@ -91,28 +92,28 @@ int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& opti
                  << " cannot be read; see barnabas status\n";
     }
     if (output.data()) {
-      rows.push_back(lag_json(group));
+      rows.push_back(client::packed(lag_json(group)));
     } else if (output.quiet) {
       output.out << (options.names.size() == 1 ? "" : escape_text(view.id) + "\t")
                  << number_text(group.lag()) << '\n';
     } else if (output.wide()) {
-      for (const PartitionLag& one : group.partitions) {
+      for (const client::PartitionLag& one : group.partitions) {
         table.add({view.id, view.state, one.partition.topic, absl::StrCat(one.partition.partition),
                    "", number_text(one.lag),
-                   one.lag_ms == kUnknown ? "-" : absl::StrCat(one.lag_ms, " ms")});
+                   one.lag_ms == client::kUnknown ? "-" : absl::StrCat(one.lag_ms, " ms")});
       }
     } else {
       for (const auto& [name, topic] : by_topic(group)) {
-        table.add(
-            {view.id, view.state, name, "", absl::StrCat(topic.partitions),
-             (topic.is_lower_bound && topic.lag != kUnknown ? ">=" : "") + number_text(topic.lag),
-             age_text(topic.lag_ms)});
+        table.add({view.id, view.state, name, "", absl::StrCat(topic.partitions),
+                   (topic.is_lower_bound && topic.lag != client::kUnknown ? ">=" : "") +
+                       number_text(topic.lag),
+                   age_text(topic.lag_ms)});
       }
       if (group.partitions.empty()) table.add({view.id, view.state, "-", "", "0", "-", "-"});
     }
   }
   if (output.data()) {
-    output.print_data(JsonObject().add_json("groups", json_list(rows)).text(), "groups");
+    output.print_data(Json{{"groups", rows}}, "groups");
   } else if (groups.value().empty()) {
     output.note("there are no groups; one begins with its first member or its first commit");
   } else if (!output.quiet && static_cast<size_t>(tally.failures()) < groups.value().size()) {

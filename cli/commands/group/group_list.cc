@@ -37,17 +37,15 @@ int group_list(ClusterPort& brokers, const Output& output, const GroupListOption
   std::sort(groups.begin(), groups.end(),
             [](const GroupListing& a, const GroupListing& b) { return a.id < b.id; });
   if (output.data()) {
-    std::vector<std::string> rows;
+    std::vector<Json> rows;
     for (const GroupListing& group : groups) {
-      rows.push_back(JsonObject()
-                         .add("group", group.id)
-                         .add("state", group.state)
-                         .add("protocol_type", group.protocol_type)
-                         .add("type", group.type)
-                         .add("coordinator", group.coordinator)
-                         .text());
+      rows.push_back(Json{{"group", group.id},
+                          {"state", group.state},
+                          {"protocol_type", group.protocol_type},
+                          {"type", group.type},
+                          {"coordinator", group.coordinator}});
     }
-    output.print_data(JsonObject().add_json("groups", json_list(rows)).text(), "groups");
+    output.print_data(Json{{"groups", rows}}, "groups");
     return 0;
   }
   if (output.quiet) {

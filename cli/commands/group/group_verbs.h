@@ -4,8 +4,11 @@
 #pragma once
 
 #include "cli/framework/command.h"
+#include "client/operations/groups.h"
 
 namespace barnabas::cli {
+
+using client::GroupSeekOptions;
 
 struct GroupListOptions {
   std::vector<std::string> states;  // empty: any
@@ -14,13 +17,6 @@ struct GroupListOptions {
 
 struct GroupNames {
   std::vector<std::string> names;  // empty, where that is allowed: all
-};
-
-struct GroupSeekOptions {
-  std::string group;
-  std::vector<TopicChoice> topics;  // empty: all that the group has committed
-  Position to;
-  bool execute = false;
 };
 
 struct OffsetDeleteOptions {

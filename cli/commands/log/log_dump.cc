@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_format.h>
+#include <absl/strings/str_join.h>
 
 #include "cli/commands/log/batch_records.h"
 #include "cli/commands/log/log_files.h"
@@ -41,27 +42,24 @@ std::string batch_line(const Output& output, const kafka::BatchView& batch, uint
         batch.producer_id().value(), batch.producer_epoch().value(), batch.base_sequence(),
         batch.transactional() ? "  transactional" : "", control);
   }
-  JsonObject json;
-  json.add("base_offset", batch.base_offset().value())
-      .add("last_offset", batch.last_offset().value())
-      .add("position", position)
-      .add("size", batch.size())
-      .add("records", batch.record_count())
-      .add("leader_epoch", batch.leader_epoch().value())
-      .add("max_timestamp", batch.max_timestamp())
-      .add("codec", codec)
-      .add("producer_id", batch.producer_id().value())
-      .add("producer_epoch", batch.producer_epoch().value())
-      .add("base_sequence", batch.base_sequence())
-      .add("transactional", batch.transactional())
-      .add("control", batch.control());
-  if (marker.has_value())
-    json.add("marker", result).add("coordinator_epoch", marker->coordinator_epoch);
-  return json.text();
-}
-
-std::string bytes_field(std::string_view name, std::optional<std::string_view> bytes) {
-  return bytes.has_value() ? json_bytes_field(name, *bytes) : json_string(name) + ":null";
+  Json json{{"base_offset", batch.base_offset().value()},
+            {"last_offset", batch.last_offset().value()},
+            {"position", position},
+            {"size", batch.size()},
+            {"records", batch.record_count()},
+            {"leader_epoch", batch.leader_epoch().value()},
+            {"max_timestamp", batch.max_timestamp()},
+            {"codec", codec},
+            {"producer_id", batch.producer_id().value()},
+            {"producer_epoch", batch.producer_epoch().value()},
+            {"base_sequence", batch.base_sequence()},
+            {"transactional", batch.transactional()},
+            {"control", batch.control()}};
+  if (marker.has_value()) {
+    json["marker"] = result;
+    json["coordinator_epoch"] = marker->coordinator_epoch;
+  }
+  return json_text(json);
 }
 
 std::string record_line(const Output& output, const kafka::RecordView& record) {
@@ -73,13 +71,14 @@ std::string record_line(const Output& output, const kafka::RecordView& record) {
                                   "  key ", shown(record.key), "  value ", shown(record.value));
   for (const kafka::RecordHeaderView& header : record.headers()) {
     absl::StrAppend(&line, "  header ", shown(header.key), "=", shown(header.value));
-    headers.push_back(absl::StrCat("{", bytes_field("key", header.key), ",",
-                                   bytes_field("value", header.value), "}"));
+    headers.push_back(absl::StrCat("{", json_bytes_field("key", header.key), ",",
+                                   json_bytes_field("value", header.value), "}"));
   }
   if (!output.data()) return line;
   return absl::StrCat("{\"offset\":", record.offset.value(), ",\"timestamp\":", record.timestamp,
-                      ",", bytes_field("key", record.key), ",", bytes_field("value", record.value),
-                      ",\"headers\":", json_list(headers), "}");
+                      ",", json_bytes_field("key", record.key), ",",
+                      json_bytes_field("value", record.value), ",\"headers\":[",
+                      absl::StrJoin(headers, ","), "]}");
 }
 
 int dump_txn_index(const Output& output, storage::Disk& disk, const DumpOptions& options) {
@@ -95,12 +94,10 @@ int dump_txn_index(const Output& output, storage::Disk& disk, const DumpOptions&
   for (const storage::AbortedTransaction& entry : *entries) {
     if (entry.last.value() < options.from || entry.first.value() > options.to) continue;
     if (output.data()) {
-      output.out << JsonObject()
-                        .add("producer_id", entry.producer.value())
-                        .add("first_offset", entry.first.value())
-                        .add("last_offset", entry.last.value())
-                        .add("last_stable_offset", entry.last_stable.value())
-                        .text();
+      output.out << json_text({{"producer_id", entry.producer.value()},
+                               {"first_offset", entry.first.value()},
+                               {"last_offset", entry.last.value()},
+                               {"last_stable_offset", entry.last_stable.value()}});
     } else {
       output.out << "aborted  offsets " << entry.first << "-" << entry.last << "  producer "
                  << entry.producer << "  last stable offset " << entry.last_stable;

@@ -17,14 +17,12 @@
 namespace barnabas::cli {
 namespace {
 
-std::string log_damage_json(const LogDamage& damage) {
-  return JsonObject()
-      .add("file", damage.file)
-      .add("position", damage.position)
-      .add("first_offset", damage.first_offset)
-      .add("last_offset", damage.last_offset.value_or(-1))
-      .add("reason", damage.reason)
-      .text();
+Json log_damage_json(const LogDamage& damage) {
+  return {{"file", damage.file},
+          {"position", damage.position},
+          {"first_offset", damage.first_offset},
+          {"last_offset", damage.last_offset.value_or(-1)},
+          {"reason", damage.reason}};
 }
 
 std::vector<LogDamage> check_log(storage::Disk& disk, const LogFiles& log, int64_t& records) {
@@ -51,7 +49,7 @@ int verify_logs(const Output& output, const std::vector<std::string>& paths) {
   storage::PosixDisk disk(nullptr);
   int64_t logs = 0;
   int64_t records = 0;
-  std::vector<std::string> damaged;
+  std::vector<Json> damaged;
   const auto report = [&](const std::vector<LogDamage>& problems) {
     for (const LogDamage& damage : problems) {
       if (damage.torn) {
@@ -72,12 +70,7 @@ int verify_logs(const Output& output, const std::vector<std::string>& paths) {
     if (is_broker_directory(disk, path)) report(check_directory(disk, path));
   }
   if (output.data()) {
-    output.print_data(JsonObject()
-                          .add("logs", logs)
-                          .add("records", records)
-                          .add_json("damage", json_list(damaged))
-                          .text(),
-                      "damage");
+    output.print_data(Json{{"logs", logs}, {"records", records}, {"damage", damaged}}, "damage");
   } else if (!output.quiet) {
     output.out << counted(logs, "log", "logs") << ", " << counted(records, "record", "records")
                << ", " << counted(std::ssize(damaged), "damaged range", "damaged ranges") << '\n';

@@ -27,15 +27,13 @@ class VerifyReport {
                   absl::StrCat(one.first_offset, " to ",
                                one.last_offset < 0 ? "the end" : absl::StrCat(one.last_offset)),
                   absl::StrCat(one.unchecked ? "not checked: " : "", one.reason)});
-      json_.push_back(JsonObject()
-                          .add("topic", where.topic)
-                          .add("partition", where.partition)
-                          .add("broker", one.broker)
-                          .add("first_offset", one.first_offset)
-                          .add("last_offset", one.last_offset)
-                          .add("reason", one.reason)
-                          .add("checked", !one.unchecked)
-                          .text());
+      json_.push_back(Json{{"topic", where.topic},
+                           {"partition", where.partition},
+                           {"broker", one.broker},
+                           {"first_offset", one.first_offset},
+                           {"last_offset", one.last_offset},
+                           {"reason", one.reason},
+                           {"checked", !one.unchecked}});
     }
   }
 
@@ -43,12 +41,9 @@ class VerifyReport {
 
   int print(const Output& output) const {
     if (output.data()) {
-      output.print_data(JsonObject()
-                            .add("partitions", partitions_)
-                            .add("offsets", offsets_)
-                            .add_json("findings", json_list(json_))
-                            .text(),
-                        "findings");
+      output.print_data(
+          Json{{"partitions", partitions_}, {"offsets", offsets_}, {"findings", json_}},
+          "findings");
     } else if (!output.quiet) {
       if (!json_.empty()) output.print(table_);
       output.out << counted(partitions_, "partition", "partitions") << ", "
@@ -62,7 +57,7 @@ class VerifyReport {
 
  private:
   Table table_{{{"partition"}, {"broker", Align::kRight}, {"offsets"}, {"finding"}}};
-  std::vector<std::string> json_;
+  std::vector<Json> json_;
   int64_t partitions_ = 0;
   int64_t offsets_ = 0;
   int64_t problems_ = 0;

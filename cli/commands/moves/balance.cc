@@ -5,12 +5,11 @@
 
 #include "cli/commands/moves/move_options.h"
 #include "cli/commands/moves/move_progress.h"
-#include "cli/commands/moves/move_requests.h"
 #include "cli/commands/table.h"
 #include "cli/framework/confirm.h"
 #include "cli/output/duration.h"
-#include "cli/output/json_text.h"
-#include "cli/output/message_json.h"
+#include "client/operations/moves.h"
+#include "client/text/message_json.h"
 
 namespace barnabas::cli {
 namespace {
@@ -25,7 +24,7 @@ std::string before_and_after(const std::string& before, const std::string& after
 }
 
 void print_plan(const Output& output, const proto::PlanBalanceAnswer& plan) {
-  if (output.data()) return output.print_data(message_json(plan), "moves");
+  if (output.data()) return output.print_data(client::message_json(plan), "moves");
   if (output.quiet) return;
   const auto size = [&](int64_t bytes) {
     return output.wide() ? absl::StrCat(bytes) : size_text(static_cast<uint64_t>(bytes));
@@ -63,44 +62,24 @@ void print_plan(const Output& output, const proto::PlanBalanceAnswer& plan) {
 }
 
 int cancel_all_moves(const Context& context) {
-  const auto list = list_moves(context, {});
-  if (!list.ok()) return context.output.fail(list.problem());
-  if (!list.value().decommissioning().empty()) {
-    const int32_t broker = list.value().decommissioning(0).broker();
-    return context.output.fail({ExitCode::kPrecondition, "cancel the moves",
-                                absl::StrCat("broker ", broker, " is being decommissioned"),
-                                "the controller would plan its moves again",
-                                absl::StrCat("barnabas node decommission ", broker, " --cancel")});
-  }
-  const int exit = submit_moves(context, resubmissions(list.value(), /*cancel=*/true), {});
-  if (exit != 0) return exit;
-  const int count = list.value().moves_size();
+  const auto cancelled = client::cancel_all_moves(move_requests(context));
+  if (const int exit = report_refusals(context.output, cancelled); exit != 0) return exit;
+  const auto count = static_cast<int64_t>(cancelled.value().moves.size());
   if (context.output.data()) {
-    context.output.print_data(JsonObject().add("cancelled", count).text());
+    context.output.print_data(client::cancelled_json(cancelled.value()));
   } else if (!context.output.quiet) {
     context.output.out << "cancelled " << counted(count, "move", "moves") << '\n';
   }
   return 0;
 }
 
-int rethrottle_moves(const Context& context, int64_t throttle) {
-  const auto list = list_moves(context, {});
-  if (!list.ok()) return context.output.fail(list.problem());
-  return submit_moves(context, resubmissions(list.value(), /*cancel=*/false), throttle);
-}
-
 int balance(const Context& context, const BalanceOptions& options, const MoveOptions& moving) {
   const Output& output = context.output;
-  proto::AdminRequest request;
-  request.mutable_plan_balance();
-  const auto answer = call_when_ready(context, request, "plan a balance");
+  const auto answer = client::plan_balance(move_requests(context));
   if (!answer.ok()) return output.fail(answer.problem());
-  const proto::PlanBalanceAnswer& plan = answer.value().plan_balance();
+  const proto::PlanBalanceAnswer& plan = answer.value();
   print_plan(output, plan);
-  if (plan.moves_in_progress() > 0) {
-    output.note(absl::StrCat(counted(plan.moves_in_progress(), "move is", "moves are"),
-                             " in progress, and counted as done"));
-  }
+  if (plan.moves_in_progress() > 0) output.note(client::in_progress_note(plan));
   if (options.plan_only || (plan.moves().empty() && plan.moves_in_progress() == 0)) return 0;
   if (!plan.moves().empty() && !options.yes) {
     if (auto refusal = confirm(output, "balance the cluster")) {
@@ -108,15 +87,9 @@ int balance(const Context& context, const BalanceOptions& options, const MoveOpt
       return output.fail(*refusal);
     }
   }
-  int exit = 0;
-  if (moving.throttle.has_value() && plan.moves_in_progress() > 0) {
-    exit = rethrottle_moves(context, *moving.throttle);
-  }
-  if (exit == 0) {
-    exit = submit_moves(context, {plan.moves().begin(), plan.moves().end()}, moving.throttle);
-  }
-  if (exit != 0) return exit;
-  output.note("the controller carries out the moves; barnabas partition moves shows them");
+  const auto started = client::start_balance(move_requests(context), plan, moving.throttle);
+  if (const int exit = report_refusals(output, started); exit != 0) return exit;
+  output.note(client::kBalanceStarted);
   if (moving.no_wait) return 0;
   const Waiting waiting{"finish the balance", "move", "moves", "barnabas balance"};
   if (const auto problem = wait_for_moves(context, {}, waiting, remaining_moves)) {

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <deque>
 
-#include "cli/commands/moves/move_requests.h"
 #include "cli/output/duration.h"
+#include "cli/output/tally.h"
 
 namespace barnabas::cli {
 namespace {
@@ -64,6 +64,16 @@ class Eta {
 
 }  // namespace
 
+int report_refusals(const Output& output, const Result<client::SubmittedMoves>& submitted) {
+  if (!submitted.ok()) return output.fail(submitted.problem());
+  const auto& [moves, problems, unshown, some_accepted] = submitted.value();
+  Tally tally(output);
+  if (some_accepted) tally.done();
+  for (const Problem& problem : problems) tally.failed(problem);
+  if (unshown > 0) output.note(absl::StrCat(unshown, " more moves were refused"));
+  return tally.exit();
+}
+
 Remaining remaining_moves(const proto::ListReassignmentsAnswer& list) {
   Remaining left;
   left.count = list.running() + list.queued();
@@ -86,7 +96,7 @@ std::optional<Problem> wait_for_moves(
   std::string state = "the controller has not responded";
   Eta eta;
   for (;;) {
-    const auto list = list_moves(context, request);
+    const auto list = move_requests(context).list(request);
     const Milliseconds now = context.patience.now();
     if (list.ok()) {
       heard_at = now;

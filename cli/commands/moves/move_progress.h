@@ -9,8 +9,16 @@
 #include <string>
 
 #include "cli/framework/command.h"
+#include "client/operations/move_requests.h"
 
 namespace barnabas::cli {
+
+inline client::MoveRequests move_requests(const Context& context) {
+  return {context.client, context.patience, context.common.timeout};
+}
+
+// Prints the problems. Returns 0 or the exit code.
+int report_refusals(const Output& output, const Result<client::SubmittedMoves>& submitted);
 
 struct Remaining {
   bool done = false;

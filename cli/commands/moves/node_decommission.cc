@@ -6,10 +6,10 @@
 
 #include "cli/commands/moves/move_options.h"
 #include "cli/commands/moves/move_progress.h"
-#include "cli/commands/moves/move_requests.h"
 #include "cli/commands/table.h"
 #include "cli/output/duration.h"
 #include "cli/output/json_text.h"
+#include "client/operations/move_requests.h"
 
 namespace barnabas::cli {
 namespace {
@@ -50,12 +50,10 @@ int report_decommission(const Output& output, const std::vector<int32_t>& broker
                         const proto::DecommissionBrokersAnswer& answer, const char* state,
                         const char* text) {
   if (output.data()) {
-    output.print_data(JsonObject()
-                          .add_json("nodes", "[" + absl::StrJoin(brokers, ",") + "]")
-                          .add("state", state)
-                          .add("replicas", answer.replicas())
-                          .add("bytes", answer.bytes())
-                          .text());
+    output.print_data(Json{{"nodes", brokers},
+                           {"state", state},
+                           {"replicas", answer.replicas()},
+                           {"bytes", answer.bytes()}});
   } else if (!output.quiet) {
     for (const int32_t broker : brokers) output.out << "node " << broker << ' ' << text << '\n';
   }
@@ -74,7 +72,7 @@ int decommission(const Context& context, const DecommissionOptions& options,
   asked.set_cancel(moving.cancel);
   asked.set_validate_only(options.dry_run);
   if (moving.throttle.has_value()) asked.set_throttle(*moving.throttle);
-  const auto response = call_when_ready(context, request, tried);
+  const auto response = move_requests(context).call_when_ready(request, tried);
   if (!response.ok()) {
     Problem problem = response.problem();
     if (problem.error_code == kNoPlaceForReplicasCode) {
@@ -114,7 +112,8 @@ void define_node_decommission(Command& command) {
   command.option("--dry-run", options.dry_run, "Check that it is possible, and change nothing")
       .excludes("--cancel");
   command.option("-y,--yes", options.yes, "No effect: this command never asks for confirmation");
-  command.validate([&](const Input&) { return parse_broker_ids(options.words, options.brokers); });
+  command.validate(
+      [&](const Input&) { return client::parse_broker_ids(options.words, options.brokers); });
   command.run = [&](const Context& context) { return decommission(context, options, moving); };
 }
 

@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <set>
 
-#include "cli/commands/config/settings.h"
 #include "cli/commands/node/node_verbs.h"
 #include "cli/commands/table.h"
 #include "cli/output/duration.h"
 #include "cli/output/json_text.h"
+#include "client/operations/settings.h"
 
 namespace barnabas::cli {
 namespace {
@@ -93,10 +93,11 @@ Result<std::vector<Stuck>> what_needs_it(AdminClient& client, int32_t node,
   const auto answer = client.call(std::move(request), tried);
   if (!answer.ok()) return answer.problem();
   std::string ignored;
-  const auto common = settings_of(client, nullptr, {ConfigTarget::Kind::kCluster, ""}, ignored);
+  const auto common =
+      client::settings_of(client, nullptr, {client::ConfigTarget::Kind::kCluster, ""}, ignored);
   if (!common.ok()) return common.problem();
   metadata::ConfigMap defaults;
-  for (const Setting& one : common.value()) defaults[one.key] = one.value;
+  for (const client::Setting& one : common.value()) defaults[one.key] = one.value;
   std::vector<Stuck> out;
   for (const proto::TopicView& topic : answer.value().describe_topics().topics()) {
     metadata::ConfigMap own;
@@ -124,17 +125,12 @@ bool all_stuck(const std::vector<Stuck>& stays) {
 
 void print_json(const Output& output, int32_t node, bool draining, int32_t leaders,
                 const std::vector<Stuck>& stays) {
-  std::vector<std::string> rows;
+  std::vector<Json> rows;
   for (const Stuck& one : stays) {
-    rows.push_back(JsonObject().add("partition", one.partition).add("reason", one.reason).text());
+    rows.push_back(Json{{"partition", one.partition}, {"reason", one.reason}});
   }
-  output.print_data(JsonObject()
-                        .add("node", node)
-                        .add("draining", draining)
-                        .add("leaders", leaders)
-                        .add_json("stays", json_list(rows))
-                        .text(),
-                    "stays");
+  output.print_data(
+      Json{{"node", node}, {"draining", draining}, {"leaders", leaders}, {"stays", rows}}, "stays");
 }
 
 int end(const Output& output, const NodeOptions& options, int32_t leaders,

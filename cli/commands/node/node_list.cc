@@ -7,7 +7,7 @@
 #include "cli/commands/node/node_verbs.h"
 #include "cli/commands/table.h"
 #include "cli/output/duration.h"
-#include "cli/output/message_json.h"
+#include "client/text/message_json.h"
 
 namespace barnabas::cli {
 
@@ -20,7 +20,7 @@ int node_list(AdminClient& client, const Output& output) {
   std::sort(cluster.mutable_brokers()->begin(), cluster.mutable_brokers()->end(),
             [](const auto& a, const auto& b) { return a.id() < b.id(); });
   if (output.data()) {
-    output.print_data(message_json(cluster), "brokers");
+    output.print_data(client::message_json(cluster), "brokers");
     return 0;
   }
   if (output.quiet) {

@@ -4,7 +4,7 @@
 #include <absl/strings/str_join.h>
 
 #include "cli/commands/table.h"
-#include "cli/output/message_json.h"
+#include "client/text/message_json.h"
 
 namespace barnabas::cli {
 namespace {
@@ -18,7 +18,7 @@ struct MayRestartOptions {
 };
 
 void print_verdict(const Output& output, int32_t node, const proto::MayRestartAnswer& verdict) {
-  if (output.data()) return output.print_data(message_json(verdict), "partitions");
+  if (output.data()) return output.print_data(client::message_json(verdict), "partitions");
   if (output.quiet) return;
   output.out << escape_text(absl::StrJoin(verdict.roles(), " and ")) << ' ' << node
              << (verdict.allowed() ? " may restart\n" : " must not restart now\n");

@@ -8,6 +8,7 @@
 
 #include "cli/commands/quorum/quorum_verbs.h"
 #include "cli/output/duration.h"
+#include "client/health/health.h"
 #include "common/uuid.h"
 
 namespace barnabas::cli {
@@ -44,7 +45,7 @@ Result<proto::DescribeQuorumAnswer> QuorumClient::look(const std::string& tried)
   // A node that lags behind may name a leader that is gone: somebody leads soon, or nobody can.
   const Milliseconds until = std::min(deadline_, patience_.now() + kCall);
   while (true) {
-    auto seen = describe_quorum(client_);
+    auto seen = client::describe_quorum(client_);
     if (!seen.ok() || seen.value().answered_by() == seen.value().leader()) return seen;
     if (patience_.now() >= until) {
       return Problem{ExitCode::kTimedOut, tried, "no controller is active",
@@ -81,16 +82,16 @@ Result<proto::DescribeQuorumAnswer> QuorumClient::carry_out(const QuorumStep& st
   }
 }
 
-std::string voters_text(const proto::DescribeQuorumAnswer& quorum, const char* between) {
+std::vector<int32_t> voter_ids(const proto::DescribeQuorumAnswer& quorum) {
   std::vector<int32_t> ids;
   for (const proto::VoterView& voter : quorum.voters()) ids.push_back(voter.id());
-  return absl::StrJoin(ids, between);
+  return ids;
 }
 
 std::string strength_text(const proto::DescribeQuorumAnswer& quorum) {
   const int count = quorum.voters_size();
-  if (count == 1) return absl::StrCat("the only voter is ", voters_text(quorum));
-  return absl::StrCat("the voters are ", voters_text(quorum), ": ",
+  if (count == 1) return absl::StrCat("the only voter is ", absl::StrJoin(voter_ids(quorum), ", "));
+  return absl::StrCat("the voters are ", absl::StrJoin(voter_ids(quorum), ", "), ": ",
                       (count - 1) / 2 == 0 ? "none" : absl::StrCat((count - 1) / 2),
                       " of them may be lost");
 }

@@ -58,8 +58,7 @@ class QuorumClient {
   Milliseconds word_;
 };
 
-// "1, 2, 3"; without spaces: "1,2,3"
-std::string voters_text(const proto::DescribeQuorumAnswer& quorum, const char* between = ", ");
+std::vector<int32_t> voter_ids(const proto::DescribeQuorumAnswer& quorum);
 // "the voters are 1, 2, 3: 1 of them may be lost"
 std::string strength_text(const proto::DescribeQuorumAnswer& quorum);
 std::string directory_text(const std::string& bytes);

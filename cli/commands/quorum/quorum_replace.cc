@@ -156,13 +156,11 @@ class Replacing {
 
   int end(const proto::DescribeQuorumAnswer& quorum) const {
     if (output_.data()) {
-      output_.print_data(JsonObject()
-                             .add("id", id_)
-                             .add("added", added_.empty() ? "" : directory_text(added_))
-                             .add("removed", removed_.empty() ? "" : directory_text(removed_))
-                             .add("leader", quorum.leader())
-                             .add_json("voters", absl::StrCat("[", voters_text(quorum, ","), "]"))
-                             .text());
+      output_.print_data(Json{{"id", id_},
+                              {"added", added_.empty() ? "" : directory_text(added_)},
+                              {"removed", removed_.empty() ? "" : directory_text(removed_)},
+                              {"leader", quorum.leader()},
+                              {"voters", voter_ids(quorum)}});
     } else if (!output_.quiet) {
       output_.out << "controller " << id_
                   << (added_.empty() && removed_.empty()

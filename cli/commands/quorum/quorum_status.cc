@@ -12,17 +12,12 @@
 #include "cli/commands/quorum/quorum_verbs.h"
 #include "cli/commands/table.h"
 #include "cli/output/duration.h"
-#include "cli/output/message_json.h"
 #include "cli/output/table.h"
+#include "client/health/health.h"
+#include "client/text/message_json.h"
 
 namespace barnabas::cli {
 namespace {
-
-proto::AdminRequest request() {
-  proto::AdminRequest request;
-  request.mutable_describe_quorum();
-  return request;
-}
 
 std::string contact_text(int64_t since_ms) {
   if (since_ms < 0) return "never";
@@ -35,12 +30,6 @@ std::string role_of(const proto::VoterView& member, const proto::DescribeQuorumA
   if (member.id() != quorum.leader()) return "follower";
   const bool itself = quorum.answered_by() != quorum.leader() || member.since_contact_ms() == 0;
   return itself ? "leader" : "follower";
-}
-
-std::set<int32_t> voting_ids(const proto::DescribeQuorumAnswer& quorum) {
-  std::set<int32_t> ids;
-  for (const proto::VoterView& voter : quorum.voters()) ids.insert(voter.id());
-  return ids;
 }
 
 bool shares_ids(const proto::DescribeQuorumAnswer& quorum) {
@@ -57,7 +46,7 @@ bool shares_ids(const proto::DescribeQuorumAnswer& quorum) {
 std::string note_on(const proto::VoterView& member, const proto::DescribeQuorumAnswer& quorum) {
   if (quorum.has_transfer_to() && quorum.transfer_to() == member.id()) return "is to lead";
   if (member.kind() == "observer") {
-    const bool came_back = voting_ids(quorum).count(member.id()) != 0;
+    const bool came_back = std::ranges::count(voter_ids(quorum), member.id()) != 0;
     return absl::StrCat("does not vote: barnabas quorum ", came_back ? "replace " : "add ",
                         member.id());
   }
@@ -67,65 +56,12 @@ std::string note_on(const proto::VoterView& member, const proto::DescribeQuorumA
 
 }  // namespace
 
-Result<proto::DescribeQuorumAnswer> describe_quorum(AdminClient& client) {
-  const std::string tried = "ask the controllers for the quorum";
-  const auto any = client.call_any(request(), tried);
-  if (!any.ok()) return any.problem();
-  proto::DescribeQuorumAnswer seen = any.value().describe_quorum();
-  // Only the one that is troubled knows it.
-  std::map<int32_t, std::string> troubles = {{seen.answered_by(), seen.trouble()}};
-  // One that does not vote, or is cut off, knows no leader where others do.
-  const std::vector<std::string> endpoints = client.endpoints();
-  for (size_t i = 0; i < endpoints.size() && seen.leader() < 0; ++i) {
-    const auto other = client.call_any(request(), tried, endpoints[i]);
-    if (other.ok() && other.value().describe_quorum().leader() >= 0) {
-      seen = other.value().describe_quorum();
-      troubles[seen.answered_by()] = seen.trouble();
-    }
-  }
-  // Only the leader knows how far the others are.
-  for (const proto::VoterView& voter : seen.voters()) {
-    if (voter.id() != seen.leader() || seen.leader() == seen.answered_by()) continue;
-    const auto leader = client.call_any(request(), tried, voter.endpoint());
-    if (!leader.ok()) continue;
-    seen = leader.value().describe_quorum();
-    troubles[seen.answered_by()] = seen.trouble();
-    break;
-  }
-  // A removed controller keeps naming the last leader that it heard from.
-  for (const std::string& endpoint : endpoints) {
-    if (seen.leader() < 0 || seen.leader() == seen.answered_by()) break;
-    const auto other = client.call_any(request(), tried, endpoint);
-    if (!other.ok()) continue;
-    const proto::DescribeQuorumAnswer& view = other.value().describe_quorum();
-    if (view.leader() == view.answered_by()) seen = view;
-  }
-  if (seen.leader() < 0 || seen.leader() != seen.answered_by()) return seen;
-  for (const proto::VoterView& voter : seen.voters()) {
-    const bool behind = voter.lag() > 0 && !voter.snapshotting() && voter.since_contact_ms() >= 0;
-    if (!behind || troubles.count(voter.id()) != 0) continue;
-    const auto itself = client.call_any(request(), tried, voter.endpoint());
-    if (itself.ok()) troubles[voter.id()] = itself.value().describe_quorum().trouble();
-  }
-  // Of those without a vote the list itself says what to do.
-  const std::set<int32_t> voters = voting_ids(seen);
-  for (const auto& [id, trouble] : troubles) {
-    if (trouble.empty() || id == seen.answered_by() || voters.count(id) == 0) continue;
-    const bool elsewhere = std::any_of(seen.observers().begin(), seen.observers().end(),
-                                       [id = id](const auto& other) { return other.id() == id; });
-    if (elsewhere) continue;
-    absl::StrAppend(seen.mutable_trouble(), seen.trouble().empty() ? "" : "\n", "controller ", id,
-                    ": ", trouble);
-  }
-  return seen;
-}
-
 int quorum_status(AdminClient& client, const Output& output) {
-  const auto answer = describe_quorum(client);
+  const auto answer = client::describe_quorum(client);
   if (!answer.ok()) return output.fail(answer.problem());
   const proto::DescribeQuorumAnswer& quorum = answer.value();
   if (output.data()) {
-    output.print_data(message_json(quorum), "voters");
+    output.print_data(client::message_json(quorum), "voters");
     return 0;
   }
   const bool by_leader = quorum.answered_by() == quorum.leader();

@@ -29,20 +29,14 @@ const proto::VoterView* newcomer(const proto::DescribeQuorumAnswer& quorum, int3
   return nullptr;
 }
 
-std::string voters_json(const proto::DescribeQuorumAnswer& quorum) {
-  return absl::StrCat("[", voters_text(quorum, ","), "]");
-}
-
 int end(const Output& output, int32_t id, const char* what, const std::string& sentence,
         const proto::DescribeQuorumAnswer& quorum) {
   if (output.data()) {
-    output.print_data(JsonObject()
-                          .add("id", id)
-                          .add("done", what)
-                          .add("leader", quorum.leader())
-                          .add_json("voters", voters_json(quorum))
-                          .add("configuration_index", quorum.configuration_index())
-                          .text());
+    output.print_data(Json{{"id", id},
+                           {"done", what},
+                           {"leader", quorum.leader()},
+                           {"voters", voter_ids(quorum)},
+                           {"configuration_index", quorum.configuration_index()}});
   } else if (!output.quiet) {
     output.out << sentence << "; " << strength_text(quorum) << '\n';
   }
@@ -185,7 +179,7 @@ int quorum_transfer(AdminClient& client, const Output& output, const QuorumOptio
     to = after.value().leader();
   }
   if (output.data()) {
-    output.print_data(JsonObject().add("leader", *to).add("before", leader).text());
+    output.print_data(Json{{"leader", *to}, {"before", leader}});
   } else if (!output.quiet) {
     output.out << "controller " << *to << (*to == leader ? " leads already\n" : " leads")
                << (*to == leader ? "" : absl::StrCat("; before: controller ", leader, "\n"));

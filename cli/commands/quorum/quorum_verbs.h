@@ -18,8 +18,6 @@ struct QuorumOptions {
 };
 
 int quorum_status(AdminClient& client, const Output& output);
-// The best view of the quorum that can be had: the leader's own, else anybody's.
-Result<proto::DescribeQuorumAnswer> describe_quorum(AdminClient& client);
 
 int quorum_add(AdminClient& client, const Output& output, const QuorumOptions& options,
                const Patience& patience, Milliseconds timeout);

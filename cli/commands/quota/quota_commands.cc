@@ -5,7 +5,7 @@
 #include <absl/strings/str_format.h>
 
 #include "cli/commands/table.h"
-#include "cli/output/message_json.h"
+#include "client/text/message_json.h"
 #include "metadata/client_quotas.h"
 
 namespace barnabas::cli {
@@ -67,7 +67,7 @@ int alter_quota(const Context& context, const proto::EntityQuotas& change, const
     }
   }
   if (context.output.data()) {
-    context.output.print_data(message_json(change), "values");
+    context.output.print_data(client::message_json(change), "values");
   } else if (!context.output.quiet) {
     context.output.out << done << '\n';
   }
@@ -100,7 +100,7 @@ void define_quota_list(Command& command) {
     const auto answer = context.client.call(std::move(request), "list quotas");
     if (!answer.ok()) return context.output.fail(answer.problem());
     if (context.output.data()) {
-      context.output.print_data(message_json(answer.value().describe_quotas()), "entities");
+      context.output.print_data(client::message_json(answer.value().describe_quotas()), "entities");
     } else {
       print_quotas(context.output, answer.value().describe_quotas());
     }

@@ -14,6 +14,7 @@
 #include "cli/commands/table.h"
 #include "cli/framework/interrupts.h"
 #include "cli/output/duration.h"
+#include "cli/output/json_text.h"
 #include "cli/output/record_layout.h"
 #include "client/kafka_client.h"
 
@@ -142,10 +143,11 @@ std::string summary(const Tally& tally, double seconds, const Output& output,
                     const std::optional<ProducerTransaction>& transaction) {
   const std::string outcome = transaction.has_value() ? transaction->outcome() : "";
   if (output.data()) {
-    return absl::StrCat("{\"topic\":\"", topic, "\",\"sent\":", tally.sent,
-                        ",\"acked\":", tally.acked, ",\"failed\":", tally.failed,
-                        ",\"bytes\":", tally.bytes, ",\"seconds\":", seconds,
-                        outcome.empty() ? "" : ",\"transaction\":\"" + outcome + "\"", "}");
+    Json json{{"topic", topic},       {"sent", tally.sent},
+              {"acked", tally.acked}, {"failed", tally.failed},
+              {"bytes", tally.bytes}, {"seconds", client::verbatim_json(absl::StrCat(seconds))}};
+    if (!outcome.empty()) json["transaction"] = outcome;
+    return json_text(json);
   }
   std::string out = absl::StrCat(
       "acknowledged ", tally.acked, " of ", tally.sent, " records (", size_text(tally.bytes),

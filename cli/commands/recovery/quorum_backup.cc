@@ -87,8 +87,10 @@ int quorum_backup(const Context& context, const std::string& path) {
   }
   if (to_stdout) return 0;
   if (output.data()) {
-    output.print_data(
-        summary_json(*backup).add("file", path).add("bytes", bytes.value().size()).text());
+    Json summary = summary_json(*backup);
+    summary["file"] = path;
+    summary["bytes"] = bytes.value().size();
+    output.print_data(summary);
   } else if (!output.quiet) {
     output.out << "wrote " << escape_text(path) << ": " << summary_text(*backup) << '\n';
   }

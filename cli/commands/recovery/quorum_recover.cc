@@ -10,6 +10,7 @@
 #include "cli/commands/recovery/summary.h"
 #include "cli/commands/table.h"
 #include "cli/framework/confirm.h"
+#include "cli/output/json_text.h"
 #include "cli/output/record_layout.h"
 #include "cli/server/plan.h"
 #include "client/admin_grpc.h"
@@ -155,11 +156,11 @@ void print_source(std::ostream& to, const RecoverySource& source) {
 void print_outcome(const Output& output, const RecoverySource& source, ControllerId node,
                    const std::string& archive) {
   if (output.data()) {
-    output.print_data(summary_json(source.metadata)
-                          .add_json("risks", json_strings(source.risks))
-                          .add("recovered", !archive.empty())
-                          .add("previous_files", archive)
-                          .text());
+    Json summary = summary_json(source.metadata);
+    summary["risks"] = source.risks;
+    summary["recovered"] = !archive.empty();
+    summary["previous_files"] = archive;
+    output.print_data(summary);
   } else if (!archive.empty() && !output.quiet) {
     output.out << "controller " << node << " is now the only voter; its previous files are in "
                << escape_text(archive) << "\nnext:\n"

@@ -10,7 +10,7 @@
 
 #include "cli/commands/table.h"
 #include "cli/framework/confirm.h"
-#include "cli/output/message_json.h"
+#include "client/text/message_json.h"
 
 namespace barnabas::cli {
 namespace {
@@ -63,7 +63,7 @@ std::string meaning_of(const std::string& outcome) {
 }
 
 void print_resume_plan(const Output& output, const proto::ResumeClusterAnswer& plan) {
-  if (output.data()) return output.print_data(message_json(plan), "topics");
+  if (output.data()) return output.print_data(client::message_json(plan), "topics");
   output.out << "brokers that reported their logs: "
              << (plan.reported().empty() ? "none" : absl::StrJoin(plan.reported(), ", ")) << '\n';
   if (!plan.missing().empty()) {
@@ -94,7 +94,7 @@ int quorum_resume(const Context& context, const ResumeOptions& options) {
   }
   if (!plan.ok()) return output.fail(plan.problem());
   if (plan.value().done()) {
-    if (output.data()) output.print_data(message_json(plan.value()), "topics");
+    if (output.data()) output.print_data(client::message_json(plan.value()), "topics");
     output.note("no recovery is pending");
     return 0;
   }

@@ -12,15 +12,13 @@
 
 namespace barnabas::cli {
 
-inline JsonObject summary_json(const controller::Backup& backup) {
-  JsonObject out;
-  out.add("cluster_id", backup.cluster_id)
-      .add("term", backup.term.value())
-      .add("index", std::to_string(backup.image.index().value()))
-      .add("brokers", backup.image.brokers().size())
-      .add("topics", backup.image.topics_by_name().size())
-      .add("partitions", backup.image.partition_count());
-  return out;
+inline Json summary_json(const controller::Backup& backup) {
+  return {{"cluster_id", backup.cluster_id},
+          {"term", backup.term.value()},
+          {"index", std::to_string(backup.image.index().value())},
+          {"brokers", backup.image.brokers().size()},
+          {"topics", backup.image.topics_by_name().size()},
+          {"partitions", backup.image.partition_count()}};
 }
 
 inline std::string summary_text(const controller::Backup& backup) {

@@ -5,11 +5,11 @@
 
 #include <algorithm>
 
-#include "cli/commands/share/share_context.h"
 #include "cli/commands/table.h"
 #include "cli/framework/interrupts.h"
 #include "cli/output/duration.h"
 #include "cli/output/record_layout.h"
+#include "client/operations/share_groups.h"
 #include "client/share/share_consumer.h"
 #include "common/escape.h"
 
@@ -49,7 +49,7 @@ void print_share_record(const Output& output, const std::string& layout,
 
 int share_consume(const Context& context, const ShareConsumeOptions& options) {
   const Output& output = context.output;
-  ShareContext shares(context);
+  client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
   const auto topics = shares.cluster.partitions({options.topics.begin(), options.topics.end()});
   if (!topics.ok()) return output.fail(topics.problem());
   const client::Acknowledgement outcome =
@@ -74,7 +74,7 @@ int share_consume(const Context& context, const ShareConsumeOptions& options) {
              output.note("an acknowledgement failed, so records may be delivered again: " +
                          escape_text(problem.came_back));
            }});
-  if (!status.ok()) return output.fail(share_problem(status.problem(), options.group));
+  if (!status.ok()) return output.fail(client::share_problem(status.problem(), options.group));
   if (printed == 0 && status.value() == client::ShareConsumer::End::kIdle) {
     output.note(
         "no records were available. A new group starts at the end of the topic, unless it has "

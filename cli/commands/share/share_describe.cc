@@ -6,10 +6,11 @@
 #include <algorithm>
 #include <map>
 
-#include "cli/commands/group/group_facts.h"
-#include "cli/commands/share/share_context.h"
 #include "cli/commands/table.h"
+#include "cli/output/duration.h"
 #include "cli/output/json_text.h"
+#include "client/operations/group_facts.h"
+#include "client/operations/share_groups.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {
@@ -22,7 +23,7 @@ using client::ShareOffsets;
 constexpr int8_t kSetOnGroup = 8;
 
 struct ShareTotals {
-  int64_t lag = kUnknown;
+  int64_t lag = client::kUnknown;
   int64_t waiting = 0;
   int64_t dead_letters = 0;
 };
@@ -37,15 +38,17 @@ ShareTotals totals_of(const ShareOffsets& offsets) {
     totals.waiting += std::max<int64_t>(partition.waiting, 0);
     totals.dead_letters += std::max<int64_t>(partition.dead_letters_pending, 0);
   }
-  if (!complete) totals.lag = kUnknown;
+  if (!complete) totals.lag = client::kUnknown;
   return totals;
 }
 
-JsonObject summary_json(const ShareGroupView& group, const ShareTotals& totals) {
-  JsonObject object;
-  object.add("group", group.id).add("state", group.state).add("coordinator", group.coordinator.id);
-  add_number(object, "lag", totals.lag);
-  return object.add("waiting", totals.waiting).add("dead_letters_pending", totals.dead_letters);
+Json summary_json(const ShareGroupView& group, const ShareTotals& totals) {
+  return {{"group", group.id},
+          {"state", group.state},
+          {"coordinator", group.coordinator.id},
+          {"lag", number_or_null(totals.lag)},
+          {"waiting", totals.waiting},
+          {"dead_letters_pending", totals.dead_letters}};
 }
 
 // "jobs:0,1 mail:2"
@@ -61,42 +64,40 @@ std::string assignment_text(const ShareMemberView& member) {
   return text.empty() ? "-" : text;
 }
 
-std::string description_json(const ShareGroupView& group, const ShareOffsets& offsets,
-                             const std::vector<ConfigValue>& settings) {
-  std::vector<std::string> members, partitions;
+Json description_json(const ShareGroupView& group, const ShareOffsets& offsets,
+                      const std::vector<ConfigValue>& settings) {
+  std::vector<Json> members, partitions;
   for (const ShareMemberView& member : group.members) {
-    std::vector<std::string> assigned;
+    std::vector<Json> assigned;
     for (const TopicPartition& each : member.assigned) {
-      assigned.push_back(
-          JsonObject().add("topic", each.topic).add("partition", each.partition).text());
+      assigned.push_back(Json{{"topic", each.topic}, {"partition", each.partition}});
     }
-    members.push_back(JsonObject()
-                          .add("id", member.id)
-                          .add("epoch", member.epoch)
-                          .add("client_id", member.client_id)
-                          .add("host", member.host)
-                          .add_json("topics", json_strings(member.topics))
-                          .add_json("assigned", json_list(assigned))
-                          .text());
+    members.push_back(Json{{"id", member.id},
+                           {"epoch", member.epoch},
+                           {"client_id", member.client_id},
+                           {"host", member.host},
+                           {"topics", member.topics},
+                           {"assigned", assigned}});
   }
   for (const auto& [id, partition] : offsets) {
-    JsonObject object;
-    object.add("topic", id.topic).add("partition", id.partition);
-    add_number(object, "start_offset", partition.start_offset);
-    add_number(object, "lag", partition.lag);
-    add_number(object, "waiting", partition.waiting);
-    add_number(object, "dead_letters_pending", partition.dead_letters_pending);
-    object.add("dead_letter_error", partition.dead_letter_error).add("error_code", partition.code);
-    partitions.push_back(object.text());
+    partitions.push_back(
+        Json{{"topic", id.topic},
+             {"partition", id.partition},
+             {"start_offset", number_or_null(partition.start_offset)},
+             {"lag", number_or_null(partition.lag)},
+             {"waiting", number_or_null(partition.waiting)},
+             {"dead_letters_pending", number_or_null(partition.dead_letters_pending)},
+             {"dead_letter_error", partition.dead_letter_error},
+             {"error_code", partition.code}});
   }
-  JsonObject own;
-  for (const ConfigValue& setting : settings) own.add(setting.key, setting.value.value_or(""));
-  return summary_json(group, totals_of(offsets))
-      .add("epoch", group.epoch)
-      .add_json("settings", own.text())
-      .add_json("members", json_list(members))
-      .add_json("partitions", json_list(partitions))
-      .text();
+  Json own = Json::object();
+  for (const ConfigValue& setting : settings) own[setting.key] = setting.value.value_or("");
+  Json object = summary_json(group, totals_of(offsets));
+  object.update({{"epoch", group.epoch},
+                 {"settings", own},
+                 {"members", members},
+                 {"partitions", partitions}});
+  return object;
 }
 
 void print_description(const Output& output, const ShareGroupView& group,
@@ -141,7 +142,7 @@ void print_description(const Output& output, const ShareGroupView& group,
 
 int share_list(const Context& context) {
   const Output& output = context.output;
-  ShareContext shares(context);
+  client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
   const auto listed = shares.admin.list();
   if (!listed.ok()) return output.fail(listed.problem());
   std::vector<std::string> names;
@@ -154,7 +155,7 @@ int share_list(const Context& context) {
   if (!groups.ok()) return output.fail(groups.problem());
   auto offsets = shares.admin.offsets({names.begin(), names.end()});
   if (!offsets.ok()) return output.fail(offsets.problem());
-  std::vector<std::string> rows;
+  std::vector<Json> rows;
   Table table({{"group"},
                {"state"},
                {"members", Align::kRight},
@@ -164,19 +165,19 @@ int share_list(const Context& context) {
                {"coordinator", Align::kRight}});
   for (size_t i = 0; i < names.size(); ++i) {
     ShareGroupView group = groups.value()[i];
-    if (group.code == kGroupIdNotFound) continue;  // deleted meanwhile
+    if (group.code == client::kGroupIdNotFound) continue;  // deleted meanwhile
     group.state = group.code == 0 ? group.state : listed.value()[i].state;
-    const int64_t members = group.code == 0 ? std::ssize(group.members) : kUnknown;
+    const int64_t members = group.code == 0 ? std::ssize(group.members) : client::kUnknown;
     const ShareTotals totals = totals_of(offsets.value()[group.id]);
-    JsonObject object = summary_json(group, totals);
-    add_number(object, "members", members);
-    rows.push_back(object.text());
+    Json object = summary_json(group, totals);
+    object["members"] = number_or_null(members);
+    rows.push_back(object);
     table.add({group.id, group.state, number_text(members), number_text(totals.lag),
                number_text(totals.waiting), number_text(totals.dead_letters),
                absl::StrCat(group.coordinator.id)});
   }
   if (output.data()) {
-    output.print_data(JsonObject().add_json("groups", json_list(rows)).text(), "groups");
+    output.print_data(Json{{"groups", rows}}, "groups");
   } else if (rows.empty()) {
     output.note("there are no share groups; the first member creates one");
   } else {
@@ -187,7 +188,7 @@ int share_list(const Context& context) {
 
 int share_describe(const Context& context, const std::string& name) {
   const Output& output = context.output;
-  ShareContext shares(context);
+  client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
   const auto group = shares.describe(name, absl::StrCat("describe share group ", name));
   if (!group.ok()) return output.fail(group.problem());
   const auto offsets = shares.offsets(name);

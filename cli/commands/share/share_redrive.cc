@@ -2,9 +2,9 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "cli/commands/share/share_context.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
+#include "client/operations/share_groups.h"
 #include "client/share/redrive.h"
 #include "common/escape.h"
 #include "metadata/group_settings.h"
@@ -13,7 +13,7 @@ namespace barnabas::cli {
 namespace {
 
 // Fills in the dead letter topic, unless it is given, and the group's topics.
-std::optional<Problem> complete_redrive_options(ShareContext& shares,
+std::optional<Problem> complete_redrive_options(client::ShareContext& shares,
                                                 client::RedriveOptions& options) {
   const std::string tried = absl::StrCat("redrive the dead letters of share group ", options.group);
   if (options.dead_letter_topic.empty()) {
@@ -39,20 +39,18 @@ std::optional<Problem> complete_redrive_options(ShareContext& shares,
 void print_redrive(const Output& output, const client::RedriveOptions& options,
                    const client::RedriveReport& report) {
   if (output.data()) {
-    std::vector<std::string> rows;
+    std::vector<Json> rows;
     for (const auto& [topic, records] : report.redriven) {
-      rows.push_back(JsonObject().add("topic", topic).add("records", records).text());
+      rows.push_back(Json{{"topic", topic}, {"records", records}});
     }
-    output.print_data(JsonObject()
-                          .add("group", options.group)
-                          .add("dead_letter_topic", options.dead_letter_topic)
-                          .add("executed", options.execute)
-                          .add_json("redriven", json_list(rows))
-                          .add("duplicates", report.duplicates)
-                          .add("unrelated", report.unrelated)
-                          .add("missing", report.missing)
-                          .add("unknown_origin", report.unknown_origin)
-                          .text(),
+    output.print_data(Json{{"group", options.group},
+                           {"dead_letter_topic", options.dead_letter_topic},
+                           {"executed", options.execute},
+                           {"redriven", rows},
+                           {"duplicates", report.duplicates},
+                           {"unrelated", report.unrelated},
+                           {"missing", report.missing},
+                           {"unknown_origin", report.unknown_origin}},
                       "redriven");
     return;
   }
@@ -72,7 +70,7 @@ void print_redrive(const Output& output, const client::RedriveOptions& options,
 
 int share_redrive(const Context& context, client::RedriveOptions options) {
   const Output& output = context.output;
-  ShareContext shares(context);
+  client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
   options.timestamp_ms = context.now_ms;
   if (const auto problem = complete_redrive_options(shares, options)) return output.fail(*problem);
   client::RedriveReport report = client::redrive(shares.cluster, options);

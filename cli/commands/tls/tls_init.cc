@@ -103,22 +103,19 @@ absl::Status write_client_settings(const std::string& directory, const std::stri
 
 void print_issued(const Output& output, const std::vector<tls::IssuedFile>& files) {
   Table table({{"FILE"}, {"STATE"}, {"SUBJECT"}, {"EXPIRES"}, {"HOSTS"}});
-  std::vector<std::string> objects;
+  std::vector<Json> objects;
   for (const auto& [path, certificate, written] : files) {
     table.add({std::filesystem::path(path).filename(), written ? "written" : "kept",
                certificate.subject, tls::format_date(certificate.not_after).substr(0, 10),
                absl::StrJoin(certificate.hosts, ",")});
-    objects.push_back(JsonObject()
-                          .add("path", path)
-                          .add("written", written)
-                          .add("subject", certificate.subject)
-                          .add("expires_ms", certificate.not_after * 1000)
-                          .add_json("hosts", json_strings(certificate.hosts))
-                          .text());
+    objects.push_back(Json{{"path", path},
+                           {"written", written},
+                           {"subject", certificate.subject},
+                           {"expires_ms", certificate.not_after * 1000},
+                           {"hosts", certificate.hosts}});
   }
   if (output.data()) {
-    output.print_data(JsonObject().add_json("certificates", json_list(objects)).text(),
-                      "certificates");
+    output.print_data(Json{{"certificates", objects}}, "certificates");
   } else {
     output.print(table);
   }

@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "cli/commands/config/config_verbs.h"
-#include "cli/commands/config/settings.h"
 #include "cli/commands/table.h"
 #include "cli/commands/topic/topic_plan.h"
 #include "cli/commands/topic/topic_verbs.h"
@@ -14,6 +13,7 @@
 #include "cli/framework/text_input.h"
 #include "cli/output/json_text.h"
 #include "cli/output/tally.h"
+#include "client/operations/settings.h"
 
 namespace barnabas::cli {
 namespace {
@@ -92,16 +92,14 @@ void print_changes(const Output& output, const std::vector<TopicChange>& changes
 // `applied` has a flag for each change that was attempted.
 void print_changes_json(const Output& output, const std::vector<TopicChange>& changes,
                         const std::vector<bool>& applied) {
-  std::vector<std::string> items;
+  std::vector<Json> items;
   for (size_t i = 0; i < changes.size(); ++i) {
-    items.push_back(JsonObject()
-                        .add("action", changes[i].action)
-                        .add("topic", changes[i].topic)
-                        .add("detail", changes[i].detail)
-                        .add("applied", i < applied.size() && applied[i])
-                        .text());
+    items.push_back(Json{{"action", changes[i].action},
+                         {"topic", changes[i].topic},
+                         {"detail", changes[i].detail},
+                         {"applied", i < applied.size() && applied[i]}});
   }
-  output.print_data(JsonObject().add_json("changes", json_list(items)).text(), "changes");
+  output.print_data(Json{{"changes", items}}, "changes");
 }
 
 int apply_changes(const Context& context, const std::vector<TopicChange>& changes) {

@@ -2,51 +2,23 @@
 
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
 #include <string>
 #include <vector>
 
-#include "cli/commands/config/settings.h"
+#include "cli/commands/config/config_verbs.h"
 #include "cli/commands/table.h"
 #include "cli/commands/topic/topic_verbs.h"
-#include "cli/output/message_json.h"
 #include "cli/output/tally.h"
+#include "client/text/message_json.h"
 
 namespace barnabas::cli {
 namespace {
 
 constexpr int kUnknownTopic = 3;
 constexpr int kAlreadyExists = 36;
-
-proto::AdminRequest request_of(const TopicCreateOptions& options) {
-  proto::AdminRequest request;
-  auto& create = *request.mutable_create_topics();
-  create.set_validate_only(options.validate_only);
-  for (const std::string& name : options.names) {
-    proto::NewTopic& topic = *create.add_topics();
-    topic.set_name(name);
-    topic.set_partitions(options.partitions);
-    topic.set_replication_factor(options.replicas);
-    for (size_t i = 0; i < options.assignment.size(); ++i) {
-      proto::ReplicaAssignment& assignment = *topic.add_assignments();
-      assignment.set_partition(static_cast<int32_t>(i));
-      for (const int32_t broker : options.assignment[i]) assignment.add_brokers(broker);
-    }
-    for (const auto& [key, value] : options.configs) {
-      proto::ConfigEntry& entry = *topic.add_configs();
-      entry.set_key(key);
-      entry.set_value(value);
-    }
-  }
-  return request;
-}
-
-std::string named(const char* what, const std::vector<std::string>& names) {
-  return absl::StrCat(what, names.size() == 1 ? " topic " : " topics ", absl::StrJoin(names, ", "));
-}
 
 // "0=1,2" "1=2,3": the brokers of each partition, which are to be named once each, from 0.
 std::optional<std::vector<std::vector<int32_t>>> assignment_of(
@@ -72,50 +44,35 @@ std::optional<std::vector<std::vector<int32_t>>> assignment_of(
 }  // namespace
 
 int topic_create(AdminClient& client, const Output& output, const TopicCreateOptions& options) {
-  const auto answer = client.call(request_of(options), named("create", options.names));
+  const auto answer = client::create_topics(client, options);
   if (!answer.ok()) return output.fail(answer.problem());
-  if (output.data()) output.print_data(message_json(answer.value().create_topics()), "topics");
+  if (output.data()) output.print_data(client::message_json(answer.value()), "topics");
   for (const auto& [key, value] : options.configs) warn_if_without_effect(output, key, value);
   Tally tally(output);
-  for (const proto::CreatedTopic& topic : answer.value().create_topics().topics()) {
-    const int code = topic.error().code();
-    if (code == 0) {
+  for (const proto::CreatedTopic& topic : answer.value().topics()) {
+    if (topic.error().code() == kAlreadyExists && options.if_not_exists) {
       tally.done();
-      if (output.data() || output.quiet) continue;
+      if (!output.data()) output.note(absl::StrCat("topic ", topic.name(), " exists already"));
+    } else if (tally.add(client::topic_problem(topic)) && !output.data() && !output.quiet) {
       output.out << (options.validate_only ? "could create topic " : "created topic ")
                  << topic.name() << "  " << counted(topic.partitions(), "partition", "partitions")
                  << ", " << counted(topic.replication_factor(), "replica", "replicas") << " each\n";
-    } else if (code == kAlreadyExists && options.if_not_exists) {
-      tally.done();
-      if (!output.data()) output.note(absl::StrCat("topic ", topic.name(), " exists already"));
-    } else {
-      tally.failed(problem_of(code, topic.error().message(),
-                              absl::StrCat("create topic ", topic.name()), topic.name()));
     }
   }
   return tally.exit();
 }
 
 int topic_delete(AdminClient& client, const Output& output, const TopicDeleteOptions& options) {
-  proto::AdminRequest request;
-  for (const std::string& name : options.names) {
-    request.mutable_delete_topics()->add_topics()->set_name(name);
-  }
-  const auto answer = client.call(std::move(request), named("delete", options.names));
+  const auto answer = client::delete_topics(client, options.names);
   if (!answer.ok()) return output.fail(answer.problem());
-  if (output.data()) output.print_data(message_json(answer.value().delete_topics()), "topics");
+  if (output.data()) output.print_data(client::message_json(answer.value()), "topics");
   Tally tally(output);
-  for (const proto::DeletedTopic& topic : answer.value().delete_topics().topics()) {
-    const int code = topic.error().code();
-    if (code == 0) {
-      tally.done();
-      if (!output.data() && !output.quiet) output.out << "deleted topic " << topic.name() << '\n';
-    } else if (code == kUnknownTopic && options.if_exists) {
+  for (const proto::DeletedTopic& topic : answer.value().topics()) {
+    if (topic.error().code() == kUnknownTopic && options.if_exists) {
       tally.done();
       if (!output.data()) output.note(absl::StrCat("there is no topic ", topic.name()));
-    } else {
-      tally.failed(problem_of(code, topic.error().message(),
-                              absl::StrCat("delete topic ", topic.name()), topic.name()));
+    } else if (tally.add(client::topic_problem(topic)) && !output.data() && !output.quiet) {
+      output.out << "deleted topic " << topic.name() << '\n';
     }
   }
   return tally.exit();
@@ -167,7 +124,8 @@ void define_topic_delete(Command& command) {
   command.destroys([&](const Context&) {
     const bool internal = std::ranges::any_of(
         options.names, [](const std::string& name) { return name.starts_with("__"); });
-    return named("deletes", options.names) + " with all records and committed offsets" +
+    return client::with_topics("deletes", options.names) +
+           " with all records and committed offsets" +
            (internal ? ". An internal topic holds the state of all groups or transactions" : "");
   });
   command.run = [&](const Context& context) {

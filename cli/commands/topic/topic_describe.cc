@@ -6,12 +6,12 @@
 #include <algorithm>
 #include <string>
 
-#include "cli/commands/config/settings.h"
 #include "cli/commands/table.h"
-#include "cli/commands/topic/partition_logs.h"
 #include "cli/commands/topic/topic_verbs.h"
 #include "cli/output/duration.h"
-#include "cli/output/message_json.h"
+#include "client/operations/partition_logs.h"
+#include "client/operations/settings.h"
+#include "client/text/message_json.h"
 #include "common/uuid.h"
 
 namespace barnabas::cli {
@@ -32,9 +32,9 @@ std::string health_text(const Output& output, int leaderless, int under_replicat
 }
 
 // "2:0 3:15": the followers and how far each is behind.
-std::string followers_text(const PartitionLog& log, int32_t leader) {
+std::string followers_text(const client::PartitionLog& log, int32_t leader) {
   std::string out;
-  for (const ReplicaLog& replica : log.replicas) {
+  for (const client::ReplicaLog& replica : log.replicas) {
     if (replica.node == leader) continue;
     absl::StrAppend(&out, out.empty() ? "" : " ", replica.node, ":", replica.lag);
   }
@@ -67,8 +67,8 @@ void print_configs(const Output& output, const proto::TopicView& topic,
   output.print(table);
 }
 
-void describe(const Output& output, const proto::TopicView& topic, const PartitionLogs& logs,
-              const std::vector<Setting>& configs) {
+void describe(const Output& output, const proto::TopicView& topic,
+              const client::PartitionLogs& logs, const std::vector<Setting>& configs) {
   output.out << "topic " << topic.name() << "   id " << id_text(topic.id()) << "   "
              << counted(topic.partition_count(), "partition", "partitions") << ", "
              << counted(topic.replication_factor(), "replica", "replicas") << " each   "
@@ -96,7 +96,8 @@ void describe(const Output& output, const proto::TopicView& topic, const Partiti
       note = "moving";
     }
     const auto known = logs.logs.find({topic.name(), partition.index()});
-    const PartitionLog log = known == logs.logs.end() ? PartitionLog{} : known->second;
+    const client::PartitionLog log =
+        known == logs.logs.end() ? client::PartitionLog{} : known->second;
     table.add({absl::StrCat(partition.index()), leader_text(partition),
                absl::StrCat(partition.leader_epoch()), absl::StrJoin(partition.replicas(), ","),
                absl::StrJoin(partition.in_sync(), ","), absl::StrJoin(partition.eligible(), ","),
@@ -118,13 +119,6 @@ std::set<TopicPartition> led(const proto::DescribeTopicsAnswer& answer) {
   return out;
 }
 
-// The controller's answer as it is, and beside its topics what the brokers know.
-std::string answer_json(const proto::DescribeTopicsAnswer& answer, const PartitionLogs& logs) {
-  std::string json = message_json(answer);
-  json.pop_back();
-  return absl::StrCat(json, ",\"logs\":", logs_json(logs), "}");
-}
-
 }  // namespace
 
 int topic_describe(AdminClient& client, ClusterPort* brokers, const Output& output,
@@ -140,11 +134,13 @@ int topic_describe(AdminClient& client, ClusterPort* brokers, const Output& outp
                                                       : absl::StrJoin(options.names, ", ")));
   if (!answer.ok()) return output.fail(answer.problem());
   const auto& topics = answer.value().describe_topics().topics();
-  PartitionLogs logs;
-  if (brokers != nullptr) logs = look_at_logs(*brokers, led(answer.value().describe_topics()));
+  client::PartitionLogs logs;
+  if (brokers != nullptr)
+    logs = client::look_at_logs(*brokers, led(answer.value().describe_topics()));
   if (output.data()) {
-    const auto& told = answer.value().describe_topics();
-    output.print_data(brokers == nullptr ? message_json(told) : answer_json(told, logs), "topics");
+    Json json = client::message_json(answer.value().describe_topics());
+    if (brokers != nullptr) json["logs"] = client::logs_json(logs);
+    output.print_data(json, "topics");
   }
   ExitCode first = ExitCode::kOk;
   int shown = 0;
@@ -162,8 +158,8 @@ int topic_describe(AdminClient& client, ClusterPort* brokers, const Output& outp
       std::vector<Setting> configs;
       if (output.wide()) {
         std::string ignored;
-        auto all =
-            settings_of(client, nullptr, {ConfigTarget::Kind::kTopic, topic.name()}, ignored);
+        auto all = client::settings_of(client, nullptr, {ConfigTarget::Kind::kTopic, topic.name()},
+                                       ignored);
         if (all.ok()) configs = std::move(all.value());
       }
       describe(output, topic, logs, configs);

@@ -55,7 +55,7 @@ int topic_elect(AdminClient& client, const Output& output, const ElectOptions& o
 
   Tally tally(output);
   Table table({{"topic"}, {"partition", Align::kRight}, {"leader", Align::kRight}});
-  std::vector<std::string> rows;
+  std::vector<Json> rows;
   for (const proto::ElectedLeader& one : response.value().elect_leaders().partitions()) {
     if (one.error().code() == kElectionNotNeededCode) continue;
     if (one.error().code() != 0) {
@@ -66,14 +66,11 @@ int topic_elect(AdminClient& client, const Output& output, const ElectOptions& o
     }
     tally.done();
     table.add({one.topic(), absl::StrCat(one.partition()), absl::StrCat(one.leader())});
-    rows.push_back(JsonObject()
-                       .add("topic", one.topic())
-                       .add("partition", one.partition())
-                       .add("leader", one.leader())
-                       .text());
+    rows.push_back(
+        Json{{"topic", one.topic()}, {"partition", one.partition()}, {"leader", one.leader()}});
   }
   if (output.data()) {
-    output.print_data(JsonObject().add_json("partitions", json_list(rows)).text(), "partitions");
+    output.print_data(Json{{"partitions", rows}}, "partitions");
   } else if (!output.quiet && !rows.empty()) {
     output.print(table);
   }

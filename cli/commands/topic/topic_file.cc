@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "cli/output/json_text.h"
-#include "cli/output/nearest.h"
+#include "client/text/words.h"
 #include "common/utf8.h"
 
 namespace barnabas::cli {
@@ -146,7 +146,7 @@ class TopicFileReader {
   }
 
   void fail_unknown(const YamlField& field, const std::vector<std::string>& known) {
-    const std::string meant = nearest(field.key.Scalar(), known);
+    const std::string meant = client::nearest(field.key.Scalar(), known);
     fail(field.key.Mark(), absl::StrCat("unknown key ", quoted_word(field.key.Scalar()), "; ",
                                         meant.empty() ? "expected " + absl::StrJoin(known, ", ")
                                                       : "did you mean " + meant + "?"));
@@ -277,17 +277,17 @@ std::string topics_yaml(const std::vector<TopicSpec>& topics) {
 }
 
 std::string topics_json(const std::vector<TopicSpec>& topics) {
-  std::vector<std::string> items;
+  std::vector<Json> items;
   for (const TopicSpec& topic : topics) {
-    JsonObject item;
-    item.add("name", topic.name);
-    if (topic.partitions) item.add("partitions", *topic.partitions);
-    if (topic.replication_factor) item.add("replication_factor", *topic.replication_factor);
-    JsonObject configs;
-    for (const auto& [key, value] : topic.configs) configs.add(key, value);
-    items.push_back(item.add_json("configs", configs.text()).text());
+    Json item{{"name", topic.name}};
+    if (topic.partitions) item["partitions"] = *topic.partitions;
+    if (topic.replication_factor) item["replication_factor"] = *topic.replication_factor;
+    Json configs = Json::object();
+    for (const auto& [key, value] : topic.configs) configs[key] = value;
+    item["configs"] = configs;
+    items.push_back(item);
   }
-  return JsonObject().add_json("topics", json_list(items)).text();
+  return json_text({{"topics", items}});
 }
 
 }  // namespace barnabas::cli

@@ -8,8 +8,8 @@
 
 #include "cli/commands/table.h"
 #include "cli/commands/topic/topic_verbs.h"
-#include "cli/output/message_json.h"
 #include "cli/output/table.h"
+#include "client/text/message_json.h"
 #include "common/principal.h"
 #include "common/uuid.h"
 
@@ -55,7 +55,7 @@ int topic_list(AdminClient& client, const Output& output, const TopicListOptions
   std::sort(topics.begin(), topics.end(),
             [](const auto& a, const auto& b) { return a.name() < b.name(); });
   if (output.data()) {
-    output.print_data(message_json(answer.value().describe_topics()), "topics");
+    output.print_data(client::message_json(answer.value().describe_topics()), "topics");
     return 0;
   }
   if (output.quiet) {

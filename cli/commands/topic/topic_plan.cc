@@ -5,7 +5,7 @@
 
 #include <set>
 
-#include "cli/commands/config/settings.h"
+#include "client/operations/settings.h"
 #include "metadata/config_keys.h"
 
 namespace barnabas::cli {
@@ -41,7 +41,7 @@ void plan_configs(const TopicSpec& spec, const proto::TopicView& topic, TopicPla
   for (const proto::ConfigEntry& entry : topic.configs()) current[entry.key()] = entry.value();
   TopicChange change{"configure", spec.name, "", spec.line};
   proto::ConfigResource& resource = *change.request.mutable_alter_configs()->add_resources();
-  resource.set_type(kTopic);
+  resource.set_type(client::kTopic);
   resource.set_name(spec.name);
   std::vector<std::string> parts;
   for (const auto& [key, written] : spec.configs) {

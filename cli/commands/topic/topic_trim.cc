@@ -4,19 +4,19 @@
 
 #include "cli/commands/table.h"
 #include "cli/commands/topic/topic_verbs.h"
-#include "cli/framework/places.h"
 #include "cli/output/json_text.h"
 #include "cli/output/tally.h"
+#include "client/operations/places.h"
 
 namespace barnabas::cli {
 
 int topic_trim(ClusterPort& brokers, const Output& output, const TopicTrimOptions& options) {
   const std::string tried = absl::StrCat("trim ", options.topic.topic);
-  auto wanted = expand(brokers, {options.topic}, tried);
+  auto wanted = client::expand(brokers, {options.topic}, tried);
   if (!wanted.ok()) return output.fail(wanted.problem());
-  auto found = places_of(brokers, wanted.value(), options.before, {});
+  auto found = client::places_of(brokers, wanted.value(), options.before, {});
   if (!found.ok()) return output.fail(found.problem());
-  std::map<TopicPartition, Place>& places = found.value();
+  std::map<TopicPartition, client::Place>& places = found.value();
   std::map<TopicPartition, int64_t> before;
   for (const auto& [one, place] : places) {
     if (place.code == 0 && place.offset > place.start) before[one] = place.offset;
@@ -28,7 +28,7 @@ int topic_trim(ClusterPort& brokers, const Output& output, const TopicTrimOption
     done = std::move(deleted.value());
   }
   Tally tally(output);
-  std::vector<std::string> rows;
+  std::vector<Json> rows;
   Table table({{"partition", Align::kRight},
                {"start", Align::kRight},
                {"start then", Align::kRight},
@@ -43,24 +43,19 @@ int topic_trim(ClusterPort& brokers, const Output& output, const TopicTrimOption
     }
     tally.done();
     const int64_t then = answer == done.end() ? place.offset : answer->second.offset;
-    rows.push_back(JsonObject()
-                       .add("topic", one.topic)
-                       .add("partition", one.partition)
-                       .add("start", place.start)
-                       .add("start_then", then)
-                       .add("end", place.end)
-                       .add("deleted", then - place.start)
-                       .text());
+    rows.push_back(Json{{"topic", one.topic},
+                        {"partition", one.partition},
+                        {"start", place.start},
+                        {"start_then", then},
+                        {"end", place.end},
+                        {"deleted", then - place.start}});
     table.add({absl::StrCat(one.partition), absl::StrCat(place.start), absl::StrCat(then),
                absl::StrCat(place.end), absl::StrCat(then - place.start)});
   }
   if (output.data()) {
-    output.print_data(JsonObject()
-                          .add("topic", options.topic.topic)
-                          .add("executed", !options.dry_run)
-                          .add_json("partitions", json_list(rows))
-                          .text(),
-                      "partitions");
+    output.print_data(
+        Json{{"topic", options.topic.topic}, {"executed", !options.dry_run}, {"partitions", rows}},
+        "partitions");
   } else if (!output.quiet && !rows.empty()) {
     output.print(table);
   }

@@ -3,18 +3,12 @@
 #pragma once
 
 #include "cli/framework/command.h"
+#include "client/operations/topics.h"
 
 namespace barnabas::cli {
 
-struct TopicCreateOptions {
-  std::vector<std::string> names;
-  int32_t partitions = -1;  // -1: the cluster's default
-  int32_t replicas = -1;
-  std::vector<std::pair<std::string, std::string>> configs;
-  std::vector<std::vector<int32_t>> assignment;  // brokers of partition 0, 1, ...; empty: placed
-  bool if_not_exists = false;
-  bool validate_only = false;
-};
+using client::AddPartitionsOptions;
+using client::TopicCreateOptions;
 
 struct TopicDeleteOptions {
   std::vector<std::string> names;
@@ -32,13 +26,6 @@ std::optional<Problem> hidden_topics(const Context& context);
 
 struct TopicDescribeOptions {
   std::vector<std::string> names;  // empty: all
-};
-
-struct AddPartitionsOptions {
-  std::string name;
-  int32_t total = -1;  // one of the two
-  int32_t more = -1;
-  bool validate_only = false;
 };
 
 struct TopicTrimOptions {

@@ -3,11 +3,12 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
-#include "cli/commands/group/group_facts.h"
 #include "cli/commands/table.h"
-#include "cli/commands/txn/txn_text.h"
 #include "cli/output/duration.h"
+#include "cli/output/json_text.h"
 #include "cli/output/tally.h"
+#include "client/operations/group_facts.h"
+#include "client/operations/transactions.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {
@@ -17,16 +18,8 @@ using client::TransactionView;
 
 struct TxnListOptions {
   bool open = false;
-  int64_t older_than_ms = kUnknown;
+  int64_t older_than_ms = client::kUnknown;
 };
-
-JsonObject summary_json(const TransactionView& view, int64_t now_ms) {
-  JsonObject object;
-  object.add("transactional_id", view.id).add("state", view.state);
-  object.add("producer_id", view.producer_id).add("coordinator", view.coordinator);
-  add_seconds(object, "open_seconds", open_ms(view, now_ms));
-  return object;
-}
 
 // A listing has no start time, so this also describes the ids that have an open transaction.
 Result<std::vector<TransactionView>> listed_views(client::TransactionPort& port, bool only_open) {
@@ -59,13 +52,13 @@ int list_transactions(const Context& context, const TxnListOptions& options) {
   std::vector<TransactionView>& views = listed.value();
   std::erase_if(views, [&](const TransactionView& view) {
     return (options.open && !view.is_open()) ||
-           open_ms(view, context.now_ms) < options.older_than_ms;
+           client::open_ms(view, context.now_ms) < options.older_than_ms;
   });
   if (output.data()) {
-    std::vector<std::string> rows;
-    for (const auto& view : views) rows.push_back(summary_json(view, context.now_ms).text());
-    output.print_data(JsonObject().add_json("transactions", json_list(rows)).text(),
-                      "transactions");
+    std::vector<Json> rows;
+    for (const auto& view : views)
+      rows.push_back(client::transaction_summary_json(view, context.now_ms));
+    output.print_data(Json{{"transactions", rows}}, "transactions");
   } else if (output.quiet) {
     for (const TransactionView& view : views) output.out << escape_text(view.id) << '\n';
   } else if (views.empty()) {
@@ -78,27 +71,16 @@ int list_transactions(const Context& context, const TxnListOptions& options) {
                  {"open for", Align::kRight}});
     for (const TransactionView& view : views) {
       table.add({view.id, view.state, absl::StrCat(view.producer_id),
-                 absl::StrCat(view.coordinator), age_text(open_ms(view, context.now_ms))});
+                 absl::StrCat(view.coordinator), age_text(client::open_ms(view, context.now_ms))});
     }
     output.print(table);
   }
   return 0;
 }
 
-std::string description_json(const TransactionView& view, int64_t now_ms) {
-  std::vector<std::string> partitions;
-  for (const auto& [topic, partition] : view.partitions) {
-    partitions.push_back(JsonObject().add("topic", topic).add("partition", partition).text());
-  }
-  JsonObject object = summary_json(view, now_ms);
-  object.add("producer_epoch", view.producer_epoch).add("timeout_ms", view.timeout_ms);
-  add_number(object, "start_ms", view.is_open() ? view.start_ms : kUnknown);
-  return object.add_json("partitions", json_list(partitions)).text();
-}
-
 void print_description(const Output& output, const TransactionView& view, int64_t now_ms) {
   output.out << "transactional id " << escape_text(view.id) << "   " << escape_text(view.state);
-  if (view.is_open()) output.out << "   open for " << age_text(open_ms(view, now_ms));
+  if (view.is_open()) output.out << "   open for " << age_text(client::open_ms(view, now_ms));
   output.out << "   timeout " << age_text(view.timeout_ms) << "   producer " << view.producer_id
              << ", epoch " << view.producer_epoch << "   coordinator " << view.coordinator << '\n';
   if (view.partitions.empty()) return;
@@ -116,23 +98,13 @@ int describe_transactions(const Context& context, const std::vector<std::string>
   const auto described = context.brokers.transactions().describe({ids.begin(), ids.end()});
   if (!described.ok()) return output.fail(described.problem());
   Tally tally(output);
-  std::vector<std::string> rows;
   for (const auto& [id, view] : described.value()) {
-    if (view.code != 0) {
-      tally.failed(
-          problem_of(view.code, view.message, absl::StrCat("describe transactional id ", id), id));
-      continue;
-    }
-    tally.done();
-    if (output.data()) {
-      rows.push_back(description_json(view, context.now_ms));
-    } else {
+    if (tally.add(client::transaction_problem(id, view)) && !output.data()) {
       print_description(output, view, context.now_ms);
     }
   }
   if (output.data()) {
-    output.print_data(JsonObject().add_json("transactions", json_list(rows)).text(),
-                      "transactions");
+    output.print_data(client::transactions_json(described.value(), context.now_ms), "transactions");
   }
   return tally.exit();
 }

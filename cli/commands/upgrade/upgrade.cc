@@ -2,9 +2,9 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "cli/commands/doctor/doctor_conditions.h"
 #include "cli/commands/table.h"
-#include "cli/output/message_json.h"
+#include "client/health/conditions.h"
+#include "client/text/message_json.h"
 #include "common/escape.h"
 #include "common/metrics/conditions.h"
 #include "metadata/feature_levels.h"
@@ -61,7 +61,7 @@ std::optional<Problem> find_node_without_login(client::AdminClient& client, int3
   const auto quorum = client.call(request, "finalize the upgrade");
   if (!quorum.ok()) return quorum.problem();
   const ConditionType& type = type_of(Condition::kNodeWithoutLogin);
-  for (const auto& voter : ask_each_voter(client, quorum.value().describe_quorum())) {
+  for (const auto& voter : client::ask_each_voter(client, quorum.value().describe_quorum())) {
     for (const proto::NodeCondition& condition : voter.conditions()) {
       if (condition.name() != type.name) continue;
       return Problem{ExitCode::kPrecondition, "finalize the upgrade",
@@ -83,7 +83,7 @@ void define_upgrade_status(Command& command) {
     if (!answer.ok()) return fail_upgrade(context.output, answer.problem());
     const proto::UpgradeAnswer& state = answer.value().describe_upgrade();
     if (context.output.data()) {
-      context.output.print_data(message_json(state), "nodes");
+      context.output.print_data(client::message_json(state), "nodes");
     } else if (context.output.quiet) {
       context.output.out << state.finalized() << '\n';
     } else {
@@ -112,7 +112,7 @@ void define_upgrade_finalize(Command& command) {
     const proto::UpgradeAnswer& state = answer.value().finalize_upgrade();
     const int32_t wanted = level.value_or(state.newest());
     if (output.data()) {
-      output.print_data(message_json(state), "nodes");
+      output.print_data(client::message_json(state), "nodes");
     } else if (!output.quiet) {
       output.out << "metadata.version " << wanted
                  << (wanted == state.previous() ? " was already finalized\n"

@@ -43,7 +43,7 @@ int fail_profile(const Output& output, const std::string& tried, const absl::Sta
 
 // In JSON, what a change was applied to; for people, a note.
 int profile_changed(const Output& output, const std::string& name, const std::string& note) {
-  if (output.data()) output.print_data(JsonObject().add("name", name).text());
+  if (output.data()) output.print_data(Json{{"name", name}});
   output.note(note);
   return 0;
 }
@@ -125,7 +125,7 @@ void define_profile_list(Command& command) {
   command.run_local = [](const Output& output) {
     const Profiles profiles = own_profiles();
     Table table({{"profile"}, {"current"}, {"protocol"}, {"brokers"}, {"controllers"}});
-    std::vector<std::string> rows;
+    std::vector<Json> rows;
     for (const std::string& name : profiles.names()) {
       const ClientProperties properties = profiles.read(name).value_or(ClientProperties());
       ProfileValues values(properties.begin(), properties.end());
@@ -133,17 +133,15 @@ void define_profile_list(Command& command) {
       const bool current = name == profiles.current();
       table.add({name, current ? "yes" : "", values["security.protocol"],
                  values["bootstrap.servers"], values["bootstrap.controllers"]});
-      rows.push_back(JsonObject()
-                         .add("name", name)
-                         .add("current", current)
-                         .add("protocol", values["security.protocol"])
-                         .add("brokers", values["bootstrap.servers"])
-                         .add("controllers", values["bootstrap.controllers"])
-                         .text());
+      rows.push_back(Json{{"name", name},
+                          {"current", current},
+                          {"protocol", values["security.protocol"]},
+                          {"brokers", values["bootstrap.servers"]},
+                          {"controllers", values["bootstrap.controllers"]}});
       if (output.quiet && !output.data()) output.out << name << '\n';
     }
     if (output.data()) {
-      output.print_data(JsonObject().add_json("profiles", json_list(rows)).text(), "profiles");
+      output.print_data(Json{{"profiles", rows}}, "profiles");
     } else if (!output.quiet) {
       output.print(table);
     }
@@ -177,15 +175,14 @@ void define_profile_show(Command& command) {
     const absl::StatusOr<ClientProperties> properties =
         name.empty() ? absl::NotFoundError("no profile is in use") : profiles.read(name);
     if (!properties.ok()) return fail_profile(output, "show the profile", properties.status());
-    JsonObject values;
+    Json values = Json::object();
     for (const auto& [key, value] : *properties) {
       const std::string shown = is_secret(key) || key == "ssl.key.pem" ? "[hidden]" : value;
-      values.add(key, shown);
+      values[key] = shown;
       if (!output.data()) output.out << escape_text(key + "=" + shown) << '\n';
     }
     if (output.data()) {
-      output.print_data(
-          JsonObject().add("name", name).add_json("properties", values.text()).text());
+      output.print_data(Json{{"name", name}, {"properties", values}});
     }
     return 0;
   };

@@ -16,7 +16,7 @@ void define_kafka_tools(Command& command) {
     }
     std::ranges::sort(names);
     if (output.data()) {
-      output.print_data(JsonObject().add_json("tools", json_strings(names)).text(), "tools");
+      output.print_data(Json{{"tools", names}}, "tools");
     } else {
       for (const std::string& name : names) output.out << name << '\n';
     }

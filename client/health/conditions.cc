@@ -1,0 +1,55 @@
+#include "client/health/conditions.h"
+
+#include <absl/strings/str_cat.h>
+
+#include "common/metrics/conditions.h"
+
+namespace barnabas::client {
+
+bool is_heard(const proto::VoterView& voter) {
+  constexpr int64_t kSilentMs = 3000;
+  return voter.since_contact_ms() >= 0 && voter.since_contact_ms() < kSilentMs;
+}
+
+std::vector<proto::DescribeQuorumAnswer> ask_each_voter(AdminClient& client,
+                                                        const proto::DescribeQuorumAnswer& quorum) {
+  std::vector<proto::DescribeQuorumAnswer> out = {quorum};
+  proto::AdminRequest request;
+  request.mutable_describe_quorum();
+  for (const proto::VoterView& voter : quorum.voters()) {
+    if (voter.id() == quorum.answered_by() || !is_heard(voter)) continue;
+    const auto answer = client.call_any(request, "ask for its conditions", voter.endpoint());
+    if (answer.ok() && answer.value().describe_quorum().answered_by() == voter.id()) {
+      out.push_back(answer.value().describe_quorum());
+    }
+  }
+  return out;
+}
+
+std::vector<ConditionAdvice> advise_conditions(
+    const proto::DescribeClusterAnswer& cluster,
+    const std::vector<proto::DescribeQuorumAnswer>& quorums) {
+  constexpr ConditionType kUnknown{"", Severity::kWarning, "a newer release reports this",
+                                   "use the barnabas command of the node's release"};
+  std::vector<ConditionAdvice> out;
+  const auto add = [&](const char* role, int32_t id, const proto::NodeCondition& condition) {
+    const ConditionType* const known = find_condition_type(condition.name());
+    const ConditionType& type = known == nullptr ? kUnknown : *known;
+    const bool is_harmless =
+        known == &type_of(Condition::kReplicationImpossible) && cluster.brokers_size() == 1;
+    out.push_back({{absl::StrCat(role, " ", id, ": ", condition.name(), ": ", condition.detail()),
+                    type.meaning, type.fix},
+                   type.severity == Severity::kDegraded && !is_harmless,
+                   known == &type_of(Condition::kTopicDefaultOverridden) &&
+                       role == std::string_view("broker")});
+  };
+  for (const proto::DescribeQuorumAnswer& quorum : quorums) {
+    for (const auto& one : quorum.conditions()) add("controller", quorum.answered_by(), one);
+  }
+  for (const proto::BrokerView& broker : cluster.brokers()) {
+    for (const auto& one : broker.conditions()) add("broker", broker.id(), one);
+  }
+  return out;
+}
+
+}  // namespace barnabas::client

@@ -1,0 +1,30 @@
+// The conditions that nodes report (common/metrics/conditions.h), for `doctor` and `status`.
+
+#pragma once
+
+#include <vector>
+
+#include "client/admin_client.h"
+#include "client/health/advice.h"
+#include "proto/admin.pb.h"
+
+namespace barnabas::client {
+
+struct ConditionAdvice {
+  Advice advice;
+  bool degrades = false;       // the verdict of `status`
+  bool has_own_check = false;  // in `doctor`, which then need not repeat it
+};
+
+// `quorum`, and what the other voters that its leader hears from say of themselves.
+std::vector<proto::DescribeQuorumAnswer> ask_each_voter(AdminClient& client,
+                                                        const proto::DescribeQuorumAnswer& quorum);
+// Whether the leader has heard from this voter just now.
+bool is_heard(const proto::VoterView& voter);
+
+// Those of the running brokers, and of the controllers that gave `quorums`.
+std::vector<ConditionAdvice> advise_conditions(
+    const proto::DescribeClusterAnswer& cluster,
+    const std::vector<proto::DescribeQuorumAnswer>& quorums);
+
+}  // namespace barnabas::client

@@ -1,0 +1,194 @@
+#include "client/operations/configs.h"
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+namespace barnabas::client {
+namespace {
+
+const Setting* find_setting(const std::vector<Setting>& settings, const std::string& key) {
+  const auto found = std::find_if(settings.begin(), settings.end(),
+                                  [&](const Setting& one) { return one.key == key; });
+  return found == settings.end() ? nullptr : &*found;
+}
+
+proto::AdminRequest alter_configs_request(const ConfigTarget& target,
+                                          const ConfigOptions& options) {
+  proto::AdminRequest request;
+  request.mutable_alter_configs()->set_validate_only(options.validate_only);
+  proto::ConfigResource& resource = *request.mutable_alter_configs()->add_resources();
+  resource.set_type(target.kind == ConfigTarget::Kind::kTopic   ? kTopic
+                    : target.kind == ConfigTarget::Kind::kGroup ? kGroup
+                                                                : kBroker);
+  resource.set_name(target.name);
+  for (const auto& [key, value] : options.changes) {
+    proto::ConfigChange& change = *resource.add_changes();
+    change.set_key(key);
+    change.set_value(value);
+    change.set_operation(proto::ConfigChange::SET);
+  }
+  for (const std::string& key : options.unset) {
+    proto::ConfigChange& change = *resource.add_changes();
+    change.set_key(key);
+    change.set_operation(proto::ConfigChange::DELETE);
+  }
+  return request;
+}
+
+const char* source_of(const ConfigTarget& target) {
+  switch (target.kind) {
+    case ConfigTarget::Kind::kTopic:
+      return "topic";
+    case ConfigTarget::Kind::kGroup:
+      return "group";
+    case ConfigTarget::Kind::kNode:
+      return "node";
+    default:
+      return "cluster";
+  }
+}
+
+// What holds before and after; what the controllers do not know of stands in the broker's file.
+std::vector<SettingChange> changes_of(const ConfigTarget& target, const ConfigOptions& options,
+                                      const std::vector<Setting>& before,
+                                      const std::vector<Setting>& after) {
+  std::vector<std::string> keys = options.unset;
+  for (const auto& [key, value] : options.changes) keys.push_back(key);
+  const Setting of_file{"", "", "file"};
+  std::vector<SettingChange> out;
+  for (const std::string& key : keys) {
+    const Setting* old = find_setting(before, key);
+    const Setting* now = find_setting(after, key);
+    if (old == nullptr) old = &of_file;
+    if (now == nullptr) now = &of_file;
+    out.push_back({name_of(target), key, old->value, old->source, now->value, now->source});
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string full_key(std::string name) {
+  return name == "advertised" ? std::string("advertised.listeners") : name;
+}
+
+std::optional<Problem> parse_targets(const TargetNames& names, size_t min, size_t max,
+                                     ConfigOptions& options) {
+  for (const std::string& topic : names.topics) {
+    options.targets.push_back({ConfigTarget::Kind::kTopic, topic});
+  }
+  for (const std::string& group : names.groups) {
+    options.targets.push_back({ConfigTarget::Kind::kGroup, group});
+  }
+  for (const std::string& node : names.nodes) {
+    int32_t id = 0;
+    if (!absl::SimpleAtoi(node, &id) || id < 0) {
+      return usage_problem(absl::StrCat("--node ", node, " is not the id of a broker"),
+                           "an id is a number: node.id in the broker's file", "barnabas node list");
+    }
+    options.targets.push_back({ConfigTarget::Kind::kNode, node});
+  }
+  if (names.cluster) options.targets.push_back({ConfigTarget::Kind::kCluster, ""});
+  const size_t count = options.targets.size();
+  if (count >= min && count <= max) return std::nullopt;
+  return usage_problem(
+      count == 0 ? "whose settings is not said" : "more is named than this verb takes",
+      "settings belong to a topic, to a group, to a broker, or to all brokers",
+      "--topic NAME   or   --group ID   or   --node ID   or   --cluster");
+}
+
+std::optional<Problem> check_config_changes(ConfigOptions& options) {
+  if (options.changes.empty() && options.unset.empty()) {
+    return usage_problem("nothing to set", "neither key=value nor --unset is there",
+                         "barnabas config set --topic NAME retention.ms=86400000");
+  }
+  for (auto& [key, value] : options.changes) key = full_key(key);
+  for (std::string& key : options.unset) key = full_key(key);
+  return std::nullopt;
+}
+
+Result<std::vector<Setting>> settings_after(AdminClient& client, const ConfigTarget& target,
+                                            const ConfigOptions& options,
+                                            const std::vector<Setting>& before) {
+  std::string ignored;
+  if (!options.validate_only) return settings_of(client, nullptr, target, ignored);
+  std::vector<Setting> after = before;
+  const auto drop = [&](const std::string& key) {
+    std::erase_if(after, [&](const Setting& one) { return one.key == key; });
+  };
+  if (!options.unset.empty()) {
+    const auto below = settings_below(client, target);
+    if (!below.ok()) return below.problem();
+    for (const std::string& key : options.unset) {
+      drop(key);
+      if (const Setting* found = find_setting(below.value(), key)) after.push_back(*found);
+    }
+  }
+  for (const auto& [key, value] : options.changes) {
+    drop(key);
+    after.push_back({key, value, source_of(target)});
+  }
+  return after;
+}
+
+Result<ChangedSettings> change_settings(AdminClient& client, const ConfigTarget& target,
+                                        const ConfigOptions& options) {
+  const std::string tried =
+      absl::StrCat(options.validate_only ? "check the settings of " : "change the settings of ",
+                   name_of(target));
+  std::string note;
+  const auto before = settings_of(client, nullptr, target, note);
+  if (!before.ok()) {
+    Problem problem = before.problem();
+    problem.tried = tried;
+    return problem;
+  }
+  const auto answer = client.call(alter_configs_request(target, options), tried);
+  if (!answer.ok()) return answer.problem();
+  for (const proto::AlteredResource& resource : answer.value().alter_configs().resources()) {
+    if (resource.error().code() == 0) continue;
+    return problem_of(resource.error().code(), resource.error().message(), tried, target.name);
+  }
+  const auto after = settings_after(client, target, options, before.value());
+  if (!after.ok()) return after.problem();
+  return ChangedSettings{changes_of(target, options, before.value(), after.value()),
+                         options.unset.empty() ? "" : note};
+}
+
+Json target_json(const ConfigTarget& target) {
+  return {{"kind", source_of(target)}, {"name", target.name}};
+}
+
+Json settings_json(const ConfigTarget& target, const std::vector<Setting>& settings, bool all) {
+  std::vector<Json> rows;
+  for (const auto& [key, value, source, about] : settings) {
+    Json& row = rows.emplace_back(Json{{"key", key}, {"value", value}, {"source", source}});
+    if (about == nullptr) continue;
+    row["default"] = about->default_value;
+    row["type"] = metadata::type_name(about->type);
+    if (!all) continue;
+    row["allowed"] = metadata::allowed_values(*about);
+    row["has_effect"] = about->has_effect;
+    row["documentation"] = about->documentation;
+  }
+  Json object = target_json(target);
+  object["configs"] = std::move(rows);
+  return object;
+}
+
+Json changes_json(const ConfigOptions& options, const std::vector<SettingChange>& changes) {
+  Json rows = Json::array();
+  for (const SettingChange& change : changes) {
+    rows.push_back({{"of", change.of},
+                    {"key", change.key},
+                    {"before", change.before},
+                    {"before_source", change.before_source},
+                    {"after", change.after},
+                    {"after_source", change.after_source}});
+  }
+  return {{"executed", !options.validate_only}, {"changes", std::move(rows)}};
+}
+
+}  // namespace barnabas::client

@@ -1,0 +1,62 @@
+// Changes the settings of topics, groups and brokers, and writes settings as JSON.
+
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/operations/arguments.h"
+#include "client/operations/settings.h"
+#include "client/text/json.h"
+
+namespace barnabas::client {
+
+struct ConfigOptions {
+  std::vector<ConfigTarget> targets;
+  std::vector<std::string> keys;
+  KeyValues changes;
+  std::vector<std::string> unset;
+  bool validate_only = false;
+};
+
+struct TargetNames {
+  std::vector<std::string> topics;
+  std::vector<std::string> groups;
+  std::vector<std::string> nodes;
+  bool cluster = false;
+};
+
+// Sets `options.targets`, and requires between `min` and `max` of them.
+std::optional<Problem> parse_targets(const TargetNames& names, size_t min, size_t max,
+                                     ConfigOptions& options);
+// Expands the short name "advertised".
+std::string full_key(std::string name);
+// Requires at least one change, and expands short names.
+std::optional<Problem> check_config_changes(ConfigOptions& options);
+
+struct SettingChange {
+  std::string of;  // name_of() the target
+  std::string key;
+  std::string before, before_source;
+  std::string after, after_source;
+};
+
+struct ChangedSettings {
+  std::vector<SettingChange> changes;
+  std::string note;  // why the values after an unset may be incomplete
+};
+
+Result<ChangedSettings> change_settings(AdminClient& client, const ConfigTarget& target,
+                                        const ConfigOptions& options);
+// The settings after the changes. With `validate_only`, they are predicted from `before`.
+Result<std::vector<Setting>> settings_after(AdminClient& client, const ConfigTarget& target,
+                                            const ConfigOptions& options,
+                                            const std::vector<Setting>& before);
+
+Json target_json(const ConfigTarget& target);
+// `all` adds the documentation of each key.
+Json settings_json(const ConfigTarget& target, const std::vector<Setting>& settings, bool all);
+Json changes_json(const ConfigOptions& options, const std::vector<SettingChange>& changes);
+
+}  // namespace barnabas::client

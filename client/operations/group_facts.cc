@@ -1,0 +1,166 @@
+#include "client/operations/group_facts.h"
+
+#include <algorithm>
+#include <map>
+
+namespace barnabas::client {
+namespace {
+
+// What the group has committed and what its members read, each partition once.
+std::vector<PartitionLag> partitions_of(
+    const GroupView& view, const std::map<TopicPartition, CommittedOffset>& committed) {
+  std::map<TopicPartition, PartitionLag> found;
+  for (const auto& [partition, offset] : committed) {
+    PartitionLag& lag = found[partition];
+    lag.committed = offset.offset;
+    lag.metadata = offset.metadata;
+    lag.code = offset.code;
+  }
+  for (const GroupMember& member : view.members) {
+    for (const TopicPartition& partition : member.assigned) found[partition].member = member.id;
+  }
+  std::vector<PartitionLag> out;
+  for (auto& [partition, lag] : found) {
+    lag.partition = partition;
+    out.push_back(std::move(lag));
+  }
+  return out;
+}
+
+// Where the first unread record would be.
+int64_t unread_from(const PartitionLag& lag) { return std::max(lag.committed, lag.start); }
+
+std::optional<Problem> add_ends(ClusterPort& brokers, std::vector<GroupFacts>& groups) {
+  std::map<TopicPartition, int64_t> starts;
+  std::map<TopicPartition, int64_t> ends;
+  for (const GroupFacts& group : groups) {
+    for (const PartitionLag& lag : group.partitions) {
+      starts[lag.partition] = kAtStart;
+      ends[lag.partition] = kAtEnd;
+    }
+  }
+  if (ends.empty()) return std::nullopt;
+  auto end = brokers.offsets(ends);
+  if (!end.ok()) return end.problem();
+  auto start = brokers.offsets(starts);
+  if (!start.ok()) return start.problem();
+  for (GroupFacts& group : groups) {
+    for (PartitionLag& lag : group.partitions) {
+      const OffsetAnswer& last = end.value()[lag.partition];
+      const OffsetAnswer& first = start.value()[lag.partition];
+      if (lag.code == 0) lag.code = last.code != 0 ? last.code : first.code;
+      if (last.code != 0 || first.code != 0) continue;
+      lag.start = first.offset;
+      lag.end = last.offset;
+      if (lag.committed < 0) continue;
+      lag.lag = std::max<int64_t>(0, lag.end - unread_from(lag));
+      if (lag.lag == 0) lag.lag_ms = 0;
+    }
+  }
+  return std::nullopt;
+}
+
+Result<std::vector<std::string>> names_or_all(ClusterPort& brokers,
+                                              const std::vector<std::string>& names) {
+  if (!names.empty()) return names;
+  auto listed = brokers.list_groups();
+  if (!listed.ok()) return listed.problem();
+  std::vector<std::string> out;
+  for (const GroupListing& group : listed.value()) {
+    if (group.type != "share") out.push_back(group.id);
+  }
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+}  // namespace
+
+std::optional<Problem> add_ages(ClusterPort& brokers, std::vector<GroupFacts>& groups,
+                                int64_t now_ms) {
+  std::map<TopicPartition, std::set<int64_t>> asked;
+  for (const GroupFacts& group : groups) {
+    for (const PartitionLag& lag : group.partitions) {
+      if (lag.lag > 0) asked[lag.partition].insert(unread_from(lag));
+    }
+  }
+  if (asked.empty()) return std::nullopt;
+  auto times = brokers.record_times(std::move(asked));
+  if (!times.ok()) return times.problem();
+  for (GroupFacts& group : groups) {
+    for (PartitionLag& lag : group.partitions) {
+      if (lag.lag <= 0) continue;
+      const auto& [by_offset, hidden] = times.value()[lag.partition];
+      // Most consumers do not commit past the marker that follows its last record.
+      lag.lag = hidden.visible(unread_from(lag), lag.end);
+      if (lag.lag == 0) {
+        lag.lag_ms = 0;
+        continue;
+      }
+      const auto time = by_offset.find(unread_from(lag));
+      if (time != by_offset.end()) lag.lag_ms = std::max<int64_t>(0, now_ms - time->second);
+    }
+  }
+  return std::nullopt;
+}
+
+int64_t GroupFacts::lag() const {
+  int64_t sum = kUnknown;
+  for (const PartitionLag& one : partitions) {
+    if (one.lag != kUnknown) sum = std::max<int64_t>(sum, 0) + one.lag;
+  }
+  return sum;
+}
+
+std::vector<std::string> GroupFacts::unknown_partitions() const {
+  std::vector<std::string> out;
+  for (const PartitionLag& one : partitions) {
+    if (one.code != 0)
+      out.push_back(one.partition.topic + ":" + std::to_string(one.partition.partition));
+  }
+  return out;
+}
+
+int64_t GroupFacts::lag_ms() const {
+  int64_t largest = kUnknown;
+  for (const PartitionLag& one : partitions) largest = std::max(largest, one.lag_ms);
+  return largest;
+}
+
+Result<std::vector<GroupFacts>> gather_offsets(ClusterPort& brokers,
+                                               const std::vector<std::string>& names) {
+  std::vector<GroupFacts> groups;
+  auto wanted = names_or_all(brokers, names);
+  if (!wanted.ok()) return wanted.problem();
+  if (wanted.value().empty()) return groups;
+  auto views = brokers.describe_groups(wanted.value());
+  if (!views.ok()) return views.problem();
+  std::set<std::string> described;
+  groups.reserve(views.value().size());
+  for (GroupView& view : views.value()) {
+    GroupFacts& group = groups.emplace_back();
+    group.view = std::move(view);
+    // Older brokers call a group that does not exist dead.
+    if (group.view.code == 0 && group.view.state == "Dead" && group.view.members.empty()) {
+      group.view.code = kGroupIdNotFound;
+    }
+    if (group.view.code == 0) described.insert(described.end(), group.view.id);
+  }
+  auto committed = brokers.committed_by_group(described);
+  if (!committed.ok()) return committed.problem();
+  for (GroupFacts& group : groups) {
+    if (group.view.code != 0) continue;
+    group.partitions = partitions_of(group.view, committed.value()[group.view.id]);
+  }
+  if (auto problem = add_ends(brokers, groups)) return *problem;
+  return groups;
+}
+
+Result<std::vector<GroupFacts>> gather(ClusterPort& brokers, const std::vector<std::string>& names,
+                                       int64_t now_ms) {
+  auto groups = gather_offsets(brokers, names);
+  if (!groups.ok()) return groups;
+  if (auto problem = add_ages(brokers, groups.value(), now_ms)) return *problem;
+  return groups;
+}
+
+}  // namespace barnabas::client

@@ -1,0 +1,51 @@
+// All there is to know about groups, gathered once for the verbs that show it: the coordinators'
+// view, what was committed, where the partitions begin and end, and how old the first record is
+// that nobody has read yet.
+
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "client/kafka_admin/cluster_port.h"
+
+namespace barnabas::client {
+
+inline constexpr int kGroupIdNotFound = 69;
+
+inline constexpr int64_t kUnknown = -1;
+
+struct PartitionLag {
+  TopicPartition partition;
+  int64_t committed = kUnknown;
+  int64_t start = kUnknown;
+  int64_t end = kUnknown;
+  int64_t lag = kUnknown;     // records that can still be read and have not been
+  int64_t lag_ms = kUnknown;  // age of the first of them; 0 without any
+  std::string metadata;
+  std::string member;  // that reads it now; empty: nobody
+  int code = 0;        // why its offsets are not known
+};
+
+struct GroupFacts {
+  GroupView view;
+  std::vector<PartitionLag> partitions;  // committed or assigned, in order
+  // Sums over what is known; kUnknown where nothing is.
+  int64_t lag() const;
+  int64_t lag_ms() const;  // the largest
+  // "topic:0" of each partition whose offsets could not be read. lag() is then a lower bound.
+  std::vector<std::string> unknown_partitions() const;
+};
+
+// Every group of `names`, or all groups where none is named; a group that does not exist has
+// view.code GROUP_ID_NOT_FOUND.
+Result<std::vector<GroupFacts>> gather(ClusterPort& brokers, const std::vector<std::string>& names,
+                                       int64_t now_ms);
+// The two steps of gather(). The second reads records: one fetch for each partition with a lag.
+Result<std::vector<GroupFacts>> gather_offsets(ClusterPort& brokers,
+                                               const std::vector<std::string>& names);
+std::optional<Problem> add_ages(ClusterPort& brokers, std::vector<GroupFacts>& groups,
+                                int64_t now_ms);
+
+}  // namespace barnabas::client

@@ -1,0 +1,135 @@
+#include "client/operations/groups.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include "client/operations/group_facts.h"
+#include "client/text/words.h"
+#include "common/escape.h"
+
+namespace barnabas::client {
+namespace {
+
+constexpr int kNonEmptyGroup = 68;
+
+// Why a group cannot be set, if it has members.
+std::optional<Problem> has_members(const GroupView& group, const std::string& tried) {
+  if (group.members.empty() || group.code != 0) return std::nullopt;
+  const std::string who =
+      absl::StrJoin(group.members, ", ", [](std::string* out, const GroupMember& member) {
+        absl::StrAppend(out, member.client_id, " (", member.host, ")");
+      });
+  Problem problem = problem_of(
+      kNonEmptyGroup,
+      absl::StrCat("group ", group.id, " is ", group.state, " with ",
+                   counted(static_cast<int64_t>(group.members.size()), "member", "members"), ": ",
+                   who),
+      tried, group.id);
+  problem.cause = "its members would overwrite the offsets with their own at the next commit";
+  return problem;
+}
+
+}  // namespace
+
+Result<OffsetChanges> seek_group(ClusterPort& brokers, const GroupSeekOptions& options) {
+  const std::string tried = absl::StrCat("set the offsets of group ", options.group);
+  auto described = brokers.describe_groups({options.group});
+  if (!described.ok()) return described.problem();
+  const GroupView& group = described.value().front();
+  if (group.code != 0 && group.code != kGroupIdNotFound) {
+    return problem_of(group.code, group.message, tried, options.group);
+  }
+  const auto refusal = has_members(group, tried);
+  if (refusal.has_value() && options.execute) return *refusal;
+
+  auto committed = brokers.committed(options.group);
+  std::map<TopicPartition, int64_t> from;
+  if (committed.ok()) {
+    for (const auto& [one, offset] : committed.value()) from[one] = offset.offset;
+  } else if (committed.problem().exit != ExitCode::kNotFound) {
+    return committed.problem();
+  }
+  std::set<TopicPartition> wanted;
+  if (options.topics.empty()) {
+    for (const auto& [one, offset] : from) wanted.insert(one);
+  } else {
+    auto expanded = expand(brokers, options.topics, tried);
+    if (!expanded.ok()) return expanded.problem();
+    wanted = std::move(expanded.value());
+  }
+  if (wanted.empty()) {
+    return Problem{
+        ExitCode::kNotFound, tried, absl::StrCat("group ", options.group, " has committed nothing"),
+        "without --topic its own partitions are meant, and it has none yet",
+        absl::StrCat("barnabas group seek ", shell_quote(options.group), " --topic NAME --to ...")};
+  }
+  auto plan = places_of(brokers, wanted, options.to, from);
+  if (!plan.ok()) return plan.problem();
+
+  std::map<TopicPartition, int64_t> offsets;
+  for (const auto& [one, place] : plan.value()) {
+    if (place.code == 0) offsets[one] = place.offset;
+  }
+  std::map<TopicPartition, int> codes;
+  if (options.execute && !offsets.empty()) {
+    auto done = brokers.commit(options.group, offsets);
+    if (!done.ok()) return done.problem();
+    codes = std::move(done.value());
+  }
+  OffsetChanges changes;
+  for (const auto& [one, place] : plan.value()) {
+    const int code = place.code != 0 ? place.code : codes[one];
+    changes.offsets.push_back({one, from.contains(one) ? from.at(one) : kUnknown, place, code});
+    if (code == 0) continue;
+    changes.offsets.back().problem = problem_of(
+        code, "", absl::StrCat("set group ", options.group, " on ", one.topic, ":", one.partition),
+        code == kNonEmptyGroup ? options.group : one.topic);
+  }
+  if (!options.execute) {
+    changes.note = refusal.has_value()
+                       ? "nothing was changed, and would not be: " + escape_text(refusal->came_back)
+                       : "nothing was changed; --execute does it";
+  }
+  return changes;
+}
+
+Json offset_changes_json(const GroupSeekOptions& options, const OffsetChanges& changes,
+                         bool with_bounds) {
+  Json rows = Json::array();
+  for (const OffsetChange& change : changes.offsets) {
+    Json row{{"topic", change.partition.topic},
+             {"partition", change.partition.partition},
+             {"from", number_or_null(change.from)},
+             {"to", number_or_null(change.to.offset)}};
+    if (with_bounds) {
+      row["start"] = number_or_null(change.to.start);
+      row["end"] = number_or_null(change.to.end);
+    }
+    row["error_code"] = change.code;
+    rows.push_back(packed(row));
+  }
+  return {{"group", options.group}, {"executed", options.execute}, {"offsets", std::move(rows)}};
+}
+
+Result<std::vector<DeletedGroup>> delete_named_groups(ClusterPort& brokers,
+                                                      const std::vector<std::string>& names) {
+  auto codes = brokers.delete_groups(names);
+  if (!codes.ok()) return codes.problem();
+  std::vector<DeletedGroup> groups;
+  for (const std::string& name : names) {
+    const int code = codes.value()[name];
+    groups.push_back({name, std::nullopt});
+    if (code != 0) groups.back().problem = problem_of(code, "", "delete group " + name, name);
+  }
+  return groups;
+}
+
+Json deleted_groups_json(const std::vector<DeletedGroup>& groups) {
+  Json rows = Json::array();
+  for (const auto& [name, problem] : groups) {
+    rows.push_back({{"group", name}, {"error_code", problem ? problem->error_code : 0}});
+  }
+  return {{"groups", std::move(rows)}};
+}
+
+}  // namespace barnabas::client

@@ -1,0 +1,49 @@
+// Moves the offsets of a consumer group, and deletes groups.
+
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/operations/places.h"
+#include "client/text/json.h"
+
+namespace barnabas::client {
+
+struct GroupSeekOptions {
+  std::string group;
+  std::vector<TopicChoice> topics;  // empty: all that the group has committed
+  Position to;
+  bool execute = false;
+};
+
+struct OffsetChange {
+  TopicPartition partition;
+  int64_t from = -1;  // -1: none
+  Place to;
+  int code = 0;  // of `to`, or else of the change
+  std::optional<Problem> problem = {};
+};
+
+struct OffsetChanges {
+  std::vector<OffsetChange> offsets;
+  std::string note;  // of a dry run
+};
+
+// Never commits while the group has members: their next commit would overwrite the offsets.
+Result<OffsetChanges> seek_group(ClusterPort& brokers, const GroupSeekOptions& options);
+// `with_bounds` adds the start and the end of each log.
+Json offset_changes_json(const GroupSeekOptions& options, const OffsetChanges& changes,
+                         bool with_bounds);
+
+struct DeletedGroup {
+  std::string name;
+  std::optional<Problem> problem;
+};
+
+Result<std::vector<DeletedGroup>> delete_named_groups(ClusterPort& brokers,
+                                                      const std::vector<std::string>& names);
+Json deleted_groups_json(const std::vector<DeletedGroup>& groups);
+
+}  // namespace barnabas::client

@@ -1,0 +1,232 @@
+#include "client/operations/settings.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <map>
+
+#include "client/text/words.h"
+
+namespace barnabas::client {
+namespace {
+
+using metadata::ConfigKey;
+
+constexpr auto kFiles = static_cast<int32_t>(metadata::ResourceType::kBrokerFile);
+
+using Values = std::map<std::string, std::string>;
+
+std::string text_of_key(std::string_view text) { return std::string(text); }
+
+// What was set, of each resource in turn.
+Result<std::vector<Values>> ask_configs(
+    AdminClient& client, const std::vector<std::pair<int32_t, std::string>>& resources,
+    const std::string& tried, std::string& note) {
+  proto::AdminRequest request;
+  for (const auto& [type, name] : resources) {
+    proto::ConfigResource& resource = *request.mutable_describe_configs()->add_resources();
+    resource.set_type(type);
+    resource.set_name(name);
+  }
+  const auto answer = client.call(std::move(request), tried);
+  if (!answer.ok()) return answer.problem();
+  std::vector<Values> out;
+  for (const proto::DescribedResource& resource : answer.value().describe_configs().resources()) {
+    // The resources after the first one only supply its defaults.
+    if (!out.empty() && exit_of(resource.error().code()) == ExitCode::kUnauthorised) {
+      note = "the cluster's own defaults are not shown: that needs DescribeConfigs on the cluster";
+    } else if (resource.type() == kFiles && resource.error().code() != 0) {
+      // Controllers know the nodes' files only after the upgrade is finalized.
+      note =
+          "values in the brokers' files are not shown until `barnabas upgrade finalize`; "
+          "`barnabas config get --node ID` shows those of one broker";
+    } else if (resource.error().code() != 0) {
+      return problem_of(resource.error().code(), resource.error().message(), tried,
+                        resource.name());
+    }
+    Values& values = out.emplace_back();
+    for (const proto::ConfigEntry& entry : resource.entries()) {
+      values[entry.key()] = entry.value();
+    }
+  }
+  out.resize(resources.size());
+  return out;
+}
+
+Setting setting_of(const ConfigKey& key, std::string value, const char* source) {
+  return {text_of_key(key.name), std::move(value), source, &key};
+}
+
+std::vector<Setting> of_topic_or_group(const ConfigTarget& target, const Values& own,
+                                       const Values& cluster, const Values& files) {
+  const bool is_group = target.kind == ConfigTarget::Kind::kGroup;
+  std::vector<Setting> out;
+  for (const ConfigKey& key : is_group ? metadata::group_keys() : metadata::topic_keys()) {
+    const auto set = own.find(text_of_key(key.name));
+    const auto common = cluster.find(text_of_key(key.broker_key));
+    if (set != own.end()) {
+      out.push_back(setting_of(key, set->second, is_group ? "group" : "topic"));
+    } else if (!key.broker_key.empty() && common != cluster.end()) {
+      out.push_back(setting_of(key, common->second, "cluster"));
+    } else if (const auto line = files.find(text_of_key(key.broker_key)); line != files.end()) {
+      out.push_back(setting_of(key, line->second, "file"));
+    } else {
+      out.push_back(setting_of(key, text_of_key(key.default_value), "default"));
+    }
+  }
+  return out;
+}
+
+std::vector<Setting> of_brokers(const Values& own, const Values& cluster, const Values& files) {
+  std::vector<Setting> out;
+  for (const ConfigKey& key : metadata::broker_keys()) {
+    const auto set = own.find(text_of_key(key.name));
+    const auto common = cluster.find(text_of_key(key.name));
+    if (set != own.end()) {
+      out.push_back(setting_of(key, set->second, "node"));
+    } else if (common != cluster.end()) {
+      out.push_back(setting_of(key, common->second, "cluster"));
+    } else if (const auto line = files.find(text_of_key(key.name)); line != files.end()) {
+      out.push_back(setting_of(key, line->second, "file"));
+    } else {
+      out.push_back(setting_of(key, text_of_key(key.default_value), "default"));
+    }
+  }
+  // What stands in the file is not known to the controllers, what goes before it is.
+  for (const ConfigKey& key : metadata::static_broker_keys()) {
+    const auto set = own.find(text_of_key(key.name));
+    if (set != own.end()) out.push_back(setting_of(key, set->second, "node"));
+  }
+  return out;
+}
+
+// As DescribeConfigs numbers them.
+const char* source_name(int8_t source) {
+  switch (source) {
+    case 1:
+      return "topic";
+    case 2:
+      return "node";
+    case 3:
+      return "cluster";
+    case 4:
+      return "file";
+    default:
+      return "default";
+  }
+}
+
+}  // namespace
+
+std::string name_of(const ConfigTarget& target) {
+  switch (target.kind) {
+    case ConfigTarget::Kind::kTopic:
+      return absl::StrCat("topic ", target.name);
+    case ConfigTarget::Kind::kGroup:
+      return absl::StrCat("group ", target.name);
+    case ConfigTarget::Kind::kNode:
+      return absl::StrCat("node ", target.name);
+    default:
+      return "the cluster";
+  }
+}
+
+const ConfigKey* find_key(const std::string& name) {
+  if (const ConfigKey* key = metadata::find_topic_key(name)) return key;
+  if (const ConfigKey* key = metadata::find_group_key(name)) return key;
+  if (const ConfigKey* key = metadata::find_broker_key(name)) return key;
+  if (const ConfigKey* key = metadata::find_static_broker_key(name)) return key;
+  return metadata::find_controller_key(name);
+}
+
+std::optional<std::string> effect_warning(const std::string& key, const std::string& value) {
+  const ConfigKey* about = find_key(key);
+  if (about == nullptr || about->has_effect || about->default_value == value) return std::nullopt;
+  return absl::StrCat("warning: ", key, " is stored but has no effect. ",
+                      text_of_key(about->documentation));
+}
+
+std::vector<std::string> all_keys() {
+  std::vector<std::string> out;
+  for (const auto& keys : {metadata::topic_keys(), metadata::group_keys(), metadata::broker_keys(),
+                           metadata::static_broker_keys(), metadata::controller_keys()}) {
+    for (const ConfigKey& key : keys) out.push_back(text_of_key(key.name));
+  }
+  std::sort(out.begin(), out.end());
+  out.erase(std::unique(out.begin(), out.end()), out.end());
+  return out;
+}
+
+Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* brokers,
+                                         const ConfigTarget& target, std::string& note) {
+  const std::string tried = absl::StrCat("read the settings of ", name_of(target));
+  if (target.kind == ConfigTarget::Kind::kTopic || target.kind == ConfigTarget::Kind::kGroup) {
+    const int32_t type = target.kind == ConfigTarget::Kind::kTopic ? kTopic : kGroup;
+    auto values =
+        ask_configs(client, {{type, target.name}, {kBroker, ""}, {kFiles, ""}}, tried, note);
+    if (!values.ok()) return values.problem();
+    return of_topic_or_group(target, values.value()[0], values.value()[1], values.value()[2]);
+  }
+  if (target.kind == ConfigTarget::Kind::kCluster) {
+    auto values = ask_configs(client, {{kBroker, ""}, {kFiles, ""}}, tried, note);
+    if (!values.ok()) return values.problem();
+    return of_brokers({}, values.value()[0], values.value()[1]);
+  }
+  if (brokers != nullptr) {
+    auto told = brokers->node_config(std::atoi(target.name.c_str()));
+    if (told.ok()) {
+      std::vector<Setting> out;
+      for (const ConfigValue& value : told.value()) {
+        const ConfigKey* about = metadata::find_broker_key(value.key);
+        if (about == nullptr) about = metadata::find_static_broker_key(value.key);
+        out.push_back({value.key, value.sensitive ? "(hidden)" : value.value.value_or(""),
+                       source_name(value.source), about});
+      }
+      std::sort(out.begin(), out.end(),
+                [](const Setting& a, const Setting& b) { return a.key < b.key; });
+      return out;
+    }
+    note = absl::StrCat("what stands in the file of ", name_of(target),
+                        " is not shown: ", told.problem().came_back);
+  }
+  auto values = ask_configs(client, {{kBroker, target.name}, {kBroker, ""}, {kFiles, target.name}},
+                            tried, note);
+  if (!values.ok()) return values.problem();
+  return of_brokers(values.value()[0], values.value()[1], values.value()[2]);
+}
+
+Result<std::vector<Setting>> settings_below(AdminClient& client, const ConfigTarget& target) {
+  const std::string node = target.kind == ConfigTarget::Kind::kNode ? target.name : "";
+  std::string ignored;
+  auto below = ask_configs(client, {{kBroker, ""}, {kFiles, node}},
+                           "read the settings of the cluster", ignored);
+  if (!below.ok()) return below.problem();
+  const Values& cluster = below.value()[0];
+  const Values& files = below.value()[1];
+  if (target.kind == ConfigTarget::Kind::kCluster) return of_brokers({}, {}, files);
+  return target.kind == ConfigTarget::Kind::kNode ? of_brokers({}, cluster, files)
+                                                  : of_topic_or_group(target, {}, cluster, files);
+}
+
+Result<std::vector<Setting>> chosen(const std::vector<Setting>& all,
+                                    const std::vector<std::string>& keys,
+                                    const std::string& tried) {
+  if (keys.empty()) return all;
+  std::vector<Setting> out;
+  for (const std::string& key : keys) {
+    const auto found =
+        std::find_if(all.begin(), all.end(), [&](const Setting& one) { return one.key == key; });
+    if (found != all.end()) {
+      out.push_back(*found);
+      continue;
+    }
+    std::vector<std::string> names;
+    for (const Setting& one : all) names.push_back(one.key);
+    const std::string meant = nearest(key, names);
+    return Problem{ExitCode::kNotFound, tried, absl::StrCat("there is no key ", key, " here"),
+                   cause_of_unknown(meant), "barnabas config list"};
+  }
+  return out;
+}
+
+}  // namespace barnabas::client

@@ -1,0 +1,56 @@
+// What is set for a topic, for a broker or for all brokers, what holds where nothing is set, and
+// where each value comes from.
+
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/admin_client.h"
+#include "client/kafka_admin/cluster_port.h"
+#include "metadata/config_keys.h"
+
+namespace barnabas::client {
+
+// Whose settings: a topic's, a group's, one node's, or those that hold for all nodes.
+struct ConfigTarget {
+  enum class Kind { kTopic, kNode, kCluster, kGroup };
+  Kind kind = Kind::kCluster;
+  std::string name;
+};
+
+// Kafka's config resource types.
+inline constexpr int32_t kTopic = 2;
+inline constexpr int32_t kBroker = 4;
+inline constexpr int32_t kGroup = 32;
+
+struct Setting {
+  std::string key;
+  std::string value;                           // "(hidden)" for a secret
+  std::string source;                          // topic, group, node, cluster, file or default
+  const metadata::ConfigKey* about = nullptr;  // nullptr: a key of a newer version
+  bool at_default() const { return source == "default"; }
+};
+
+// "topic board", "node 2", "the cluster"
+std::string name_of(const ConfigTarget& target);
+// A broker is asked itself, because only it knows its file; where it does not answer, what the
+// controllers know is shown, and `note` says so.
+Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* brokers,
+                                         const ConfigTarget& target, std::string& note);
+// What would hold for `target` if nothing were set for it itself.
+Result<std::vector<Setting>> settings_below(AdminClient& client, const ConfigTarget& target);
+// Only those of `keys`, in their order; all of them where none is named. A key that does not exist
+// is a problem that names the nearest one.
+Result<std::vector<Setting>> chosen(const std::vector<Setting>& all,
+                                    const std::vector<std::string>& keys, const std::string& tried);
+
+// Of a topic, of all brokers, or of a broker's or controller's file; nullptr: no such key.
+const metadata::ConfigKey* find_key(const std::string& name);
+std::vector<std::string> all_keys();
+
+// A warning if the key is only stored, and `value` is not its default.
+std::optional<std::string> effect_warning(const std::string& key, const std::string& value);
+
+}  // namespace barnabas::client

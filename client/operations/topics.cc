@@ -1,0 +1,106 @@
+#include "client/operations/topics.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+namespace barnabas::client {
+namespace {
+
+proto::AdminRequest create_topics_request(const TopicCreateOptions& options) {
+  proto::AdminRequest request;
+  auto& create = *request.mutable_create_topics();
+  create.set_validate_only(options.validate_only);
+  for (const std::string& name : options.names) {
+    proto::NewTopic& topic = *create.add_topics();
+    topic.set_name(name);
+    topic.set_partitions(options.partitions);
+    topic.set_replication_factor(options.replicas);
+    for (size_t i = 0; i < options.assignment.size(); ++i) {
+      proto::ReplicaAssignment& assignment = *topic.add_assignments();
+      assignment.set_partition(static_cast<int32_t>(i));
+      for (const int32_t broker : options.assignment[i]) assignment.add_brokers(broker);
+    }
+    for (const auto& [key, value] : options.configs) {
+      proto::ConfigEntry& entry = *topic.add_configs();
+      entry.set_key(key);
+      entry.set_value(value);
+    }
+  }
+  return request;
+}
+
+template <class Topic>
+std::optional<Problem> problem_with(const char* action, const Topic& topic) {
+  if (topic.error().code() == 0) return std::nullopt;
+  return problem_of(topic.error().code(), topic.error().message(), action + topic.name(),
+                    topic.name());
+}
+
+}  // namespace
+
+std::string with_topics(const char* verb, const std::vector<std::string>& names) {
+  return absl::StrCat(verb, names.size() == 1 ? " topic " : " topics ", absl::StrJoin(names, ", "));
+}
+
+Result<proto::CreateTopicsAnswer> create_topics(AdminClient& client,
+                                                const TopicCreateOptions& options) {
+  const auto answer =
+      client.call(create_topics_request(options), with_topics("create", options.names));
+  if (!answer.ok()) return answer.problem();
+  return answer.value().create_topics();
+}
+
+Result<proto::DeleteTopicsAnswer> delete_topics(AdminClient& client,
+                                                const std::vector<std::string>& names) {
+  proto::AdminRequest request;
+  for (const std::string& name : names) {
+    request.mutable_delete_topics()->add_topics()->set_name(name);
+  }
+  const auto answer = client.call(std::move(request), with_topics("delete", names));
+  if (!answer.ok()) return answer.problem();
+  return answer.value().delete_topics();
+}
+
+std::optional<Problem> check_partition_count(const AddPartitionsOptions& options) {
+  if ((options.total < 0) != (options.more < 0)) return std::nullopt;
+  return usage_problem("how many partitions is not said, or said twice",
+                       "--partitions is how many there are then, --add how many more",
+                       "barnabas topic add-partitions NAME --add 3");
+}
+
+Result<AddedPartitions> add_partitions(AdminClient& client, const AddPartitionsOptions& options) {
+  const std::string tried = absl::StrCat("add partitions to ", options.name);
+  proto::AdminRequest look;
+  look.mutable_describe_topics()->add_names(options.name);
+  const auto found = client.call(std::move(look), tried);
+  if (!found.ok()) return found.problem();
+  const auto& topics = found.value().describe_topics().topics();
+  if (!topics.empty() && topics[0].error().code() != 0) {
+    return problem_of(topics[0].error().code(), topics[0].error().message(), tried, options.name);
+  }
+  const int32_t before = topics.empty() ? 0 : topics[0].partition_count();
+  const int32_t total = options.total > 0 ? options.total : before + options.more;
+
+  proto::AdminRequest request;
+  auto& create = *request.mutable_create_partitions();
+  create.set_validate_only(options.validate_only);
+  create.add_topics()->set_name(options.name);
+  create.mutable_topics(0)->set_count(total);
+  const auto answer = client.call(std::move(request), tried);
+  if (!answer.ok()) return answer.problem();
+  return AddedPartitions{answer.value().create_partitions(), before, total};
+}
+
+std::optional<Problem> topic_problem(const proto::CreatedTopic& topic) {
+  return problem_with("create topic ", topic);
+}
+
+std::optional<Problem> topic_problem(const proto::DeletedTopic& topic) {
+  return problem_with("delete topic ", topic);
+}
+
+std::optional<Problem> topic_problem(const proto::CreatedPartitions& topic) {
+  return problem_with("add partitions to ", topic);
+}
+
+}  // namespace barnabas::client

@@ -1,0 +1,51 @@
+// Creates and deletes topics, and adds partitions. Each topic of a response has its own error.
+
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/admin_client.h"
+#include "client/operations/arguments.h"
+
+namespace barnabas::client {
+
+struct TopicCreateOptions {
+  std::vector<std::string> names;
+  int32_t partitions = -1;  // -1: the cluster's default
+  int32_t replicas = -1;
+  KeyValues configs;
+  std::vector<std::vector<int32_t>> assignment;  // brokers of partition 0, 1, ...; empty: placed
+  bool if_not_exists = false;
+  bool validate_only = false;
+};
+
+struct AddPartitionsOptions {
+  std::string name;
+  int32_t total = -1;  // one of the two
+  int32_t more = -1;
+  bool validate_only = false;
+};
+
+struct AddedPartitions {
+  proto::CreatePartitionsAnswer answer;
+  int32_t before = 0;
+  int32_t total = 0;
+};
+
+Result<proto::CreateTopicsAnswer> create_topics(AdminClient& client,
+                                                const TopicCreateOptions& options);
+Result<proto::DeleteTopicsAnswer> delete_topics(AdminClient& client,
+                                                const std::vector<std::string>& names);
+std::optional<Problem> check_partition_count(const AddPartitionsOptions& options);
+Result<AddedPartitions> add_partitions(AdminClient& client, const AddPartitionsOptions& options);
+
+std::optional<Problem> topic_problem(const proto::CreatedTopic& topic);
+std::optional<Problem> topic_problem(const proto::DeletedTopic& topic);
+std::optional<Problem> topic_problem(const proto::CreatedPartitions& topic);
+
+// "create topic a", "create topics a, b"
+std::string with_topics(const char* verb, const std::vector<std::string>& names);
+
+}  // namespace barnabas::client

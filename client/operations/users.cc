@@ -1,0 +1,89 @@
+#include "client/operations/users.h"
+
+#include <absl/strings/str_cat.h>
+
+#include "client/operations/arguments.h"
+#include "client/user_changes.h"
+#include "common/escape.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/messages.h"
+
+namespace barnabas::client {
+namespace {
+
+constexpr int kNoSuchUserCode = 91;
+constexpr int kUserExistsCode = 92;
+
+Problem user_problem(const proto::Error& error, const std::string& tried, const std::string& name) {
+  Problem problem = problem_of(error.code(), error.message(), tried, "");
+  if (error.code() == kNoSuchUserCode) {
+    problem.exit = ExitCode::kNotFound;
+    problem.cause = "the name is misspelt, or the user is defined in a JAAS line";
+    problem.next = "barnabas user list";
+  } else if (error.code() == kUserExistsCode) {
+    problem.exit = ExitCode::kExists;
+    problem.cause = "the user was added before";
+    problem.next = "barnabas user passwd " + shell_quote(name);
+  }
+  return problem;
+}
+
+std::optional<Problem> alter_user(AdminClient& client, proto::UserChange change,
+                                  const std::string& tried) {
+  const std::string name = change.name();
+  proto::AdminRequest request;
+  *request.mutable_alter_users()->add_users() = std::move(change);
+  const auto answer = client.call(std::move(request), tried);
+  if (!answer.ok()) return answer.problem();
+  for (const proto::AlteredUser& user : answer.value().alter_users().users()) {
+    if (user.error().code() != 0) return user_problem(user.error(), tried, name);
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<Problem> check_user_argument(const std::string& name, bool is_new) {
+  if (const absl::Status status = sasl::check_user_name(name); !status.ok()) {
+    return usage_problem(std::string(status.message()), "a user name is printable text",
+                         "barnabas user list");
+  }
+  if (is_new && name.find(':') != std::string::npos) {
+    return usage_problem("the user name contains ':'",
+                         "ACLs name the user alice as User:alice, but this command takes alice",
+                         "barnabas user add alice");
+  }
+  return std::nullopt;
+}
+
+std::optional<Problem> check_password_size(const std::string& password) {
+  if (password.empty() || password.size() > sasl::kMaxPasswordBytes) {
+    return usage_problem(absl::StrCat("a password has 1 to ", sasl::kMaxPasswordBytes, " bytes"),
+                         "there is no default password", "use --generate for a random one");
+  }
+  return std::nullopt;
+}
+
+std::optional<Problem> set_password(AdminClient& client, const NewPassword& options, bool is_new) {
+  std::vector<ScramHash> hashes;
+  for (ScramHash hash : sasl::kScramHashes) {
+    if (options.mechanism.empty() || options.mechanism == sasl::name_of(hash))
+      hashes.push_back(hash);
+  }
+  proto::UserChange change =
+      password_change(options.name, options.password, hashes, options.iterations);
+  change.set_precondition(is_new ? proto::UserChange::MUST_BE_NEW : proto::UserChange::MUST_EXIST);
+  return alter_user(client, std::move(change),
+                    (is_new ? "add user " : "change the password of ") + options.name);
+}
+
+Result<std::string> delete_user(AdminClient& client, const std::string& name) {
+  proto::UserChange change;
+  change.set_name(name);
+  change.set_remove_others(true);
+  change.set_precondition(proto::UserChange::MUST_EXIST);
+  if (auto problem = alter_user(client, std::move(change), "delete user " + name)) return *problem;
+  return "deleted user " + name + "; its ACLs remain";
+}
+
+}  // namespace barnabas::client
