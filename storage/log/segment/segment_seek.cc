@@ -1,5 +1,6 @@
 // The file reads of a segment's lookups. All of them obey NonBlockingReads.
 
+#include <algorithm>
 #include <utility>
 
 #include "common/status.h"
@@ -8,15 +9,19 @@
 namespace barnabas::storage {
 namespace {
 
-// A read-only view of an index. A miss asks for the whole file, because a binary search would
-// otherwise miss once per step.
+// A miss loads an aligned window, so that the last steps of a binary search share one load. The
+// whole index may take megabytes, and some callers load on an event loop.
+constexpr uint64_t kIndexWindowBytes = uint64_t{64} << 10;
+
+// A read-only view of an index.
 class NonBlockingIndex final : public File {
  public:
   NonBlockingIndex(FilePtr file, ColdBytes& cold) : file_(std::move(file)), cold_(cold) {}
 
   absl::StatusOr<size_t> read(uint64_t at, absl::Span<char> into) const override {
     if (read_cached(at, into) == into.size()) return into.size();
-    cold_ = {file_, 0, size()};
+    const uint64_t from = at / kIndexWindowBytes * kIndexWindowBytes;
+    cold_ = {file_, from, std::max(kIndexWindowBytes, at + into.size() - from)};
     return absl::UnavailableError("the index is not in memory");
   }
   size_t read_cached(uint64_t at, absl::Span<char> into) const override {
