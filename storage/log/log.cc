@@ -34,6 +34,12 @@ int32_t index_interval(const LogOptions& options) {
   return std::min(options.index_interval_bytes, int32_t{1} << 20);
 }
 
+// An append adds at most 2^31 offsets. A peer or a damaged file can name any log start offset.
+absl::Status check_offsets_remain(Offset end) {
+  if (end.value() <= INT64_MAX - (int64_t{1} << 32)) return absl::OkStatus();
+  return absl::InvalidArgumentError("append beyond the largest offset");
+}
+
 // Whether `batch` is empty (only a header) and straddles `end`. Compaction merges emptied batches,
 // and a follower's log may end between two of the original ones.
 bool is_empty_batch_across(const kafka::BatchView& batch, Offset end) {
@@ -96,6 +102,7 @@ void Log::check_offsets() const {
 absl::StatusOr<Appended> Log::append_as_leader(std::string_view bytes, LeaderEpoch epoch,
                                                WallTime now) {
   RETURN_IF_ERROR(files_.usable());
+  RETURN_IF_ERROR(check_offsets_remain(end_));
   if (epoch < last_epoch()) {
     return absl::FailedPreconditionError(absl::StrCat(
         "append in epoch ", epoch.value(), " to a log that is in epoch ", last_epoch().value()));
@@ -137,6 +144,7 @@ absl::StatusOr<Appended> Log::append_as_leader(std::string_view bytes, LeaderEpo
 
 absl::StatusOr<Appended> Log::append_as_follower(std::string_view bytes, WallTime now) {
   RETURN_IF_ERROR(files_.usable());
+  RETURN_IF_ERROR(check_offsets_remain(end_));
   Batches batches;
   kafka::BatchStream stream(bytes);
   Offset next = end_;
@@ -192,10 +200,6 @@ absl::StatusOr<Appended> Log::append_as_follower(std::string_view bytes, WallTim
 // `epoch` applies to all batches; with kNoLeaderEpoch, each batch carries its own.
 absl::Status Log::append(const Batches& batches, absl::Span<const std::string_view> pieces,
                          size_t size, LeaderEpoch epoch, WallTime now) {
-  // An append adds at most 2^31 offsets. A peer or a damaged file can name any log start offset.
-  if (end_.value() > INT64_MAX - (int64_t{1} << 32)) {
-    return absl::InvalidArgumentError("append beyond the largest offset");
-  }
   epochs_.prepare_append(epoch == kNoLeaderEpoch ? batches.front().leader_epoch() : epoch, end_);
   RETURN_IF_ERROR(files_.failed_with(files_.mark_identity_dirty()));
   RETURN_IF_ERROR(files_.failed_with(epochs_.write_if_owed()));
