@@ -34,7 +34,7 @@ int list_acls(const Context& context, const AclFlags& flags) {
   if (output.data()) {
     std::vector<Json> rows;
     rows.reserve(found.size());
-    for (const acl::Acl& one : found) rows.push_back(client::acl_json(one));
+    for (const acl::Acl& one : found) rows.push_back(client::packed(client::acl_json(one)));
     output.print_data(Json{{"acls", rows}}, "acls");
     return 0;
   }

@@ -39,11 +39,11 @@ int group_list(ClusterPort& brokers, const Output& output, const GroupListOption
   if (output.data()) {
     std::vector<Json> rows;
     for (const GroupListing& group : groups) {
-      rows.push_back(Json{{"group", group.id},
-                          {"state", group.state},
-                          {"protocol_type", group.protocol_type},
-                          {"type", group.type},
-                          {"coordinator", group.coordinator}});
+      rows.push_back(client::packed(Json{{"group", group.id},
+                                         {"state", group.state},
+                                         {"protocol_type", group.protocol_type},
+                                         {"type", group.type},
+                                         {"coordinator", group.coordinator}}));
     }
     output.print_data(Json{{"groups", rows}}, "groups");
     return 0;

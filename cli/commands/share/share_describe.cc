@@ -72,15 +72,15 @@ Json description_json(const ShareGroupView& group, const ShareOffsets& offsets,
     for (const TopicPartition& each : member.assigned) {
       assigned.push_back(Json{{"topic", each.topic}, {"partition", each.partition}});
     }
-    members.push_back(Json{{"id", member.id},
-                           {"epoch", member.epoch},
-                           {"client_id", member.client_id},
-                           {"host", member.host},
-                           {"topics", member.topics},
-                           {"assigned", assigned}});
+    members.push_back(client::packed(Json{{"id", member.id},
+                                          {"epoch", member.epoch},
+                                          {"client_id", member.client_id},
+                                          {"host", member.host},
+                                          {"topics", member.topics},
+                                          {"assigned", assigned}}));
   }
   for (const auto& [id, partition] : offsets) {
-    partitions.push_back(
+    partitions.push_back(client::packed(
         Json{{"topic", id.topic},
              {"partition", id.partition},
              {"start_offset", number_or_null(partition.start_offset)},
@@ -88,7 +88,7 @@ Json description_json(const ShareGroupView& group, const ShareOffsets& offsets,
              {"waiting", number_or_null(partition.waiting)},
              {"dead_letters_pending", number_or_null(partition.dead_letters_pending)},
              {"dead_letter_error", partition.dead_letter_error},
-             {"error_code", partition.code}});
+             {"error_code", partition.code}}));
   }
   Json own = Json::object();
   for (const ConfigValue& setting : settings) own[setting.key] = setting.value.value_or("");

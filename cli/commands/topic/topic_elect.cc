@@ -66,8 +66,8 @@ int topic_elect(AdminClient& client, const Output& output, const ElectOptions& o
     }
     tally.done();
     table.add({one.topic(), absl::StrCat(one.partition()), absl::StrCat(one.leader())});
-    rows.push_back(
-        Json{{"topic", one.topic()}, {"partition", one.partition()}, {"leader", one.leader()}});
+    rows.push_back(client::packed(
+        Json{{"topic", one.topic()}, {"partition", one.partition()}, {"leader", one.leader()}}));
   }
   if (output.data()) {
     output.print_data(Json{{"partitions", rows}}, "partitions");

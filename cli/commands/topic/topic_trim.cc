@@ -43,12 +43,12 @@ int topic_trim(ClusterPort& brokers, const Output& output, const TopicTrimOption
     }
     tally.done();
     const int64_t then = answer == done.end() ? place.offset : answer->second.offset;
-    rows.push_back(Json{{"topic", one.topic},
-                        {"partition", one.partition},
-                        {"start", place.start},
-                        {"start_then", then},
-                        {"end", place.end},
-                        {"deleted", then - place.start}});
+    rows.push_back(client::packed(Json{{"topic", one.topic},
+                                       {"partition", one.partition},
+                                       {"start", place.start},
+                                       {"start_then", then},
+                                       {"end", place.end},
+                                       {"deleted", then - place.start}}));
     table.add({absl::StrCat(one.partition), absl::StrCat(place.start), absl::StrCat(then),
                absl::StrCat(place.end), absl::StrCat(then - place.start)});
   }

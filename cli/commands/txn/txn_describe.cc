@@ -57,7 +57,7 @@ int list_transactions(const Context& context, const TxnListOptions& options) {
   if (output.data()) {
     std::vector<Json> rows;
     for (const auto& view : views)
-      rows.push_back(client::transaction_summary_json(view, context.now_ms));
+      rows.push_back(client::packed(client::transaction_summary_json(view, context.now_ms)));
     output.print_data(Json{{"transactions", rows}}, "transactions");
   } else if (output.quiet) {
     for (const TransactionView& view : views) output.out << escape_text(view.id) << '\n';
