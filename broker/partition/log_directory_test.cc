@@ -17,6 +17,27 @@ TEST_F(LogDirectoryTest, KeepsTheFirstFailure) {
   EXPECT_EQ(log_directory->failed(), absl::InternalError("first"));
 }
 
+TEST_F(LogDirectoryTest, AFullDiskStaysFullUntilFreeSpaceIsATenthAboveTheLimit) {
+  down();
+  disk.kill();
+  loop = &simulation.start_node("broker");
+  log_directory = LogDirectory::open({.path = kPath, .self = kSelf, .free_bytes_min = 1000}, disk,
+                                     *loop, *random)
+                      .value();
+  const auto is_full_with = [&](uint64_t free_bytes) {
+    const storage::Space space = disk.space(kPath).value();
+    disk.set_capacity(space.total_bytes - space.free_bytes + free_bytes);
+    log_directory->check_free_space();
+    run();
+    return log_directory->state().full.load();
+  };
+  EXPECT_FALSE(is_full_with(1000));
+  EXPECT_TRUE(is_full_with(999));
+  EXPECT_TRUE(is_full_with(1099));
+  EXPECT_FALSE(is_full_with(1100));
+  EXPECT_FALSE(is_full_with(1000));
+}
+
 TEST_F(LogDirectoryTest, CountsKeptReplicasAndTails) {
   create("board");
   ASSERT_TRUE(disk.make_directories("/data/a-0.x-kept").ok());

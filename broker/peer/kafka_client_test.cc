@@ -141,5 +141,19 @@ TEST(BrokerLogins, AreTheBrokersOwnUserOnTheirListenerAndSuperUsers) {
   EXPECT_FALSE(is_broker(true, "User:admin", "OUTSIDE", SecurityProtocol::kSsl));
 }
 
+TEST(BrokerLogins, AnOrdinaryUserMayNotActAsABroker) {
+  testing_support::KafkaPort port;
+  port.options().broker_logins = {true, "INSIDE", "User:broker"};
+  api::ConnectionFacts connection;
+  connection.listener = "INSIDE";
+  for (const auto protocol : {SecurityProtocol::kSaslPlaintext, SecurityProtocol::kSaslSsl}) {
+    connection.protocol = protocol;
+    connection.principal.name = "User:broker";
+    EXPECT_TRUE(api::may_act_as_broker(port.services, connection, 2, "Fetch"));
+    connection.principal.name = "User:alice";
+    EXPECT_FALSE(api::may_act_as_broker(port.services, connection, 2, "Fetch"));
+  }
+}
+
 }  // namespace
 }  // namespace barnabas::peer

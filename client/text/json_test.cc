@@ -10,6 +10,10 @@ TEST(JsonText, ReplacesEachInvalidByteAndEscapesControls) {
             "{\"k\xef\xbf\xbd\":\"\xef\xbf\xbd\xef\xbf\xbd \\u0008\\u000c\\u007f\"}");
 }
 
+TEST(JsonText, EscapesTheFirstAndLastControlButNotASpace) {
+  EXPECT_EQ(json_string(std::string_view("\0\x1f ", 3)), "\"\\u0000\\u001f \"");
+}
+
 TEST(JsonText, KeepsTheFormatOfNumbers) {
   EXPECT_EQ(json_text(Json::array(
                 {seconds_or_null(1500), seconds_or_null(-1), number_or_null(INT64_MAX)})),

@@ -155,6 +155,28 @@ TEST_P(NodeLoginTest, AStrictNodeTakesNoControllerThatWaivesTheLogin) {
   EXPECT_FALSE(dial("node", "hunter2").is_open);
 }
 
+TEST_P(NodeLoginTest, ANodeRefusesAReplyOfTheWrongKindForItsStep) {
+  LinkEnd& controller = accepted_.emplace_back();
+  const auto accept = [&controller](Channel, LinkPtr link) {
+    controller.link = std::move(link);
+    controller.link->start(controller);
+  };
+  listening_.reset();
+  listening_ = controller_transport_.listen(at_, {Channel::kRaft}, {&controller_}, accept).value();
+  const LinkEnd& end = dial("node", "right");
+  ASSERT_EQ(controller.frames.size(), 1U);
+  if (GetParam() == Mechanism::kPlain) {
+    controller.send("C");  // a challenge, although PLAIN has none
+  } else {
+    // Accepts the login with SCRAM's first challenge, before either side has sent a proof.
+    const std::string& first = controller.frames[0];
+    controller.send(std::string("A") + first.substr(first.find(",r=") + 1) + "x,s=c2FsdA==,i=4096");
+  }
+  simulation_.run_for(seconds(1));
+  EXPECT_TRUE(end.is_closed && !end.is_open);
+  EXPECT_THAT(node_conditions_->list()[Condition::kNodeLoginFailing], HasSubstr("skipped a step"));
+}
+
 TEST_P(NodeLoginTest, NoSequenceOfOtherFramesIsALogin) {
   const auto random = seeded_random(49);
   const std::string pieces[] = {"PLAIN", "SCRAM-SHA-256",         std::string(1, '\0'),

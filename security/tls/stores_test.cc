@@ -130,6 +130,25 @@ TEST_F(Stores, SubjectsAreWrittenAsInJava) {
             "1.2.840.113549.1.9.1=#1603614062,CN=a\\,OU\\=admins\\00b+UID=7,O=Müller\\, Inc.\\ ");
 }
 
+TEST_F(Stores, ARevocationListNeedsTheSignatureOfTheCaThatItNames) {
+  const Certificates authorities = read_certificates(own_.trust);
+  const X509* const issuer = authorities.at(0).get();
+  const auto load_list_signed_by = [&](const std::string& key) {
+    const Owned<X509_CRL> list(X509_CRL_new());
+    X509_CRL_set_issuer_name(list.get(), X509_get_subject_name(issuer));
+    X509_CRL_set1_lastUpdate(list.get(), X509_get0_notBefore(issuer));
+    EXPECT_GT(X509_CRL_sign(list.get(), read_private_key(key).get(), EVP_sha256()), 0);
+    const Owned<BIO> out(BIO_new(BIO_s_mem()));
+    PEM_write_bio_X509_CRL(out.get(), list.get());
+    TlsSettings settings = ca_.settings("broker-1");
+    settings.crl_location = write("revoked.crl", text_of(out.get()));
+    return load_credentials(settings).status();
+  };
+  EXPECT_EQ(load_list_signed_by(read_store_file(ca_.plan.directory + "/ca.key").value()),
+            absl::OkStatus());
+  EXPECT_THAT(load_list_signed_by(own_.key).ToString(), HasSubstr("no known CA has signed"));
+}
+
 TEST_F(Stores, TheAuthorityKeepsItsCaAndReplacesOnlyWhatLacksAHost) {
   ca_.plan.nodes[0].hosts = {"kafka1.example.com"};
   const auto files = create_certificates(ca_.plan).value();
