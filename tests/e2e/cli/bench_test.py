@@ -126,6 +126,8 @@ class PerfTools(Case):
         self.assertEqual(self.said, "")
         self.assertIn("Number of records read: 2\n", printed)
         self.assertRegex(printed, r"\nproducer-metrics:record-send-total:\{client-id=mine\} +: 50\.000\n")
+        # With acks=1 the tool can end before the high watermark has passed its records.
+        harness.wait_until("all records are committed", lambda: sum(line != b"c" for line in self.values()) == 50)
         self.assertEqual(set(self.values()), {b"a", b"b", b"c"})
 
     @harness.plaintext_only("it has its own client properties")
