@@ -93,44 +93,32 @@ void PartitionShell::carry_out(Outcome outcome) {
 
 void PartitionShell::update(const metadata::PartitionImage& state, BrokerEpoch own_epoch,
                             const std::map<BrokerId, BrokerEpoch>& epochs) {
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    if (!replica_.has_log()) return;
-    replica_.update(state, own_epoch, epochs, traffic_, outcome);
-    // A follower that has left the ISR must send a new request before it may rejoin.
-    if (state.in_sync.size() < state.replicas.size()) waiters_.wake_replicas(outcome);
-    if (planted("partition: truncates to the high watermark") && outcome.effects.role_changed &&
-        replica_.core().role() == Role::kFollowing) {
-      follower_.truncate(replica_.core().high_watermark(), outcome).IgnoreError();
-    }
-    settle(outcome);
+  Step step(*this);
+  if (!replica_.has_log()) return;
+  replica_.update(state, own_epoch, epochs, traffic_, step.outcome);
+  // A follower that has left the ISR must send a new request before it may rejoin.
+  if (state.in_sync.size() < state.replicas.size()) waiters_.wake_replicas(step.outcome);
+  if (planted("partition: truncates to the high watermark") && step.outcome.effects.role_changed &&
+      replica_.core().role() == Role::kFollowing) {
+    follower_.truncate(replica_.core().high_watermark(), step.outcome).IgnoreError();
   }
-  carry_out(std::move(outcome));
+  settle(step.outcome);
 }
 
 void PartitionShell::update_settings(const metadata::TopicSettings& settings) {
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    if (!replica_.has_log()) return;
-    replica_.update_settings(settings, outcome);
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  if (!replica_.has_log()) return;
+  replica_.update_settings(settings, step.outcome);
+  settle(step.outcome);
 }
 
 void PartitionShell::proposal_answered(const InSyncProposal& proposal,
                                        std::optional<kafka::ErrorCode> error) {
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    if (replica_.is_out_of_service()) return;
-    replica_.core().answered(proposal, error, replica_.log_view(), replica_.clock().now(),
-                             outcome.effects);
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  if (replica_.is_out_of_service()) return;
+  replica_.core().answered(proposal, error, replica_.log_view(), replica_.clock().now(),
+                           step.outcome.effects);
+  settle(step.outcome);
 }
 
 // ---- Produce ----
@@ -183,14 +171,10 @@ std::optional<ProduceAnswer> PartitionShell::take(WorkAllowance& allowance, cons
     return error;
   }
 
-  Outcome outcome;
-  std::optional<ProduceAnswer> answer;
-  {
-    MutexLock lock(mutex_);
-    answer = appender_.append(checked, guard, acks, deadline, loop, done, outcome);
-    if (replica_.has_log()) settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  std::optional<ProduceAnswer> answer =
+      appender_.append(checked, guard, acks, deadline, loop, done, step.outcome);
+  if (replica_.has_log()) settle(step.outcome);
   return answer;
 }
 
@@ -225,12 +209,8 @@ void PartitionShell::set_deadline_timer(Executor& loop, Instant at) {
 }
 
 void PartitionShell::deadline_passed(Executor& loop, Instant at) {
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    appender_.deadline_passed(loop, at, outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  appender_.deadline_passed(loop, at, step.outcome);
 }
 
 // ---- Reads ----
@@ -272,14 +252,9 @@ bool PartitionShell::watch(const FetchArgs& args, const std::weak_ptr<Waiter>& w
 
 ListOffsetsAnswer PartitionShell::list_offsets(const ListOffsetsArgs& args) {
   return storage::read_around_lock([&](storage::ColdBytes* cold) {
-    Outcome outcome;
-    ListOffsetsAnswer answer;
-    {
-      MutexLock lock(mutex_);
-      answer = serve_list_offsets(replica_, producers_, args, cold, outcome);
-      settle(outcome);
-    }
-    carry_out(std::move(outcome));
+    Step step(*this);
+    ListOffsetsAnswer answer = serve_list_offsets(replica_, producers_, args, cold, step.outcome);
+    settle(step.outcome);
     return answer;
   });
 }
@@ -291,34 +266,22 @@ EpochEndAnswer PartitionShell::epoch_end(LeaderEpoch asked, LeaderEpoch current)
 
 DurableReportAnswer PartitionShell::report(const ReplicaIdentity& from,
                                            const DurableReport& report) {
-  Outcome outcome;
+  Step step(*this);
   DurableReportAnswer answer;
-  {
-    MutexLock lock(mutex_);
-    if (!serve_report(replica_, from, report, answer, outcome)) return answer;
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  if (!serve_report(replica_, from, report, answer, step.outcome)) return answer;
+  settle(step.outcome);
   return answer;
 }
 
 absl::StatusOr<Buffer> PartitionShell::read_log(Offset from, size_t max_bytes, Offset below) {
-  return storage::read_around_lock(
-      [&](storage::ColdBytes* cold) { return read_log(from, max_bytes, below, cold); });
-}
-
-absl::StatusOr<Buffer> PartitionShell::read_log(Offset from, size_t max_bytes, Offset below,
-                                                storage::ColdBytes* cold) {
-  Outcome outcome;
-  absl::StatusOr<Buffer> got;
-  {
-    MutexLock lock(mutex_);
+  return storage::read_around_lock([&](storage::ColdBytes* cold) -> absl::StatusOr<Buffer> {
+    Step step(*this);
     if (!replica_.has_log()) return absl::NotFoundError("deleted");
-    got = serve_read_log(replica_, from, max_bytes, below, cold, outcome);
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
-  return got;
+    absl::StatusOr<Buffer> got =
+        serve_read_log(replica_, from, max_bytes, below, cold, step.outcome);
+    settle(step.outcome);
+    return got;
+  });
 }
 
 std::optional<int64_t> PartitionShell::timestamp_near(Offset offset) {
@@ -343,15 +306,10 @@ std::optional<FetchPosition> PartitionShell::fetch_position(BrokerId leader) {
 
 AfterFetch PartitionShell::fetched(BrokerId leader, const FetchPosition& asked,
                                    const FetchedData& data) {
-  Outcome outcome;
-  std::optional<AfterFetch> next;
-  {
-    MutexLock lock(mutex_);
-    next = follower_.fetched(leader, asked, data, outcome);
-    if (!next.has_value()) return AfterFetch::kGoOn;
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  std::optional<AfterFetch> next = follower_.fetched(leader, asked, data, step.outcome);
+  if (!next.has_value()) return AfterFetch::kGoOn;
+  settle(step.outcome);
   return *next;
 }
 
@@ -362,13 +320,9 @@ std::optional<DurableReport> PartitionShell::report_due(BrokerId leader) {
 
 void PartitionShell::report_answered(BrokerId leader, const DurableReport& sent,
                                      const DurableReportAnswer& answer) {
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    if (!follower_.report_answered(leader, sent, answer, outcome)) return;
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  if (!follower_.report_answered(leader, sent, answer, step.outcome)) return;
+  settle(step.outcome);
 }
 
 // ---- Flushes and checkpoints ----
@@ -379,14 +333,10 @@ std::optional<storage::FlushWork> PartitionShell::begin_flush(size_t journal_roo
 }
 
 void PartitionShell::flushed(const storage::FlushTicket& ticket, const absl::Status& status) {
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    if (!replica_.has_log()) return;
-    flush_.flushed(ticket, status, outcome);
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  if (!replica_.has_log()) return;
+  flush_.flushed(ticket, status, step.outcome);
+  settle(step.outcome);
 }
 
 CheckpointView PartitionShell::checkpoint() {
@@ -414,63 +364,44 @@ void PartitionShell::with_log(absl::FunctionRef<void(storage::Log&)> use) {
 }
 
 void PartitionShell::change_log(absl::FunctionRef<absl::Status(storage::Log&)> use) {
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    if (replica_.is_out_of_service()) return;
-    const absl::Status status = use(replica_.log());
-    if (!status.ok()) replica_.log_failed(status, "repairing", outcome);
-    read_repaired(outcome);
-    outcome.dirty = true;
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  if (replica_.is_out_of_service()) return;
+  const absl::Status status = use(replica_.log());
+  if (!status.ok()) replica_.log_failed(status, "repairing", step.outcome);
+  read_repaired(step.outcome);
+  step.outcome.dirty = true;
+  settle(step.outcome);
 }
 
 uint64_t PartitionShell::restore_derived_files(Offset segment, bool whole_log) {
-  Outcome outcome;
-  absl::StatusOr<uint64_t> restored;
-  {
-    MutexLock lock(mutex_);
-    if (replica_.is_out_of_service()) return 0;
-    restored = producers_.restore_files(segment, whole_log);
-    if (!restored.ok()) replica_.read_failed(restored.status(), "checking files", outcome);
-    outcome.dirty = whole_log || restored.value_or(0) > 0;
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  if (replica_.is_out_of_service()) return 0;
+  absl::StatusOr<uint64_t> restored = producers_.restore_files(segment, whole_log);
+  if (!restored.ok()) replica_.read_failed(restored.status(), "checking files", step.outcome);
+  step.outcome.dirty = whole_log || restored.value_or(0) > 0;
+  settle(step.outcome);
   return restored.value_or(0);
 }
 
 // ---- Stop ----
 
 absl::Status PartitionShell::close() {
-  Outcome outcome;
-  absl::Status status;
-  {
-    MutexLock lock(mutex_);
-    if (!replica_.has_log()) return absl::OkStatus();
-    if (replica_.is_out_of_service())
-      return absl::FailedPreconditionError(replica_.core().trouble());
-    producers_.before_close();
-    status = replica_.log().close();
-    replica_.core().fence("closed", outcome.effects);
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  if (!replica_.has_log()) return absl::OkStatus();
+  if (replica_.is_out_of_service()) return absl::FailedPreconditionError(replica_.core().trouble());
+  producers_.before_close();
+  absl::Status status = replica_.log().close();
+  replica_.core().fence("closed", step.outcome.effects);
+  settle(step.outcome);
   return status;
 }
 
 void PartitionShell::abandon() {
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    if (!replica_.has_log()) return;
-    replica_.core().fence("deleted", outcome.effects);
-    settle(outcome);
-    replica_.drop_log();
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  if (!replica_.has_log()) return;
+  replica_.core().fence("deleted", step.outcome.effects);
+  settle(step.outcome);
+  replica_.drop_log();
 }
 
 // ---- Views ----

@@ -152,6 +152,24 @@ class PartitionShell final : public Partition, public Follower {
                  std::optional<Lineage> lineage, metadata::TopicSettings settings);
 
  private:
+  // Holds the lock for its scope. Then it unlocks and carries out the outcome.
+  class BARNABAS_THREAD_ANNOTATION(scoped_lockable) Step {
+   public:
+    explicit Step(PartitionShell& shell) ACQUIRE(shell.mutex_) : shell_(shell) {
+      shell.mutex_.lock();
+    }
+    ~Step() RELEASE() {
+      shell_.mutex_.unlock();
+      shell_.carry_out(std::move(outcome));
+    }
+    Step(const Step&) = delete;
+
+    Outcome outcome;
+
+   private:
+    PartitionShell& shell_;
+  };
+
   // After each step, under the lock: applies the effects to the log, parked requests and waiters.
   void settle(Outcome& outcome) REQUIRES(mutex_);
   bool has_upkeep_work() const REQUIRES(mutex_);
@@ -172,10 +190,8 @@ class PartitionShell final : public Partition, public Follower {
                                     const TransactionGuard* guard, int16_t acks, Instant deadline,
                                     Executor& loop, ProduceDone done) EXCLUDES(mutex_);
   void count_failure(const ProduceAnswer& answer);
-  // fetch() without the traffic counters. `cold`, here and below: as in Log::read.
+  // fetch() without the traffic counters. `cold`: as in Log::read.
   FetchAnswer look_up(const FetchArgs& args, storage::ColdBytes* cold) EXCLUDES(mutex_);
-  absl::StatusOr<Buffer> read_log(Offset from, size_t max_bytes, Offset below,
-                                  storage::ColdBytes* cold) EXCLUDES(mutex_);
 
   const PartitionContext context_;
   Traffic traffic_;

@@ -14,26 +14,24 @@ namespace barnabas::partition {
 // ---- Ticks ----
 
 void PartitionShell::tick() {
-  Outcome outcome;
   std::vector<storage::DeletedFile> deleted;
   {
-    MutexLock lock(mutex_);
+    Step step(*this);
     if (replica_.is_out_of_service()) return;
     const Instant now = replica_.clock().now();
-    deleted = replica_.tick(now, outcome);
+    deleted = replica_.tick(now, step.outcome);
     if (const absl::Status status = producers_.tick(); !status.ok()) {
-      replica_.log_failed(status, "starting a new segment", outcome);
+      replica_.log_failed(status, "starting a new segment", step.outcome);
     }
-    read_repaired(outcome);
-    follower_.tick(outcome);
+    read_repaired(step.outcome);
+    follower_.tick(step.outcome);
     // Timers normally expire these requests, but a stopped loop never fires its timers.
-    appender_.fail_due(now, outcome);
-    log_start_.tick(now, outcome);
+    appender_.fail_due(now, step.outcome);
+    log_start_.tick(now, step.outcome);
     // In `replicated` mode no request waits for the disk, so the tick triggers the flush.
-    if (flush_.unflushed_bytes() > 0) outcome.dirty = true;
-    settle(outcome);
+    if (flush_.unflushed_bytes() > 0) step.outcome.dirty = true;
+    settle(step.outcome);
   }
-  carry_out(std::move(outcome));
   for (const storage::DeletedFile& file : deleted) remove(file);
 }
 
@@ -71,27 +69,19 @@ bool PartitionShell::remove_deleted() {
 void PartitionShell::remove(const storage::DeletedFile& file) {
   const absl::Status status = file.remove();
   if (status.ok()) return;
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    if (replica_.is_out_of_service()) return;
-    replica_.log_failed(status, "removing deleted files", outcome);
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  if (replica_.is_out_of_service()) return;
+  replica_.log_failed(status, "removing deleted files", step.outcome);
+  settle(step.outcome);
 }
 
 // ---- Retention ----
 
 void PartitionShell::look_at_retention() {
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    if (replica_.is_out_of_service()) return;
-    log_start_.look_at_retention(outcome);
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  if (replica_.is_out_of_service()) return;
+  log_start_.look_at_retention(step.outcome);
+  settle(step.outcome);
 }
 
 std::optional<Offset> PartitionShell::start_due() {
@@ -102,25 +92,19 @@ std::optional<Offset> PartitionShell::start_due() {
 }
 
 void PartitionShell::move_log_start(Offset to) {
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    if (!log_start_.move(to, outcome)) return;
-    settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  if (!log_start_.move(to, step.outcome)) return;
+  settle(step.outcome);
 }
 
 std::optional<DeleteRecordsAnswer> PartitionShell::delete_records(Offset to, Instant deadline,
                                                                   Executor& loop,
                                                                   DeleteRecordsDone done) {
-  Outcome outcome;
   {
-    MutexLock lock(mutex_);
+    Step step(*this);
     if (auto error = log_start_.delete_records(to, deadline, loop, std::move(done))) return error;
-    settle(outcome);
+    settle(step.outcome);
   }
-  carry_out(std::move(outcome));
   std::weak_ptr<Partition> weak = weak_from_this();
   loop.post([weak, &loop, deadline] {
     loop.at(deadline, [weak] {
@@ -132,13 +116,9 @@ std::optional<DeleteRecordsAnswer> PartitionShell::delete_records(Offset to, Ins
 }
 
 void PartitionShell::delete_deadline_passed() {
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    if (!replica_.has_log()) return;
-    log_start_.fail_due(replica_.clock().now(), outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  if (!replica_.has_log()) return;
+  log_start_.fail_due(replica_.clock().now(), step.outcome);
 }
 
 // ---- Compaction ----
@@ -150,14 +130,12 @@ bool PartitionShell::is_compacted() const {
 
 void PartitionShell::compact(storage::Disk& disk, size_t keys_bytes_max,
                              absl::FunctionRef<bool()> stopped, uint64_t& io_bytes) {
-  Outcome outcome;
   std::optional<CompactionJob> job;
   {
-    MutexLock lock(mutex_);
-    job = CompactionJob::plan(replica_, producers_, all_compacted_to(), outcome);
-    settle(outcome);
+    Step step(*this);
+    job = CompactionJob::plan(replica_, producers_, all_compacted_to(), step.outcome);
+    settle(step.outcome);
   }
-  carry_out(std::move(outcome));
   if (!job.has_value()) return;
   io_bytes += job->io_bytes();
   const auto replace = [&](const storage::ClosedSegment& segment) {
@@ -166,17 +144,13 @@ void PartitionShell::compact(storage::Disk& disk, size_t keys_bytes_max,
   };
   const auto result = job->run(context_, disk, keys_bytes_max, replace, stopped);
   if (result.ok() && result->compacted_to == kNoOffset) return;
-  Outcome ended;
-  {
-    MutexLock lock(mutex_);
-    if (result.ok()) {
-      job->succeeded(replica_, producers_, *result);
-    } else if (!job->failed(replica_, result.status(), ended)) {
-      return;
-    }
-    settle(ended);
+  Step step(*this);
+  if (result.ok()) {
+    job->succeeded(replica_, producers_, *result);
+  } else if (!job->failed(replica_, result.status(), step.outcome)) {
+    return;
   }
-  carry_out(std::move(ended));
+  settle(step.outcome);
 }
 
 }  // namespace barnabas::partition

@@ -24,14 +24,10 @@ std::optional<ProduceAnswer> PartitionShell::produce_transactional(const Buffer&
 
 std::optional<ProduceAnswer> PartitionShell::append_marker(const MarkerArgs& args, Instant deadline,
                                                            Executor& loop, ProduceDone done) {
-  Outcome outcome;
-  std::optional<ProduceAnswer> answer;
-  {
-    MutexLock lock(mutex_);
-    answer = appender_.append_marker(args, deadline, loop, done, outcome);
-    if (replica_.has_log()) settle(outcome);
-  }
-  carry_out(std::move(outcome));
+  Step step(*this);
+  std::optional<ProduceAnswer> answer =
+      appender_.append_marker(args, deadline, loop, done, step.outcome);
+  if (replica_.has_log()) settle(step.outcome);
   return answer;
 }
 
@@ -57,25 +53,21 @@ ActiveProducers PartitionShell::describe_producers() {
 // Drops the snapshots first: after a crash they would hide the transactions that the patch adds.
 void PartitionShell::patch_log(bool transactional,
                                absl::FunctionRef<absl::Status(storage::Log&)> use) {
-  Outcome outcome;
-  {
-    MutexLock lock(mutex_);
-    if (replica_.is_out_of_service()) return;
-    const bool affected = producers_.is_affected_by_patch(transactional);
-    absl::Status status = affected ? replica_.log().snapshots().drop_all() : absl::OkStatus();
-    if (status.ok()) status = use(replica_.log());
-    if (!status.ok()) replica_.log_failed(status, "repairing", outcome);
-    if (affected && !replica_.is_out_of_service()) {
-      status = producers_.reread_transactions();
-      if (!status.ok()) replica_.read_failed(status, "reading transactions", outcome);
-      waiters_.wake_consumers(outcome);
-    } else {
-      read_repaired(outcome);
-    }
-    outcome.dirty = true;
-    settle(outcome);
+  Step step(*this);
+  if (replica_.is_out_of_service()) return;
+  const bool affected = producers_.is_affected_by_patch(transactional);
+  absl::Status status = affected ? replica_.log().snapshots().drop_all() : absl::OkStatus();
+  if (status.ok()) status = use(replica_.log());
+  if (!status.ok()) replica_.log_failed(status, "repairing", step.outcome);
+  if (affected && !replica_.is_out_of_service()) {
+    status = producers_.reread_transactions();
+    if (!status.ok()) replica_.read_failed(status, "reading transactions", step.outcome);
+    waiters_.wake_consumers(step.outcome);
+  } else {
+    read_repaired(step.outcome);
   }
-  carry_out(std::move(outcome));
+  step.outcome.dirty = true;
+  settle(step.outcome);
 }
 
 void PartitionShell::read_repaired(Outcome& outcome) {
