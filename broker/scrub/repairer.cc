@@ -299,8 +299,7 @@ absl::Status Repairer::rewrite() {
   RETURN_IF_ERROR(installed.status());
   if (!*installed) return absl::OkStatus();
   // If this fails, so does the flush that change_log() has asked for, which stops the broker.
-  RETURN_IF_ERROR(
-      disk_.sync_and_wait({.files = {}, .directories = {storage::parent_directory(segment.path)}}));
+  RETURN_IF_ERROR(storage::sync_directory(disk_, storage::parent_directory(segment.path)));
   LOG_IF(WARNING, attempt.patches.empty())
       << segment.path << " was damaged on the device and has been rewritten from the page cache";
   for (const Patch& patch : attempt.patches) {

@@ -3,7 +3,6 @@
 #include <glog/logging.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -66,7 +65,7 @@ class SegmentCopy {
          {std::pair(storage::kOffsetIndexSuffix, index_.offset_bytes()),
           std::pair(storage::kTimeIndexSuffix, index_.time_bytes())}) {
       ASSIGN_OR_RETURN(storage::FilePtr file, create(suffix));
-      RETURN_IF_ERROR(file->write(0, std::array<std::string_view, 1>{bytes}));
+      RETURN_IF_ERROR(file->write(0, {bytes}));
       indexes.files.push_back(std::move(file));
     }
     RETURN_IF_ERROR(disk_.sync_and_wait(indexes));
@@ -105,8 +104,7 @@ class SegmentCopy {
   }
 
   absl::Status write_pending() {
-    RETURN_IF_ERROR(
-        file_->write(end_.position - pending_.size(), std::array<std::string_view, 1>{pending_}));
+    RETURN_IF_ERROR(file_->write(end_.position - pending_.size(), {pending_}));
     pending_.clear();
     return disk_.sync_and_wait({.files = {file_}, .directories = {}});
   }

@@ -5,7 +5,6 @@
 #include <glog/logging.h>
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "common/probe.h"
@@ -41,7 +40,7 @@ class RealDataDirectory final : public DataDirectory {
     RETURN_IF_ERROR(refuse_apache_kafka_directory(disk_, path_));
     if (!disk_.exists(path_)) {
       RETURN_IF_ERROR(disk_.make_directories(path_));
-      RETURN_IF_ERROR(disk_.sync_and_wait({.files = {}, .directories = {parent_directory(path_)}}));
+      RETURN_IF_ERROR(sync_directory(disk_, parent_directory(path_)));
     }
     ASSIGN_OR_RETURN(lock_, disk_.lock(file(kLockName)));
     // Recovery's writes bypass using_reserve(), so release the reserve now if the disk is full.
@@ -134,7 +133,7 @@ class RealDataDirectory final : public DataDirectory {
       return before != written_topics_.end() && before->second.id != topic.second.id;
     });
     // A crash must not bring the old topic's directories back beside the new id.
-    if (recreated) RETURN_IF_ERROR(disk_.sync_and_wait({.files = {}, .directories = {path_}}));
+    if (recreated) RETURN_IF_ERROR(sync_directory(disk_, path_));
     RETURN_IF_ERROR(files_.write(kTopicCheckpointName, topic_checkpoint_text(topics)));
     written_topics_ = topics;
     return absl::OkStatus();
@@ -252,17 +251,15 @@ class RealDataDirectory final : public DataDirectory {
     const absl::StatusOr<FilePtr> made = disk_.open(file(kReserveName), OpenMode::kCreate);
     if (!made.ok()) return;
     const std::string zeros(owed ? kBlockBytes : kReserveBytes, '\0');
-    const std::array<std::string_view, 1> pieces = {zeros};
     for (uint64_t at = 0; at < kReserveBytes; at += zeros.size()) {
-      if (!(*made)->write(at, pieces).ok()) return;  // the reserve stays smaller
+      if (!(*made)->write(at, {zeros}).ok()) return;  // the reserve stays smaller
     }
   }
 
   absl::Status write_partition_metadata(const std::string& path, const Uuid& topic_id) {
     ASSIGN_OR_RETURN(const FilePtr metadata, disk_.open(path, OpenMode::kCreate));
     const std::string text = partition_metadata_text(topic_id);
-    const std::array<std::string_view, 1> pieces = {text};
-    return metadata->write(0, pieces);
+    return metadata->write(0, {text});
   }
 
   // Parses the file into `value`. False: the file does not exist.
@@ -354,7 +351,7 @@ class RealDataDirectory final : public DataDirectory {
     was_clean_ = epoch.ok() && *epoch == broker_epoch_;
     may_mark_ = may_mark_ || was_clean_;
     RETURN_IF_ERROR(disk_.unlink(file(kCleanStopName)));
-    return disk_.sync_and_wait({.files = {}, .directories = {path_}});
+    return sync_directory(disk_, path_);
   }
 
   Disk& disk_;

@@ -4,7 +4,6 @@
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
-#include <array>
 #include <optional>
 #include <vector>
 
@@ -17,12 +16,8 @@ namespace {
 constexpr absl::string_view kVersionLine = "0\n";
 
 absl::Status write_since(Disk& disk, const std::string& file, WallTime now, bool checksums) {
-  ASSIGN_OR_RETURN(const FilePtr to, disk.open(file, OpenMode::kCreate));
-  RETURN_IF_ERROR(to->truncate(0));
   std::string text = absl::StrCat(std::string(kVersionLine), now.time_since_epoch().count(), "\n");
-  if (checksums) text = copy_text(text);
-  const std::array<std::string_view, 1> pieces = {text};
-  return to->write(0, pieces);
+  return write_file(disk, file, checksums ? copy_text(text) : text).status();
 }
 
 absl::StatusOr<bool> is_due(Disk& disk, const std::string& stray, WallTime now, Duration keep,

@@ -4,7 +4,6 @@
 #include <absl/strings/str_format.h>
 #include <glog/logging.h>
 
-#include <array>
 #include <utility>
 
 #include "common/crc32c.h"
@@ -18,14 +17,6 @@ constexpr size_t kCopyHeaderBytes = 11;
 
 std::string copy_header(std::string_view content) {
   return absl::StrFormat("0 %08x\n", crc32c(content));
-}
-
-absl::StatusOr<FilePtr> write_temporary(Disk& disk, const std::string& path,
-                                        std::string_view bytes) {
-  ASSIGN_OR_RETURN(FilePtr file, disk.open(path + ".tmp", OpenMode::kCreate));
-  RETURN_IF_ERROR(file->truncate(0));
-  RETURN_IF_ERROR(file->write(0, std::array<std::string_view, 1>{bytes}));
-  return file;
 }
 
 }  // namespace
@@ -76,12 +67,12 @@ absl::Status StateFiles::store(const std::string& name, const std::string& conte
   const std::string path = absl::StrCat(directory_, "/", name);
   if (!has_copies_) return replace_file(disk_, path, content);
   const std::string copy = path + kCopySuffix;
-  ASSIGN_OR_RETURN(const FilePtr new_file, write_temporary(disk_, path, content));
-  ASSIGN_OR_RETURN(const FilePtr new_copy, write_temporary(disk_, copy, copy_text(content)));
+  ASSIGN_OR_RETURN(const FilePtr new_file, write_file(disk_, path + ".tmp", content));
+  ASSIGN_OR_RETURN(const FilePtr new_copy, write_file(disk_, copy + ".tmp", copy_text(content)));
   RETURN_IF_ERROR(disk_.sync_and_wait({.files = {new_file, new_copy}, .directories = {}}));
   RETURN_IF_ERROR(disk_.rename(copy + ".tmp", copy));
   RETURN_IF_ERROR(disk_.rename(path + ".tmp", path));
-  return disk_.sync_and_wait({.files = {}, .directories = {directory_}});
+  return sync_directory(disk_, directory_);
 }
 
 absl::Status StateFiles::restore(const std::string& name, const std::string& content,

@@ -1,7 +1,6 @@
 #include "storage/disk/disk.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "common/status.h"
@@ -37,17 +36,28 @@ std::string parent_directory(const std::string& path) {
   return slash == 0 ? "/" : path.substr(0, slash);
 }
 
+absl::Status sync_directory(Disk& disk, const std::string& directory) {
+  return disk.sync_and_wait({.files = {}, .directories = {directory}});
+}
+
+absl::Status unlink_if_exists(Disk& disk, const std::string& path) {
+  absl::Status removed = disk.unlink(path);
+  return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
+}
+
+absl::StatusOr<FilePtr> write_file(Disk& disk, const std::string& path, std::string_view bytes) {
+  ASSIGN_OR_RETURN(FilePtr file, disk.open(path, OpenMode::kCreate));
+  RETURN_IF_ERROR(file->truncate(0));
+  RETURN_IF_ERROR(file->write(0, {bytes}));
+  return file;
+}
+
 absl::Status replace_file(Disk& disk, const std::string& path, std::string_view bytes) {
   const std::string aside = path + ".tmp";
-  {
-    ASSIGN_OR_RETURN(FilePtr file, disk.open(aside, OpenMode::kCreate));
-    RETURN_IF_ERROR(file->truncate(0));
-    const std::array<std::string_view, 1> pieces = {bytes};
-    RETURN_IF_ERROR(file->write(0, pieces));
-    RETURN_IF_ERROR(disk.sync_and_wait({.files = {file}, .directories = {}}));
-  }
+  ASSIGN_OR_RETURN(FilePtr file, write_file(disk, aside, bytes));
+  RETURN_IF_ERROR(disk.sync_and_wait({.files = {std::move(file)}, .directories = {}}));
   RETURN_IF_ERROR(disk.rename(aside, path));
-  return disk.sync_and_wait({.files = {}, .directories = {parent_directory(path)}});
+  return sync_directory(disk, parent_directory(path));
 }
 
 absl::StatusOr<std::string> read_file(Disk& disk, const std::string& path) {

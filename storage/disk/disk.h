@@ -167,6 +167,10 @@ class Disk {
 
 // "/a" for "/a/b", "." for "b": the directory to sync to make the name `path` durable.
 std::string parent_directory(const std::string& path);
+absl::Status sync_directory(Disk& disk, const std::string& directory);  // waits
+absl::Status unlink_if_exists(Disk& disk, const std::string& path);
+// Creates or overwrites `path`, without a sync.
+absl::StatusOr<FilePtr> write_file(Disk& disk, const std::string& path, std::string_view bytes);
 // Writes `bytes` to `path` by way of `path`.tmp, sync, rename, directory sync; waits.
 absl::Status replace_file(Disk& disk, const std::string& path, std::string_view bytes);
 absl::StatusOr<std::string> read_file(Disk& disk, const std::string& path);

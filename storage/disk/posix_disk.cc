@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <chrono>
 #include <cstdlib>
@@ -88,7 +87,7 @@ class SpareDescriptor {
   int held_ = -1;  // under mutex_; -1: in use
 };
 
-absl::Status sync_directory(const std::string& path, SpareDescriptor& spare) {
+absl::Status fsync_directory(const std::string& path, SpareDescriptor& spare) {
   const int descriptor = spare.open_directory(path);
   // Removed or renamed in the meantime: its entries are gone with it (disk.h).
   if (descriptor < 0 && errno == ENOENT) return absl::OkStatus();
@@ -175,8 +174,7 @@ class PosixDisk::Syncs {
     }
     if (set.write.has_value()) {
       const Instant begun = system_clock().now();
-      const std::array<std::string_view, 1> blocks = {set.write->bytes};
-      RETURN_IF_ERROR(set.write->file->write(set.write->at, blocks));
+      RETURN_IF_ERROR(set.write->file->write(set.write->at, {set.write->bytes}));
       completed(begun, waiting);
     }
     // In any order: until the whole set is done, a crash may keep any part of it.
@@ -187,7 +185,7 @@ class PosixDisk::Syncs {
       if (failing) return;
       const Instant begun = system_clock().now();
       results[i] = i < files ? as_posix(set.files[i]).sync_data()
-                             : sync_directory(set.directories[i - files], spare_);
+                             : fsync_directory(set.directories[i - files], spare_);
       if (!results[i].ok()) failing = true;
       completed(begun, waiting);
     });

@@ -162,7 +162,7 @@ absl::Status remove_journals(Disk& disk, const std::string& directory) {
   for (const std::string& name : names) {
     RETURN_IF_ERROR(disk.unlink(absl::StrCat(directory, "/", name)));
   }
-  return disk.sync_and_wait({.files = {}, .directories = {directory}});
+  return sync_directory(disk, directory);
 }
 
 // ---- The saved tail of one log ----

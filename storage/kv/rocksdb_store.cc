@@ -264,7 +264,7 @@ class RocksDbStore final : public MetadataStore {
     add_applied(batch, applied, term, digests);
     RETURN_IF_ERROR(from_rocksdb(fresh->Write(unlogged, &batch), tried));
     RETURN_IF_ERROR(from_rocksdb(fresh->Flush({}), tried));
-    RETURN_IF_ERROR(disk_.sync_and_wait({.files = {}, .directories = {directory_}}));
+    RETURN_IF_ERROR(sync_directory(disk_, directory_));
     RETURN_IF_ERROR(
         replace_file(disk_, absl::StrCat(directory_, "/", kPointerName), store_name(next)));
     database_ = std::move(fresh);
@@ -372,7 +372,7 @@ absl::Status set_aside_store(const std::string& directory) {
   const std::string aside = absl::StrCat(directory, ".damaged");
   if (disk.exists(aside)) RETURN_IF_ERROR(disk.remove_directory(aside));
   RETURN_IF_ERROR(disk.rename(directory, aside));
-  return disk.sync_and_wait({.files = {}, .directories = {parent_directory(directory)}});
+  return sync_directory(disk, parent_directory(directory));
 }
 
 absl::StatusOr<std::unique_ptr<MetadataStore>> open_rocksdb_store(const std::string& directory) {

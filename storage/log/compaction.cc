@@ -6,7 +6,6 @@
 #include <absl/types/span.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -133,12 +132,8 @@ class SegmentWriter {
     SyncSet set;
     for (const auto& [suffix, bytes] : {std::pair(kOffsetIndexSuffix, index_.offset_bytes()),
                                         std::pair(kTimeIndexSuffix, index_.time_bytes())}) {
-      ASSIGN_OR_RETURN(FilePtr file, job_.disk.open(absl::StrCat(stem, std::string(suffix),
-                                                                 std::string(kTemporarySuffix)),
-                                                    OpenMode::kCreate));
-      const std::array<std::string_view, 1> pieces = {bytes};
-      RETURN_IF_ERROR(file->truncate(0));
-      RETURN_IF_ERROR(file->write(0, pieces));
+      const std::string path = stem + std::string(suffix) + std::string(kTemporarySuffix);
+      ASSIGN_OR_RETURN(FilePtr file, write_file(job_.disk, path, bytes));
       set.files.push_back(std::move(file));
     }
     return job_.disk.sync_and_wait(set);
@@ -151,8 +146,7 @@ class SegmentWriter {
       : job_(job), segment_(segment), file_(std::move(file)), index_(segment.base) {}
 
   absl::Status write_out() {
-    const std::array<std::string_view, 1> pieces = {pending_};
-    RETURN_IF_ERROR(file_->write(written_, pieces));
+    RETURN_IF_ERROR(file_->write(written_, {pending_}));
     written_ += pending_.size();
     pending_.clear();
     return job_.disk.sync_and_wait({.files = {file_}, .directories = {}});
@@ -213,7 +207,7 @@ class Compactor {
 
   absl::Status sync_directory() const {
     const std::string directory = parent_directory(job_.plan.segments.front().path);
-    return job_.disk.sync_and_wait({.files = {}, .directories = {directory}});
+    return sync_directory(job_.disk, directory);
   }
 
   bool is_aborted(const kafka::BatchView& batch) const {

@@ -143,7 +143,7 @@ class Recovery {
       return std::ranges::any_of(names, [&](const auto& name) { return name.ends_with(suffix); });
     };
     if (!any(kStagedSuffix) || !any(kLogSuffix)) return absl::OkStatus();
-    RETURN_IF_ERROR(home_.disk.sync_and_wait({.files = {}, .directories = {home_.directory}}));
+    RETURN_IF_ERROR(sync_directory(home_.disk, home_.directory));
     for (const std::string& name : names) {
       if (const auto base = parse_offset_name(name, kStagedSuffix)) {
         RETURN_IF_ERROR(home_.disk.rename(offset_path(home_.directory, *base, kStagedSuffix),
@@ -167,8 +167,7 @@ class Recovery {
     if (got == seen->size() && stored == *seen) return absl::OkStatus();
     ASSIGN_OR_RETURN(const FilePtr file,
                      home_.disk.open(identity_path(home_.directory), OpenMode::kReadWrite));
-    const std::array<std::string_view, 1> pieces = {*seen};
-    return file->write(0, pieces);
+    return file->write(0, {*seen});
   }
 
   // An unreadable checkpoint is rebuilt from the batches.
@@ -228,8 +227,7 @@ class Recovery {
 
   absl::Status remove(const Segment& segment) {
     for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
-      const absl::Status removed = home_.disk.unlink(segment.path(suffix));
-      if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
+      RETURN_IF_ERROR(unlink_if_exists(home_.disk, segment.path(suffix)));
     }
     return absl::OkStatus();
   }
@@ -583,8 +581,7 @@ class Recovery {
     RETURN_IF_ERROR(close_damaged_segment());
     Segment& segment = *log_.segments.back();
     const uint64_t position = segment.size();
-    const std::array<std::string_view, 1> pieces = {batch.bytes()};
-    RETURN_IF_ERROR(segment.write(pieces));
+    RETURN_IF_ERROR(segment.write({batch.bytes()}));
     segment.added(batch, batch.base_offset(), position);
     note(batch, position);
     return absl::OkStatus();

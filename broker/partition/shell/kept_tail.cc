@@ -108,8 +108,7 @@ absl::Status KeptTail::copy_step() {
     RETURN_IF_ERROR(disk.make_directories(path));
     RETURN_IF_ERROR(storage::replace_file(
         disk, absl::StrFormat("%s/%020d.log", path, base->value()), batches.view()));
-    RETURN_IF_ERROR(
-        disk.sync_and_wait({.files = {}, .directories = {storage::parent_directory(path)}}));
+    RETURN_IF_ERROR(storage::sync_directory(disk, storage::parent_directory(path)));
     if (std::atomic<bool>* const kept = replica_.environment().tail_kept) *kept = true;
   }
   next_ = end;

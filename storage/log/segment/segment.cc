@@ -79,8 +79,7 @@ absl::Status Segment::write_ahead(uint64_t most) {
   if (grown == 0 || room < 4 * grown || size_ + grown <= file_size_) return absl::OkStatus();
   ASSIGN_OR_RETURN(const FilePtr log, file());
   const std::string zeros(size_ + room - file_size_, '\0');
-  const std::array<std::string_view, 1> pieces = {zeros};
-  absl::Status written = log->write(file_size_, pieces);
+  absl::Status written = log->write(file_size_, {zeros});
   if (absl::IsResourceExhausted(written)) return cut_file(size_);
   if (!written.ok()) return written;
   reached("storage: room was written ahead");
@@ -113,19 +112,13 @@ absl::StatusOr<std::vector<FilePtr>> Segment::close() {
 }
 
 absl::StatusOr<std::vector<FilePtr>> Segment::store(const SegmentIndex& index) {
-  const std::array<std::pair<std::string_view, std::string>, 2> contents = {
-      {{kOffsetIndexSuffix, index.offset_bytes()}, {kTimeIndexSuffix, index.time_bytes()}}};
   home_.files.forget(offset_index_slot_);
   home_.files.forget(time_index_slot_);
-  std::vector<FilePtr> files;
-  for (const auto& [suffix, bytes] : contents) {
-    ASSIGN_OR_RETURN(FilePtr stored, home_.disk.open(path(suffix), OpenMode::kCreate));
-    const std::array<std::string_view, 1> pieces = {bytes};
-    RETURN_IF_ERROR(stored->truncate(0));
-    RETURN_IF_ERROR(stored->write(0, pieces));
-    files.push_back(std::move(stored));
-  }
-  return files;
+  ASSIGN_OR_RETURN(const FilePtr offsets,
+                   write_file(home_.disk, path(kOffsetIndexSuffix), index.offset_bytes()));
+  ASSIGN_OR_RETURN(const FilePtr times,
+                   write_file(home_.disk, path(kTimeIndexSuffix), index.time_bytes()));
+  return std::vector{offsets, times};
 }
 
 absl::Status Segment::save_index() {
@@ -232,7 +225,7 @@ absl::Status Segment::cut_file(uint64_t size) {
 
 absl::Status Segment::overwrite(uint64_t position, std::string_view batch) {
   ASSIGN_OR_RETURN(const FilePtr log, file());
-  RETURN_IF_ERROR(log->write(position, std::array<std::string_view, 1>{batch}));
+  RETURN_IF_ERROR(log->write(position, {batch}));
   size_ = file_size_ = seen_size_ = std::max(size_, position + batch.size());
   return absl::OkStatus();
 }
@@ -263,11 +256,8 @@ absl::StatusOr<Offset> Segment::truncate(uint64_t size) {
 absl::Status Segment::remove_indexes() {
   home_.files.forget(offset_index_slot_);
   home_.files.forget(time_index_slot_);
-  for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix}) {
-    absl::Status removed = home_.disk.unlink(path(suffix));
-    if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
-  }
-  return absl::OkStatus();
+  RETURN_IF_ERROR(unlink_if_exists(home_.disk, path(kOffsetIndexSuffix)));
+  return unlink_if_exists(home_.disk, path(kTimeIndexSuffix));
 }
 
 void Segment::adopt(SegmentIndex index, std::optional<int64_t> first_timestamp) {

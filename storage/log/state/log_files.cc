@@ -1,7 +1,6 @@
 #include "storage/log/state/log_files.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "common/crc32c.h"
@@ -67,18 +66,11 @@ absl::Status LogFiles::mark_identity_dirty() {
 
 absl::Status LogFiles::replace(const std::string& path, std::string_view bytes) {
   const std::string aside = absl::StrCat(path, kTemporarySuffix.data());
-  ASSIGN_OR_RETURN(const FilePtr file, disk().open(aside, OpenMode::kCreate));
-  const std::array<std::string_view, 1> pieces = {bytes};
-  RETURN_IF_ERROR(file->truncate(0));
-  RETURN_IF_ERROR(file->write(0, pieces));
+  ASSIGN_OR_RETURN(const FilePtr file, write_file(disk(), aside, bytes));
   // Not synced first: recovery rebuilds a torn file.
   RETURN_IF_ERROR(disk().rename(aside, path));
   mark_created({file});
   return absl::OkStatus();
-}
-
-absl::Status LogFiles::remove(const std::string& path) const {
-  return DeletedFile{&disk(), path}.remove();
 }
 
 SyncSet LogFiles::begin_round() {
@@ -96,7 +88,7 @@ void LogFiles::end_round(bool covers_truncations) {
 }
 
 absl::Status LogFiles::sync_directory() const {
-  return disk().sync_and_wait({.files = {}, .directories = {directory()}});
+  return storage::sync_directory(disk(), directory());
 }
 
 // Includes the flush round in progress, which may never complete.
@@ -130,11 +122,6 @@ absl::Status LogFiles::close() {
   in_flight_ = {};
   dirty_files_.clear();
   return absl::OkStatus();
-}
-
-absl::Status DeletedFile::remove() const {
-  absl::Status removed = disk->unlink(path);
-  return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
 }
 
 absl::Status DeletedFiles::add(Disk& disk, const std::string& path, uint64_t generation) {

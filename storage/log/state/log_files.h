@@ -36,7 +36,7 @@ class LogFiles {
   void mark_rolled_back() { rollback_pending_ = true; }
   // Writes a temporary file and renames it. A crash before the next flush round may leave it torn.
   absl::Status replace(const std::string& path, std::string_view bytes);
-  absl::Status remove(const std::string& path) const;  // a missing file is no error
+  absl::Status remove(const std::string& path) const { return unlink_if_exists(disk(), path); }
 
   // ---- Syncs ----
   bool dirty() const { return !dirty_files_.empty() || directory_dirty_ || parent_dirty_; }
@@ -71,7 +71,7 @@ struct DeletedFile {
   Disk* disk;
   std::string path;
   // Slow for a large file: do not call under a lock.
-  absl::Status remove() const;
+  absl::Status remove() const { return unlink_if_exists(*disk, path); }
 };
 
 // Segment files that were renamed to `.deleted` and wait for file.delete.delay.ms.
