@@ -310,6 +310,10 @@ TEST_F(PartitionTransactions, AnIndexPartThatLeftMemoryIsReadAgainAndChecked) {
   index.add(Offset{0}, first);
   index.add(Offset{10}, second);
   ASSERT_TRUE(index.store(**log).ok());
+  disk.make_cold(".txnindex", [] {});
+  storage::ColdBytes cold;
+  EXPECT_TRUE(absl::IsUnavailable(index.overlapping(**log, Offset{4}, Offset{5}, &cold).status()));
+  EXPECT_EQ(cold.path, kFirstIndex);
   EXPECT_EQ(*index.overlapping(**log, Offset{4}, Offset{5}), std::vector({first, second}));
   EXPECT_EQ(*index.overlapping(**log, Offset{0}, Offset{3}), std::vector({first}));
   ASSERT_TRUE(index.store(**log).ok());

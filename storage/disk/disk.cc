@@ -7,14 +7,24 @@
 
 namespace barnabas::storage {
 
-void ColdBytes::fetch() const { file->load(at, size); }
+void ColdBytes::fetch() const {
+  if (file != nullptr) return file->load(at, size);
+  const absl::StatusOr<FilePtr> opened = disk->open(path, OpenMode::kRead);
+  if (opened.ok()) (*opened)->load(at, std::min<uint64_t>(size, (*opened)->size()));
+}
 
 bool ColdLoads::load(const ColdBytes& cold) {
   const auto covers = [&](const Range& range) {
     return range.file.lock() == cold.file && range.at <= cold.at && cold.at < range.at + range.size;
   };
-  if (loaded_.size() == kMaxLoads || std::ranges::any_of(loaded_, covers)) return false;
-  loaded_.push_back({cold.file, cold.at, cold.size});
+  if (loaded_.size() + opened_.size() == kMaxLoads) return false;
+  if (cold.file != nullptr) {
+    if (std::ranges::any_of(loaded_, covers)) return false;
+    loaded_.push_back({cold.file, cold.at, cold.size});
+  } else {
+    if (std::ranges::count(opened_, cold.path) > 0) return false;
+    opened_.push_back(cold.path);
+  }
   cold.fetch();
   return true;
 }
@@ -60,9 +70,18 @@ absl::Status replace_file(Disk& disk, const std::string& path, std::string_view 
   return sync_directory(disk, parent_directory(path));
 }
 
-absl::StatusOr<std::string> read_file(Disk& disk, const std::string& path) {
+absl::StatusOr<std::string> read_file(Disk& disk, const std::string& path, ColdBytes* cold) {
+  const auto miss = [&] {
+    *cold = {.file = nullptr, .size = SIZE_MAX, .disk = &disk, .path = path};
+    return absl::UnavailableError("the file is not in memory");
+  };
+  if (cold != nullptr && !disk.is_name_cached(path)) return miss();
   ASSIGN_OR_RETURN(const FilePtr file, disk.open(path, OpenMode::kRead));
   std::string bytes(file->size(), '\0');
+  if (cold != nullptr) {
+    if (file->read_cached(0, absl::MakeSpan(bytes)) < bytes.size()) return miss();
+    return bytes;
+  }
   ASSIGN_OR_RETURN(const size_t got, file->read(0, absl::MakeSpan(bytes)));
   bytes.resize(got);
   return bytes;

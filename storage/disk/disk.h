@@ -51,11 +51,18 @@ class File {
 };
 using FilePtr = std::shared_ptr<File>;
 
+class Disk;
+
 // A range that a non-blocking read did not find in the page cache.
 struct ColdBytes {
-  FilePtr file;  // nullptr: nothing
+  FilePtr file;
   uint64_t at = 0;
   size_t size = 0;
+  // In place of `file`, for a file that the reader does not have open.
+  Disk* disk = nullptr;
+  std::string path{};
+
+  bool missed() const { return file != nullptr || disk != nullptr; }
   // Loads the range and waits for the disk. Ignores errors, which the next read reports.
   void fetch() const;
 };
@@ -63,7 +70,8 @@ struct ColdBytes {
 // Decides whether a read that missed the page cache is worth another attempt without waiting.
 class ColdLoads {
  public:
-  static constexpr size_t kMaxLoads = 256;  // for one read
+  // For one read. The first timestamp search after a reboot takes six loads for each segment.
+  static constexpr size_t kMaxLoads = 4096;
 
   // Loads `cold` and waits for the disk. False, without loading: kMaxLoads is reached, or these
   // bytes were loaded before, so they are unreadable or were evicted again.
@@ -76,6 +84,7 @@ class ColdLoads {
     size_t size;
   };
   std::vector<Range> loaded_;
+  std::vector<std::string> opened_;
 };
 
 // Avoids waiting for the disk under a lock. `read(cold)` takes the lock, and returns early on a
@@ -86,7 +95,7 @@ auto read_around_lock(Read read) {
   for (ColdLoads loads;;) {
     ColdBytes cold;
     auto got = read(&cold);
-    if (cold.file == nullptr) return got;
+    if (!cold.missed()) return got;
     if (!loads.load(cold)) return read(nullptr);
   }
 }
@@ -135,6 +144,8 @@ class Disk {
  public:
   virtual ~Disk() = default;
   virtual absl::StatusOr<FilePtr> open(const std::string& path, OpenMode mode) = 0;
+  // False: open() may wait for the disk to find the file.
+  virtual bool is_name_cached(const std::string& path) = 0;
   virtual absl::Status make_directories(const std::string& path) = 0;
   virtual absl::Status rename(const std::string& from, const std::string& to) = 0;
   virtual absl::Status unlink(const std::string& path) = 0;
@@ -173,6 +184,8 @@ absl::Status unlink_if_exists(Disk& disk, const std::string& path);
 absl::StatusOr<FilePtr> write_file(Disk& disk, const std::string& path, std::string_view bytes);
 // Writes `bytes` to `path` by way of `path`.tmp, sync, rename, directory sync; waits.
 absl::Status replace_file(Disk& disk, const std::string& path, std::string_view bytes);
-absl::StatusOr<std::string> read_file(Disk& disk, const std::string& path);
+// With `cold`, a page cache miss returns kUnavailable instead of waiting (read_around_lock()).
+absl::StatusOr<std::string> read_file(Disk& disk, const std::string& path,
+                                      ColdBytes* cold = nullptr);
 
 }  // namespace barnabas::storage

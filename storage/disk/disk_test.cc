@@ -67,6 +67,20 @@ TEST_P(DiskContract, WhatWasJustWrittenIsReadWithoutWaiting) {
   EXPECT_EQ(file->read_cached(2, absl::MakeSpan(bytes)), 2u);
 }
 
+TEST(PosixNames, AFileThatThisProcessHasNotOpenedIsLoadedFirst) {
+  const std::string path = fresh_directory("names") + "/f";
+  PosixDisk earlier, disk;
+  ASSERT_TRUE(write_file(earlier, path, "four").ok());
+  ColdBytes cold;
+  ASSERT_TRUE(absl::IsUnavailable(read_file(disk, path, &cold).status()));
+  cold.fetch();
+  EXPECT_EQ(read_file(disk, path, &cold).value(), "four");
+
+  ASSERT_TRUE(absl::IsUnavailable(read_file(disk, path + "-missing", &cold).status()));
+  cold.fetch();
+  EXPECT_TRUE(absl::IsNotFound(read_file(disk, path + "-missing", &cold).status()));
+}
+
 TEST_P(DiskContract, WholeBlocksAreWrittenThroughAndOthersReadThem) {
   const FilePtr file = *disk_->open(root_ + "/f", OpenMode::kWriteThrough);
   const std::string half(kBlockBytes / 2, 'h');

@@ -27,6 +27,7 @@ namespace barnabas::storage {
 namespace {
 
 constexpr uint64_t kAlignment = kBlockBytes;  // of O_DIRECT, on every usual device
+constexpr Duration kNameCachedFor = std::chrono::seconds(10);
 
 class PosixLock final : public Lock {
  public:
@@ -272,6 +273,10 @@ absl::StatusOr<FilePtr> PosixDisk::open(const std::string& path, OpenMode mode) 
                                                    : O_RDWR | O_CREAT;
   int descriptor = open_retrying(path, through ? flags | O_DIRECT : flags);
   if (through && descriptor < 0 && errno == EINVAL) descriptor = open_retrying(path, flags);
+  const size_t hash = std::hash<std::string>()(path);
+  RecentOpen& recent = recent_opens_[hash % recent_opens_.size()];
+  recent.hash = hash;
+  recent.at = system_clock().now();
   if (descriptor < 0) return disk_error(DiskCall::kOpen, errno, absl::StrCat("open ", path));
   struct stat status{};
   if (::fstat(descriptor, &status) != 0) {
@@ -281,6 +286,14 @@ absl::StatusOr<FilePtr> PosixDisk::open(const std::string& path, OpenMode mode) 
   }
   return std::make_shared<PosixFile>(descriptor, static_cast<uint64_t>(status.st_size), path,
                                      through);
+}
+
+// The kernel still has a name that this process has just opened. openat2(RESOLVE_CACHED) would be
+// exact, but systemd's RestrictSUIDSGID refuses that call.
+bool PosixDisk::is_name_cached(const std::string& path) {
+  const size_t hash = std::hash<std::string>()(path);
+  const RecentOpen& recent = recent_opens_[hash % recent_opens_.size()];
+  return recent.hash == hash && system_clock().now() - recent.at.load() < kNameCachedFor;
 }
 
 absl::Status PosixDisk::make_directories(const std::string& path) {

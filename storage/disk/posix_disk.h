@@ -10,6 +10,8 @@
 
 #pragma once
 
+#include <array>
+#include <atomic>
 #include <memory>
 #include <string>
 #include <utility>
@@ -31,6 +33,7 @@ class PosixDisk final : public Disk {
   void use(const Executor& loop, WriteRing& ring) { rings_.emplace_back(&loop, &ring); }
 
   absl::StatusOr<FilePtr> open(const std::string& path, OpenMode mode) override;
+  bool is_name_cached(const std::string& path) override;
   absl::Status make_directories(const std::string& path) override;
   absl::Status rename(const std::string& from, const std::string& to) override;
   absl::Status unlink(const std::string& path) override;
@@ -58,6 +61,11 @@ class PosixDisk final : public Disk {
   const std::shared_ptr<Syncs> syncs_;
   std::unique_ptr<SyncThread> sync_thread_;
   std::vector<std::pair<const Executor*, WriteRing*>> rings_;
+  struct RecentOpen {
+    std::atomic<size_t> hash;  // of the path
+    std::atomic<Instant> at;
+  };
+  std::array<RecentOpen, 4096> recent_opens_;
 };
 
 }  // namespace barnabas::storage

@@ -70,6 +70,37 @@ TEST_F(UncachedLog, AReadLoadsTheIndexAndThenTheRecordsOutsideTheLock) {
   EXPECT_EQ(blocking_, 0U);
 }
 
+TEST_F(UncachedLog, ASearchOpensEachFileOutsideTheLock) {
+  reopen_log();
+  size_t opened = 0;
+  disk_.make_names_cold([&] {
+    EXPECT_FALSE(locked_);
+    ++opened;
+  });
+  const uint64_t changes = disk_.changes();
+  EXPECT_EQ(search().value().value().offset, Offset{13});
+  EXPECT_GE(opened, 3U);
+  EXPECT_EQ(attempts_, opened + 1);
+  EXPECT_EQ(disk_.changes(), changes);
+}
+
+TEST_F(UncachedLog, ATransactionIndexIsLoadedOutsideTheLock) {
+  evict(".txnindex");
+  ASSERT_TRUE(log_->txn_indexes().write(Offset{0}, "entries").ok());
+  const auto read = [&](ColdBytes* cold) { return log_->txn_indexes().read(Offset{0}, cold); };
+  EXPECT_EQ(attempt(read).value(), "entries");
+  EXPECT_EQ(attempts_, 2U);
+
+  evict(".txnindex");
+  disk_.make_names_cold([this] { EXPECT_FALSE(locked_); });
+  EXPECT_EQ(attempt(read).value(), "entries");
+  EXPECT_EQ(attempts_, 2U) << "one load brings the name and the bytes";
+
+  disk_.fail_reads(".txnindex");
+  EXPECT_TRUE(absl::IsInternal(attempt(read).status()));
+  EXPECT_EQ(attempts_, 3U);
+}
+
 TEST_F(UncachedLog, CountingBytesLoadsTheIndexOutsideTheLock) {
   evict(".index");
   const auto bytes =

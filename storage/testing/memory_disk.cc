@@ -161,6 +161,7 @@ MemoryDisk::~MemoryDisk() {
 
 absl::StatusOr<FilePtr> MemoryDisk::open(const std::string& path, OpenMode mode) {
   MutexLock lock(state_->mutex);
+  if (state_->on_cold_open && state_->cached_names.insert(path).second) state_->on_cold_open();
   state_->waited += state_->call_latency;
   ASSIGN_OR_RETURN(State::Place place, state_->place(path));
   const auto found = place.directory->children.find(place.name);

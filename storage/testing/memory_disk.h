@@ -32,6 +32,7 @@ class MemoryDisk final : public Disk {
   ~MemoryDisk() override;
 
   absl::StatusOr<FilePtr> open(const std::string& path, OpenMode mode) override;
+  bool is_name_cached(const std::string& path) override;
   absl::Status make_directories(const std::string& path) override;
   absl::Status rename(const std::string& from, const std::string& to) override;
   absl::Status unlink(const std::string& path) override;
@@ -94,6 +95,9 @@ class MemoryDisk final : public Disk {
   // Paths that contain `part` miss the page cache until the next blocking read of one. That read
   // calls `meanwhile`.
   void make_cold(std::string part, std::function<void()> meanwhile);
+  // From now on, a name is cached only once it has been opened. That open() calls `meanwhile`,
+  // which must not use the disk.
+  void make_names_cold(std::function<void()> meanwhile);
   // The next write to a path that contains `part` lands `shift` bytes further on.
   void misdirect_next_write(std::string part, uint64_t shift);
   void flip_bit(const std::string& path, uint64_t at, int bit);

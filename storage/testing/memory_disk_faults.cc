@@ -293,6 +293,17 @@ void MemoryDisk::make_cold(std::string part, std::function<void()> meanwhile) {
   state_->meanwhile = std::move(meanwhile);
 }
 
+void MemoryDisk::make_names_cold(std::function<void()> meanwhile) {
+  MutexLock lock(state_->mutex);
+  state_->cached_names.clear();
+  state_->on_cold_open = std::move(meanwhile);
+}
+
+bool MemoryDisk::is_name_cached(const std::string& path) {
+  MutexLock lock(state_->mutex);
+  return state_->on_cold_open == nullptr || state_->cached_names.contains(path);
+}
+
 void MemoryDisk::misdirect_next_write(std::string part, uint64_t shift) {
   MutexLock lock(state_->mutex);
   state_->misdirected = std::move(part);

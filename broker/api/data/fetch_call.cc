@@ -231,7 +231,7 @@ void FetchCall::read_from(size_t first) {
     if (services_.readers != nullptr) item.args.cold = &cold;
     item.answer = item.at.replica->fetch(item.args);
     item.args.cold = nullptr;
-    if (cold.file != nullptr) return read_uncached(i, std::move(cold));
+    if (cold.missed()) return read_uncached(i, std::move(cold));
     count_read(item);
   }
   if (!enough()) count_the_rest();

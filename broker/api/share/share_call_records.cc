@@ -133,7 +133,7 @@ bool ShareCall::read(ShareItem& item) {
   if (services_.readers != nullptr) args->cold = &cold;
   const partition::FetchAnswer answer = item.runner->replica().fetch(*args);
   args->cold = nullptr;
-  if (cold.file == nullptr) return take(item, *args, answer);
+  if (!cold.missed()) return take(item, *args, answer);
 
   on_reader_ = true;
   responder_.hold_records(bytes_ + args->max_bytes);

@@ -29,14 +29,14 @@ void AbortedIndex::add(Offset base, const AbortedTransaction& aborted) {
   part.summary.crc = crc32c_extend(part.summary.crc, storage::txn_index_entry(aborted));
 }
 
-absl::StatusOr<std::vector<AbortedTransaction>> AbortedIndex::overlapping(const storage::Log& log,
-                                                                          Offset from, Offset to) {
+absl::StatusOr<std::vector<AbortedTransaction>> AbortedIndex::overlapping(
+    const storage::Log& log, Offset from, Offset to, storage::ColdBytes* cold) {
   std::vector<AbortedTransaction> found;
   auto part =
       std::ranges::lower_bound(parts_, from, {}, [](const Part& one) { return one.summary.last; });
   for (; part != parts_.end(); ++part) {
     if (part->first >= to) continue;
-    if (part->entries.empty()) RETURN_IF_ERROR(load(log, *part));
+    if (part->entries.empty()) RETURN_IF_ERROR(load(log, *part, cold));
     auto entry = std::ranges::lower_bound(part->entries, from, {}, &AbortedTransaction::last);
     for (; entry != part->entries.end(); ++entry) {
       if (entry->first < to) found.push_back(*entry);
@@ -80,8 +80,8 @@ absl::Status AbortedIndex::restore(const storage::Log& log, const std::vector<Su
   return absl::OkStatus();
 }
 
-absl::Status AbortedIndex::load(const storage::Log& log, Part& part) {
-  const absl::StatusOr<std::string> file = log.txn_indexes().read(part.summary.base);
+absl::Status AbortedIndex::load(const storage::Log& log, Part& part, storage::ColdBytes* cold) {
+  const absl::StatusOr<std::string> file = log.txn_indexes().read(part.summary.base, cold);
   if (!file.ok() && !absl::IsNotFound(file.status())) return file.status();
   const size_t size = part.summary.count * storage::kTxnIndexEntrySize;
   const std::string_view listed = file.ok() ? std::string_view(*file).substr(0, size) : "";

@@ -38,8 +38,9 @@ class AbortedIndex {
   // `base`: the base offset of the marker's segment. Markers come in log order.
   void add(Offset base, const storage::AbortedTransaction& aborted);
   // The transactions that overlap [from, to). kDataLoss: a file is damaged or missing.
-  absl::StatusOr<std::vector<storage::AbortedTransaction>> overlapping(const storage::Log& log,
-                                                                       Offset from, Offset to);
+  // `cold`: as in Log::read.
+  absl::StatusOr<std::vector<storage::AbortedTransaction>> overlapping(
+      const storage::Log& log, Offset from, Offset to, storage::ColdBytes* cold = nullptr);
   // The number of entries for the segment at `base` if it has the newest part, otherwise 0.
   size_t newest_count(Offset base) const;
 
@@ -65,7 +66,7 @@ class AbortedIndex {
     std::vector<storage::AbortedTransaction> entries{};  // empty: not in memory
   };
 
-  absl::Status load(const storage::Log& log, Part& part);
+  absl::Status load(const storage::Log& log, Part& part, storage::ColdBytes* cold = nullptr);
   void evict(const Part* in_use);
 
   size_t max_cached_;

@@ -111,8 +111,9 @@ Offset ProducerTracker::last_stable(Offset committed) const {
   return derived_.last_stable(log(), committed);
 }
 
-absl::StatusOr<storage::AbortedLookup> ProducerTracker::aborted(Offset from, Offset to) {
-  auto found = derived_.aborted().overlapping(log(), from, to);
+absl::StatusOr<storage::AbortedLookup> ProducerTracker::aborted(Offset from, Offset to,
+                                                                storage::ColdBytes* cold) {
+  auto found = derived_.aborted().overlapping(log(), from, to, cold);
   if (absl::IsDataLoss(found.status())) {
     LOG(WARNING) << replica_.context() << ": " << found.status().message()
                  << "; rebuilding it from the log";

@@ -53,7 +53,8 @@ class ProducerTracker {
   Offset last_stable(Offset committed) const;
   Offset last_stable() const { return last_stable(replica_.core().high_watermark()); }
   // The aborted transactions that overlap [from, to).
-  absl::StatusOr<storage::AbortedLookup> aborted(Offset from, Offset to);
+  absl::StatusOr<storage::AbortedLookup> aborted(Offset from, Offset to,
+                                                 storage::ColdBytes* cold = nullptr);
   bool has_aborted() const { return !derived_.aborted().empty(); }
   bool has_aborts_in(Offset segment) const { return derived_.aborted().has_segment(segment); }
   void note_verified(const TransactionGuard& guard) { derived_.producers().note_verified(guard); }

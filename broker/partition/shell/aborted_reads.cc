@@ -8,7 +8,8 @@
 
 namespace barnabas::partition {
 
-absl::Status list_aborted_transactions(ProducerTracker& producers, FetchAnswer& answer) {
+absl::Status list_aborted_transactions(ProducerTracker& producers, FetchAnswer& answer,
+                                       storage::ColdBytes* cold) {
   Offset from = kNoOffset;
   Offset to = kNoOffset;
   for (kafka::BatchStream batches(answer.records.view()); const auto batch = batches.next();) {
@@ -19,7 +20,7 @@ absl::Status list_aborted_transactions(ProducerTracker& producers, FetchAnswer& 
   if (from == kNoOffset || planted("transactions: a fetch names no aborted transactions")) {
     return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(const storage::AbortedLookup aborted, producers.aborted(from, to));
+  ASSIGN_OR_RETURN(const storage::AbortedLookup aborted, producers.aborted(from, to, cold));
   // Rebuilding the index may have met damage that holds the last stable offset back.
   if (producers.last_stable() < to) answer.records = Buffer();
   if (aborted.empty()) return absl::OkStatus();

@@ -14,6 +14,7 @@
 namespace barnabas::partition {
 
 // Sets `answer.aborted` for `answer.records`, which it may shorten.
-absl::Status list_aborted_transactions(ProducerTracker& producers, FetchAnswer& answer);
+absl::Status list_aborted_transactions(ProducerTracker& producers, FetchAnswer& answer,
+                                       storage::ColdBytes* cold);
 
 }  // namespace barnabas::partition

@@ -205,9 +205,13 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   if (read_committed) answer.readable_end = answer.last_stable_offset;
   answer.in_older_segment = !follower && log.segment_end(args.offset) < answer.readable_end;
   absl::Status status = look_into_log(log, args, answer.readable_end, answer, cold);
-  if (cold != nullptr && cold->file != nullptr) return false;  // cold read: the caller retries
   if (status.ok() && read_committed && producers.has_aborted()) {
-    status = list_aborted_transactions(producers, answer);
+    status = list_aborted_transactions(producers, answer, cold);
+  }
+  if (cold != nullptr && cold->missed()) {
+    // The caller retries. Records must not leave without their aborted transactions.
+    answer.records = Buffer();
+    return false;
   }
   if (!status.ok()) {
     // A member of the ISR or ELR lacks these records, so they are not committed and a new leader
@@ -311,7 +315,7 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& pr
       hit = log.find_timestamp(args.timestamp_ms, below, cold);
       break;
   }
-  if (cold != nullptr && cold->file != nullptr) return answer;  // cold read: the caller retries
+  if (cold != nullptr && cold->missed()) return answer;  // cold read: the caller retries
   if (!hit.ok()) {
     answer.error = replica.read_failed(hit.status(), "looking for a timestamp", outcome);
     return answer;

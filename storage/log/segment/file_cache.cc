@@ -7,13 +7,17 @@
 namespace barnabas::storage {
 
 absl::StatusOr<FilePtr> FileCache::get(Slot& slot, Disk& disk, OpenMode mode,
-                                       absl::FunctionRef<std::string()> path) {
+                                       absl::FunctionRef<std::string()> path, ColdBytes* cold) {
   {
     MutexLock lock(mutex_);
     if (slot.file != nullptr) {
       slot.touched = true;
       return slot.file;
     }
+  }
+  if (cold != nullptr && !disk.is_name_cached(path())) {
+    *cold = {.file = nullptr, .disk = &disk, .path = path()};
+    return absl::UnavailableError("the file's name is not in memory");
   }
   // Not under the lock: opening may have to read the directory from disk.
   ASSIGN_OR_RETURN(FilePtr file, disk.open(path(), mode));

@@ -39,8 +39,10 @@ class FileCache {
 
   explicit FileCache(size_t limit = kDefaultLimit) : limit_(limit) {}
 
+  // `cold`: as in read_file().
   absl::StatusOr<FilePtr> get(Slot& slot, Disk& disk, OpenMode mode,
-                              absl::FunctionRef<std::string()> path) EXCLUDES(mutex_);
+                              absl::FunctionRef<std::string()> path, ColdBytes* cold = nullptr)
+      EXCLUDES(mutex_);
   // Call before a slot is destroyed, or before its path names another file.
   void forget(Slot& slot) EXCLUDES(mutex_);
   size_t open_files() const EXCLUDES(mutex_);

@@ -43,8 +43,8 @@ absl::Status Segment::publish() {
 }
 
 absl::StatusOr<FilePtr> Segment::file() const {
-  return home_.files.get(log_slot_, home_.disk, OpenMode::kCreate,
-                         [this] { return path(kLogSuffix); });
+  return home_.files.get(
+      log_slot_, home_.disk, OpenMode::kCreate, [this] { return path(kLogSuffix); }, home_.cold);
 }
 
 absl::Status Segment::damaged(uint64_t position, absl::string_view what) const {

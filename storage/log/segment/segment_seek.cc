@@ -41,8 +41,8 @@ class NonBlockingIndex final : public File {
 }  // namespace
 
 absl::StatusOr<FilePtr> Segment::index_file(FileCache::Slot& slot, std::string_view suffix) const {
-  absl::StatusOr<FilePtr> index =
-      home_.files.get(slot, home_.disk, OpenMode::kReadWrite, [&] { return path(suffix); });
+  absl::StatusOr<FilePtr> index = home_.files.get(
+      slot, home_.disk, OpenMode::kReadWrite, [&] { return path(suffix); }, home_.cold);
   if (!index.ok() || home_.cold == nullptr) return index;
   return FilePtr(std::make_shared<NonBlockingIndex>(*std::move(index), *home_.cold));
 }

@@ -160,8 +160,8 @@ absl::Status TxnIndexFiles::write(Offset base, std::string_view bytes) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::string> TxnIndexFiles::read(Offset base) const {
-  return read_file(files_.disk(), offset_path(files_.directory(), base, kTxnIndexSuffix));
+absl::StatusOr<std::string> TxnIndexFiles::read(Offset base, ColdBytes* cold) const {
+  return read_file(files_.disk(), offset_path(files_.directory(), base, kTxnIndexSuffix), cold);
 }
 
 absl::Status TxnIndexFiles::remove(Offset base) {

@@ -74,7 +74,7 @@ class TxnIndexFiles {
   std::vector<Offset> bases() const { return {bases_.begin(), bases_.end()}; }
 
   absl::Status write(Offset base, std::string_view bytes);  // no bytes: removes the file
-  absl::StatusOr<std::string> read(Offset base) const;
+  absl::StatusOr<std::string> read(Offset base, ColdBytes* cold = nullptr) const;
   absl::Status remove(Offset base);
 
  private:
