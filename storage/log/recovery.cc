@@ -3,12 +3,12 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <utility>
 
 #include "common/probe.h"
 #include "common/status.h"
+#include "storage/log/epoch_recovery.h"
 #include "storage/log/salvage.h"
 #include "storage/log/scan_start.h"
 #include "storage/log/segment/file_checks.h"
@@ -30,7 +30,7 @@ class Recovery {
   absl::StatusOr<RecoveredLog> run() {
     RETURN_IF_ERROR(list_files());
     if (!hints_.clean && !hints_.just_created) RETURN_IF_ERROR(rewrite_partition_metadata());
-    RETURN_IF_ERROR(load_epochs());
+    RETURN_IF_ERROR(epochs_.load());
     // A clean stop syncs everything, and usually leaves a snapshot at the log end.
     if (hints_.clean && hints_.keep_gaps && !log_.snapshots.empty()) {
       synced_end_ = std::max(synced_end_, log_.snapshots.back());
@@ -47,7 +47,7 @@ class Recovery {
     log_.start = std::max(log_.segments.front()->base(), hints_.log_start.value_or(Offset{0}));
     if (log_.start > log_.end) RETURN_IF_ERROR(start_over());
     RETURN_IF_ERROR(close_damaged_segment());
-    RETURN_IF_ERROR(correct_epochs());
+    RETURN_IF_ERROR(epochs_.correct_checkpoint());
     if (!hints_.clean || rescan) RETURN_IF_ERROR(make_durable());
     return std::move(log_);
   }
@@ -170,25 +170,6 @@ class Recovery {
     return file->write(0, {*seen});
   }
 
-  // An unreadable checkpoint is rebuilt from the batches.
-  absl::Status load_epochs() {
-    const absl::StatusOr<std::string> text =
-        read_file(home_.disk, absl::StrCat(home_.directory, "/", kEpochCheckpointName.data()));
-    if (!text.ok() && !absl::IsNotFound(text.status())) return text.status();
-    absl::StatusOr<EpochCache> epochs =
-        text.ok() ? EpochCache::parse(*text) : absl::StatusOr<EpochCache>(text.status());
-    epochs_known_ =
-        epochs.ok() &&
-        (log_.epoch_checksum.empty() || log_.epoch_checksum == epoch_checksum_name(*text) ||
-         planted("storage: the epoch checkpoint is believed unverified"));
-    log_.epochs_derived = !epochs_known_ && !log_.segments.empty();
-    if (epochs.ok()) stored_epochs_ = *std::move(epochs);
-    if (epochs_known_) log_.epochs = stored_epochs_;
-    // The checkpoint is written lazily, so it may name epochs lost in a truncation or crash.
-    if (!hints_.clean) log_.epochs.truncate_end(hints_.recovery_point);
-    return absl::OkStatus();
-  }
-
   absl::StatusOr<RecoveredLog> start_empty() {
     log_.start = log_.end = hints_.log_start.value_or(Offset{0});
     if (log_.end < synced_end_) return damage("has no segments");
@@ -196,7 +177,7 @@ class Recovery {
     log_.epochs.clear();
     if (log_.end > Offset{0}) RETURN_IF_ERROR(log_.segments.back()->file().status());
     log_.names_unsynced = true;
-    RETURN_IF_ERROR(correct_epochs());
+    RETURN_IF_ERROR(epochs_.correct_checkpoint());
     return std::move(log_);
   }
 
@@ -235,7 +216,7 @@ class Recovery {
   absl::Status open_clean() {
     ASSIGN_OR_RETURN(log_.end, log_.segments.back()->activate());
     if (log_.end < synced_end_) return ends_too_early();
-    return derive_epochs(log_.segments.size());
+    return epochs_.derive(log_.segments.size());
   }
 
   absl::Status scan_from_recovery_point() {
@@ -246,7 +227,7 @@ class Recovery {
       ++first;
     }
     if (first > 0 && log_.segments[first]->base() == hints_.recovery_point) --first;
-    RETURN_IF_ERROR(derive_epochs(first));
+    RETURN_IF_ERROR(epochs_.derive(first));
     log_.report.scanned_from = log_.segments[first]->base();
     log_.end = log_.segments[first]->base();
     for (size_t i = first; i < log_.segments.size(); ++i) {
@@ -275,7 +256,7 @@ class Recovery {
   // False: the segment was cut.
   absl::StatusOr<bool> scan(size_t number) {
     Segment& segment = *log_.segments[number];
-    const Segment* next = next_segment(number);
+    const Segment* next = log_.next_segment(number);
     segment.set_gaps({});
     const std::string path = segment.path(kLogSuffix);
     const auto read = [&](uint64_t at, absl::Span<char> into) {
@@ -308,7 +289,7 @@ class Recovery {
       if (!wrong.ok() && !absl::IsOutOfRange(wrong) && !absl::IsDataLoss(wrong)) return wrong;
       if (wrong.ok() && batch->has_value()) {
         wrong = check(**batch);
-        if (wrong.ok() && is_outlier(**batch, number, batches.next_position())) {
+        if (wrong.ok() && epochs_.is_outlier(**batch, number, batches.next_position())) {
           wrong = absl::DataLossError("an epoch that the next batches contradict");
         }
         if (wrong.ok()) {
@@ -348,10 +329,6 @@ class Recovery {
     return false;
   }
 
-  const Segment* next_segment(size_t number) const {
-    return number + 1 < log_.segments.size() ? log_.segments[number + 1].get() : nullptr;
-  }
-
   bool may_cut() const { return log_.end >= synced_end_ && (!hints_.clean || sole_); }
 
   // `batch`, at `position` in its segment, continues the log.
@@ -363,35 +340,6 @@ class Recovery {
     }
     log_.end = batch.next_offset();
     last_ = link_of(batch);
-  }
-
-  // An epoch is outside the batch's checksum. Given the epochs 0 4 0 0, the 4 is damaged; given
-  // 0 4 0 4, the second 0 is. `behind`: the position of the next batch in segment `number`.
-  bool is_outlier(const kafka::BatchView& batch, size_t number, uint64_t behind) const {
-    if (!hints_.keep_gaps || batch.leader_epoch() <= log_.epochs.last()) return false;
-    Boundary at{behind, batch.next_offset()};
-    int lower = 0;
-    while (lower < 2) {
-      if (const Segment* next = next_segment(number);
-          next != nullptr && next->base() == at.offset) {
-        ++number;
-        at.position = 0;
-      }
-      const Segment& segment = *log_.segments[number];
-      const auto read = [&](uint64_t from, absl::Span<char> into) -> absl::StatusOr<size_t> {
-        ASSIGN_OR_RETURN(const FilePtr file, segment.file());
-        return file->read(from, into);
-      };
-      const auto header = read_unchecked_header(read, at, segment.size()).value_or(std::nullopt);
-      if (!header.has_value() || !header->has_magic) break;
-      if (header->epoch >= batch.leader_epoch() || header->epoch < log_.epochs.last() ||
-          header->epoch < LeaderEpoch{0}) {
-        return false;
-      }
-      ++lower;
-      at = header->end;
-    }
-    return lower > 0;
   }
 
   // Where the log continues after damage, and in which epoch.
@@ -483,7 +431,7 @@ class Recovery {
       if (end > begin.position) return end;
     }
     // The checkpoint is written lazily, so an epoch may have begun in the gap.
-    const bool known = (hints_.clean && epochs_known_) ||
+    const bool known = (hints_.clean && epochs_.checkpoint_is_sound()) ||
                        resumed->at.offset <= log_.epochs.last_start() ||
                        resumed->epoch == log_.epochs.last();
     if (!known) {
@@ -639,88 +587,6 @@ class Recovery {
     return absl::OkStatus();
   }
 
-  // Finds epochs that began in segments [0, behind) and did not get into the checkpoint. Reads
-  // only segments in which the epoch changes.
-  absl::Status derive_epochs(size_t behind) {
-    if (!epochs_known_) log_.epochs.clear();
-    if (epochs_known_ && hints_.clean) return absl::OkStatus();
-    if (epochs_known_ && behind < log_.segments.size()) {
-      ASSIGN_OR_RETURN(const LeaderEpoch next, first_epoch(*log_.segments[behind]));
-      if (next == log_.epochs.last()) return absl::OkStatus();
-    }
-    for (size_t i = 0; i < behind; ++i) {
-      const bool newest = i + 1 == log_.segments.size();
-      if (!newest && log_.segments[i + 1]->base() <= log_.epochs.last_start() &&
-          !log_.epochs.empty()) {
-        continue;
-      }
-      if (!newest) {
-        ASSIGN_OR_RETURN(const LeaderEpoch next, first_epoch(*log_.segments[i + 1]));
-        if (next == log_.epochs.last()) continue;
-      }
-      RETURN_IF_ERROR(derive_epochs_in(i));
-    }
-    return absl::OkStatus();
-  }
-
-  // Skips damage, which reads and the scrubber report.
-  absl::Status derive_epochs_in(size_t number) {
-    const Segment& segment = *log_.segments[number];
-    ASSIGN_OR_RETURN(const FilePtr file, segment.file());
-    const auto read = [&](uint64_t at, absl::Span<char> into) { return file->read(at, into); };
-    BatchScanner batches = segment.scan(0);
-    Offset expected = segment.base();
-    while (true) {
-      const absl::StatusOr<std::optional<kafka::BatchView>> batch = batches.next();
-      if (batch.ok() && !batch->has_value()) return absl::OkStatus();
-      const bool broken = absl::IsOutOfRange(batch.status()) || absl::IsDataLoss(batch.status());
-      if (!batch.ok() && !(broken && hints_.keep_gaps)) return batch.status();
-      if (!hints_.keep_gaps ||
-          (!broken && (*batch)->base_offset() == expected && (*batch)->crc_matches())) {
-        if ((*batch)->leader_epoch() > log_.epochs.last() &&
-            !is_outlier(**batch, number, batches.next_position())) {
-          log_.epochs.begin((*batch)->leader_epoch(), (*batch)->base_offset());
-        }
-        expected = (*batch)->next_offset();
-        continue;
-      }
-      ASSIGN_OR_RETURN(const std::optional<Boundary> intact,
-                       find_intact_batch(read, {batches.position(), expected}, segment.size(),
-                                         [](Offset, LeaderEpoch) { return true; }));
-      if (!intact.has_value()) return absl::OkStatus();
-      batches.skip_to(intact->position);
-      expected = intact->offset;
-    }
-  }
-
-  absl::StatusOr<LeaderEpoch> first_epoch(const Segment& segment) const {
-    std::array<char, kafka::kBatchHeaderSize> header;
-    ASSIGN_OR_RETURN(const FilePtr file, segment.file());
-    ASSIGN_OR_RETURN(const size_t got, file->read(0, absl::MakeSpan(header)));
-    if (got < header.size()) return kNoLeaderEpoch;
-    return LeaderEpoch{load_big_endian<int32_t>(header.data() + 12)};
-  }
-
-  // The checkpoint may lack epochs, but must not name one that the log no longer has: once the
-  // recovery point passes that entry, batches are checked against it.
-  absl::Status correct_epochs() {
-    const std::vector<EpochCache::Entry>& stored = stored_epochs_.entries();
-    const std::vector<EpochCache::Entry>& found = log_.epochs.entries();
-    if (stored.size() <= found.size() && std::equal(stored.begin(), stored.end(), found.begin())) {
-      return absl::OkStatus();
-    }
-    const std::string text = log_.epochs.text();
-    const std::string prefix = home_.directory + "/";
-    absl::Status written = replace_file(home_.disk, prefix + kEpochCheckpointName.data(), text);
-    if (std::string name = epoch_checksum_name(text);
-        written.ok() && !log_.epoch_checksum.empty() && name != log_.epoch_checksum) {
-      written = home_.disk.rename(prefix + log_.epoch_checksum, prefix + name);
-      if (written.ok()) log_.epoch_checksum = std::move(name);
-    }
-    log_.epochs_owed = absl::IsResourceExhausted(written);
-    return log_.epochs_owed ? absl::OkStatus() : written;
-  }
-
   // S18: recovered data may exist only in the page cache, so sync it.
   absl::Status make_durable() {
     // Also sync partition.metadata, which may never have been in a flush round.
@@ -739,9 +605,8 @@ class Recovery {
   std::vector<Offset> indexes_;  // base offsets of the .index files, ascending
   RecoveredLog log_;
   SyncSet to_sync_;
-  EpochCache stored_epochs_;
+  EpochRecovery epochs_{home_, hints_, log_};
   std::vector<Offset> restarts_;
-  bool epochs_known_ = false;
   std::optional<BatchLink> last_;  // the batch that ends at log_.end, if it was scanned
 };
 

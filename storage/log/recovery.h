@@ -47,6 +47,10 @@ struct RecoveredLog {
   // The last batch, if it begins an epoch that only its own header attests.
   std::optional<Boundary> lone_epoch;
   RecoveryReport report;
+
+  const Segment* next_segment(size_t number) const {
+    return number + 1 < segments.size() ? segments[number + 1].get() : nullptr;
+  }
 };
 
 // Marks the offset of the last Log::restart_at(). The log start checkpoint is updated only later.
