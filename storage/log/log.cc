@@ -241,17 +241,12 @@ absl::Status Log::append(const Batches& batches, absl::Span<const std::string_vi
   return absl::OkStatus();
 }
 
+// The jitter keeps segments that began together from rolling together. It is derived from the file
+// name, so that each call uses the same value.
 bool Log::is_old(std::chrono::milliseconds age) const {
-  return age > options_.segment_age - jitter_of(active());
-}
-
-// Keeps segments that began together from rolling together. Derived from the file name, so that
-// each call returns the same value.
-std::chrono::milliseconds Log::jitter_of(const Segment& segment) const {
-  const auto most = std::min(options_.segment_jitter, options_.segment_age);
-  if (most.count() <= 0) return std::chrono::milliseconds(0);
-  const std::string name = segment.path(kLogSuffix);
-  return std::chrono::milliseconds(crc32c(name) % static_cast<uint64_t>(most.count()));
+  const int64_t most = std::min(options_.segment_jitter, options_.segment_age).count();
+  const int64_t jitter = most > 0 ? crc32c(active().path(kLogSuffix)) % most : 0;
+  return age.count() > options_.segment_age.count() - jitter;
 }
 
 absl::Status Log::roll_before(const Batches& batches, size_t bytes, WallTime now) {

@@ -308,11 +308,9 @@ class Log {
   absl::Status roll();
   WallTime active_since(WallTime now);
   bool is_old(std::chrono::milliseconds age) const;
-  std::chrono::milliseconds jitter_of(const Segment& segment) const;
   absl::Status publish_staged();
   std::optional<FlushWork> make_journal_work(size_t room);
 
-  absl::StatusOr<int64_t> newest_record_ms(Segment& segment) const;
   absl::Status drop_unreadable();
   absl::Status drop_segments_from(size_t first);
   absl::Status set_aside(const Segment& segment);
@@ -320,8 +318,6 @@ class Log {
   absl::StatusOr<Boundary> find_cut(Segment& segment, Offset to);
   void dropped_tail(Offset new_end);
 
-  // Uses the headers of the batches that end in [from, below).
-  absl::StatusOr<LargestTimestamp> largest_timestamp_within(Offset from, Offset below) const;
   // Position, within its segment, of the batch that holds `offset`.
   absl::StatusOr<uint64_t> position_of(Offset offset) const;
 

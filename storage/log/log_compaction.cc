@@ -11,17 +11,6 @@
 
 namespace barnabas::storage {
 
-// Records without a timestamp are as old as their file. -1: the segment has no records.
-absl::StatusOr<int64_t> Log::newest_record_ms(Segment& segment) const {
-  if (segment.size() == 0) return -1;
-  ASSIGN_OR_RETURN(const LargestTimestamp newest, segment.largest_timestamp());
-  if (newest.timestamp >= 0) return newest.timestamp;
-  ASSIGN_OR_RETURN(const Segment::Head first, segment.head());
-  if (first.records == 0 && first.is_only_batch) return -1;
-  ASSIGN_OR_RETURN(const WallTime written, home_.disk.modified(segment.path(kLogSuffix)));
-  return written.time_since_epoch().count();
-}
-
 absl::StatusOr<std::optional<CompactionPlan>> Log::compaction_plan(const CompactionRules& rules,
                                                                    Offset limit, WallTime now) {
   RETURN_IF_ERROR(files_.usable());
@@ -41,7 +30,7 @@ absl::StatusOr<std::optional<CompactionPlan>> Log::compaction_plan(const Compact
     if (end > limit || segment.staged()) break;
     if (end > compacted_to_) {
       if (rules.lag_min_ms > 0) {
-        ASSIGN_OR_RETURN(const int64_t newest_ms, newest_record_ms(segment));
+        ASSIGN_OR_RETURN(const int64_t newest_ms, segment.newest_record_ms());
         if (newest_ms > now_ms - rules.lag_min_ms) break;
       }
       // The lag is that of the segment's first batch, which has waited longest.

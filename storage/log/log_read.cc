@@ -163,7 +163,8 @@ absl::StatusOr<std::optional<TimestampHit>> Log::max_timestamp(Offset below,
   for (int opened = 0; !ranges.empty() && opened < kMaxBatchesOpened;) {
     const auto [from, to] = ranges.back();
     ranges.pop_back();
-    ASSIGN_OR_RETURN(const LargestTimestamp promised, largest_timestamp_within(from, to));
+    if (from >= std::min(to, end_)) continue;
+    ASSIGN_OR_RETURN(const LargestTimestamp promised, segments_.largest_timestamp_within(from, to));
     if (promised.timestamp < (best.has_value() ? best->timestamp : 0)) continue;
     Segment& segment = segments_.holding(promised.offset);
     ASSIGN_OR_RETURN(const std::optional<Segment::Found> found, segment.find(promised.offset));
@@ -186,21 +187,6 @@ absl::StatusOr<std::optional<TimestampHit>> Log::max_timestamp(Offset below,
   }
   if (!best.has_value()) return std::nullopt;
   return TimestampHit{best->offset, best->timestamp, epochs_.cache().epoch_at(best->offset)};
-}
-
-absl::StatusOr<LargestTimestamp> Log::largest_timestamp_within(Offset from, Offset below) const {
-  LargestTimestamp best;
-  if (from >= std::min(below, end_)) return best;
-  // Newest segment first: its timestamp usually makes searching the others unnecessary.
-  for (size_t i = segments_.size(), first = segments_.index_of(from); i-- > first;) {
-    Segment& segment = segments_[i];
-    if (segment.size() == 0 || segment.base() >= below) continue;
-    ASSIGN_OR_RETURN(LargestTimestamp largest, segment.largest_timestamp());
-    if (largest.timestamp < best.timestamp) continue;
-    ASSIGN_OR_RETURN(largest, segment.largest_timestamp_within(from, below));
-    if (largest.timestamp >= best.timestamp) best = largest;
-  }
-  return best;
 }
 
 }  // namespace barnabas::storage

@@ -133,10 +133,10 @@ absl::StatusOr<Offset> Log::retention_start(const RetentionRules& rules, Offset 
     // A placeholder for a missing file. It is deleted together with the next segment.
     if (segment.size() == 0 && i + 1 < segments_.size()) continue;
     if (retention.asks_for_age() && segment.size() > 0) {
-      ASSIGN_OR_RETURN(facts.newest_ms, newest_record_ms(segment));
+      ASSIGN_OR_RETURN(facts.newest_ms, segment.newest_record_ms());
       if (now.time_since_epoch().count() - facts.newest_ms > rules.keep_ms) {
         RETURN_IF_ERROR(segment.verify_largest_timestamp());
-        ASSIGN_OR_RETURN(facts.newest_ms, newest_record_ms(segment));
+        ASSIGN_OR_RETURN(facts.newest_ms, segment.newest_record_ms());
       }
       // A segment emptied by compaction has no meaningful age. It is deleted with the next one.
       if (facts.newest_ms < 0 && i + 1 < segments_.size()) continue;

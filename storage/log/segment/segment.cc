@@ -177,22 +177,18 @@ absl::StatusOr<Offset> Segment::activate_from(SegmentIndex index) {
   Offset end = base_;
   BatchScanner batches = scan(last.has_value() ? static_cast<uint64_t>(last->position) : 0);
   while (true) {
-    absl::StatusOr<std::optional<kafka::BatchView>> batch = batches.next();
-    if (absl::IsOutOfRange(batch.status()) || absl::IsDataLoss(batch.status())) {
-      return damaged(batches.position(), batch.status().message());
-    }
-    if (!batch.ok()) return batch.status();
-    if (!batch->has_value()) break;
-    if (!(*batch)->crc_matches()) {
+    ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, next_whole(batches));
+    if (!batch.has_value()) break;
+    if (!batch->crc_matches()) {
       return damaged(batches.position(), "a batch whose checksum does not match");
     }
-    if ((batches.position() == 0 || end != base_) && (*batch)->base_offset() != end) {
+    if ((batches.position() == 0 || end != base_) && batch->base_offset() != end) {
       return damaged(batches.position(),
-                     absl::StrCat("a batch at offset ", (*batch)->base_offset().value(), " where ",
+                     absl::StrCat("a batch at offset ", batch->base_offset().value(), " where ",
                                   end.value(), " should follow"));
     }
-    index.add(**batch, (*batch)->base_offset(), batches.position(), home_.index_interval_bytes);
-    end = (*batch)->next_offset();
+    index.add(*batch, batch->base_offset(), batches.position(), home_.index_interval_bytes);
+    end = batch->next_offset();
   }
   if (size_ > 0) {
     ASSIGN_OR_RETURN(const Head first, head());

@@ -146,6 +146,8 @@ class Segment {
   absl::StatusOr<LargestTimestamp> largest_timestamp();
   // Completes that check, before the segment is deleted for its age.
   absl::Status verify_largest_timestamp();
+  // Records without a timestamp are as old as their file. -1: the segment has no records.
+  absl::StatusOr<int64_t> newest_record_ms();
   // The largest timestamp of the batches that end in [from, below). Usually reads only the batches
   // between `below` and the last index entry before it.
   absl::StatusOr<LargestTimestamp> largest_timestamp_within(Offset from, Offset below);
@@ -199,6 +201,8 @@ class Segment {
   // As File::read, but obeys NonBlockingReads. After a miss, `ahead` more bytes are loaded.
   absl::StatusOr<size_t> read_at(const FilePtr& log, uint64_t at, absl::Span<char> into,
                                  size_t ahead = 0) const;
+  // The next batch of a scan, unverified. kDataLoss: no whole batch begins there.
+  absl::StatusOr<std::optional<kafka::BatchView>> next_whole(BatchScanner& batches) const;
   absl::Status continues(const kafka::BatchView& batch, std::optional<Offset> expected,
                          uint64_t position) const;
   absl::Status verify(std::string_view batches, uint64_t position, const EpochCache& epochs) const;

@@ -48,6 +48,21 @@ absl::StatusOr<Buffer> SegmentList::read(const ReadRequest& request,
   return std::move(slice.bytes);
 }
 
+absl::StatusOr<LargestTimestamp> SegmentList::largest_timestamp_within(Offset from,
+                                                                       Offset below) const {
+  LargestTimestamp best;
+  // Newest segment first: its timestamp usually makes searching the others unnecessary.
+  for (size_t i = size(), first = index_of(from); i-- > first;) {
+    Segment& segment = *segments_[i];
+    if (segment.size() == 0 || segment.base() >= below) continue;
+    ASSIGN_OR_RETURN(LargestTimestamp largest, segment.largest_timestamp());
+    if (largest.timestamp < best.timestamp) continue;
+    ASSIGN_OR_RETURN(largest, segment.largest_timestamp_within(from, below));
+    if (largest.timestamp >= best.timestamp) best = largest;
+  }
+  return best;
+}
+
 void SegmentList::erase(size_t from, size_t to) {
   CHECK(from <= to && to <= size());
   segments_.erase(segments_.begin() + static_cast<std::ptrdiff_t>(from),

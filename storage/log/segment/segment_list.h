@@ -28,6 +28,8 @@ class SegmentList {
   // Advances `from` past closed segments that compaction has reduced to one empty batch.
   Offset skip_emptied(Offset from) const;
   absl::StatusOr<Buffer> read(const ReadRequest& request, const EpochCache& epochs) const;
+  // Uses the headers of the batches that end in [from, below).
+  absl::StatusOr<LargestTimestamp> largest_timestamp_within(Offset from, Offset below) const;
 
   void add(Offset base) { segments_.push_back(std::make_unique<Segment>(home_, base, 0)); }
   void erase(size_t from, size_t to);

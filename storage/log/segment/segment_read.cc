@@ -79,18 +79,20 @@ absl::StatusOr<std::optional<Segment::Found>> Segment::find(Offset offset) {
   ASSIGN_OR_RETURN(const Stretch intact, intact_around(offset));
   if (start == intact.begin.position) expected = intact.begin.offset;
   while (true) {
-    absl::StatusOr<std::optional<kafka::BatchView>> batch = batches.next();
-    if (absl::IsOutOfRange(batch.status()) || absl::IsDataLoss(batch.status())) {
-      return damaged(batches.position(), batch.status().message());
-    }
-    if (!batch.ok()) return batch.status();
-    if (!batch->has_value()) return std::nullopt;
-    RETURN_IF_ERROR(continues(**batch, expected, batches.position()));
-    expected = (*batch)->next_offset();
-    if ((*batch)->last_offset() >= offset) {
-      return Found{batches.position(), (*batch)->base_offset(), (*batch)->last_offset()};
+    ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, next_whole(batches));
+    if (!batch.has_value()) return std::nullopt;
+    RETURN_IF_ERROR(continues(*batch, expected, batches.position()));
+    expected = batch->next_offset();
+    if (batch->last_offset() >= offset) {
+      return Found{batches.position(), batch->base_offset(), batch->last_offset()};
     }
   }
+}
+
+absl::StatusOr<std::optional<kafka::BatchView>> Segment::next_whole(BatchScanner& batches) const {
+  absl::StatusOr<std::optional<kafka::BatchView>> batch = batches.next();
+  if (!absl::IsOutOfRange(batch.status()) && !absl::IsDataLoss(batch.status())) return batch;
+  return damaged(batches.position(), batch.status().message());
 }
 
 absl::Status Segment::continues(const kafka::BatchView& batch, std::optional<Offset> expected,
@@ -102,16 +104,13 @@ absl::Status Segment::continues(const kafka::BatchView& batch, std::optional<Off
 
 absl::StatusOr<std::optional<kafka::BatchView>> Segment::next_sound(
     BatchScanner& batches, std::optional<Offset>& expected) const {
-  absl::StatusOr<std::optional<kafka::BatchView>> batch = batches.next();
-  if (absl::IsOutOfRange(batch.status()) || absl::IsDataLoss(batch.status())) {
-    return damaged(batches.position(), batch.status().message());
-  }
-  if (!batch.ok() || !batch->has_value()) return batch;
-  RETURN_IF_ERROR(continues(**batch, expected, batches.position()));
-  if (!(*batch)->crc_matches()) {
+  ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, next_whole(batches));
+  if (!batch.has_value()) return batch;
+  RETURN_IF_ERROR(continues(*batch, expected, batches.position()));
+  if (!batch->crc_matches()) {
     return damaged(batches.position(), "a batch whose checksum does not match");
   }
-  expected = (*batch)->next_offset();
+  expected = batch->next_offset();
   return batch;
 }
 

@@ -58,6 +58,16 @@ absl::StatusOr<LargestTimestamp> Segment::largest_timestamp() {
   return *largest_;
 }
 
+absl::StatusOr<int64_t> Segment::newest_record_ms() {
+  if (size() == 0) return -1;
+  ASSIGN_OR_RETURN(const LargestTimestamp newest, largest_timestamp());
+  if (newest.timestamp >= 0) return newest.timestamp;
+  ASSIGN_OR_RETURN(const Head first, head());
+  if (first.records == 0 && first.is_only_batch) return -1;
+  ASSIGN_OR_RETURN(const WallTime written, home_.disk.modified(path(kLogSuffix)));
+  return written.time_since_epoch().count();
+}
+
 absl::Status Segment::verify_largest_timestamp() {
   ASSIGN_OR_RETURN(const LargestTimestamp claimed, largest_timestamp());
   return largest_is_certain_ ? absl::OkStatus() : check_largest(claimed, UINT64_MAX);
