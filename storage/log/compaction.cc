@@ -207,7 +207,7 @@ class Compactor {
 
   absl::Status sync_directory() const {
     const std::string directory = parent_directory(job_.plan.segments.front().path);
-    return sync_directory(job_.disk, directory);
+    return storage::sync_directory(job_.disk, directory);
   }
 
   bool is_aborted(const kafka::BatchView& batch) const {
