@@ -9,11 +9,20 @@
 #include "cli/output/json_text.h"
 #include "cli/output/record_layout.h"
 #include "cli/output/table.h"
+#include "client/text/json.h"
 #include "client/text/words.h"
 #include "common/utf8.h"
 
 namespace barnabas::cli {
 namespace {
+
+// The text of the one field that set_bytes() adds.
+std::string json_bytes_field(const std::string& name, std::string_view bytes) {
+  Json object;
+  set_bytes(object, name, bytes);
+  const std::string text = client::json_text(object);
+  return text.substr(1, text.size() - 2);
+}
 
 using std::chrono::milliseconds;
 

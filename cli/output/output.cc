@@ -33,7 +33,7 @@ void Output::print_data(const std::string& json, const char* list) const {
   if (format == Format::kYaml) {
     out << escape_json_controls(yaml_of(json));
   } else if (format == Format::kJsonl) {
-    out << escape_json_controls(json_lines_of(json, list));
+    out << escape_json_controls(*list == '\0' ? json + '\n' : json_lines_of(json, list));
   } else {
     out << json << '\n';
   }

@@ -3,8 +3,9 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 #include <absl/time/time.h>
+#include <unistd.h>
 
-#include "cli/output/duration.h"
+#include "client/share/share_consumer.h"
 #include "client/text/json.h"
 #include "common/escape.h"
 #include "common/utf8.h"
@@ -53,7 +54,47 @@ std::string field(char name, const RecordView& record) {
   }
 }
 
+std::optional<std::string_view> bytes_of(const void* data, size_t size) {
+  if (data == nullptr) return std::nullopt;
+  return std::string_view(static_cast<const char*>(data), size);
+}
+
 }  // namespace
+
+RecordView record_view(std::string_view topic, const rd_kafka_message_t& message,
+                       bool with_headers) {
+  rd_kafka_timestamp_type_t type = RD_KAFKA_TIMESTAMP_NOT_AVAILABLE;
+  RecordView view{topic,
+                  message.partition,
+                  message.offset,
+                  rd_kafka_message_timestamp(&message, &type),
+                  bytes_of(message.key, message.key_len),
+                  bytes_of(message.payload, message.len)};
+  view.log_append_time = type == RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME;
+  rd_kafka_headers_t* headers = nullptr;
+  if (!with_headers || rd_kafka_message_headers(&message, &headers) != RD_KAFKA_RESP_ERR_NO_ERROR) {
+    return view;
+  }
+  const char* name = nullptr;
+  const void* value = nullptr;
+  size_t size = 0;
+  for (size_t i = 0;
+       rd_kafka_header_get_all(headers, i, &name, &value, &size) == RD_KAFKA_RESP_ERR_NO_ERROR;
+       ++i) {
+    view.headers.emplace_back(name, bytes_of(value, size));
+  }
+  return view;
+}
+
+RecordView record_view(const client::ShareRecord& delivered) {
+  const auto& [topic, partition] = delivered.partition;
+  const client::StoredRecord& record = delivered.record;
+  RecordView view{topic, partition, record.offset, record.timestamp_ms, record.key, record.value};
+  for (const auto& [key, value] : record.headers) view.headers.emplace_back(key, value);
+  view.log_append_time = record.log_append_time;
+  view.delivery_count = delivered.delivery_count;
+  return view;
+}
 
 std::optional<char> unescaped(char c) {
   switch (c) {
@@ -122,27 +163,43 @@ std::string laid_out(std::string_view layout, const RecordView& record, bool for
   return out;
 }
 
-std::string json_bytes_field(std::string_view name, std::optional<std::string_view> bytes) {
-  using client::json_string;
-  if (!bytes.has_value()) return json_string(name) + ":null";
-  if (is_utf8(*bytes)) return json_string(name) + ":" + json_string(*bytes);
-  const std::string encoded = absl::Base64Escape(absl::string_view(bytes->data(), bytes->size()));
-  return json_string(std::string(name) + "_base64") + ":" + json_string(encoded);
+void set_bytes(Json& object, const std::string& name, std::optional<std::string_view> bytes) {
+  if (!bytes.has_value() || is_utf8(*bytes)) {
+    object[name] = client::value_or_null(bytes);
+  } else {
+    object[name + "_base64"] = absl::Base64Escape(absl::string_view(bytes->data(), bytes->size()));
+  }
+}
+
+void add_contents(Json& object, const RecordView& record) {
+  set_bytes(object, "key", record.key);
+  set_bytes(object, "value", record.value);
+  Json& headers = object["headers"] = Json::array();
+  for (const auto& [name, value] : record.headers) {
+    Json& header = headers.emplace_back();
+    set_bytes(header, "key", name);
+    set_bytes(header, "value", value);
+  }
 }
 
 std::string record_json(const RecordView& record) {
-  std::string out = absl::StrCat("{\"topic\":", client::json_string(record.topic),
-                                 ",\"partition\":", record.partition, ",\"offset\":", record.offset,
-                                 ",\"timestamp_ms\":", record.timestamp_ms, ",");
-  absl::StrAppend(&out, json_bytes_field("key", record.key), ",");
-  absl::StrAppend(&out, json_bytes_field("value", record.value), ",\"headers\":[");
-  const char* comma = "";
-  for (const auto& [name, value] : record.headers) {
-    absl::StrAppend(&out, comma, "{", json_bytes_field("key", name), ",",
-                    json_bytes_field("value", value), "}");
-    comma = ",";
-  }
-  return out + "]}";
+  // This runs for each record. An initializer list, or an object that grows, copies the fields.
+  Json object = Json::object();
+  object.get_ref<Json::object_t&>().reserve(8);
+  object["topic"] = record.topic;
+  object["partition"] = record.partition;
+  object["offset"] = record.offset;
+  object["timestamp_ms"] = record.timestamp_ms;
+  add_contents(object, record);
+  if (record.delivery_count.has_value()) object["delivery_count"] = *record.delivery_count;
+  return client::json_text(object);
+}
+
+void print_record(const Output& output, std::string_view layout, const RecordView& record) {
+  if (output.format == Format::kYaml) output.out << "---\n";  // a stream of documents
+  if (output.data()) return output.print_data(record_json(record));
+  static const bool terminal = isatty(STDOUT_FILENO) == 1;
+  output.out << laid_out(layout, record, terminal);
 }
 
 }  // namespace barnabas::cli

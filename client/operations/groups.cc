@@ -124,6 +124,14 @@ Result<std::vector<DeletedGroup>> delete_named_groups(ClusterPort& brokers,
   return groups;
 }
 
+Json partitions_json(const std::vector<TopicPartition>& partitions) {
+  Json rows = Json::array();
+  for (const auto& [topic, partition] : partitions) {
+    rows.push_back({{"topic", topic}, {"partition", partition}});
+  }
+  return rows;
+}
+
 Json deleted_groups_json(const std::vector<DeletedGroup>& groups) {
   Json rows = Json::array();
   for (const auto& [name, problem] : groups) {

@@ -37,6 +37,9 @@ Result<OffsetChanges> seek_group(ClusterPort& brokers, const GroupSeekOptions& o
 Json offset_changes_json(const GroupSeekOptions& options, const OffsetChanges& changes,
                          bool with_bounds);
 
+// [{"topic": "a", "partition": 0}, ...]
+Json partitions_json(const std::vector<TopicPartition>& partitions);
+
 struct DeletedGroup {
   std::string name;
   std::optional<Problem> problem;

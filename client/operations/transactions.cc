@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "client/operations/groups.h"
 #include "client/operations/places.h"
 #include "common/escape.h"
 
@@ -101,10 +102,7 @@ Json transactions_json(const std::map<std::string, TransactionView>& views, int6
     row["producer_epoch"] = view.producer_epoch;
     row["timeout_ms"] = view.timeout_ms;
     row["start_ms"] = view.is_open() ? number_or_null(view.start_ms) : Json();
-    Json& partitions = row["partitions"] = Json::array();
-    for (const auto& [topic, partition] : view.partitions) {
-      partitions.push_back({{"topic", topic}, {"partition", partition}});
-    }
+    row["partitions"] = partitions_json({view.partitions.begin(), view.partitions.end()});
   }
   return {{"transactions", std::move(rows)}};
 }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -27,6 +28,10 @@ Json packed(const Json& json);
 // Null for -1, which stands for an unknown value.
 Json number_or_null(int64_t number);
 Json seconds_or_null(int64_t ms);
+template <class T>
+Json value_or_null(const std::optional<T>& value) {
+  return value.has_value() ? Json(*value) : Json();
+}
 
 std::string to_json(const Problem& problem);  // one line, no line break
 

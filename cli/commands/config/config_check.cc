@@ -44,19 +44,10 @@ const char* severity_of(const ConfigFinding& finding) {
 }
 
 Json as_json(const ConfigFinding& finding) {
-  Json json{{"severity", severity_of(finding)}};
-  if (finding.line > 0) {
-    json["line"] = finding.line;
-  } else {
-    json["line"] = nullptr;
-  }
-  if (finding.key.empty()) {
-    json["key"] = nullptr;
-  } else {
-    json["key"] = finding.key;
-  }
-  json["text"] = finding.text;
-  return json;
+  return {{"severity", severity_of(finding)},
+          {"line", finding.line > 0 ? Json(finding.line) : Json()},
+          {"key", finding.key.empty() ? Json() : Json(finding.key)},
+          {"text", finding.text}};
 }
 
 }  // namespace
@@ -84,12 +75,9 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
                    [](const ConfigFinding& a, const ConfigFinding& b) {
                      return (a.line == 0 ? INT32_MAX : a.line) < (b.line == 0 ? INT32_MAX : b.line);
                    });
-  const auto errors = std::count_if(findings.begin(), findings.end(),
-                                    [](const ConfigFinding& finding) { return finding.is_error; });
+  const auto errors = std::ranges::count_if(findings, &ConfigFinding::is_error);
   const auto remarks = static_cast<int64_t>(findings.size()) - errors;
-  const auto warnings =
-      std::count_if(findings.begin(), findings.end(),
-                    [](const ConfigFinding& finding) { return finding.is_warning; });
+  const auto warnings = std::ranges::count_if(findings, &ConfigFinding::is_warning);
   const int exit = errors == 0 ? 0 : static_cast<int>(ExitCode::kFailed);
 
   if (output.data()) {

@@ -18,30 +18,16 @@ namespace barnabas::cli {
 namespace {
 
 Json partition_json(const client::PartitionLag& lag) {
-  Json object{{"topic", lag.partition.topic},
-              {"partition", lag.partition.partition},
-              {"committed", number_or_null(lag.committed)},
-              {"start", number_or_null(lag.start)},
-              {"end", number_or_null(lag.end)},
-              {"lag", number_or_null(lag.lag)},
-              {"lag_seconds", seconds_or_null(lag.lag_ms)},
-              {"metadata", lag.metadata}};
-  if (lag.member.empty()) {
-    object["member"] = nullptr;
-  } else {
-    object["member"] = lag.member;
-  }
-  object["error_code"] = lag.code;
-  return object;
-}
-
-Json assignment_json(const std::vector<TopicPartition>& partitions) {
-  std::vector<Json> objects;
-  objects.reserve(partitions.size());
-  for (const TopicPartition& one : partitions) {
-    objects.push_back(Json{{"topic", one.topic}, {"partition", one.partition}});
-  }
-  return objects;
+  return {{"topic", lag.partition.topic},
+          {"partition", lag.partition.partition},
+          {"committed", number_or_null(lag.committed)},
+          {"start", number_or_null(lag.start)},
+          {"end", number_or_null(lag.end)},
+          {"lag", number_or_null(lag.lag)},
+          {"lag_seconds", seconds_or_null(lag.lag_ms)},
+          {"metadata", lag.metadata},
+          {"member", lag.member.empty() ? Json() : Json(lag.member)},
+          {"error_code", lag.code}};
 }
 
 const char* protocol_of(const GroupMember& member) {
@@ -49,17 +35,13 @@ const char* protocol_of(const GroupMember& member) {
 }
 
 Json member_json(const GroupMember& member) {
-  Json object{{"id", member.id}};
-  if (member.instance.has_value()) {
-    object["instance"] = *member.instance;
-  } else {
-    object["instance"] = nullptr;
-  }
-  object["client"] = member.client_id;
-  object["host"] = member.host;
-  object["assigned"] = assignment_json(member.assigned);
+  Json object{{"id", member.id},
+              {"instance", client::value_or_null(member.instance)},
+              {"client", member.client_id},
+              {"host", member.host},
+              {"assigned", partitions_json(member.assigned)}};
   if (!member.epoch.has_value()) return object;
-  object["target"] = assignment_json(member.target);
+  object["target"] = partitions_json(member.target);
   object["epoch"] = *member.epoch;
   object["protocol"] = protocol_of(member);
   object["topics"] = member.subscribed_topics;
@@ -94,11 +76,8 @@ Json group_json(const client::GroupFacts& group) {
     object["assignment_epoch"] = *group.view.assignment_epoch;
   }
   object["offsets_expire_ms"] = number_or_null(details.offsets_expire_ms);
-  if (details.last_rebalance.has_value()) {
-    object["last_rebalance"] = last_rebalance_json(*details.last_rebalance);
-  } else {
-    object["last_rebalance"] = nullptr;
-  }
+  object["last_rebalance"] =
+      details.last_rebalance.has_value() ? last_rebalance_json(*details.last_rebalance) : Json();
   object["lag"] = number_or_null(group.lag());
   object["lag_seconds"] = seconds_or_null(group.lag_ms());
   object["members"] = members;

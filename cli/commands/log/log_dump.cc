@@ -2,7 +2,6 @@
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_format.h>
-#include <absl/strings/str_join.h>
 
 #include "cli/commands/log/batch_records.h"
 #include "cli/commands/log/log_files.h"
@@ -63,22 +62,22 @@ std::string batch_line(const Output& output, const kafka::BatchView& batch, uint
 }
 
 std::string record_line(const Output& output, const kafka::RecordView& record) {
+  if (output.data()) {
+    RecordView view{.topic = {}, .key = record.key, .value = record.value};
+    for (const auto& header : record.headers()) view.headers.emplace_back(header.key, header.value);
+    Json object{{"offset", record.offset.value()}, {"timestamp", record.timestamp}};
+    add_contents(object, view);
+    return json_text(object);
+  }
   const auto shown = [](std::optional<std::string_view> bytes) {
     return bytes.has_value() ? absl::StrCat("\"", escape_text(*bytes), "\"") : "null";
   };
-  std::vector<std::string> headers;
   std::string line = absl::StrCat("  ", record.offset.value(), "  ", date_text(record.timestamp),
                                   "  key ", shown(record.key), "  value ", shown(record.value));
   for (const kafka::RecordHeaderView& header : record.headers()) {
     absl::StrAppend(&line, "  header ", shown(header.key), "=", shown(header.value));
-    headers.push_back(absl::StrCat("{", json_bytes_field("key", header.key), ",",
-                                   json_bytes_field("value", header.value), "}"));
   }
-  if (!output.data()) return line;
-  return absl::StrCat("{\"offset\":", record.offset.value(), ",\"timestamp\":", record.timestamp,
-                      ",", json_bytes_field("key", record.key), ",",
-                      json_bytes_field("value", record.value), ",\"headers\":[",
-                      absl::StrJoin(headers, ","), "]}");
+  return line;
 }
 
 int dump_txn_index(const Output& output, storage::Disk& disk, const DumpOptions& options) {

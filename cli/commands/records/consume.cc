@@ -269,7 +269,8 @@ std::optional<Problem> read_all(Reader& reader, const Output& output, const Cons
           options.exit_at_end ? reader.end(message->partition) - message->offset : INT64_MAX;
       at_end[message->partition] = left <= 1;
       if (left >= 1) {
-        print_record(output, options, *message);
+        print_record(output, options.layout,
+                     record_view(options.stream.topic, *message, /*with_headers=*/true));
         ++printed;
         heard = SteadyClock::now();
       }

@@ -34,8 +34,6 @@ int produce(std::istream& in, const Output& output, const ProduceOptions& option
             std::chrono::milliseconds timeout);
 // Prints records until the count is reached, the end (--exit-at-end) or an interrupt.
 int consume(const Output& output, const ConsumeOptions& options, std::chrono::milliseconds timeout);
-void print_record(const Output& output, const ConsumeOptions& options,
-                  const rd_kafka_message_t& message);
 
 // Declares the topic and --partition, and copies the connection settings and -X into `stream`.
 void stream_options(Command& command, client::StreamOptions& stream);

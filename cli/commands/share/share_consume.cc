@@ -1,7 +1,6 @@
 // barnabas share consume.
 
 #include <absl/strings/str_cat.h>
-#include <unistd.h>
 
 #include <algorithm>
 
@@ -25,28 +24,6 @@ struct ShareConsumeOptions {
   std::string layout = "%v\\n";
 };
 
-void print_share_record(const Output& output, const std::string& layout,
-                        const client::ShareRecord& delivered) {
-  const client::StoredRecord& record = delivered.record;
-  RecordView view{delivered.partition.topic,
-                  delivered.partition.partition,
-                  record.offset,
-                  record.timestamp_ms,
-                  record.key,
-                  record.value,
-                  {}};
-  for (const auto& [key, value] : record.headers) view.headers.emplace_back(key, value);
-  if (!output.data()) {
-    static const bool terminal = isatty(STDOUT_FILENO) == 1;
-    output.out << laid_out(layout, view, terminal);
-    return;
-  }
-  std::string json = record_json(view);
-  json.insert(json.size() - 1, absl::StrCat(",\"delivery_count\":", delivered.delivery_count));
-  if (output.format == Format::kYaml) output.out << "---\n";
-  output.print_data(json);
-}
-
 int share_consume(const Context& context, const ShareConsumeOptions& options) {
   const Output& output = context.output;
   client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
@@ -64,7 +41,7 @@ int share_consume(const Context& context, const ShareConsumeOptions& options) {
       {.stopped = interrupted,
        .process =
            [&](const client::ShareRecord& record) {
-             print_share_record(output, options.layout, record);
+             print_record(output, options.layout, record_view(record));
              ++printed;
              return outcome;
            },

@@ -68,16 +68,12 @@ Json description_json(const ShareGroupView& group, const ShareOffsets& offsets,
                       const std::vector<ConfigValue>& settings) {
   std::vector<Json> members, partitions;
   for (const ShareMemberView& member : group.members) {
-    std::vector<Json> assigned;
-    for (const TopicPartition& each : member.assigned) {
-      assigned.push_back(Json{{"topic", each.topic}, {"partition", each.partition}});
-    }
     members.push_back(client::packed(Json{{"id", member.id},
                                           {"epoch", member.epoch},
                                           {"client_id", member.client_id},
                                           {"host", member.host},
                                           {"topics", member.topics},
-                                          {"assigned", assigned}}));
+                                          {"assigned", partitions_json(member.assigned)}}));
   }
   for (const auto& [id, partition] : offsets) {
     partitions.push_back(client::packed(

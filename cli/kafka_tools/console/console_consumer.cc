@@ -54,37 +54,6 @@ std::vector<Flag> consumer_flags() {
   });
 }
 
-std::optional<std::string_view> bytes_of(const void* data, size_t size) {
-  if (data == nullptr) return std::nullopt;
-  return std::string_view(static_cast<const char*>(data), size);
-}
-
-ConsoleRecord record_of_message(const rd_kafka_message_t* message, bool with_headers) {
-  rd_kafka_timestamp_type_t type;
-  const int64_t time = rd_kafka_message_timestamp(message, &type);
-  ConsoleRecord record{{"",
-                        message->partition,
-                        message->offset,
-                        time,
-                        bytes_of(message->key, message->key_len),
-                        bytes_of(message->payload, message->len),
-                        {}},
-                       type == RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME};
-  rd_kafka_headers_t* headers = nullptr;
-  if (!with_headers || rd_kafka_message_headers(message, &headers) != RD_KAFKA_RESP_ERR_NO_ERROR) {
-    return record;
-  }
-  const char* name = nullptr;
-  const void* value = nullptr;
-  size_t size = 0;
-  for (size_t i = 0;
-       rd_kafka_header_get_all(headers, i, &name, &value, &size) == RD_KAFKA_RESP_ERR_NO_ERROR;
-       ++i) {
-    record.view.headers.emplace_back(name, bytes_of(value, size));
-  }
-  return record;
-}
-
 absl::StatusOr<int64_t> start_offset(const Arguments& arguments) {
   const std::string text =
       arguments.value_or("offset", arguments.has("from-beginning") ? "earliest" : "latest");
@@ -146,7 +115,7 @@ absl::Status read_all(rd_kafka_t* handle, const Formatter& formatter, bool skip,
     if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
       ++count;
       last = Clock::now();
-      const auto line = line_of(formatter, record_of_message(message, formatter.headers));
+      const auto line = line_of(formatter, record_view("", *message, formatter.headers));
       if (line.ok()) {
         streams.out << *line;
       } else if (skip) {

@@ -63,10 +63,9 @@ absl::StatusOr<std::string> headers_text(const Formatter& formatter, const Recor
   return out;
 }
 
-std::string time_text(const ConsoleRecord& record) {
-  if (record.view.timestamp_ms == -1) return "NO_TIMESTAMP";
-  return absl::StrCat(record.log_append_time ? "LogAppendTime:" : "CreateTime:",
-                      record.view.timestamp_ms);
+std::string time_text(const RecordView& view) {
+  if (view.timestamp_ms == -1) return "NO_TIMESTAMP";
+  return absl::StrCat(view.log_append_time ? "LogAppendTime:" : "CreateTime:", view.timestamp_ms);
 }
 
 }  // namespace
@@ -86,15 +85,14 @@ absl::StatusOr<Formatter> formatter_of(const Arguments& arguments) {
   return formatter;
 }
 
-absl::StatusOr<std::string> line_of(const Formatter& formatter, const ConsoleRecord& record) {
-  const RecordView& view = record.view;
+absl::StatusOr<std::string> line_of(const Formatter& formatter, const RecordView& view) {
   if (formatter.record != nullptr) return formatter.record(view.key, view.value);
   std::vector<absl::StatusOr<std::string>> fields;
-  if (formatter.timestamp) fields.emplace_back(time_text(record));
+  if (formatter.timestamp) fields.emplace_back(time_text(view));
   if (formatter.partition) fields.emplace_back(absl::StrCat("Partition:", view.partition));
   if (formatter.offset) fields.emplace_back(absl::StrCat("Offset:", view.offset));
   if (formatter.delivery) {
-    const std::optional<int16_t>& count = record.delivery_count;
+    const std::optional<int16_t>& count = view.delivery_count;
     fields.emplace_back("Delivery:" + (count.has_value() ? absl::StrCat(*count) : "NOT_PRESENT"));
   }
   if (formatter.headers) fields.push_back(headers_text(formatter, view));

@@ -15,12 +15,6 @@
 
 namespace barnabas::cli::kafka_tools {
 
-struct ConsoleRecord {
-  RecordView view;
-  bool log_append_time = false;
-  std::optional<int16_t> delivery_count = {};
-};
-
 struct Formatter {
   RecordFormatter record = nullptr;  // if set, replaces all other fields
   bool timestamp = false, partition = false, offset = false, delivery = false, headers = false,
@@ -33,6 +27,6 @@ struct Formatter {
 // From --formatter, --formatter-property, --formatter-config and the deserializer flags.
 absl::StatusOr<Formatter> formatter_of(const Arguments& arguments);
 // Fails if a deserializer does.
-absl::StatusOr<std::string> line_of(const Formatter& formatter, const ConsoleRecord& record);
+absl::StatusOr<std::string> line_of(const Formatter& formatter, const RecordView& record);
 
 }  // namespace barnabas::cli::kafka_tools

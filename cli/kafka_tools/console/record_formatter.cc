@@ -15,10 +15,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-void add_nullable(Json& out, const char* name, const std::optional<std::string_view>& text) {
-  out[name] = text.has_value() ? Json(*text) : Json();
-}
-
 std::string base64(std::string_view bytes) {
   return absl::Base64Escape(absl::string_view(bytes.data(), bytes.size()));
 }
@@ -43,7 +39,7 @@ Json data_of(const kafka::GroupMetadataValue& value, int16_t version) {
   std::vector<Json> members;
   for (const auto& member : value.members) {
     Json one{{"memberId", member.member_id}};
-    if (version >= 3) add_nullable(one, "groupInstanceId", member.group_instance_id);
+    if (version >= 3) one["groupInstanceId"] = client::value_or_null(member.group_instance_id);
     one["clientId"] = member.client_id;
     one["clientHost"] = member.client_host;
     if (version >= 1) one["rebalanceTimeout"] = member.rebalance_timeout;
@@ -53,8 +49,8 @@ Json data_of(const kafka::GroupMetadataValue& value, int16_t version) {
     members.push_back(one);
   }
   Json out{{"protocolType", value.protocol_type}, {"generation", value.generation}};
-  add_nullable(out, "protocol", value.protocol);
-  add_nullable(out, "leader", value.leader);
+  out["protocol"] = client::value_or_null(value.protocol);
+  out["leader"] = client::value_or_null(value.leader);
   if (version >= 2) out["currentStateTimestamp"] = value.current_state_timestamp;
   out["members"] = members;
   return out;

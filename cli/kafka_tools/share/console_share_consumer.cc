@@ -42,21 +42,6 @@ std::vector<Flag> share_consumer_flags() {
   });
 }
 
-ConsoleRecord console_record_of(const client::ShareRecord& delivered) {
-  const client::StoredRecord& record = delivered.record;
-  ConsoleRecord out{{delivered.partition.topic,
-                     delivered.partition.partition,
-                     record.offset,
-                     record.timestamp_ms,
-                     record.key,
-                     record.value,
-                     {}},
-                    record.log_append_time,
-                    delivered.delivery_count};
-  for (const auto& [key, value] : record.headers) out.view.headers.emplace_back(key, value);
-  return out;
-}
-
 absl::Status run_share_consumer(const Arguments& arguments, Streams streams) {
   ASSIGN_OR_RETURN(const Formatter formatter, formatter_of(arguments));
   ASSIGN_OR_RETURN(const int64_t max_records, arguments.number_or("max-messages", -1));
@@ -89,7 +74,7 @@ absl::Status run_share_consumer(const Arguments& arguments, Streams streams) {
                         .process =
                             [&](const client::ShareRecord& record) {
                               ++count;
-                              const auto line = line_of(formatter, console_record_of(record));
+                              const auto line = line_of(formatter, record_view(record));
                               if (line.ok()) {
                                 streams.out << *line;
                                 return outcome;
