@@ -36,6 +36,10 @@ absl::StatusOr<Endpoint> parse_endpoint(std::string_view text) {
   return Endpoint{std::string(host), static_cast<uint16_t>(port)};
 }
 
+bool is_loopback_address(std::string_view host) {
+  return host == "localhost" || host == "::1" || host.starts_with("127.");
+}
+
 absl::StatusOr<std::unique_ptr<Listening>> Transport::listen_as(const std::string& /*name*/,
                                                                 const Endpoint& at,
                                                                 std::vector<Channel> channels,

@@ -41,6 +41,8 @@ struct Endpoint {
 std::string to_string(const Endpoint& endpoint);  // "host:port", "[v6]:port"
 // "host:port"; an error names what is wrong with the text.
 absl::StatusOr<Endpoint> parse_endpoint(std::string_view text);
+// "localhost", "::1" or 127.*. Names are not resolved.
+bool is_loopback_address(std::string_view host);
 inline std::ostream& operator<<(std::ostream& out, const Endpoint& endpoint) {
   return out << to_string(endpoint);
 }

@@ -34,7 +34,7 @@ constexpr std::string_view kSameEverywhere[] = {"acks.durability", "log.cleanup.
 std::vector<ConfigKey> make_broker_keys() {
   const absl::Span<const ConfigKey> own = broker_only_key_table();
   std::vector<ConfigKey> keys(own.begin(), own.end());
-  for (const ConfigKey& key : topic_key_table()) {
+  for (const ConfigKey& key : topic_keys()) {
     if (key.broker_key.empty()) continue;
     keys.push_back(key);
     keys.back().name = key.broker_key;
@@ -44,21 +44,18 @@ std::vector<ConfigKey> make_broker_keys() {
     keys.back().change = same ? KeyChange::kCluster : KeyChange::kBroker;
   }
   keys.insert(keys.end(), group_broker_key_table().begin(), group_broker_key_table().end());
-  for (const ConfigKey& key : group_key_table()) {
+  for (const ConfigKey& key : group_keys()) {
     if (key.broker_key.empty()) continue;
     keys.push_back(key);
     keys.back().name = key.broker_key;
     keys.back().broker_key = {};
   }
-  std::sort(keys.begin(), keys.end(),
-            [](const ConfigKey& a, const ConfigKey& b) { return a.name < b.name; });
+  std::ranges::sort(keys, {}, &ConfigKey::name);
   return keys;
 }
 
 const ConfigKey* find(absl::Span<const ConfigKey> keys, std::string_view name) {
-  const auto found = std::lower_bound(
-      keys.begin(), keys.end(), name,
-      [](const ConfigKey& key, std::string_view wanted) { return key.name < wanted; });
+  const auto found = std::ranges::lower_bound(keys, name, {}, &ConfigKey::name);
   return found != keys.end() && found->name == name ? &*found : nullptr;
 }
 
@@ -260,11 +257,6 @@ std::string allowed_values(const ConfigKey& key) {
   if (key.max == INT64_MAX || (is_int && key.max >= kIntMax)) return absl::StrCat(min, " or more");
   return absl::StrCat(min, " to ", key.max);
 }
-
-absl::Span<const ConfigKey> topic_keys() { return topic_key_table(); }
-absl::Span<const ConfigKey> group_keys() { return group_key_table(); }
-absl::Span<const ConfigKey> static_broker_keys() { return static_key_table(); }
-absl::Span<const ConfigKey> controller_keys() { return controller_key_table(); }
 
 absl::Span<const ConfigKey> broker_keys() {
   static const std::vector<ConfigKey>& keys = *new std::vector<ConfigKey>(make_broker_keys());

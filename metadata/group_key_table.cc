@@ -130,7 +130,7 @@ constexpr ConfigKey kGroupBrokerKeys[] = {
 
 }  // namespace
 
-absl::Span<const ConfigKey> group_key_table() { return kGroupKeys; }
+absl::Span<const ConfigKey> group_keys() { return kGroupKeys; }
 absl::Span<const ConfigKey> group_broker_key_table() { return kGroupBrokerKeys; }
 
 }  // namespace barnabas::metadata

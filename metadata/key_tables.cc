@@ -157,7 +157,7 @@ constexpr ConfigKey kBrokerOnlyKeys[] = {
 
 }  // namespace
 
-absl::Span<const ConfigKey> topic_key_table() { return kTopicKeys; }
+absl::Span<const ConfigKey> topic_keys() { return kTopicKeys; }
 absl::Span<const ConfigKey> broker_only_key_table() { return kBrokerOnlyKeys; }
 
 }  // namespace barnabas::metadata

@@ -9,15 +9,9 @@
 
 namespace barnabas::metadata {
 
-absl::Span<const ConfigKey> topic_key_table();
 // Cluster-wide broker keys that are not synonyms of topic keys.
 absl::Span<const ConfigKey> broker_only_key_table();
-absl::Span<const ConfigKey> group_key_table();
 // Limits of all groups, and the bounds of group keys.
 absl::Span<const ConfigKey> group_broker_key_table();
-// The keys of a broker's properties file, which is read once at startup.
-absl::Span<const ConfigKey> static_key_table();
-// The keys that only a controller's properties file has.
-absl::Span<const ConfigKey> controller_key_table();
 
 }  // namespace barnabas::metadata

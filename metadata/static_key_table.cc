@@ -357,7 +357,7 @@ constexpr ConfigKey kControllerKeys[] = {
 
 }  // namespace
 
-absl::Span<const ConfigKey> static_key_table() { return kStaticKeys; }
-absl::Span<const ConfigKey> controller_key_table() { return kControllerKeys; }
+absl::Span<const ConfigKey> static_broker_keys() { return kStaticKeys; }
+absl::Span<const ConfigKey> controller_keys() { return kControllerKeys; }
 
 }  // namespace barnabas::metadata

@@ -30,10 +30,9 @@ std::map<std::string, size_t> read_connection_overrides(ConfigReader& reader) {
   return limits;
 }
 
-Duration read_deadline(ConfigReader& reader, std::string_view key, Duration otherwise) {
-  using std::chrono::milliseconds;
-  const int64_t fallback = std::chrono::duration_cast<milliseconds>(otherwise).count();
-  return milliseconds(std::max<int64_t>(reader.number(key, fallback, -1, INT32_MAX), 0));
+void read_deadline(ConfigReader& reader, std::string_view key, Duration& timeout) {
+  reader.read_ms(key, timeout, -1, INT32_MAX);
+  timeout = std::max(timeout, Duration::zero());
 }
 
 }  // namespace
@@ -46,10 +45,8 @@ ClientLimits read_client_limits(ConfigReader& reader, size_t connections_per_ip)
                 absl::StrCat("no client could connect; list the allowed hosts in ", kOverridesKey));
   }
   limits.request_bytes_per_ip = reader.number("queued.max.request.bytes.per.ip", -1, -1, INT64_MAX);
-  limits.receive_timeout =
-      read_deadline(reader, "socket.request.receive.timeout.ms", limits.receive_timeout);
-  limits.send_timeout =
-      read_deadline(reader, "socket.response.send.timeout.ms", limits.send_timeout);
+  read_deadline(reader, "socket.request.receive.timeout.ms", limits.receive_timeout);
+  read_deadline(reader, "socket.response.send.timeout.ms", limits.send_timeout);
   return limits;
 }
 

@@ -27,8 +27,6 @@ namespace {
 
 constexpr int64_t kMillisecondsMax = int64_t{365} * 24 * 3600 * 1000;
 
-Duration milliseconds(int64_t value) { return std::chrono::milliseconds(value); }
-
 void check_keys(const Properties& properties, ConfigReader& reader, BrokerConfig& out) {
   std::vector<std::string> not_needed;
   for (const auto& [key, entry] : properties.entries()) {
@@ -153,63 +151,48 @@ void read_cleaner_rate(ConfigReader& reader, BrokerConfig& out) {
 }
 
 void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
-  const auto size = [&](std::string_view key, size_t otherwise, int64_t min, int64_t max) {
-    return static_cast<size_t>(reader.number(key, static_cast<int64_t>(otherwise), min, max));
-  };
-  const auto time = [&](std::string_view key, Duration otherwise, int64_t min, int64_t max) {
-    return milliseconds(reader.number(
-        key, std::chrono::duration_cast<std::chrono::milliseconds>(otherwise).count(), min, max));
-  };
   const int by_cores = cores <= 2 ? 1 : std::min(cores / 2, 8);
   out.network_threads = static_cast<int>(reader.number("num.network.threads", by_cores, 1, 64));
   out.auto_create_topics = reader.boolean("auto.create.topics.enable", true);
   out.delete_topics = reader.boolean("delete.topic.enable", true);
-  out.request_max_bytes = size("socket.request.max.bytes", out.request_max_bytes, 1024, INT32_MAX);
-  out.queued_request_bytes =
-      reader.number("queued.max.request.bytes", out.queued_request_bytes, -1, INT64_MAX);
-  out.max_connections = size("max.connections", out.max_connections, 1, INT32_MAX);
-  out.max_connections_per_ip =
-      size("max.connections.per.ip", out.max_connections_per_ip, 0, INT32_MAX);
+  reader.read_number("socket.request.max.bytes", out.request_max_bytes, 1024, INT32_MAX);
+  reader.read_number("queued.max.request.bytes", out.queued_request_bytes, -1, INT64_MAX);
+  reader.read_number("max.connections", out.max_connections, 1, INT32_MAX);
+  reader.read_number("max.connections.per.ip", out.max_connections_per_ip, 0, INT32_MAX);
   out.client_limits = read_client_limits(reader, out.max_connections_per_ip);
   out.quota_burst = std::chrono::seconds((reader.number("quota.window.num", 11, 2, 1000) - 1) *
                                          reader.number("quota.window.size.seconds", 1, 1, 3600));
-  out.connections_idle =
-      time("connections.max.idle.ms", out.connections_idle, -1, kMillisecondsMax);
+  reader.read_ms("connections.max.idle.ms", out.connections_idle, -1, kMillisecondsMax);
   out.send_buffer_bytes =
       static_cast<int>(reader.number("socket.send.buffer.bytes", -1, -1, INT32_MAX));
   out.receive_buffer_bytes =
       static_cast<int>(reader.number("socket.receive.buffer.bytes", -1, -1, INT32_MAX));
-  out.fetch_max_bytes = size("fetch.max.bytes", out.fetch_max_bytes, 1024, INT32_MAX);
-  out.fetch_session_slots =
-      size("max.incremental.fetch.session.cache.slots", out.fetch_session_slots, 0, 1'000'000);
-  out.replica_lag_max = time("replica.lag.time.max.ms", out.replica_lag_max, 100, kMillisecondsMax);
-  out.replica_fetch_wait = time("replica.fetch.wait.max.ms", out.replica_fetch_wait, 1, 60'000);
-  out.replica_fetch_bytes =
-      size("replica.fetch.max.bytes", out.replica_fetch_bytes, 1024, INT32_MAX);
-  out.replica_fetch_response_bytes =
-      size("replica.fetch.response.max.bytes", out.replica_fetch_response_bytes, 1024, INT32_MAX);
-  out.flush_lag_max = time("flush.lag.max.ms", out.flush_lag_max, 100, kMillisecondsMax);
-  out.unflushed_bytes_max =
-      size("unflushed.bytes.max", out.unflushed_bytes_max, 1 << 20, int64_t{1} << 40);
-  out.producer_expiry =
-      time("producer.id.expiration.ms", out.producer_expiry, 1000, kMillisecondsMax);
-  out.retention_check =
-      time("log.retention.check.interval.ms", out.retention_check, 1, kMillisecondsMax);
+  reader.read_number("fetch.max.bytes", out.fetch_max_bytes, 1024, INT32_MAX);
+  reader.read_number("max.incremental.fetch.session.cache.slots", out.fetch_session_slots, 0,
+                     1'000'000);
+  reader.read_ms("replica.lag.time.max.ms", out.replica_lag_max, 100, kMillisecondsMax);
+  reader.read_ms("replica.fetch.wait.max.ms", out.replica_fetch_wait, 1, 60'000);
+  reader.read_number("replica.fetch.max.bytes", out.replica_fetch_bytes, 1024, INT32_MAX);
+  reader.read_number("replica.fetch.response.max.bytes", out.replica_fetch_response_bytes, 1024,
+                     INT32_MAX);
+  reader.read_ms("flush.lag.max.ms", out.flush_lag_max, 100, kMillisecondsMax);
+  reader.read_number("unflushed.bytes.max", out.unflushed_bytes_max, 1 << 20, int64_t{1} << 40);
+  reader.read_ms("producer.id.expiration.ms", out.producer_expiry, 1000, kMillisecondsMax);
+  reader.read_ms("log.retention.check.interval.ms", out.retention_check, 1, kMillisecondsMax);
   out.compaction = reader.boolean("log.cleaner.enable", true);
-  out.compaction_pause = time("log.cleaner.backoff.ms", out.compaction_pause, 1, kMillisecondsMax);
-  out.compaction_keys_bytes =
-      size("log.cleaner.dedupe.buffer.size", out.compaction_keys_bytes, 1 << 20, int64_t{1} << 40);
-  out.stray_keep = time("log.dirs.stray.retention.ms", out.stray_keep, 0, kMillisecondsMax);
-  out.scrub_bytes_per_second =
-      size("log.scrub.bytes.per.second", out.scrub_bytes_per_second, 0, int64_t{1} << 40);
-  out.scrub_interval = time("log.scrub.interval.ms", out.scrub_interval, 100, kMillisecondsMax);
+  reader.read_ms("log.cleaner.backoff.ms", out.compaction_pause, 1, kMillisecondsMax);
+  reader.read_number("log.cleaner.dedupe.buffer.size", out.compaction_keys_bytes, 1 << 20,
+                     int64_t{1} << 40);
+  reader.read_ms("log.dirs.stray.retention.ms", out.stray_keep, 0, kMillisecondsMax);
+  reader.read_number("log.scrub.bytes.per.second", out.scrub_bytes_per_second, 0, int64_t{1} << 40);
+  reader.read_ms("log.scrub.interval.ms", out.scrub_interval, 100, kMillisecondsMax);
   read_selector(reader, out);
   read_cleaner_rate(reader, out);
   out.free_bytes_min = reader.number("log.dirs.free.min.bytes", -1, -1, INT64_MAX / 2);
   if (!reader.boolean("controlled.shutdown.enable", true)) {
     out.controlled_shutdown_limit = Duration::zero();
   }
-  out.journal_bytes = size("flush.journal.bytes", out.journal_bytes, 0, int64_t{1} << 30);
+  reader.read_number("flush.journal.bytes", out.journal_bytes, 0, int64_t{1} << 30);
   // A stuck flush must take a replica out before the lag limit does (S20).
   if (out.flush_lag_max > out.replica_lag_max) {
     if (reader.has("flush.lag.max.ms") && reader.has("replica.lag.time.max.ms")) {
@@ -230,40 +213,23 @@ void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
 }
 
 void read_groups(ConfigReader& reader, BrokerConfig& out) {
-  const auto number = [&](std::string_view key, int64_t otherwise, int64_t min, int64_t max) {
-    return reader.number(key, otherwise, min, max);
-  };
-  const auto small = [&](std::string_view key, int32_t otherwise, int64_t min, int64_t max) {
-    return static_cast<int32_t>(number(key, otherwise, min, max));
-  };
-  const auto time = [&](std::string_view key, Duration otherwise, int64_t min,
-                        int64_t max = kMillisecondsMax) {
-    return milliseconds(number(
-        key, std::chrono::duration_cast<std::chrono::milliseconds>(otherwise).count(), min, max));
-  };
   // The controller creates at most this many partitions at once.
   constexpr int64_t kPartitionsMax = 10'000;
-  out.offsets_partitions =
-      small("offsets.topic.num.partitions", out.offsets_partitions, 1, kPartitionsMax);
-  out.offsets_replication =
-      small("offsets.topic.replication.factor", out.offsets_replication, 1, INT16_MAX);
-  out.offsets_segment_bytes =
-      number("offsets.topic.segment.bytes", out.offsets_segment_bytes, 1 << 20, INT32_MAX);
+  reader.read_number("offsets.topic.num.partitions", out.offsets_partitions, 1, kPartitionsMax);
+  reader.read_number("offsets.topic.replication.factor", out.offsets_replication, 1, INT16_MAX);
+  reader.read_number("offsets.topic.segment.bytes", out.offsets_segment_bytes, 1 << 20, INT32_MAX);
   out.offsets_retention =
-      std::chrono::minutes(number("offsets.retention.minutes", 7 * 24 * 60, 1, INT32_MAX));
-  out.offsets_retention_check =
-      time("offsets.retention.check.interval.ms", out.offsets_retention_check, 1);
-  out.offsets_commit_timeout = time("offsets.commit.timeout.ms", out.offsets_commit_timeout, 1);
-  out.offset_metadata_max_bytes =
-      small("offset.metadata.max.bytes", out.offset_metadata_max_bytes, 0, INT32_MAX);
-  out.group_initial_rebalance_delay =
-      time("group.initial.rebalance.delay.ms", out.group_initial_rebalance_delay, 0);
+      std::chrono::minutes(reader.number("offsets.retention.minutes", 7 * 24 * 60, 1, INT32_MAX));
+  reader.read_ms("offsets.retention.check.interval.ms", out.offsets_retention_check, 1,
+                 kMillisecondsMax);
+  reader.read_ms("offsets.commit.timeout.ms", out.offsets_commit_timeout, 1, kMillisecondsMax);
+  reader.read_number("offset.metadata.max.bytes", out.offset_metadata_max_bytes, 0, INT32_MAX);
+  reader.read_ms("group.initial.rebalance.delay.ms", out.group_initial_rebalance_delay, 0,
+                 kMillisecondsMax);
   // Clients send session timeouts in 32 bits.
-  out.group_min_session_timeout =
-      time("group.min.session.timeout.ms", out.group_min_session_timeout, 1, INT32_MAX);
-  out.group_max_session_timeout =
-      time("group.max.session.timeout.ms", out.group_max_session_timeout, 1, INT32_MAX);
-  out.group_max_size = small("group.max.size", out.group_max_size, 1, INT32_MAX);
+  reader.read_ms("group.min.session.timeout.ms", out.group_min_session_timeout, 1, INT32_MAX);
+  reader.read_ms("group.max.session.timeout.ms", out.group_max_session_timeout, 1, INT32_MAX);
+  reader.read_number("group.max.size", out.group_max_size, 1, INT32_MAX);
   if (out.group_min_session_timeout > out.group_max_session_timeout) {
     if (reader.has("group.min.session.timeout.ms") && reader.has("group.max.session.timeout.ms")) {
       return reader.contradict("group.min.session.timeout.ms", "group.max.session.timeout.ms",

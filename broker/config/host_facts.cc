@@ -94,13 +94,9 @@ HostFacts read_host_facts() {
 
 std::string reachable_host(const std::vector<Endpoint>& controllers) {
   for (const Endpoint& controller : controllers) {
-    std::vector<SocketAddress> addresses;
-    if (const auto numeric = numeric_address(controller)) {
-      addresses.push_back(*numeric);
-    } else if (auto found = look_up_addresses(controller); found.ok()) {
-      addresses = *std::move(found);
-    }
-    for (const SocketAddress& address : addresses) {
+    const auto addresses = look_up_addresses(controller);
+    if (!addresses.ok()) continue;
+    for (const SocketAddress& address : *addresses) {
       const Fd socket(::socket(address.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
       if (socket.ok() && connect(socket.get(), address.get(), address.size) == 0) {
         return local_address(socket.get()).endpoint().host;

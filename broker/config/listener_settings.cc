@@ -18,10 +18,6 @@
 namespace barnabas::broker {
 namespace {
 
-bool is_loopback(std::string_view host) {
-  return host == "localhost" || host == "::1" || host.substr(0, 4) == "127.";
-}
-
 std::optional<uint16_t> parse_port(std::string_view text) {
   int port = -1;
   if (!absl::SimpleAtoi(absl::string_view(text.data(), text.size()), &port)) return std::nullopt;
@@ -120,7 +116,8 @@ void read_listeners(ConfigReader& reader, BrokerConfig& out) {
           absl::StrCat(protocol->second, " is not PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"));
     }
     listener.protocol = *known;
-    if (listener.protocol != SecurityProtocol::kPlaintext || is_loopback(listener.bind.host))
+    if (listener.protocol != SecurityProtocol::kPlaintext ||
+        is_loopback_address(listener.bind.host))
       continue;
     if (!out.allow_insecure_listener) {
       reader.fail("listeners",
@@ -148,7 +145,7 @@ void read_metrics_address(ConfigReader& reader, BrokerConfig& out) {
                                                        "127.0.0.1:9700 (port 0: a free one)"));
   }
   out.metrics_address = *endpoint;
-  if (is_loopback(endpoint->host) || out.metrics_tls.has_value()) return;
+  if (is_loopback_address(endpoint->host) || out.metrics_tls.has_value()) return;
   if (!out.allow_insecure_listener) {
     return reader.fail("metrics.address",
                        absl::StrCat("whoever reaches ", text,
@@ -234,7 +231,7 @@ void read_sasl(ConfigReader& reader, BrokerConfig& out) {
                                  out.controller_login.has_value() ? out.controller_listener : "");
   for (const ListenerConfig& listener : out.listeners) {
     if (listener.protocol != SecurityProtocol::kSaslPlaintext || out.allow_insecure_listener ||
-        is_loopback(listener.bind.host) ||
+        is_loopback_address(listener.bind.host) ||
         std::ranges::all_of(out.sasl.listeners[listener.name].mechanisms,
                             [](sasl::Mechanism one) { return sasl::hash_of(one).has_value(); })) {
       continue;

@@ -11,10 +11,6 @@ namespace {
 constexpr char kMend[] =
     "; write the name by which clients reach this machine, or advertised.listeners=auto";
 
-bool is_loopback(const std::string& host) {
-  return host == "localhost" || host == "::1" || host.rfind("127.", 0) == 0;
-}
-
 // Docker names a container by twelve hexadecimal digits.
 bool is_container_id(const std::string& host) {
   return host.size() == 12 && host.find_first_not_of("0123456789abcdef") == std::string::npos;
@@ -30,8 +26,9 @@ std::vector<std::string> advertised_address_warnings(const BrokerConfig& config)
     const auto listener =
         std::find_if(config.listeners.begin(), config.listeners.end(),
                      [&](const ListenerConfig& one) { return one.name == told.name; });
-    const bool is_open = listener != config.listeners.end() && !is_loopback(listener->bind.host);
-    if (is_loopback(told.host) && (is_open || !config.host.container_gateway.empty())) {
+    const bool is_open =
+        listener != config.listeners.end() && !is_loopback_address(listener->bind.host);
+    if (is_loopback_address(told.host) && (is_open || !config.host.container_gateway.empty())) {
       out.push_back(absl::StrCat(at, ", which to each of them is its own machine", kMend));
     } else if (is_container_id(told.host)) {
       out.push_back(

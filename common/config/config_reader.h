@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -25,6 +26,15 @@ class ConfigReader {
   std::string text(std::string_view key, std::string_view otherwise) const;
   int64_t number(std::string_view key, int64_t otherwise, int64_t min, int64_t max);
   bool boolean(std::string_view key, bool otherwise);
+  // These two keep `value` if the key is absent or invalid. `min` and `max` must fit its type.
+  template <class Integer>
+  void read_number(std::string_view key, Integer& value, int64_t min, int64_t max) {
+    value = static_cast<Integer>(number(key, static_cast<int64_t>(value), min, max));
+  }
+  template <class Time>
+  void read_ms(std::string_view key, Time& value, int64_t min, int64_t max) {
+    value = std::chrono::milliseconds(number(key, value / std::chrono::milliseconds(1), min, max));
+  }
   // A number that is given in another unit: times `factor`, where it is positive; nullopt if
   // absent.
   std::optional<std::string> in_unit(std::string_view key, int64_t factor);

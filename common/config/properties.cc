@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include <algorithm>
+#include <charconv>
 #include <fstream>
 #include <utility>
 
@@ -30,41 +31,18 @@ bool continues(std::string_view line) {
 
 // `at` stands behind a backslash; moves it past the escape. False: a \u without four digits.
 bool unescape(std::string_view text, size_t& at, std::string& out) {
-  const char c = text[at++];
-  switch (c) {
-    case 't':
-      out.push_back('\t');
-      return true;
-    case 'n':
-      out.push_back('\n');
-      return true;
-    case 'r':
-      out.push_back('\r');
-      return true;
-    case 'f':
-      out.push_back('\f');
-      return true;
-    case 'u':
-      break;
-    default:
-      out.push_back(c);
-      return true;
+  constexpr std::string_view kNames = "tnrf";
+  constexpr std::string_view kControls = "\t\n\r\f";
+  if (const char c = text[at++]; c != 'u') {
+    const size_t named = kNames.find(c);
+    out.push_back(named == std::string_view::npos ? c : kControls[named]);
+    return true;
   }
   if (text.size() - at < 4) return false;
   uint32_t code = 0;
-  for (int i = 0; i < 4; ++i) {
-    const char digit = text[at++];
-    code <<= 4;
-    if (digit >= '0' && digit <= '9') {
-      code |= static_cast<uint32_t>(digit - '0');
-    } else if (digit >= 'a' && digit <= 'f') {
-      code |= static_cast<uint32_t>(digit - 'a' + 10);
-    } else if (digit >= 'A' && digit <= 'F') {
-      code |= static_cast<uint32_t>(digit - 'A' + 10);
-    } else {
-      return false;
-    }
-  }
+  const char* const digits = text.data() + at;
+  if (std::from_chars(digits, digits + 4, code, 16).ptr != digits + 4) return false;
+  at += 4;
   append_utf8(out, code);
   return true;
 }

@@ -9,10 +9,6 @@ namespace {
 // A name or a route may begin to work after the broker has started.
 constexpr Duration kTestListenersAgain = std::chrono::seconds(5);
 
-bool is_loopback_address(const std::string& host) {
-  return host == "localhost" || host == "::1" || host.starts_with("127.");
-}
-
 // Leaves out loopback listeners of a remote broker: they lead to the controller's own machine.
 std::vector<Endpoint> listener_endpoints(const metadata::BrokerImage& broker) {
   std::vector<Endpoint> endpoints;

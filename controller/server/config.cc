@@ -22,8 +22,6 @@ namespace barnabas::controller {
 
 namespace {
 
-using std::chrono::milliseconds;
-
 // Keys that controllers read besides controller_keys(). A broker's file has them too.
 constexpr std::string_view kSharedKeys[] = {
     "allow.insecure.listener",
@@ -131,10 +129,6 @@ void read_directory(ConfigReader& reader, ControllerConfig& config) {
   reader.fail_whole("log.dirs is missing. It names the directory for the data.");
 }
 
-bool is_loopback(const std::string& host) {
-  return host == "localhost" || host == "::1" || host.substr(0, 4) == "127.";
-}
-
 void read_tls(ConfigReader& reader, ControllerConfig& config) {
   const std::string text = reader.text("listeners", "");
   const size_t name_end = text.find("://");
@@ -174,7 +168,8 @@ void read_listener(ConfigReader& reader, ControllerConfig& config) {
     config.listen = *endpoint;
   }
   const bool insecure = reader.boolean("allow.insecure.listener", false);
-  if (config.listen.host.empty() || is_loopback(config.listen.host) || !config.accepts_plaintext)
+  if (config.listen.host.empty() || is_loopback_address(config.listen.host) ||
+      !config.accepts_plaintext)
     return;
   if (!insecure) {
     const std::string why = absl::StrCat(
@@ -206,7 +201,7 @@ void read_metrics_address(ConfigReader& reader, ControllerConfig& config) {
                                          "(port 0: a free one)"));
   }
   config.metrics_address = *endpoint;
-  if (is_loopback(endpoint->host) || config.metrics_tls.has_value()) return;
+  if (is_loopback_address(endpoint->host) || config.metrics_tls.has_value()) return;
   if (!reader.boolean("allow.insecure.listener", false)) {
     return reader.fail(key, absl::StrCat("whoever reaches ", text,
                                          " sees the state of the "
@@ -247,8 +242,7 @@ void read_sasl(ConfigReader& reader, ControllerConfig& config) {
 
 void read_duration(ConfigReader& reader, std::string_view key, Duration& into,
                    int64_t least_ms = 1) {
-  const int64_t otherwise = std::chrono::duration_cast<milliseconds>(into).count();
-  into = milliseconds(reader.number(key, otherwise, least_ms, 3'600'000));
+  reader.read_ms(key, into, least_ms, 3'600'000);
 }
 
 void read_timers(ConfigReader& reader, ControllerConfig& config) {
