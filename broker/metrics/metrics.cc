@@ -51,10 +51,8 @@ void BrokerMetrics::show_session(const SessionFacts& facts, Exposition& into) co
     index = image.index().value();
     for (const auto& [id, broker] : image.brokers()) brokers += broker.fenced ? 0 : 1;
   });
-  into.gauge("barnabas_metadata_index", "Last applied entry of the metadata log",
-             static_cast<double>(index));
-  into.gauge("kafka_brokers", "Unfenced brokers; take the maximum over brokers",
-             static_cast<double>(brokers));
+  into.gauge("barnabas_metadata_index", "Last applied entry of the metadata log", index);
+  into.gauge("kafka_brokers", "Unfenced brokers; take the maximum over brokers", brokers);
 }
 
 void BrokerMetrics::show_disk(Exposition& into) const {
@@ -65,8 +63,7 @@ void BrokerMetrics::show_disk(Exposition& into) const {
   into.histogram("barnabas_flush_partitions", "Partitions per flush round",
                  flushes.clients.snapshot(), 1);
   into.counter("barnabas_fsync_failures_total",
-               "Failed flush rounds; the broker exits after the first",
-               static_cast<double>(flushes.failures.value()));
+               "Failed flush rounds; the broker exits after the first", flushes.failures.value());
   into.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Offline log directories",
              flushes.failures.value() > 0);
   into.gauge("barnabas_kept_replicas",
@@ -76,11 +73,11 @@ void BrokerMetrics::show_disk(Exposition& into) const {
              "Slowest sync of the last minute while syncs repeatedly take 0.5 s or more; else 0",
              static_cast<double>(sources_.disk.wait_ms.load()) / 1000);
   into.gauge("barnabas_disk_free_bytes", "Free space on the data file system",
-             static_cast<double>(sources_.disk.free_bytes.load()));
+             sources_.disk.free_bytes.load());
   into.gauge("barnabas_disk_total_bytes", "Size of the data file system",
-             static_cast<double>(sources_.disk.total_bytes.load()));
+             sources_.disk.total_bytes.load());
   into.gauge("barnabas_disk_free_min_bytes", "Free space below which produce requests are rejected",
-             static_cast<double>(sources_.disk.free_min_bytes.load()));
+             sources_.disk.free_min_bytes.load());
 }
 
 void BrokerMetrics::show_idle(Instant now, Exposition& into) {

@@ -20,43 +20,40 @@ constexpr GroupState kStates[] = {GroupState::kEmpty,
 void show_sums(const group::Statistics& sums, Exposition& into) {
   for (const GroupState state : kStates) {
     into.gauge("barnabas_groups", "Groups that this broker coordinates, by state",
-               static_cast<double>(sums.groups_by_state[static_cast<size_t>(state)]),
+               sums.groups_by_state[static_cast<size_t>(state)],
                {{"state", group::name_of(state)}});
   }
   for (size_t type = 0; type < group::kGroupTypes; ++type) {
     into.gauge("barnabas_groups_by_type", "Groups that this broker coordinates, by protocol",
-               static_cast<double>(sums.groups_by_type[type]),
+               sums.groups_by_type[type],
                {{"type", group::name_of(static_cast<group::GroupType>(type))}});
   }
   into.gauge("barnabas_group_members", "Members of the groups that this broker coordinates",
-             static_cast<double>(sums.members));
+             sums.members);
   into.gauge("barnabas_group_offsets", "Committed offsets that this coordinator stores",
-             static_cast<double>(sums.offsets));
+             sums.offsets);
   for (size_t kind = 0; kind < sums.rebalances.size(); ++kind) {
     into.counter("barnabas_group_rebalances_total", "Rebalances started, by reason",
-                 static_cast<double>(sums.rebalances[kind]),
+                 sums.rebalances[kind],
                  {{"reason", group::name_of(static_cast<group::RebalanceKind>(kind))}});
   }
   into.counter("barnabas_group_rebalances_completed_total", "Rebalances completed",
-               static_cast<double>(sums.completed_rebalances));
+               sums.completed_rebalances);
   into.counter("barnabas_group_target_assignments_total",
                "Target assignments computed for groups of the consumer protocol",
-               static_cast<double>(sums.target_assignments));
+               sums.target_assignments);
   into.counter("barnabas_group_fenced_heartbeats_total",
                "Heartbeats of the consumer protocol refused with FENCED_MEMBER_EPOCH",
-               static_cast<double>(sums.fenced_members));
+               sums.fenced_members);
   for (const bool up : {true, false}) {
     into.counter("barnabas_group_migrations_total", "Groups with members that changed protocol",
-                 static_cast<double>(up ? sums.upgrades : sums.downgrades),
-                 {{"to", up ? "consumer" : "classic"}});
+                 up ? sums.upgrades : sums.downgrades, {{"to", up ? "consumer" : "classic"}});
   }
-  into.counter("barnabas_group_offset_commits_total", "Offsets committed",
-               static_cast<double>(sums.offset_commits));
-  into.counter("barnabas_group_offsets_expired_total", "Offsets expired",
-               static_cast<double>(sums.expired_offsets));
+  into.counter("barnabas_group_offset_commits_total", "Offsets committed", sums.offset_commits);
+  into.counter("barnabas_group_offsets_expired_total", "Offsets expired", sums.expired_offsets);
   into.counter("barnabas_share_group_initialization_failures_total",
                "Failed attempts to create the delivery state of a share group's partitions",
-               static_cast<double>(sums.share_initialization_failures));
+               sums.share_initialization_failures);
 }
 
 // The lag of a group, or of one of its topics. A partial sum would make the group look caught up.
@@ -114,8 +111,8 @@ void GroupCollector::collect(const group::CoordinatorFacts& groups,
     into.gauge("barnabas_group_state", "The state of a group; always 1", 1,
                {{"group", group.group}, {"state", group::name_of(group.state)}});
     if (query.full) {
-      into.gauge("kafka_consumergroup_members", "Members of a group",
-                 static_cast<double>(group.members), {{"consumergroup", group.group}});
+      into.gauge("kafka_consumergroup_members", "Members of a group", group.members,
+                 {{"consumergroup", group.group}});
     }
   }
 
@@ -129,8 +126,8 @@ void GroupCollector::collect(const group::CoordinatorFacts& groups,
                            {"partition", std::to_string(committed.partition)}};
     const bool wanted = query.full && matches(query.topic, committed.topic);
     if (wanted) {
-      into.gauge("kafka_consumergroup_current_offset", "Committed offset",
-                 static_cast<double>(committed.offset), labels);
+      into.gauge("kafka_consumergroup_current_offset", "Committed offset", committed.offset,
+                 labels);
     }
     Lag& topic = of_topic[{committed.group, committed.topic}];
     const RemoteOffsets::Place place(committed.topic, committed.partition);
@@ -155,14 +152,14 @@ void GroupCollector::collect(const group::CoordinatorFacts& groups,
     group->second.add(lag, milliseconds);
     topic.add(lag, milliseconds);
     if (wanted) {
-      into.gauge("kafka_consumergroup_lag", "Records between the committed offset and the end",
-                 static_cast<double>(lag), labels);
+      into.gauge("kafka_consumergroup_lag", "Records between the committed offset and the end", lag,
+                 labels);
     }
   }
   for (const auto& [name, lag] : of_group) {
     if (!lag.is_known || !lag.records.has_value()) continue;
     into.gauge("barnabas_group_lag_records", "Records that a group has not consumed yet",
-               static_cast<double>(*lag.records), {{"group", name}});
+               *lag.records, {{"group", name}});
     if (!lag.has_age || !lag.seconds.has_value()) continue;
     into.gauge("barnabas_group_lag_seconds",
                "Age of the oldest record that a group has not consumed yet", *lag.seconds,
@@ -172,8 +169,7 @@ void GroupCollector::collect(const group::CoordinatorFacts& groups,
     for (const auto& [place, lag] : of_topic) {
       if (!lag.is_known || !matches(query.topic, place.second)) continue;
       into.gauge("kafka_consumergroup_lag_sum", "Records of a topic that a group has not consumed",
-                 static_cast<double>(*lag.records),
-                 {{"consumergroup", place.first}, {"topic", place.second}});
+                 *lag.records, {{"consumergroup", place.first}, {"topic", place.second}});
     }
   }
   std::erase_if(next_, [](const auto& entry) { return !entry.second.seen; });

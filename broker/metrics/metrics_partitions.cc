@@ -24,7 +24,7 @@ void show_counts(const std::vector<PartitionFacts>& partitions, BrokerId self, E
   const auto gauge = [&](const char* name, const char* help, double value) {
     into.gauge(std::string("kafka_server_replicamanager_") + name, help, value);
   };
-  gauge("partitioncount", "Replicas on this broker", static_cast<double>(partitions.size()));
+  gauge("partitioncount", "Replicas on this broker", partitions.size());
   gauge("leadercount", "Partitions that this broker leads", leading);
   gauge("underreplicatedpartitions", "Under-replicated partitions that this broker leads",
         under_replicated);
@@ -66,23 +66,19 @@ void show_partition(const PartitionFacts& partition, BrokerId self, Exposition& 
   const auto gauge = [&](const char* name, const char* help, double value) {
     into.gauge(name, help, value, labels);
   };
-  const auto offset = [](Offset at) { return static_cast<double>(at.value()); };
   if (partition.here) {
-    gauge("kafka_log_log_size", "Bytes in the log of this replica",
-          static_cast<double>(partition.view.size_bytes));
+    gauge("kafka_log_log_size", "Bytes in the log of this replica", partition.view.size_bytes);
     gauge("kafka_log_log_logstartoffset", "First offset of this replica",
-          offset(partition.view.log_start));
+          partition.view.log_start.value());
     gauge("kafka_log_log_logendoffset", "Next offset of this replica",
-          offset(partition.view.log_end));
+          partition.view.log_end.value());
     gauge("barnabas_log_durable_end_offset", "Offset up to which this replica is on disk",
-          offset(partition.view.durable_end));
+          partition.view.durable_end.value());
   }
   if (partition.leader != self) return;
   const bool under = partition.in_sync < partition.replicas;
-  gauge("kafka_cluster_partition_replicascount", "Replicas",
-        static_cast<double>(partition.replicas));
-  gauge("kafka_cluster_partition_insyncreplicascount", "Replicas in sync",
-        static_cast<double>(partition.in_sync));
+  gauge("kafka_cluster_partition_replicascount", "Replicas", partition.replicas);
+  gauge("kafka_cluster_partition_insyncreplicascount", "Replicas in sync", partition.in_sync);
   gauge("kafka_cluster_partition_underreplicated", "1: not all replicas are in sync", under);
   gauge("kafka_cluster_partition_underminisr", "1: the ISR is below min.insync.replicas",
         partition.in_sync < partition.min_in_sync);
@@ -95,14 +91,13 @@ void show_partition(const PartitionFacts& partition, BrokerId self, Exposition& 
         oldest_transaction_seconds(partition.view));
   // kafka_exporter's names. Only the leader exports them, so they can be summed over brokers.
   gauge("kafka_topic_partition_current_offset", "High watermark",
-        offset(partition.view.high_watermark));
-  gauge("kafka_topic_partition_oldest_offset", "First offset", offset(partition.view.log_start));
-  gauge("kafka_topic_partition_in_sync_replica", "Replicas in sync",
-        static_cast<double>(partition.in_sync));
+        partition.view.high_watermark.value());
+  gauge("kafka_topic_partition_oldest_offset", "First offset", partition.view.log_start.value());
+  gauge("kafka_topic_partition_in_sync_replica", "Replicas in sync", partition.in_sync);
   gauge("kafka_topic_partition_leader", "Id of the leader", partition.leader.value());
   gauge("kafka_topic_partition_leader_is_preferred", "1: the preferred replica leads",
         partition.leader_is_preferred);
-  gauge("kafka_topic_partition_replicas", "Replicas", static_cast<double>(partition.replicas));
+  gauge("kafka_topic_partition_replicas", "Replicas", partition.replicas);
   gauge("kafka_topic_partition_under_replicated_partition", "1: not all replicas are in sync",
         under);
 }
@@ -112,7 +107,7 @@ void show_partition(const PartitionFacts& partition, BrokerId self, Exposition& 
 bool matches(const std::string& asked, const std::string& name) {
   if (asked.empty()) return true;
   if (asked.back() != '*') return asked == name;
-  return name.compare(0, asked.size() - 1, asked, 0, asked.size() - 1) == 0;
+  return name.starts_with(asked.substr(0, asked.size() - 1));
 }
 
 std::vector<PartitionFacts> collect_partition_facts(const ControllerSession& session,
@@ -171,9 +166,9 @@ void PartitionCollector::collect(const std::vector<PartitionFacts>& partitions, 
   const partition::TrafficView& all = traffic_.all();
   show_traffic(all, {}, into);
   into.counter("kafka_server_replicamanager_isrshrinks_total", "ISR shrinks, counted by the leader",
-               static_cast<double>(all.in_sync_shrinks));
+               all.in_sync_shrinks);
   into.counter("kafka_server_replicamanager_isrexpands_total",
-               "ISR expansions, counted by the leader", static_cast<double>(all.in_sync_expands));
+               "ISR expansions, counted by the leader", all.in_sync_expands);
   if (!query.full) return;
   for (const auto& [topic, traffic] : traffic_.topics()) {
     if (matches(query.topic, topic)) show_traffic(traffic, {{"topic", topic}}, into);
@@ -181,8 +176,8 @@ void PartitionCollector::collect(const std::vector<PartitionFacts>& partitions, 
   for (const PartitionFacts& partition : partitions) {
     if (!matches(query.topic, partition.topic)) continue;
     if (partition.leader == self && partition.partitions_of_topic > 0) {
-      into.gauge("kafka_topic_partitions", "Partitions of a topic",
-                 static_cast<double>(partition.partitions_of_topic), {{"topic", partition.topic}});
+      into.gauge("kafka_topic_partitions", "Partitions of a topic", partition.partitions_of_topic,
+                 {{"topic", partition.topic}});
     }
     show_partition(partition, self, into);
   }

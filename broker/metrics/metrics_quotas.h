@@ -12,7 +12,7 @@ inline void show_quotas(const quota::Quotas& quotas, Exposition& into) {
     const Labels labels{{"quota", std::string(metadata::kQuotaKeys[kind])}};
     const quota::ThrottleCounts& counts = quotas.throttled[kind];
     into.counter("barnabas_quota_throttles_total", "Times that a client quota muted a connection",
-                 static_cast<double>(counts.events.value()), labels);
+                 counts.events.value(), labels);
     into.counter("barnabas_quota_throttle_seconds_total",
                  "Time for which client quotas muted connections",
                  static_cast<double>(counts.microseconds.value()) / 1e6, labels);

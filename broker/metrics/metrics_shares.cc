@@ -31,49 +31,46 @@ void ShareCollector::collect(const std::vector<PartitionFacts>& partitions,
   if (shares_ == nullptr) return;
   const share::DeliveryFacts facts = shares_->facts();
   const share::DeliveryCounters& counters = facts.counters;
-  const auto gauge = [&](const char* name, const char* help, auto value) {
-    into.gauge(name, help, static_cast<double>(value));
-  };
-  const auto counter = [&](const char* name, const char* help, auto value) {
-    into.counter(name, help, static_cast<double>(value));
-  };
-  gauge("barnabas_share_sessions", "Share sessions on this broker", facts.sessions);
-  gauge("barnabas_share_partitions", "Share partitions that this broker serves", facts.partitions);
-  gauge("barnabas_share_partitions_loading", "Share partitions that wait for their stored state",
-        facts.loading);
-  gauge("barnabas_share_acquired_records", "Records that share consumers have locked",
-        facts.acquired);
-  gauge("barnabas_share_waiting_records", "Records whose retry backoff has not ended",
-        facts.waiting);
-  counter("barnabas_share_delivered_records_total",
-          "Records delivered to share consumers, including retries", counters.delivered);
-  counter("barnabas_share_redelivered_records_total", "Deliveries after a record's first",
-          counters.redelivered);
+  into.gauge("barnabas_share_sessions", "Share sessions on this broker", facts.sessions);
+  into.gauge("barnabas_share_partitions", "Share partitions that this broker serves",
+             facts.partitions);
+  into.gauge("barnabas_share_partitions_loading",
+             "Share partitions that wait for their stored state", facts.loading);
+  into.gauge("barnabas_share_acquired_records", "Records that share consumers have locked",
+             facts.acquired);
+  into.gauge("barnabas_share_waiting_records", "Records whose retry backoff has not ended",
+             facts.waiting);
+  into.counter("barnabas_share_delivered_records_total",
+               "Records delivered to share consumers, including retries", counters.delivered);
+  into.counter("barnabas_share_redelivered_records_total", "Deliveries after a record's first",
+               counters.redelivered);
   for (const auto& [type, count] : {std::pair{"accept", counters.accepted},
                                     {"release", counters.released},
                                     {"reject", counters.rejected},
                                     {"renew", counters.renewed}}) {
     into.counter("barnabas_share_acknowledged_records_total",
-                 "Records that share consumers have acknowledged, by type",
-                 static_cast<double>(count), {{"type", type}});
+                 "Records that share consumers have acknowledged, by type", count,
+                 {{"type", type}});
   }
-  counter("barnabas_share_lock_timeouts_total", "Records whose acquisition lock expired",
-          counters.lock_timeouts);
-  counter("barnabas_share_exhausted_records_total", "Records that failed their last delivery",
-          counters.exhausted);
-  counter("barnabas_share_dead_letters_total",
-          "Records retired after their dead letter was written", counters.dead_letters);
-  counter("barnabas_share_deleted_records_total",
-          "Records that retention or DeleteRecords removed before a share group had completed them",
-          counters.deleted);
-  counter("barnabas_share_state_write_failures_total",
-          "Writes of delivery state that this broker had to retry", facts.failed_writes);
-  counter("barnabas_share_over_limit_total",
-          "Requests refused because of the limit on share sessions or share partitions",
-          facts.over_limit);
-  gauge("barnabas_share_states", "Share partitions whose state this broker coordinates", states_);
-  counter("barnabas_share_state_writes_total", "Writes of delivery state to this coordinator",
-          writes_);
+  into.counter("barnabas_share_lock_timeouts_total", "Records whose acquisition lock expired",
+               counters.lock_timeouts);
+  into.counter("barnabas_share_exhausted_records_total", "Records that failed their last delivery",
+               counters.exhausted);
+  into.counter("barnabas_share_dead_letters_total",
+               "Records retired after their dead letter was written", counters.dead_letters);
+  into.counter(
+      "barnabas_share_deleted_records_total",
+      "Records that retention or DeleteRecords removed before a share group had completed them",
+      counters.deleted);
+  into.counter("barnabas_share_state_write_failures_total",
+               "Writes of delivery state that this broker had to retry", facts.failed_writes);
+  into.counter("barnabas_share_over_limit_total",
+               "Requests refused because of the limit on share sessions or share partitions",
+               facts.over_limit);
+  into.gauge("barnabas_share_states", "Share partitions whose state this broker coordinates",
+             states_);
+  into.counter("barnabas_share_state_writes_total", "Writes of delivery state to this coordinator",
+               writes_);
   collect_groups(partitions, remote, into);
 }
 
@@ -110,15 +107,15 @@ void ShareCollector::collect_groups(const std::vector<PartitionFacts>& partition
   for (const auto& [group, sums] : groups) {
     if (sums.lag_is_known) {
       into.gauge("barnabas_share_lag_records",
-                 "Records that a share group has not completed; sum over brokers",
-                 static_cast<double>(sums.lag), {{"group", group}});
+                 "Records that a share group has not completed; sum over brokers", sums.lag,
+                 {{"group", group}});
     }
     into.gauge("barnabas_share_pending_dead_letters",
                "Failed records that are not yet in the dead letter topic; sum over brokers",
-               static_cast<double>(sums.pending_dead_letters), {{"group", group}});
+               sums.pending_dead_letters, {{"group", group}});
     into.gauge("barnabas_share_blocked_partitions",
                "Share partitions that cannot write to their dead letter topic; sum over brokers",
-               static_cast<double>(sums.blocked), {{"group", group}});
+               sums.blocked, {{"group", group}});
   }
 }
 

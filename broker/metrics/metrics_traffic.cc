@@ -42,8 +42,7 @@ void TrafficSums::end() {
 
 void show_traffic(const partition::TrafficView& traffic, const Labels& labels, Exposition& into) {
   const auto show = [&](const char* name, const char* help, int64_t value) {
-    into.counter(std::string("kafka_server_brokertopicmetrics_") + name, help,
-                 static_cast<double>(value), labels);
+    into.counter(std::string("kafka_server_brokertopicmetrics_") + name, help, value, labels);
   };
   show("messagesin_total", "Records that clients produced", traffic.records_in);
   show("bytesin_total", "Bytes of record batches that clients produced", traffic.bytes_in);

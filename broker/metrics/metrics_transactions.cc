@@ -7,7 +7,7 @@ namespace barnabas::broker {
 void collect_transactions(const transaction::Facts& facts, WallTime now, Exposition& into) {
   for (size_t state = 0; state < transaction::kStateCount; ++state) {
     into.gauge("barnabas_txn_ids", "Transactional ids that this broker coordinates, by state",
-               static_cast<double>(facts.ids_by_state[state]),
+               facts.ids_by_state[state],
                {{"state", transaction::name_of(static_cast<transaction::State>(state))}});
   }
   const auto age = [now_ms = now.time_since_epoch().count()](int64_t since_ms) {
@@ -19,22 +19,19 @@ void collect_transactions(const transaction::Facts& facts, WallTime now, Exposit
   into.gauge("barnabas_txn_oldest_prepared_seconds",
              "Longest time that a decided transaction has waited for its markers; 0 if none",
              age(facts.oldest_prepared_ms));
-  into.counter("barnabas_txn_commits_total", "Transactions committed",
-               static_cast<double>(facts.commits));
-  into.counter("barnabas_txn_aborts_total", "Transactions aborted, for any reason",
-               static_cast<double>(facts.aborts));
+  into.counter("barnabas_txn_commits_total", "Transactions committed", facts.commits);
+  into.counter("barnabas_txn_aborts_total", "Transactions aborted, for any reason", facts.aborts);
   into.counter("barnabas_txn_timeouts_total", "Transactions aborted because they timed out",
-               static_cast<double>(facts.timeouts));
+               facts.timeouts);
   into.counter("barnabas_txn_marker_retries_total",
                "Attempts to write a transaction's markers that failed for some partition",
-               static_cast<double>(facts.marker_retries));
-  into.counter("barnabas_txn_ids_expired_total", "Transactional ids expired",
-               static_cast<double>(facts.expired_ids));
+               facts.marker_retries);
+  into.counter("barnabas_txn_ids_expired_total", "Transactional ids expired", facts.expired_ids);
   into.counter("barnabas_txn_ids_evicted_total", "Idle transactional ids that gave way to new ones",
-               static_cast<double>(facts.evicted_ids));
+               facts.evicted_ids);
   into.counter("barnabas_txn_over_limit_total",
                "Requests refused because of the limit on transactional ids or on partitions",
-               static_cast<double>(facts.over_limit));
+               facts.over_limit);
 }
 
 }  // namespace barnabas::broker

@@ -50,9 +50,9 @@ void BrokerObservation::look() {
 
 void BrokerObservation::collect(const http::MetricsQuery& query, Exposition& into) {
   into.gauge("barnabas_recovery_partitions", "Partitions found in the data directory at the start",
-             static_cast<double>(recovery_.found.load()));
+             recovery_.found.load());
   into.gauge("barnabas_recovery_partitions_done", "Partitions recovered so far",
-             static_cast<double>(recovery_.done.load()));
+             recovery_.done.load());
   if (tcp_ != nullptr) collect_tcp_stats(tcp_->stats(), into);
   SessionFacts facts;
   std::shared_ptr<BrokerMetrics> metrics;

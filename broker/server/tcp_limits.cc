@@ -39,13 +39,13 @@ void collect_tcp_stats(const TcpStats& stats, Exposition& into) {
         {"socket.response.send.timeout.ms", stats.send_timeouts},
         {"queued.max.request.bytes", stats.stalled_with_memory}}) {
     into.counter("barnabas_connections_limited_total",
-                 "Connections refused or closed, by the setting that limits them",
-                 static_cast<double>(count), {{"limit", limit}});
+                 "Connections refused or closed, by the setting that limits them", count,
+                 {{"limit", limit}});
   }
   into.gauge("barnabas_request_memory_bytes", "Memory charged to partly received requests",
-             static_cast<double>(stats.unfinished_bytes));
+             stats.unfinished_bytes);
   into.counter("barnabas_request_memory_waits_total", "Requests that had to wait for memory",
-               static_cast<double>(stats.memory_waits));
+               stats.memory_waits);
 }
 
 }  // namespace barnabas::broker

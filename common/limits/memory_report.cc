@@ -52,16 +52,16 @@ void collect_memory(const MemoryBudget& budget, Exposition& into) {
   for (const MemoryUse use : kMemoryUses) {
     const MemoryBudget::Usage usage = budget.usage(use);
     const Labels labels = {{"use", name_of(use)}};
-    into.gauge("barnabas_client_memory_bytes", "Memory that is charged to clients",
-               static_cast<double>(usage.bytes), labels);
+    into.gauge("barnabas_client_memory_bytes", "Memory that is charged to clients", usage.bytes,
+               labels);
     into.gauge("barnabas_client_memory_limit_bytes", "This use's part of client.memory.max.bytes",
-               static_cast<double>(usage.limit), labels);
+               usage.limit, labels);
     into.gauge("barnabas_client_memory_heaviest_user_bytes",
-               "Memory that is charged to the user who holds the most",
-               static_cast<double>(usage.heaviest_bytes), labels);
+               "Memory that is charged to the user who holds the most", usage.heaviest_bytes,
+               labels);
     into.counter("barnabas_client_memory_refusals_total",
                  "Connections closed, and sessions or state refused, for lack of memory",
-                 static_cast<double>(usage.refusals), labels);
+                 usage.refusals, labels);
   }
 }
 

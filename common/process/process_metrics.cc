@@ -63,10 +63,8 @@ void collect_process(Exposition& into) {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
   into.gauge("process_open_fds", "Open file descriptors", descriptors);
-  into.gauge("process_max_fds", "Limit of open file descriptors",
-             static_cast<double>(limit.rlim_cur));
-  into.gauge("process_resident_memory_bytes", "Resident memory",
-             static_cast<double>(resident_bytes()));
+  into.gauge("process_max_fds", "Limit of open file descriptors", limit.rlim_cur);
+  into.gauge("process_resident_memory_bytes", "Resident memory", resident_bytes());
   into.counter("process_cpu_seconds_total", "Processor time, user and system",
                std::chrono::duration<double>(cpu_time()).count());
   static const double started = start_time_seconds();

@@ -12,8 +12,7 @@ namespace {
 
 void show_cluster(const ClusterFacts& cluster, Exposition& into) {
   const auto gauge = [&](const char* name, const char* help, int64_t value) {
-    into.gauge(std::string("kafka_controller_kafkacontroller_") + name, help,
-               static_cast<double>(value));
+    into.gauge(std::string("kafka_controller_kafkacontroller_") + name, help, value);
   };
   gauge("globaltopiccount", "Topics of the cluster", cluster.topics);
   gauge("globalpartitioncount", "Partitions of the cluster", cluster.partitions);
@@ -25,17 +24,17 @@ void show_cluster(const ClusterFacts& cluster, Exposition& into) {
   // Always 0: a record that cannot be applied aborts the process.
   gauge("metadataerrorcount", "Metadata records that could not be applied", 0);
   into.gauge("barnabas_cluster_under_replicated_partitions", "Under-replicated partitions",
-             static_cast<double>(cluster.under_replicated));
+             cluster.under_replicated);
   into.gauge("barnabas_cluster_waiting_elections",
              "Leaderless partitions that wait for a second replica after an unclean restart",
-             static_cast<double>(cluster.waiting_elections));
+             cluster.waiting_elections);
   into.gauge("barnabas_metadata_index", "Last applied entry of the metadata log",
-             static_cast<double>(cluster.metadata_index));
+             cluster.metadata_index);
 }
 
 void show_moves(const proto::ListReassignmentsAnswer& moves, Exposition& into) {
   const auto gauge = [&](const char* name, const std::string& help, int64_t value) {
-    into.gauge(name, help + "; 0 except on the active controller", static_cast<double>(value));
+    into.gauge(name, help + "; 0 except on the active controller", value);
   };
   gauge("barnabas_moves_running", "Partition moves in progress", moves.running());
   gauge("barnabas_moves_queued", "Partition moves that wait to start", moves.queued());
@@ -105,10 +104,8 @@ void ControllerMetrics::collect(const ControllerFacts& facts, Instant now, Expos
   show_cluster(facts.cluster, into);
   show_moves(facts.moves, into);
   into.counter("kafka_controller_controllerstats_uncleanleaderelections_total",
-               "Unclean leader elections since this process started",
-               static_cast<double>(facts.unclean_elections));
-  into.gauge("barnabas_controller_sessions", "Brokers attached to this controller",
-             static_cast<double>(facts.sessions));
+               "Unclean leader elections since this process started", facts.unclean_elections);
+  into.gauge("barnabas_controller_sessions", "Brokers attached to this controller", facts.sessions);
   into.gauge("barnabas_metadata_version", "The finalized level of metadata.version",
              facts.cluster.metadata_version);
   into.gauge("barnabas_metadata_version_supported",
@@ -125,10 +122,8 @@ void ControllerMetrics::collect(const ControllerFacts& facts, Instant now, Expos
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(directory_, error);
   if (error) return;
-  into.gauge("barnabas_disk_free_bytes", "Free space on the data file system",
-             static_cast<double>(space.available));
-  into.gauge("barnabas_disk_total_bytes", "Size of the data file system",
-             static_cast<double>(space.capacity));
+  into.gauge("barnabas_disk_free_bytes", "Free space on the data file system", space.available);
+  into.gauge("barnabas_disk_total_bytes", "Size of the data file system", space.capacity);
 }
 
 void ControllerMetrics::show_quorum(const ControllerFacts& facts, Instant now, Exposition& into) {
@@ -143,10 +138,9 @@ void ControllerMetrics::show_quorum(const ControllerFacts& facts, Instant now, E
              {{"current_state", quorum.role}});
   gauge("current_leader", "Id of the leader; -1: unknown", number(quorum.leader));
   gauge("current_vote", "Id of the node voted for in this term; -1: none", number(quorum.vote));
-  gauge("current_epoch", "Term of the quorum", static_cast<double>(quorum.term.value()));
-  gauge("high_watermark", "Last entry that is committed",
-        static_cast<double>(quorum.commit.value()));
-  gauge("log_end_offset", "Last entry of the log", static_cast<double>(quorum.last.value()));
+  gauge("current_epoch", "Term of the quorum", quorum.term.value());
+  gauge("high_watermark", "Last entry that is committed", quorum.commit.value());
+  gauge("log_end_offset", "Last entry of the log", quorum.last.value());
 
   const double passed =
       looked_at_.has_value() ? std::chrono::duration<double>(now - *looked_at_).count() : 0;
@@ -170,22 +164,19 @@ void ControllerMetrics::show_quorum(const ControllerFacts& facts, Instant now, E
   into.histogram("barnabas_quorum_commit_seconds", "Commit latency of this controller's entries",
                  commit, 1e6);
   into.counter("kafka_server_raftchannelmetrics_outgoing_byte_total",
-               "Bytes sent to other controllers", static_cast<double>(quorum.counters.sent_bytes));
+               "Bytes sent to other controllers", quorum.counters.sent_bytes);
   into.counter("kafka_server_raftchannelmetrics_incoming_byte_total",
-               "Bytes received from other controllers",
-               static_cast<double>(quorum.counters.received_bytes));
+               "Bytes received from other controllers", quorum.counters.received_bytes);
   into.counter("kafka_server_raftchannelmetrics_request_total",
-               "Messages sent to other controllers",
-               static_cast<double>(quorum.counters.sent_messages));
+               "Messages sent to other controllers", quorum.counters.sent_messages);
   into.counter("kafka_server_raftchannelmetrics_response_total",
-               "Messages received from other controllers",
-               static_cast<double>(quorum.counters.received_messages));
+               "Messages received from other controllers", quorum.counters.received_messages);
   into.counter("barnabas_quorum_terms_led_total", "How often this node has become leader",
-               static_cast<double>(quorum.counters.terms_led));
+               quorum.counters.terms_led);
   const auto voters = std::count_if(
       quorum.members.begin(), quorum.members.end(),
       [](const raft::ProgressView& member) { return member.kind == raft::MemberKind::kVoter; });
-  into.gauge("barnabas_quorum_voters", "Voters of the quorum", static_cast<double>(voters));
+  into.gauge("barnabas_quorum_voters", "Voters of the quorum", voters);
   into.gauge("barnabas_quorum_trouble",
              "1: this node is not a full voter or cannot write its store; see its log",
              !quorum.trouble.empty() && !quorum.spare);
@@ -203,10 +194,9 @@ void ControllerMetrics::show_quorum(const ControllerFacts& facts, Instant now, E
                                                other.since_contact < voter.since_contact;
                                       });
       if (former) continue;
-      into.gauge(
-          "barnabas_quorum_voter_lag_entries", "Entries not yet on a voter's disk; leader only",
-          static_cast<double>(std::max<int64_t>(quorum.last.value() - voter.match.value(), 0)),
-          labels);
+      into.gauge("barnabas_quorum_voter_lag_entries",
+                 "Entries not yet on a voter's disk; leader only",
+                 std::max<int64_t>(quorum.last.value() - voter.match.value(), 0), labels);
       into.gauge("barnabas_quorum_voter_contact_age_seconds",
                  "Time since the last contact with a voter; leader only",
                  self ? 0 : std::chrono::duration<double>(voter.since_contact).count(), labels);

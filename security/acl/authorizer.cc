@@ -96,7 +96,7 @@ void Authorizer::collect(const Authorizer* authorizer, Exposition& into) {
        {Resource::kTopic, Resource::kGroup, Resource::kCluster, Resource::kTransactionalId}) {
     const uint64_t count = enabled ? authorizer->denials_[static_cast<size_t>(resource)].load() : 0;
     into.counter("barnabas_authorization_denials_total", "Operations that the authorizer denied",
-                 static_cast<double>(count), {{"resource_type", std::string(name_of(resource))}});
+                 count, {{"resource_type", std::string(name_of(resource))}});
   }
   into.counter("barnabas_cluster_action_denials_total",
                "Requests between brokers, such as replica fetches, that the authorizer denied",

@@ -216,17 +216,17 @@ void AuditFile::collect(Exposition& into) {
   for (const AuditKind kind : kAuditKinds) {
     const Labels labels = {{"event", std::string(name_of(kind))}};
     into.counter("barnabas_audit_events_total", "Audit events, including dropped ones",
-                 static_cast<double>(budget(kind).events), labels);
+                 budget(kind).events, labels);
     into.counter("barnabas_audit_events_dropped_total",
                  "Audit events that a rate limit or a write error kept out of the audit log",
-                 static_cast<double>(budget(kind).dropped), labels);
+                 budget(kind).dropped, labels);
   }
   into.counter(
       "barnabas_audit_excess_events_total",
       "Audit events beyond their user's share of the audit log, written to the file .excess",
-      static_cast<double>(excess_events_));
+      excess_events_);
   into.counter("barnabas_audit_write_errors_total", "Failed writes to the audit log",
-               static_cast<double>(write_errors_));
+               write_errors_);
 }
 
 }  // namespace

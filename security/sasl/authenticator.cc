@@ -61,8 +61,7 @@ void Authenticator::collect(const Authenticator* authenticator, Exposition& into
       failing |= !cache->trouble().empty();
     }
   }
-  into.gauge("barnabas_jwks_keys", "Keys that verify OAUTHBEARER tokens",
-             static_cast<double>(keys));
+  into.gauge("barnabas_jwks_keys", "Keys that verify OAUTHBEARER tokens", keys);
   into.gauge("barnabas_jwks_refresh_failing", "1 if the last attempt to read a JWKS failed",
              failing ? 1 : 0);
 }

@@ -19,20 +19,20 @@ void LoginMetrics::collect(Exposition& into) const {
     if (kind != LoginKind::kNone) {
       into.counter("barnabas_logins_total",
                    "Successful logins. The mechanism `header` is a gRPC or HTTP call",
-                   static_cast<double>(successes_[i]), labels);
+                   successes_[i], labels);
     }
     into.counter("barnabas_login_failures_total",
                  "Failed logins. The mechanism `none` is a client that chose no enabled mechanism",
-                 static_cast<double>(failures_[i]), labels);
+                 failures_[i], labels);
   }
   into.counter("barnabas_reauthentications_total", "Successful logins that renewed a session",
-               static_cast<double>(reauthentications_));
+               reauthentications_);
   constexpr const char* kDropNames[kDrops] = {"login_timeout", "session_expired", "unavailable"};
   for (size_t i = 0; i < kDrops; ++i) {
     into.counter("barnabas_login_drops_total",
                  "Clients dropped because a login took too long, a session expired, or a login "
                  "could not be checked",
-                 static_cast<double>(drops_[i]), {{"reason", kDropNames[i]}});
+                 drops_[i], {{"reason", kDropNames[i]}});
   }
 }
 

@@ -31,15 +31,15 @@ void collect_listener(const std::string& name, const Loaded& loaded,
     into.gauge(
         "barnabas_tls_certificate_expiry_timestamp_seconds",
         "When a listener's certificate chain, or the CA that signed it, expires; 0: there is none",
-        static_cast<double>(expiry), {{"listener", name}, {"certificate", kind}});
+        expiry, {{"listener", name}, {"certificate", kind}});
   }
   for (const auto& [result, count] : {std::pair{"ok", counters.handshakes.load()},
                                       {"failed", counters.failed_handshakes.load()}}) {
     into.counter("barnabas_tls_handshakes_total", "TLS handshakes on Kafka and HTTP listeners",
-                 static_cast<double>(count), {{"listener", name}, {"result", result}});
+                 count, {{"listener", name}, {"result", result}});
   }
   into.counter("barnabas_tls_reloads_total", "Times that changed certificates were loaded",
-               static_cast<double>(counters.reloads.load()), {{"listener", name}});
+               counters.reloads.load(), {{"listener", name}});
   into.gauge("barnabas_tls_reload_failing",
              "1 while the certificate files are unusable and the old ones stay in use",
              counters.reload_fails ? 1 : 0, {{"listener", name}});
