@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "common/status.h"
-#include "security/tls/config.h"
 
 namespace barnabas::broker {
 
@@ -55,11 +54,7 @@ absl::Status BrokerTls::load(const BrokerConfig& config, AuditLog& audit) {
                                    tls::controller_usage(self, logs_in_at_controllers_)));
   }
   if (config.metrics_tls.has_value()) {
-    ASSIGN_OR_RETURN(metrics_,
-                     contexts_.add(*config.metrics_tls, {.name = tls::kMetricsListener,
-                                                         .self = self,
-                                                         .admits_without_certificate = true,
-                                                         .audit = &audit}));
+    ASSIGN_OR_RETURN(metrics_, contexts_.add(*config.metrics_tls, tls::metrics_usage(self, audit)));
   }
   contexts_.start_reloading();
   return absl::OkStatus();

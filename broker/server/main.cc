@@ -70,9 +70,8 @@ int run(const std::string& file) {
   auto config = parse_config(*properties, usable_cores());
   if (!config.ok()) return fail(config.status());
 
-  LoggingOptions logging;
-  logging.program = "barnabas-broker";
-  logging.directory = config->directory + "/logs";
+  const LoggingOptions logging{.program = "barnabas-broker",
+                               .directory = config->directory + "/logs"};
   if (absl::Status status = start_logging(logging); !status.ok()) return fail(status);
   LOG(INFO) << "barnabas-broker " << config->node << " starts, pid " << getpid();
   for (const std::string& remark : replaced) LOG(INFO) << remark;

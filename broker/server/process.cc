@@ -151,9 +151,7 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
   if (!config.metrics_address.has_value()) return absl::OkStatus();
   ASSIGN_OR_RETURN(port_,
                    http::OperationsPort::start(*config.metrics_address, observation_, parts));
-  LOG(INFO) << "metrics and health at " << (tls_.metrics() ? "https://" : "http://")
-            << port_->endpoint();
-  http::write_address(config.directory, port_->endpoint());
+  port_->publish_address(config.directory);
   return absl::OkStatus();
 }
 

@@ -20,6 +20,19 @@
 namespace barnabas::http {
 namespace {
 
+void write_address(const std::string& directory, const Endpoint& endpoint) {
+  const std::string path = directory + "/metrics.address";
+  std::error_code error;
+  std::filesystem::create_directories(directory, error);
+  std::ofstream file(path + ".new", std::ios::trunc);
+  file << to_string(endpoint) << "\n";
+  file.close();
+  if (file.good()) std::filesystem::rename(path + ".new", path, error);
+  LOG_IF(WARNING, !file.good() || error)
+      << "cannot write " << path << ": " << (error ? error.message() : "the write failed")
+      << ". Usual cause: the disk is full, or the directory belongs to another user";
+}
+
 constexpr char kPage[] =
     "/metrics\n/metrics/full?topic=NAME&group=NAME\n/healthz/live\n/healthz/ready\n"
     "/healthz/startup\n";
@@ -115,6 +128,11 @@ class ServedPort final : public OperationsPort {
   }
 
   Endpoint endpoint() const override { return server_->endpoint(); }
+
+  void publish_address(const std::string& directory) const override {
+    LOG(INFO) << "metrics and health at " << (options_.tls ? "https://" : "http://") << endpoint();
+    write_address(directory, endpoint());
+  }
 
  private:
   void scrape(const Request& request, bool full, Respond respond) {
@@ -245,19 +263,6 @@ void watch_security(const OperationsOptions& parts, Conditions& conditions) {
     if (logins != nullptr) logins->raise_conditions(raise);
     if (certificates != nullptr) certificates->raise_conditions(raise);
   });
-}
-
-void write_address(const std::string& directory, const Endpoint& endpoint) {
-  const std::string path = directory + "/metrics.address";
-  std::error_code error;
-  std::filesystem::create_directories(directory, error);
-  std::ofstream file(path + ".new", std::ios::trunc);
-  file << to_string(endpoint) << "\n";
-  file.close();
-  if (file.good()) std::filesystem::rename(path + ".new", path, error);
-  LOG_IF(WARNING, !file.good() || error)
-      << "cannot write " << path << ": " << (error ? error.message() : "the write failed")
-      << ". Usual cause: the disk is full, or the directory belongs to another user";
 }
 
 absl::StatusOr<std::unique_ptr<OperationsPort>> OperationsPort::start(

@@ -87,11 +87,6 @@ struct OperationsOptions {
 // Raises the conditions of the audit log, the logins and the certificates, with or without a port.
 void watch_security(const OperationsOptions& parts, Conditions& conditions);
 
-// Leaves the address in `directory`/metrics.address, for tools on this machine: with port 0 nobody
-// else knows it. The directory is made if it is not there. Where it cannot be written, the log says
-// so.
-void write_address(const std::string& directory, const Endpoint& endpoint);
-
 class OperationsPort {
  public:
   static absl::StatusOr<std::unique_ptr<OperationsPort>> start(
@@ -100,6 +95,9 @@ class OperationsPort {
   // Joins the thread. Before the loops of the daemon are destroyed.
   virtual ~OperationsPort() = default;
   virtual Endpoint endpoint() const = 0;
+  // Logs the address and writes it to `directory`/metrics.address, where local tools find a port
+  // that the kernel chose. Creates the directory. A failed write is only logged.
+  virtual void publish_address(const std::string& directory) const = 0;
 };
 
 }  // namespace barnabas::http

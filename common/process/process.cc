@@ -11,8 +11,6 @@
 #include <fstream>
 #include <utility>
 
-#include "common/net/event_loop.h"
-
 namespace barnabas {
 namespace {
 
@@ -82,45 +80,30 @@ void block_stop_signals() {
   ::signal(SIGPIPE, SIG_IGN);
 }
 
-struct StopSignals::Shared final : EventLoop::Watcher {
-  Shared(EventLoop& l, Task s) : loop(l), stop(std::move(s)) {
-    const sigset_t set = stop_signals();
-    fd = ::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-    PCHECK(fd >= 0) << "cannot listen to signals";
-    watch = loop.watch(fd, *this);
-  }
-  ~Shared() {
-    loop.unwatch(watch);
-    ::close(fd);
-  }
+StopSignals::StopSignals(EventLoop& loop, Task stop) : loop_(loop), stop_(std::move(stop)) {
+  const sigset_t set = stop_signals();
+  fd_ = ::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+  PCHECK(fd_ >= 0) << "cannot listen to signals";
+  watch_ = loop_.watch(fd_, *this);
+}
 
-  void ready(uint32_t) override {
-    signalfd_siginfo info;
-    while (::read(fd, &info, sizeof info) == sizeof info) {
-      if (stop == nullptr) {
-        LOG(WARNING) << "a second signal to stop: ending at once";
-        ::_exit(130);
-      }
-      LOG(INFO) << "stopping: "
-                << (info.ssi_signo == static_cast<uint32_t>(SIGINT) ? "SIGINT" : "SIGTERM")
-                << " from process " << info.ssi_pid;
-      loop.post(std::exchange(stop, nullptr));
+StopSignals::~StopSignals() {
+  loop_.unwatch(watch_);
+  ::close(fd_);
+}
+
+void StopSignals::ready(uint32_t) {
+  signalfd_siginfo info;
+  while (::read(fd_, &info, sizeof info) == sizeof info) {
+    if (stop_ == nullptr) {
+      LOG(WARNING) << "a second signal to stop: ending at once";
+      ::_exit(130);
     }
+    LOG(INFO) << "stopping: "
+              << (info.ssi_signo == static_cast<uint32_t>(SIGINT) ? "SIGINT" : "SIGTERM")
+              << " from process " << info.ssi_pid;
+    loop_.post(std::exchange(stop_, nullptr));
   }
-
-  EventLoop& loop;
-  Task stop;
-  int fd = -1;
-  EventLoop::Watch* watch = nullptr;
-};
-
-StopSignals::StopSignals(Executor& loop, Task stop)
-    : shared_([&] {
-        auto* const event_loop = dynamic_cast<EventLoop*>(&loop);
-        CHECK(event_loop != nullptr) << "signals are posted to EventLoops only";
-        return new Shared(*event_loop, std::move(stop));
-      }()) {}
-
-StopSignals::~StopSignals() { delete shared_; }
+}
 
 }  // namespace barnabas

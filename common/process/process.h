@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "common/executor.h"
+#include "common/net/event_loop.h"
 
 namespace barnabas {
 
@@ -37,17 +37,21 @@ int say_failure(const char* program, const absl::Status& status);
 void block_stop_signals();
 
 // From now on the first SIGTERM or SIGINT posts `stop` to `loop`; a second one ends the process at
-// once, for a stop that hangs. `loop` must be an EventLoop, and live as long as this.
-class StopSignals {
+// once, for a stop that hangs. `loop` must outlive this object.
+class StopSignals final : EventLoop::Watcher {
  public:
-  StopSignals(Executor& loop, Task stop);
+  StopSignals(EventLoop& loop, Task stop);
   ~StopSignals();
   StopSignals(const StopSignals&) = delete;
   StopSignals& operator=(const StopSignals&) = delete;
 
  private:
-  struct Shared;
-  Shared* const shared_;
+  void ready(uint32_t) override;
+
+  EventLoop& loop_;
+  Task stop_;
+  int fd_ = -1;
+  EventLoop::Watch* watch_ = nullptr;
 };
 
 }  // namespace barnabas

@@ -1,7 +1,6 @@
 #include "controller/server/controller_tls.h"
 
 #include "common/status.h"
-#include "security/tls/config.h"
 
 namespace barnabas::controller {
 
@@ -27,11 +26,7 @@ absl::Status ControllerTls::load(const ControllerConfig& config, AuditLog& audit
     if (config.dials_tls) grpc_options_.dial_tls = grpc_options_.accept_tls;
   }
   if (config.metrics_tls.has_value()) {
-    ASSIGN_OR_RETURN(metrics_,
-                     contexts_.add(*config.metrics_tls, {.name = tls::kMetricsListener,
-                                                         .self = self,
-                                                         .admits_without_certificate = true,
-                                                         .audit = &audit}));
+    ASSIGN_OR_RETURN(metrics_, contexts_.add(*config.metrics_tls, tls::metrics_usage(self, audit)));
   }
   contexts_.start_reloading();
   return absl::OkStatus();

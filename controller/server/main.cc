@@ -67,9 +67,8 @@ int run(const std::string& file) {
   auto config = parse_config(*properties);
   if (!config.ok()) return fail(config.status());
 
-  LoggingOptions logging;
-  logging.program = "barnabas-controller";
-  logging.directory = config->directory + "/logs";
+  const LoggingOptions logging{.program = "barnabas-controller",
+                               .directory = config->directory + "/logs"};
   if (absl::Status status = start_logging(logging); !status.ok()) return fail(status);
   LOG(INFO) << "barnabas-controller " << config->node << " starts, pid " << getpid();
   for (const std::string& remark : replaced) LOG(INFO) << remark;

@@ -189,9 +189,7 @@ absl::Status ControllerProcess::open_port() {
   if (!config_.metrics_address.has_value()) return absl::OkStatus();
   ASSIGN_OR_RETURN(port_,
                    http::OperationsPort::start(*config_.metrics_address, observation_, parts));
-  LOG(INFO) << "metrics and health at " << (tls_.metrics() ? "https://" : "http://")
-            << port_->endpoint();
-  http::write_address(config_.directory, port_->endpoint());
+  port_->publish_address(config_.directory);
   return absl::OkStatus();
 }
 
@@ -246,7 +244,7 @@ absl::Status ControllerProcess::load_store(const ScramUsers& initial_users) {
   const std::string path = config_.directory + "/store";
   controller_.reset();
   store_.reset();
-  for (bool anew = false;; anew = true) {
+  for (bool rebuilt = false;; rebuilt = true) {
     absl::StatusOr<std::unique_ptr<storage::MetadataStore>> store =
         storage::open_rocksdb_store(path);
     absl::Status status = store.status();
@@ -262,7 +260,7 @@ absl::Status ControllerProcess::load_store(const ScramUsers& initial_users) {
                                                  *random_, *store_);
       status = controller_->load();
     }
-    if (anew || !absl::IsDataLoss(status)) return status;
+    if (rebuilt || !absl::IsDataLoss(status)) return status;
     LOG(ERROR) << "the metadata store is damaged: " << status
                << ". Usual cause: a failing device. It is made anew from the quorum's log and "
                << "snapshots; the damaged one is kept as " << path << ".damaged";

@@ -9,7 +9,6 @@
 #include <absl/status/status.h>
 
 #include <memory>
-#include <optional>
 
 #include "common/grpc/real_transport.h"
 #include "common/http/operations_port.h"
@@ -55,10 +54,6 @@ class ControllerProcess {
   // On the loop; nullptr until it has started.
   Controller* controller() { return controller_.get(); }
   raft::Node* node() { return node_.get(); }
-  // The endpoint for metrics and health (metrics.address); nullopt: disabled.
-  std::optional<Endpoint> operations() const {
-    return port_ == nullptr ? std::nullopt : std::optional<Endpoint>(port_->endpoint());
-  }
 
  private:
   absl::Status open_port();

@@ -53,6 +53,11 @@ Usage controller_usage(NodeName self, bool logs_in) {
   return usage;
 }
 
+Usage metrics_usage(NodeName self, AuditLog& audit) {
+  return {
+      .name = kMetricsListener, .self = self, .admits_without_certificate = true, .audit = &audit};
+}
+
 ContextSet::~ContextSet() {
   {
     const std::lock_guard lock(mutex_);

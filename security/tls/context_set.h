@@ -16,6 +16,7 @@ namespace barnabas::tls {
 
 // Of the controller listener, for all nodes. Nodes that log in check host names, and not roles.
 Usage controller_usage(NodeName self, bool logs_in);
+Usage metrics_usage(NodeName self, AuditLog& audit);
 
 class ContextSet {
  public:
