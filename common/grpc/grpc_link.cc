@@ -46,7 +46,6 @@ struct GrpcTransport::Shared {
   std::map<Executor*, std::shared_ptr<FairRunner>> runners;
   UnaryServices unary;
   WatchedMethods watched;
-  std::vector<grpc::Service*> services;
   TcpTransport prober;
   Resolver resolver;
 
@@ -84,7 +83,7 @@ absl::StatusOr<std::unique_ptr<Listening>> GrpcTransport::listen(const Endpoint&
                                                                  Accept accept) {
   CHECK(!loops.empty());
   return listen_grpc(at, std::move(channels), std::move(loops), shared_->options, shared_->unary,
-                     shared_->watched, shared_->services, std::move(accept));
+                     shared_->watched, std::move(accept));
 }
 
 LinkPtr GrpcTransport::dial(const Endpoint& to, Channel channel, Executor& loop, LinkSink& sink) {
@@ -128,7 +127,5 @@ void GrpcTransport::watch(const std::string& method, Executor& loop, Watch handl
   shared_->watched[method] = {shared_->runner_of(loop),
                               std::make_shared<Watch>(std::move(handler))};
 }
-
-void GrpcTransport::add_service(grpc::Service& service) { shared_->services.push_back(&service); }
 
 }  // namespace barnabas

@@ -25,10 +25,6 @@
 #include "common/caller.h"
 #include "common/transport.h"
 
-namespace grpc {
-class Service;
-}
-
 namespace barnabas {
 
 class MemoryBudget;
@@ -114,9 +110,6 @@ class GrpcTransport final : public Transport {
   // From the next listen() on: calls of `method`, as in "/<service>/<method>", whose answers are a
   // stream, reach `handler` on `loop`. Goes before serve() and converse().
   void watch(const std::string& method, Executor& loop, Watch handler);
-  // From the next listen() on: a generated (callback) service, which must outlive the Listening.
-  // It brings gRPC's own callback threads with it; prefer serve().
-  void add_service(grpc::Service& service);
 
  private:
   struct Shared;

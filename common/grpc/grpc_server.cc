@@ -117,7 +117,7 @@ class GrpcListening final : public Listening {
     state_->accept = std::move(accept);
   }
 
-  absl::Status start(const Endpoint& at, const std::vector<grpc::Service*>& services) {
+  absl::Status start(const Endpoint& at) {
     grpc::ServerBuilder builder;
     builder.SetMaxReceiveMessageSize(static_cast<int>(options_.max_message_bytes));
     builder.SetMaxSendMessageSize(static_cast<int>(options_.max_message_bytes));
@@ -144,7 +144,6 @@ class GrpcListening final : public Listening {
       port = front_->port();
     }
     builder.RegisterAsyncGenericService(&generic_);
-    for (grpc::Service* service : services) builder.RegisterService(service);
     queue_ = std::make_shared<GrpcQueue>(builder.AddCompletionQueue(), "grpc-server");
     server_ = builder.BuildAndStart();
     if (server_ == nullptr || port == 0) return cannot_listen(at);
@@ -309,14 +308,16 @@ const char* method_of(Channel channel) {
   }
 }
 
-absl::StatusOr<std::unique_ptr<Listening>> listen_grpc(
-    const Endpoint& at, std::vector<Channel> channels, std::vector<Executor*> loops,
-    const GrpcOptions& options, UnaryServices unary, WatchedMethods watched,
-    std::vector<grpc::Service*> services, Transport::Accept accept) {
+absl::StatusOr<std::unique_ptr<Listening>> listen_grpc(const Endpoint& at,
+                                                       std::vector<Channel> channels,
+                                                       std::vector<Executor*> loops,
+                                                       const GrpcOptions& options,
+                                                       UnaryServices unary, WatchedMethods watched,
+                                                       Transport::Accept accept) {
   auto listening =
       std::make_unique<GrpcListening>(std::move(channels), std::move(loops), options,
                                       std::move(unary), std::move(watched), std::move(accept));
-  if (absl::Status status = listening->start(at, services); !status.ok()) return status;
+  if (absl::Status status = listening->start(at); !status.ok()) return status;
   return listening;
 }
 

@@ -1,4 +1,4 @@
-// A gRPC server for streams of the transport's channels, unary calls and generated services.
+// A gRPC server for streams of the transport's channels, unary calls and watches.
 
 #pragma once
 
@@ -32,9 +32,11 @@ struct WatchedMethod {
 };
 using WatchedMethods = std::map<std::string, WatchedMethod>;
 
-absl::StatusOr<std::unique_ptr<Listening>> listen_grpc(
-    const Endpoint& at, std::vector<Channel> channels, std::vector<Executor*> loops,
-    const GrpcOptions& options, UnaryServices unary, WatchedMethods watched,
-    std::vector<grpc::Service*> services, Transport::Accept accept);
+absl::StatusOr<std::unique_ptr<Listening>> listen_grpc(const Endpoint& at,
+                                                       std::vector<Channel> channels,
+                                                       std::vector<Executor*> loops,
+                                                       const GrpcOptions& options,
+                                                       UnaryServices unary, WatchedMethods watched,
+                                                       Transport::Accept accept);
 
 }  // namespace barnabas

@@ -29,8 +29,7 @@ class Attempt final : public std::enable_shared_from_this<Attempt>, EventLoop::W
   void next() {
     while (!addresses_.empty()) {
       if (watch_ != nullptr) loop_.unwatch(std::exchange(watch_, nullptr));
-      bool connected = false;
-      socket_ = start_connecting(addresses_.back(), connected);
+      socket_ = start_connecting(addresses_.back());
       addresses_.pop_back();
       if (socket_.ok()) {
         watch_ = loop_.watch(socket_.get(), *this);
@@ -46,10 +45,7 @@ class Attempt final : public std::enable_shared_from_this<Attempt>, EventLoop::W
 
   void ready(uint32_t) override {
     const auto self = shared_from_this();
-    int error = 0;
-    socklen_t size = sizeof error;
-    ::getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size);
-    if (error == 0 && connected_to_itself(socket_.get())) error = ECONNREFUSED;
+    const int error = connect_error(socket_.get());
     // A reset: the listener took the connection, and then closed.
     if (error == 0 || error == ECONNRESET) return finish(Probe::kAccepted);
     if (error != ECONNREFUSED) return finish(Probe::kUnknown);

@@ -40,14 +40,11 @@ size_t bytes_in_kernel(int socket, unsigned queue) {
 
 }  // namespace
 
-Fd start_connecting(const SocketAddress& address, bool& connected) {
-  connected = false;
+Fd start_connecting(const SocketAddress& address) {
   Fd socket(::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!socket.ok()) return socket;
   set_socket_options(socket.get());
-  if (::connect(socket.get(), address.get(), address.size) == 0) {
-    connected = true;
-  } else if (errno != EINPROGRESS) {
+  if (::connect(socket.get(), address.get(), address.size) != 0 && errno != EINPROGRESS) {
     const int error = errno;
     socket.reset();
     errno = error;
@@ -59,9 +56,15 @@ Close meaning_of_connect_error(int error) {
   return error == ECONNREFUSED ? Close::kRefused : Close::kTimeout;
 }
 
-bool connected_to_itself(int socket) {
+int connect_error(int socket) {
+  int error = 0;
+  socklen_t size = sizeof error;
+  ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size);
+  if (error != 0) return error;
   const SocketAddress here = local_address(socket), there = peer_address(socket);
-  return here.size == there.size && ::memcmp(&here.storage, &there.storage, here.size) == 0;
+  const bool same =
+      here.size == there.size && ::memcmp(&here.storage, &there.storage, here.size) == 0;
+  return same ? ECONNREFUSED : 0;
 }
 
 TcpLink::TcpLink(EventLoop& loop, const TcpOptions& options, AcceptedSocket accepted)
@@ -132,8 +135,7 @@ void TcpLink::connect_next() {
                                  link.connect_next();
                                }));
   while (!addresses_.empty()) {
-    bool connected = false;
-    socket_ = start_connecting(addresses_.front(), connected);
+    socket_ = start_connecting(addresses_.front());
     addresses_.erase(addresses_.begin());
     if (socket_.ok()) {
       // Connected already or not: the first "writable" is the news.
@@ -146,10 +148,7 @@ void TcpLink::connect_next() {
 }
 
 void TcpLink::connect_ready() {
-  int error = 0;
-  socklen_t size = sizeof error;
-  ::getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size);
-  if (error == 0 && connected_to_itself(socket_.get())) error = ECONNREFUSED;
+  const int error = connect_error(socket_.get());
   if (error != 0) {
     last_failure_ = meaning_of_connect_error(error);
     if (!addresses_.empty()) return connect_next();

@@ -136,11 +136,11 @@ class TcpLink final : public Link, private EventLoop::Watcher {
 };
 
 // A non-blocking TCP socket on its way to `address`. Not ok(): errno says why.
-Fd start_connecting(const SocketAddress& address, bool& connected);
+Fd start_connecting(const SocketAddress& address);
 // What a failed connect() means to a peer that only wants to know whether someone listens.
 Close meaning_of_connect_error(int error);
-// Connecting to a free port of the local range can meet itself: the kernel then opens a
-// connection from the socket to itself, although nobody listens.
-bool connected_to_itself(int socket);
+// The errno of a finished connect(), or 0. A connection to a free port of the local range can meet
+// itself although no process listens; that counts as ECONNREFUSED.
+int connect_error(int socket);
 
 }  // namespace barnabas
