@@ -287,35 +287,30 @@ absl::StatusOr<FormationBody> introduction_of(const pb::Introduction& said) {
   return FormationBody(std::move(introduction));
 }
 
-absl::Status take_body(pb::Frame& in, Frame& out) {
+absl::StatusOr<FrameBody> body_of(pb::Frame& in) {
   switch (in.body_case()) {
     case pb::Frame::kPreVoteRequest: {
       ASSIGN_OR_RETURN(const EntryId last, id_of(in.pre_vote_request().last()));
-      out.body = Body(PreVoteRequest{Term{in.pre_vote_request().campaign()}, last});
-      break;
+      return Body(PreVoteRequest{Term{in.pre_vote_request().campaign()}, last});
     }
     case pb::Frame::kPreVoteReply: {
       const pb::PreVoteReply& reply = in.pre_vote_reply();
       ASSIGN_OR_RETURN(RememberedVoters remembered, remembered_of(reply));
-      out.body = Body(PreVoteReply{Term{reply.campaign()}, reply.granted(), reply.conditional(),
-                                   std::move(remembered)});
-      break;
+      return Body(PreVoteReply{Term{reply.campaign()}, reply.granted(), reply.conditional(),
+                               std::move(remembered)});
     }
     case pb::Frame::kVoteRequest: {
       ASSIGN_OR_RETURN(const EntryId last, id_of(in.vote_request().last()));
-      out.body = Body(VoteRequest{last, in.vote_request().transfer()});
-      break;
+      return Body(VoteRequest{last, in.vote_request().transfer()});
     }
     case pb::Frame::kVoteReply: {
       const pb::VoteReply& reply = in.vote_reply();
       ASSIGN_OR_RETURN(RememberedVoters remembered, remembered_of(reply));
-      out.body = Body(VoteReply{reply.granted(), reply.conditional(), std::move(remembered)});
-      break;
+      return Body(VoteReply{reply.granted(), reply.conditional(), std::move(remembered)});
     }
     case pb::Frame::kAppendRequest: {
       ASSIGN_OR_RETURN(AppendRequest request, append_of(*in.mutable_append_request()));
-      out.body = Body(std::move(request));
-      break;
+      return Body(std::move(request));
     }
     case pb::Frame::kAppendReply: {
       AppendReply reply;
@@ -323,76 +318,60 @@ absl::Status take_body(pb::Frame& in, Frame& out) {
       ASSIGN_OR_RETURN(reply.match, index_of(in.append_reply().match()));
       ASSIGN_OR_RETURN(reply.refused, index_of(in.append_reply().refused()));
       ASSIGN_OR_RETURN(reply.hint, id_of(in.append_reply().hint()));
-      out.body = Body(reply);
-      break;
+      return Body(reply);
     }
     case pb::Frame::kHeartbeat: {
       ASSIGN_OR_RETURN(const LogIndex commit, index_of(in.heartbeat().commit()));
-      out.body = Body(Heartbeat{commit, in.heartbeat().round(), in.heartbeat().receiver_boot()});
-      break;
+      return Body(Heartbeat{commit, in.heartbeat().round(), in.heartbeat().receiver_boot()});
     }
     case pb::Frame::kHeartbeatReply: {
       ASSIGN_OR_RETURN(const LogIndex match, index_of(in.heartbeat_reply().match()));
-      out.body = Body(HeartbeatReply{in.heartbeat_reply().round(), match});
-      break;
+      return Body(HeartbeatReply{in.heartbeat_reply().round(), match});
     }
     case pb::Frame::kSnapshotOffer: {
       ASSIGN_OR_RETURN(SnapshotOffer offer, offer_of(in.snapshot_offer()));
-      out.body = Body(std::move(offer));
-      break;
+      return Body(std::move(offer));
     }
     case pb::Frame::kTimeoutNow:
-      out.body = Body(TimeoutNow{});
-      break;
+      return Body(TimeoutNow{});
     case pb::Frame::kSnapshotChunkRequest: {
       ASSIGN_OR_RETURN(const EntryId last, id_of(in.snapshot_chunk_request().last()));
-      out.body = TransferBody(SnapshotChunkRequest{last, in.snapshot_chunk_request().position()});
-      break;
+      return TransferBody(SnapshotChunkRequest{last, in.snapshot_chunk_request().position()});
     }
     case pb::Frame::kSnapshotChunk: {
       pb::SnapshotChunk* chunk = in.mutable_snapshot_chunk();
       ASSIGN_OR_RETURN(const EntryId last, id_of(chunk->last()));
-      out.body = TransferBody(SnapshotChunk{
+      return TransferBody(SnapshotChunk{
           last, chunk->position(), Buffer::own(std::move(*chunk->mutable_bytes())), chunk->gone()});
-      break;
     }
     case pb::Frame::kStateWanted: {
       ASSIGN_OR_RETURN(const LogIndex at_least, index_of(in.state_wanted().at_least()));
-      out.body = TransferBody(StateWanted{at_least});
-      break;
+      return TransferBody(StateWanted{at_least});
     }
     case pb::Frame::kStateFound: {
       ASSIGN_OR_RETURN(SnapshotOffer offer, offer_of(in.state_found().snapshot()));
-      out.body = TransferBody(StateFound{std::move(offer)});
-      break;
+      return TransferBody(StateFound{std::move(offer)});
     }
-    case pb::Frame::kIntroduction: {
-      ASSIGN_OR_RETURN(out.body, introduction_of(in.introduction()));
-      break;
-    }
+    case pb::Frame::kIntroduction:
+      return introduction_of(in.introduction());
     case pb::Frame::kFormationPrepare: {
       ASSIGN_OR_RETURN(auto founding, founding_of(in.formation_prepare().formation()));
-      out.body = FormationBody(FormationPrepare{std::move(founding)});
-      break;
+      return FormationBody(FormationPrepare{std::move(founding)});
     }
     case pb::Frame::kFormationPrepared: {
       ASSIGN_OR_RETURN(auto founding, founding_of(in.formation_prepared().formation()));
-      out.body = FormationBody(FormationPrepared{std::move(founding)});
-      break;
+      return FormationBody(FormationPrepared{std::move(founding)});
     }
     case pb::Frame::kFormationFinal: {
       ASSIGN_OR_RETURN(auto founding, founding_of(in.formation_final().formation()));
-      out.body = FormationBody(FormationFinal{std::move(founding)});
-      break;
+      return FormationBody(FormationFinal{std::move(founding)});
     }
-    case pb::Frame::kRecollection: {
-      ASSIGN_OR_RETURN(out.body, recollection_of(in.recollection()));
-      break;
-    }
+    case pb::Frame::kRecollection:
+      return recollection_of(in.recollection());
     case pb::Frame::BODY_NOT_SET:
       break;
   }
-  return absl::OkStatus();
+  return FrameBody();
 }
 
 }  // namespace
@@ -444,7 +423,7 @@ absl::StatusOr<Frame> decode(std::string_view bytes) {
     ASSIGN_OR_RETURN(const Recollection remembered, recollection_of(said.remembered()));
     out.acquaintances.push_back({voter, remembered});
   }
-  RETURN_IF_ERROR(take_body(in, out));
+  ASSIGN_OR_RETURN(out.body, body_of(in));
   return out;
 }
 

@@ -50,10 +50,12 @@ struct FrameHead {
   uint64_t session = 0;
 };
 
+// monostate: a message type unknown to this version.
+using FrameBody = std::variant<std::monostate, Body, TransferBody, FormationBody, Recollection>;
+
 struct Frame {
   FrameHead head;
-  std::variant<std::monostate, Body, TransferBody, FormationBody, Recollection>
-      body;  // monostate: a message type unknown to this version
+  FrameBody body;
   std::vector<Acquaintance> acquaintances;
 };
 
