@@ -9,14 +9,10 @@
 
 namespace barnabas::metadata {
 
-namespace {
-
 void add_brokers(const std::vector<BrokerId>& from, google::protobuf::RepeatedField<int32_t>* to) {
   to->Reserve(static_cast<int>(from.size()));
   for (BrokerId broker : from) to->Add(broker.value());
 }
-
-}  // namespace
 
 Uuid uuid_of(std::string_view bytes) {
   std::array<uint8_t, 16> id{};

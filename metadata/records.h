@@ -32,6 +32,7 @@ BrokerImage broker_of(const proto::RegisterBroker& record, LogIndex index);
 proto::Durability to_proto(Durability durability);
 Durability from_proto(proto::Durability durability);
 
+void add_brokers(const std::vector<BrokerId>& from, google::protobuf::RepeatedField<int32_t>* to);
 void set_brokers(const std::vector<BrokerId>& from, proto::BrokerList* to);
 std::vector<BrokerId> brokers_of(const google::protobuf::RepeatedField<int32_t>& ids);
 

@@ -10,6 +10,7 @@
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
+#include "metadata/records.h"
 #include "metadata/recovery.h"
 
 namespace barnabas::controller {
@@ -21,10 +22,6 @@ using metadata::ResourceType;
 using metadata::TopicImage;
 
 namespace {
-
-void add_all(const std::vector<BrokerId>& from, google::protobuf::RepeatedField<int32_t>* to) {
-  for (BrokerId broker : from) to->Add(broker.value());
-}
 
 void add_entries(const metadata::ConfigMap* values,
                  google::protobuf::RepeatedPtrField<proto::ConfigEntry>* to) {
@@ -45,12 +42,12 @@ void describe_partition(const PartitionImage& partition, size_t index, proto::Pa
   view->set_leader(partition.leader.value());
   view->set_leader_epoch(partition.leader_epoch.value());
   view->set_partition_epoch(partition.partition_epoch.value());
-  add_all(partition.replicas, view->mutable_replicas());
-  add_all(partition.in_sync, view->mutable_in_sync());
-  add_all(partition.eligible, view->mutable_eligible());
-  add_all(partition.adding, view->mutable_adding());
-  add_all(partition.removing, view->mutable_removing());
-  add_all(partition.unconfirmed, view->mutable_unconfirmed());
+  metadata::add_brokers(partition.replicas, view->mutable_replicas());
+  metadata::add_brokers(partition.in_sync, view->mutable_in_sync());
+  metadata::add_brokers(partition.eligible, view->mutable_eligible());
+  metadata::add_brokers(partition.adding, view->mutable_adding());
+  metadata::add_brokers(partition.removing, view->mutable_removing());
+  metadata::add_brokers(partition.unconfirmed, view->mutable_unconfirmed());
   view->set_lineage(partition.lineage.value());
   view->set_durability(partition.durability == metadata::Durability::kDurable ? "durable"
                                                                               : "replicated");
@@ -143,8 +140,7 @@ proto::DescribeTopicsAnswer describe_topics(const Image& image,
     if (const TopicImage* topic = image.topic_by_name(name)) {
       describe_topic(image, *topic, request.partitions(), view);
     } else {
-      set_error(view->mutable_error(), ErrorCode::kUnknownTopicOrPartition,
-                absl::StrCat("Topic '", name, "' does not exist."));
+      set_error(view->mutable_error(), unknown_topic(name));
     }
   }
   return answer;
@@ -173,8 +169,7 @@ proto::DescribeConfigsAnswer describe_configs(const Image& image,
       set_error(resource->mutable_error(), ErrorCode::kInvalidRequest,
                 absl::StrCat("Unknown resource type ", asked.type(), "."));
     } else if (topic && image.topic_by_name(asked.name()) == nullptr) {
-      set_error(resource->mutable_error(), ErrorCode::kUnknownTopicOrPartition,
-                absl::StrCat("Topic '", asked.name(), "' does not exist."));
+      set_error(resource->mutable_error(), unknown_topic(asked.name()));
     } else {
       add_entries(image.configs(static_cast<ResourceType>(asked.type()), asked.name()),
                   resource->mutable_entries());

@@ -51,16 +51,14 @@ absl::StatusOr<QuorumChange> change_of(const proto::AdminRequest& request) {
   return change;
 }
 
-bool goes(const QuorumChange& change, const ProgressView& voter) {
+bool removes(const QuorumChange& change, const ProgressView& voter) {
   return voter.id == *change.id && change.directory.value_or(voter.directory) == voter.directory;
 }
 
 std::vector<const ProgressView*> rest_after(const QuorumChange& change,
                                             const raft::Status& status) {
-  std::vector<const ProgressView*> rest;
-  for (const ProgressView* voter : voters_of(status)) {
-    if (!goes(change, *voter)) rest.push_back(voter);
-  }
+  std::vector<const ProgressView*> rest = voters_of(status);
+  std::erase_if(rest, [&](const ProgressView* voter) { return removes(change, *voter); });
   return rest;
 }
 
@@ -69,7 +67,7 @@ Failure check_removal(const QuorumChange& change, const raft::Status& status) {
   const size_t before = voters_of(status).size();
   std::vector<std::string> directories;
   for (const ProgressView* voter : voters_of(status)) {
-    if (goes(change, *voter)) directories.push_back(voter->directory.text());
+    if (removes(change, *voter)) directories.push_back(voter->directory.text());
   }
   if (rest.size() == before) {
     return {ErrorCode::kVoterNotFound,
@@ -115,6 +113,26 @@ Failure check_majority(const QuorumChange& change, const raft::Status& status, C
           absl::StrCat("Of the ", rest.size(), " that would be left ", majority,
                        " have to run, and only ", live, live == 1 ? " is" : " are",
                        " heard from; silent: ", absl::StrJoin(silent, ", "), ".")};
+}
+
+ErrorCode refusal_code(const QuorumChange& change, const absl::Status& outcome) {
+  switch (outcome.code()) {
+    case absl::StatusCode::kUnavailable:
+      return ErrorCode::kNotController;
+    case absl::StatusCode::kNotFound:
+      return change.kind == QuorumChange::Kind::kAdd ? ErrorCode::kUnknownControllerId
+                                                     : ErrorCode::kVoterNotFound;
+    case absl::StatusCode::kAlreadyExists:
+      return ErrorCode::kDuplicateVoter;
+    case absl::StatusCode::kFailedPrecondition:
+      return ErrorCode::kPolicyViolation;
+    case absl::StatusCode::kDeadlineExceeded:
+      return ErrorCode::kRequestTimedOut;
+    case absl::StatusCode::kUnimplemented:
+      return ErrorCode::kUnsupportedVersion;
+    default:
+      return ErrorCode::kUnknownServerError;
+  }
 }
 
 }  // namespace
@@ -261,42 +279,17 @@ AdminAnswer QuorumChanges::going_on() const {
 AdminAnswer QuorumChanges::answer_of(const QuorumChange& change,
                                      const absl::Status& outcome) const {
   AdminAnswer answer;
-  const auto refuse = [&](ErrorCode code) {
-    set_error(answer.mutable_error(), code, std::string(outcome.message()));
-  };
-  switch (outcome.code()) {
-    case absl::StatusCode::kOk: {
-      const raft::Status status = node_->status();
-      QuorumChangeAnswer& done = *answer.mutable_quorum_change();
-      done.set_leader(status.leader.value_or(ControllerId{-1}).value());
-      for (const ProgressView* voter : voters_of(status)) done.add_voters(voter->id.value());
-      done.set_configuration_index(status.configuration_index.value());
-      break;
-    }
-    case absl::StatusCode::kAborted:
-      answer.mutable_quorum_change()->set_state(QuorumChangeAnswer::UNKNOWN);
-      break;
-    case absl::StatusCode::kUnavailable:
-      refuse(ErrorCode::kNotController);
-      break;
-    case absl::StatusCode::kNotFound:
-      refuse(change.kind == QuorumChange::Kind::kAdd ? ErrorCode::kUnknownControllerId
-                                                     : ErrorCode::kVoterNotFound);
-      break;
-    case absl::StatusCode::kAlreadyExists:
-      refuse(ErrorCode::kDuplicateVoter);
-      break;
-    case absl::StatusCode::kFailedPrecondition:
-      refuse(ErrorCode::kPolicyViolation);
-      break;
-    case absl::StatusCode::kDeadlineExceeded:
-      refuse(ErrorCode::kRequestTimedOut);
-      break;
-    case absl::StatusCode::kUnimplemented:
-      refuse(ErrorCode::kUnsupportedVersion);
-      break;
-    default:
-      refuse(ErrorCode::kUnknownServerError);
+  if (outcome.ok()) {
+    const raft::Status status = node_->status();
+    QuorumChangeAnswer& done = *answer.mutable_quorum_change();
+    done.set_leader(status.leader.value_or(ControllerId{-1}).value());
+    for (const ProgressView* voter : voters_of(status)) done.add_voters(voter->id.value());
+    done.set_configuration_index(status.configuration_index.value());
+  } else if (absl::IsAborted(outcome)) {
+    answer.mutable_quorum_change()->set_state(QuorumChangeAnswer::UNKNOWN);
+  } else {
+    set_error(answer.mutable_error(), refusal_code(change, outcome),
+              std::string(outcome.message()));
   }
   return answer;
 }

@@ -61,10 +61,8 @@ class QuotaChanges {
     }
     for (const proto::QuotaValue& quota : change.values()) {
       if (!quota.has_value() && !stored.contains(quota.key())) continue;
-      proto::Config& record = *decision_.add_records()->mutable_config();
-      record.set_type(proto::RESOURCE_CLIENT_QUOTA);
-      record.set_name(name);
-      record.set_key(quota.key());
+      proto::Config& record =
+          add_config(decision_, proto::RESOURCE_CLIENT_QUOTA, name, quota.key());
       if (quota.has_value()) record.set_value(absl::StrFormat("%.17g", quota.value()));
     }
     return {};

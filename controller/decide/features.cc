@@ -32,15 +32,14 @@ proto::Decision decide_bootstrap(const metadata::Image& image,
   level->set_level(initial);
   // The first level has no published files, only cluster-wide defaults.
   const bool has_files = initial >= static_cast<int32_t>(metadata::Level::kBrokerReports);
-  const auto add = [&](const char* file, const std::string& key, const std::string& value) {
-    proto::Config* config = decision.add_records()->mutable_config();
-    config->set_type(has_files ? proto::RESOURCE_BROKER_FILE : proto::RESOURCE_BROKER);
-    config->set_name(has_files ? file : "");
-    config->set_key(key);
-    config->set_value(value);
-  };
-  if (has_files) add(metadata::kCreatedWithFiles, kMetadataVersion, std::to_string(initial));
-  for (const auto& [key, value] : broker_defaults) add(metadata::kControllerFile, key, value);
+  const auto type = has_files ? proto::RESOURCE_BROKER_FILE : proto::RESOURCE_BROKER;
+  if (has_files) {
+    add_config(decision, type, metadata::kCreatedWithFiles, kMetadataVersion)
+        .set_value(std::to_string(initial));
+  }
+  for (const auto& [key, value] : broker_defaults) {
+    add_config(decision, type, has_files ? metadata::kControllerFile : "", key).set_value(value);
+  }
   return decision;
 }
 

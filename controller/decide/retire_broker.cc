@@ -13,11 +13,6 @@ using metadata::TopicPartition;
 
 namespace {
 
-Failure unknown(BrokerId id) {
-  return {ErrorCode::kBrokerIdNotRegistered,
-          absl::StrCat("Broker ", id.value(), " is not registered.")};
-}
-
 // How many partitions the broker leads once the decision is applied.
 int32_t leads_after(const Image& image, BrokerId id, const proto::Decision& decision) {
   int32_t leads = 0;
@@ -41,7 +36,7 @@ DecidedOrRefused<proto::DrainBrokerAnswer> decide_drain_broker(
   const BrokerId id{command.broker()};
   const BrokerImage* broker = image.broker(id);
   if (broker == nullptr) {
-    out.failure = unknown(id);
+    out.failure = unknown_broker(id.value());
     return out;
   }
   const bool drain = !command.undo();
@@ -76,7 +71,7 @@ DecidedOrRefused<proto::UnregisterBrokerAnswer> decide_unregister_broker(
   const BrokerId id{command.broker()};
   const BrokerImage* broker = image.broker(id);
   if (broker == nullptr) {
-    out.failure = unknown(id);
+    out.failure = unknown_broker(id.value());
     return out;
   }
   if (!broker->fenced || broker->returning) {
@@ -103,10 +98,7 @@ Failure add_unregistration(const Image& image, const BrokerImage& broker,
   }
   if (const metadata::ConfigMap* own = image.configs(metadata::ResourceType::kBroker, name)) {
     for (const auto& [key, value] : *own) {
-      proto::Config* config = decision.add_records()->mutable_config();
-      config->set_type(proto::RESOURCE_BROKER);
-      config->set_name(name);
-      config->set_key(key);
+      add_config(decision, proto::RESOURCE_BROKER, name, key);
     }
   }
   proto::UnregisterBroker* record = decision.add_records()->mutable_unregister_broker();

@@ -39,8 +39,7 @@ Failure find_brokers(const Image& image, const proto::DecommissionBrokersRequest
               absl::StrCat("Broker ", number, " was unregistered while it had replicas. ",
                            "Run `barnabas balance` to replace them.")};
     } else if (!metadata::was_retired(image, id)) {
-      return {ErrorCode::kBrokerIdNotRegistered,
-              absl::StrCat("Broker ", number, " is not registered.")};
+      return unknown_broker(number);
     } else if (request.cancel()) {
       return {ErrorCode::kBrokerIdNotRegistered,
               absl::StrCat("Broker ", number, " has already been decommissioned.")};
@@ -186,11 +185,9 @@ proto::Decision decide_retirement(const Image& image, BrokerId id) {
     return {};
   }
   for (const Uuid& directory : broker->directories) {
-    proto::Config& record = *decision.add_records()->mutable_config();
-    record.set_type(proto::RESOURCE_RETIRED_BROKER);
-    record.set_name(std::to_string(id.value()));
-    record.set_key(directory.text());
-    record.set_value("");
+    add_config(decision, proto::RESOURCE_RETIRED_BROKER, std::to_string(id.value()),
+               directory.text())
+        .set_value("");
   }
   return decision;
 }

@@ -231,11 +231,7 @@ class ResumePlanner {
       topic.set_name(reported.name);
       topic.set_id(id.bytes());
       for (const auto& [key, value] : configs) {
-        proto::Config& config = *decision_.add_records()->mutable_config();
-        config.set_type(proto::RESOURCE_TOPIC);
-        config.set_name(reported.name);
-        config.set_key(key);
-        config.set_value(value);
+        add_config(decision_, proto::RESOURCE_TOPIC, reported.name, key).set_value(value);
       }
     }
     const auto settings =
@@ -458,11 +454,9 @@ DecidedOrRefused<proto::ResumeClusterAnswer> decide_resume(
   out.answer.clear_topics();  // this response is committed with the records, so it must be small
   out.answer.set_done(complete);
   if (!complete) return out;
-  proto::Config& state = *out.decision.add_records()->mutable_config();
-  state.set_type(proto::RESOURCE_BROKER_FILE);
-  state.set_name(metadata::kRecoveryResource);
-  state.set_key(metadata::kRecoveryStateKey);
-  state.set_value(metadata::kRecoveryDone);
+  add_config(out.decision, proto::RESOURCE_BROKER_FILE, metadata::kRecoveryResource,
+             metadata::kRecoveryStateKey)
+      .set_value(metadata::kRecoveryDone);
   return out;
 }
 

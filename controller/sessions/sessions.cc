@@ -37,6 +37,10 @@ struct Sessions::Session final : public LinkSink {
     owner.push(*this);
   }
   void closed(Close why) override { owner.closed(id, why); }
+  void close() {
+    closing = true;
+    link->close();
+  }
 
   Sessions& owner;
   const SessionId id;
@@ -85,13 +89,12 @@ void Sessions::send(Session& session, const ControllerMessage& message) {
   session.link->send({Buffer::own(message.SerializeAsString())});
 }
 
-void Sessions::turn_away(Session& session) {
+void Sessions::redirect(Session& session) {
   if (session.closing) return;
   ControllerMessage message;
   *message.mutable_not_active()->mutable_leader() = admin_.leader_hint();
   send(session, message);
-  session.closing = true;
-  session.link->close();
+  session.close();
 }
 
 void Sessions::refuse(Session& session, const Failure& failure, bool final) {
@@ -104,8 +107,7 @@ void Sessions::refuse(Session& session, const Failure& failure, bool final) {
   // A finalized level is never lowered, so a broker that lacks it has nothing to wait for.
   message.mutable_refused()->set_final(final || failure.code == ErrorCode::kUnsupportedVersion);
   send(session, message);
-  session.closing = true;
-  session.link->close();
+  session.close();
 }
 
 void Sessions::closed(SessionId id, Close why) {
@@ -125,7 +127,7 @@ void Sessions::closed(SessionId id, Close why) {
 
 void Sessions::passive() {
   joined_.clear();
-  for (const auto& [id, session] : sessions_) turn_away(*session);
+  for (const auto& [id, session] : sessions_) redirect(*session);
 }
 
 bool Sessions::authorize(Session& session) {
@@ -148,18 +150,16 @@ bool Sessions::authorize(Session& session) {
 
 void Sessions::receive(Session& session, const Buffer& frame) {
   if (session.closing) return;
-  if (!ledger_.is_active()) return turn_away(session);
+  if (!ledger_.is_active()) return redirect(session);
   BrokerMessage message;
   if (!message.ParseFromArray(frame.data(), static_cast<int>(frame.size()))) {
     LOG(WARNING) << session.link->peer() << " sent what is no message of a broker";
-    session.closing = true;
-    return session.link->close();
+    return session.close();
   }
   const bool opening = message.has_register_() || message.has_attach();
   if (opening == (session.who || session.waiting)) {
     LOG(WARNING) << session.link->peer() << " sent a message out of order";
-    session.closing = true;
-    return session.link->close();
+    return session.close();
   }
   if (opening) {
     if (!authorize(session)) return;
@@ -208,8 +208,7 @@ void Sessions::register_broker(Session& session, proto::Register command) {
     *message.mutable_refused() =
         take_report(ledger_.committed(), brokers_.cluster_id(), std::move(command), inventories);
     send(session, message);
-    session.closing = true;
-    return session.link->close();
+    return session.close();
   }
   inventories.clear();
   const BrokerId broker{command.broker()};
@@ -218,7 +217,7 @@ void Sessions::register_broker(Session& session, proto::Register command) {
         Session* found = find(id);
         if (found == nullptr) return;
         found->waiting = false;
-        if (!outcome) return turn_away(*found);
+        if (!outcome) return redirect(*found);
         if (outcome->failure.failed()) return refuse(*found, outcome->failure, outcome->final);
         join(*found, {broker, outcome->epoch});
       });
@@ -241,9 +240,7 @@ void Sessions::attach(Session& session, const proto::Attach& command) {
   }
   const metadata::BrokerImage* broker = ledger_.committed().broker(BrokerId{command.broker()});
   if (broker == nullptr) {
-    return refuse(session,
-                  {ErrorCode::kBrokerIdNotRegistered,
-                   absl::StrCat("Broker ", command.broker(), " is not registered.")},
+    return refuse(session, unknown_broker(command.broker()),
                   /*final=*/false);
   }
   if (broker->epoch.value() != command.epoch() ||
@@ -270,11 +267,9 @@ void Sessions::join(Session& session, Incarnation who) {
       } else if (loop_.now() - old->joined < kDuplicateLinkWindow) {
         // Brokers dial all controller addresses at once, and two may lead here. Keep the older
         // link: the broker drops the newer one, and would start again if both were closed.
-        session.closing = true;
-        return session.link->close();
+        return session.close();
       } else {
-        old->closing = true;
-        old->link->close();
+        old->close();
       }
     }
   }
@@ -337,30 +332,28 @@ void Sessions::notify_stoppable_brokers() {
   }
 }
 
+void Sessions::commit_and_send(SessionId id, const proto::Decision& decision,
+                               ControllerMessage response) {
+  ledger_.commit(decision, [this, id, response = std::move(response)](Fate fate) {
+    Session* found = find(id);
+    if (found == nullptr) return;
+    if (fate != Fate::kCommitted) return redirect(*found);
+    send(*found, response);
+  });
+}
+
 void Sessions::alter_partitions(Session& session, const proto::AlterPartitions& command) {
   auto decided = decide_alter_partitions(ledger_.working(), session.who->broker, command, limits_);
-  ledger_.commit(decided.decision,
-                 [this, id = session.id, answer = std::move(decided.answer)](Fate fate) mutable {
-                   Session* found = find(id);
-                   if (found == nullptr) return;
-                   if (fate != Fate::kCommitted) return turn_away(*found);
-                   ControllerMessage message;
-                   *message.mutable_alter_partitions() = std::move(answer);
-                   send(*found, message);
-                 });
+  ControllerMessage response;
+  *response.mutable_alter_partitions() = std::move(decided.answer);
+  commit_and_send(session.id, decided.decision, std::move(response));
 }
 
 void Sessions::allocate_producer_ids(Session& session, const proto::AllocateProducerIds& command) {
   auto decided = decide_producer_ids(ledger_.working(), session.who->broker, command, limits_);
-  ledger_.commit(decided.decision,
-                 [this, id = session.id, answer = std::move(decided.answer)](Fate fate) mutable {
-                   Session* found = find(id);
-                   if (found == nullptr) return;
-                   if (fate != Fate::kCommitted) return turn_away(*found);
-                   ControllerMessage message;
-                   *message.mutable_allocate_producer_ids() = std::move(answer);
-                   send(*found, message);
-                 });
+  ControllerMessage response;
+  *response.mutable_allocate_producer_ids() = std::move(decided.answer);
+  commit_and_send(session.id, decided.decision, std::move(response));
 }
 
 void Sessions::forward_admin(Session& session, const proto::ForwardedAdmin& command) {
@@ -379,7 +372,7 @@ void Sessions::forward_admin(Session& session, const proto::ForwardedAdmin& comm
     // with the same client and sequence. An AddVoter timeout is a known outcome: it was not added.
     const auto code = static_cast<ErrorCode>(answer.error().code());
     if ((code == ErrorCode::kRequestTimedOut && !adds_voter) || code == ErrorCode::kNotController) {
-      return turn_away(*found);
+      return redirect(*found);
     }
     fit_answer(answer);
     ControllerMessage message;

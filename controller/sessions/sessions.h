@@ -61,8 +61,10 @@ class Sessions {
   void push(Session& session);
   FeedCursor::Snapshot snapshot();
   void send(Session& session, const proto::ControllerMessage& message);
+  void commit_and_send(SessionId id, const proto::Decision& decision,
+                       proto::ControllerMessage response);
   void refuse(Session& session, const Failure& failure, bool final);
-  void turn_away(Session& session);
+  void redirect(Session& session);  // names the active controller, and closes
   void closed(SessionId id, Close why);
   Session* find(SessionId id);
 

@@ -53,4 +53,23 @@ inline void set_error(proto::Error* error, const Failure& failure) {
   set_error(error, failure.code, failure.message);
 }
 
+inline Failure unknown_topic(const std::string& name) {
+  return {ErrorCode::kUnknownTopicOrPartition, "Topic '" + name + "' does not exist."};
+}
+
+inline Failure unknown_broker(int32_t id) {
+  return {ErrorCode::kBrokerIdNotRegistered,
+          "Broker " + std::to_string(id) + " is not registered."};
+}
+
+// The record deletes the key unless the caller sets a value.
+inline proto::Config& add_config(proto::Decision& decision, proto::ResourceType type,
+                                 const std::string& name, const std::string& key) {
+  proto::Config& record = *decision.add_records()->mutable_config();
+  record.set_type(type);
+  record.set_name(name);
+  record.set_key(key);
+  return record;
+}
+
 }  // namespace barnabas::controller

@@ -34,9 +34,7 @@ namespace {
 using Resource = std::pair<ResourceType, std::string>;
 
 const ConfigMap& current(const Image& image, const Resource& resource) {
-  static const ConfigMap kNone;
-  const ConfigMap* found = image.configs(resource.first, resource.second);
-  return found == nullptr ? kNone : *found;
+  return metadata::configs_of(image.all_configs(), resource.first, resource.second);
 }
 
 bool is_one_broker(const Resource& resource) {
@@ -84,14 +82,13 @@ Failure check_broker_name(const Image& image, const std::string& name) {
             absl::StrCat("A broker is named by its number, not by '", name.substr(0, 80), "'.")};
   }
   if (image.broker(BrokerId{id}) != nullptr) return {};
-  return {ErrorCode::kBrokerIdNotRegistered, absl::StrCat("Broker ", id, " is not registered.")};
+  return unknown_broker(id);
 }
 
 Failure check_resource(const Image& image, const proto::ConfigResource& asked) {
   if (asked.type() == static_cast<int32_t>(ResourceType::kTopic)) {
     if (image.topic_by_name(asked.name()) != nullptr) return {};
-    return {ErrorCode::kUnknownTopicOrPartition,
-            absl::StrCat("Topic '", asked.name(), "' does not exist.")};
+    return unknown_topic(asked.name());
   }
   if (asked.type() == static_cast<int32_t>(ResourceType::kBroker)) {
     return check_broker_name(image, asked.name());
@@ -155,18 +152,12 @@ Failure apply(const Image& image, const proto::ConfigResource& asked, bool repla
     } else if (Failure failure = change_list(*key, change, values); failure.failed()) {
       return failure;
     }
-    if (const absl::Status status = metadata::check_discard_allowed(image, change.key());
-        !status.ok()) {
-      return {ErrorCode::kInvalidConfig, std::string(status.message())};
+    absl::Status allowed = metadata::check_discard_allowed(image, change.key());
+    if (resource.first != ResourceType::kBrokerFile) {
+      allowed.Update(metadata::check_move_key_allowed(image, change.key()));
+      allowed.Update(metadata::check_group_feature_key_allowed(image, change.key()));
     }
-    if (const absl::Status status = metadata::check_move_key_allowed(image, change.key());
-        !status.ok() && resource.first != ResourceType::kBrokerFile) {
-      return {ErrorCode::kInvalidConfig, std::string(status.message())};
-    }
-    if (const absl::Status status = metadata::check_group_feature_key_allowed(image, change.key());
-        !status.ok() && resource.first != ResourceType::kBrokerFile) {
-      return {ErrorCode::kInvalidConfig, std::string(status.message())};
-    }
+    if (!allowed.ok()) return {ErrorCode::kInvalidConfig, std::string(allowed.message())};
     std::string& value = values[change.key()];
     Failure failure = check(resource, change.key(), value);
     if (!failure.failed() && change.key() == metadata::kAdvertisedListeners) {
@@ -226,19 +217,14 @@ Failure check_setting_conflicts(const Image& image, const Resource& resource,
 
 void add_difference(const Resource& resource, const ConfigMap& before, const ConfigMap& after,
                     proto::Decision& decision) {
-  const auto add = [&](const std::string& key) {
-    proto::Config* record = decision.add_records()->mutable_config();
-    record->set_type(static_cast<proto::ResourceType>(resource.first));
-    record->set_name(resource.second);
-    record->set_key(key);
-    return record;
-  };
+  const auto type = static_cast<proto::ResourceType>(resource.first);
   for (const auto& [key, value] : after) {
     const auto found = before.find(key);
-    if (found == before.end() || found->second != value) add(key)->set_value(value);
+    if (found != before.end() && found->second == value) continue;
+    add_config(decision, type, resource.second, key).set_value(value);
   }
   for (const auto& [key, value] : before) {
-    if (after.count(key) == 0) add(key);
+    if (after.count(key) == 0) add_config(decision, type, resource.second, key);
   }
 }
 

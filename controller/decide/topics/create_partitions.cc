@@ -87,10 +87,7 @@ class Growth {
       return {ErrorCode::kInvalidRequest, "The topic is named twice in one request."};
     }
     const TopicImage* topic = image_.topic_by_name(asked.name());
-    if (topic == nullptr) {
-      return {ErrorCode::kUnknownTopicOrPartition,
-              absl::StrCat("Topic '", asked.name(), "' does not exist.")};
-    }
+    if (topic == nullptr) return unknown_topic(asked.name());
     if (Failure failure = check_count(*topic, asked); failure.failed()) return failure;
     const auto more = static_cast<size_t>(asked.count()) - topic->partitions.size();
     if (more > room_) {

@@ -86,18 +86,10 @@ Failure check_configs(const Image& image, const proto::NewTopic& asked, ConfigMa
     }
     const metadata::ConfigKey* const key = metadata::find_topic_key(entry.key());
     const std::string value = key == nullptr ? "" : metadata::normalized_value(*key, entry.value());
-    if (const absl::Status status = metadata::check_topic_config(entry.key(), value);
-        !status.ok()) {
-      return {ErrorCode::kInvalidConfig, std::string(status.message())};
-    }
-    if (const absl::Status status = metadata::check_discard_allowed(image, entry.key());
-        !status.ok()) {
-      return {ErrorCode::kInvalidConfig, std::string(status.message())};
-    }
-    if (const absl::Status status = metadata::check_group_feature_key_allowed(image, entry.key());
-        !status.ok()) {
-      return {ErrorCode::kInvalidConfig, std::string(status.message())};
-    }
+    absl::Status status = metadata::check_topic_config(entry.key(), value);
+    if (status.ok()) status = metadata::check_discard_allowed(image, entry.key());
+    if (status.ok()) status = metadata::check_group_feature_key_allowed(image, entry.key());
+    if (!status.ok()) return {ErrorCode::kInvalidConfig, std::string(status.message())};
     out[entry.key()] = value;
   }
   const ConfigMap defaults = metadata::cluster_defaults(image.all_configs());
@@ -181,11 +173,7 @@ size_t add_records(const Image& image, const std::string& name, const Uuid& id,
   topic->set_id(id.bytes());
   add_partitions(image, id, 0, assignment, settings, decision);
   for (const auto& [key, value] : configs) {
-    proto::Config* config = decision.add_records()->mutable_config();
-    config->set_type(proto::RESOURCE_TOPIC);
-    config->set_name(name);
-    config->set_key(key);
-    config->set_value(value);
+    add_config(decision, proto::RESOURCE_TOPIC, name, key).set_value(value);
   }
   return std::accumulate(
       decision.records().begin() + before, decision.records().end(), size_t{0},

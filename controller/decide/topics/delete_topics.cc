@@ -18,8 +18,7 @@ Failure find(const Image& image, const proto::TopicName& asked, const TopicImage
   if (!asked.name().empty()) {
     *found = image.topic_by_name(asked.name());
     if (*found != nullptr) return {};
-    return {ErrorCode::kUnknownTopicOrPartition,
-            absl::StrCat("Topic '", asked.name(), "' does not exist.")};
+    return unknown_topic(asked.name());
   }
   const absl::StatusOr<Uuid> id = Uuid::from_bytes(asked.id());
   if (id.ok()) *found = image.topic(*id);

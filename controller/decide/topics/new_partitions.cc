@@ -89,9 +89,10 @@ void add_partitions(const Image& image, const Uuid& topic, size_t first,
       partition.eligible.clear();
     }
     CHECK(!partition.in_sync.empty()) << "no replica of new partition " << index << " may lead";
-    const auto glad = std::find_if(partition.in_sync.begin(), partition.in_sync.end(),
-                                   [&](BrokerId id) { return !image.broker(id)->draining; });
-    partition.leader = glad == partition.in_sync.end() ? partition.in_sync.front() : *glad;
+    const auto undrained = std::find_if(partition.in_sync.begin(), partition.in_sync.end(),
+                                        [&](BrokerId id) { return !image.broker(id)->draining; });
+    partition.leader =
+        undrained == partition.in_sync.end() ? partition.in_sync.front() : *undrained;
     partition.durability = settings.durability;
     partition.durability_wanted = settings.durability;
     const metadata::TopicPartition at{topic, PartitionIndex{static_cast<int32_t>(index)}};
