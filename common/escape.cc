@@ -30,7 +30,7 @@ void append_byte_escape(char c, bool named, std::string& out) {
 }
 
 std::string escape_unsafe(std::string_view text, std::string_view keep, bool named) {
-  if (std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c <= '~'; })) {
+  if (std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; })) {
     return std::string(text);
   }
   std::string out;
@@ -76,8 +76,7 @@ std::string unescape_bytes(std::string_view text) {
 }
 
 std::string escape_json_controls(std::string_view json) {
-  if (std::all_of(json.begin(), json.end(),
-                  [](char c) { return static_cast<uint8_t>(c) < 0x7f; })) {
+  if (std::ranges::all_of(json, [](char c) { return static_cast<uint8_t>(c) < 0x7f; })) {
     return std::string(json);
   }
   std::string out;
@@ -106,7 +105,7 @@ std::string shell_quote(std::string_view text) {
     return "$'" + escape_text(absl::StrReplaceAll(word, {{"\\", "\\\\"}, {"'", "\\'"}})) + "'";
   }
   // zsh expands a leading '='.
-  if (!text.empty() && text[0] != '=' && std::all_of(text.begin(), text.end(), is_shell_literal)) {
+  if (!text.empty() && text[0] != '=' && std::ranges::all_of(text, is_shell_literal)) {
     return std::string(text);
   }
   return "'" + absl::StrReplaceAll(word, {{"'", "'\\''"}}) + "'";

@@ -1,5 +1,7 @@
 #include "metadata/image.h"
 
+#include <absl/algorithm/container.h>
+
 #include <algorithm>
 
 #include "security/acl/acl_set.h"
@@ -14,14 +16,14 @@ auto find_or_null(const Map& map, const Key& key) -> const typename Map::mapped_
   return found == map.end() ? nullptr : &found->second;
 }
 
-bool contains(const std::vector<BrokerId>& list, BrokerId broker) {
-  return std::find(list.begin(), list.end(), broker) != list.end();
-}
-
 }  // namespace
 
-bool PartitionImage::has_replica(BrokerId broker) const { return contains(replicas, broker); }
-bool PartitionImage::is_in_sync(BrokerId broker) const { return contains(in_sync, broker); }
+bool PartitionImage::has_replica(BrokerId broker) const {
+  return absl::c_linear_search(replicas, broker);
+}
+bool PartitionImage::is_in_sync(BrokerId broker) const {
+  return absl::c_linear_search(in_sync, broker);
+}
 
 const BrokerImage* Image::broker(BrokerId id) const { return find_or_null(brokers_, id); }
 

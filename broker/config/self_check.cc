@@ -23,9 +23,8 @@ std::vector<std::string> advertised_address_warnings(const BrokerConfig& config)
   for (const metadata::ListenerAddress& told : config.advertised) {
     const std::string at = absl::StrCat("advertised.listeners tells clients to connect to ",
                                         told.host, ":", told.port);
-    const auto listener =
-        std::find_if(config.listeners.begin(), config.listeners.end(),
-                     [&](const ListenerConfig& one) { return one.name == told.name; });
+    const auto listener = std::ranges::find_if(
+        config.listeners, [&](const ListenerConfig& one) { return one.name == told.name; });
     const bool is_open =
         listener != config.listeners.end() && !is_loopback_address(listener->bind.host);
     if (is_loopback_address(told.host) && (is_open || !config.host.container_gateway.empty())) {

@@ -59,9 +59,8 @@ DecidedOrRefused<proto::DeleteAclsAnswer> decide_delete_acls(
   DecidedOrRefused<proto::DeleteAclsAnswer> out;
   out.failure = check_acl_request(image, request.filters_size());
   if (out.failure.failed()) return out;
-  const auto unnamed =
-      std::count_if(request.filters().begin(), request.filters().end(),
-                    [](const auto& filter) { return !filter.has_resource_name(); });
+  const auto unnamed = std::ranges::count_if(
+      request.filters(), [](const auto& filter) { return !filter.has_resource_name(); });
   if (static_cast<size_t>(unnamed) > kMaxUnnamedAclFilters) {
     out.failure = {ErrorCode::kInvalidRequest,
                    absl::StrCat("A request has at most ", kMaxUnnamedAclFilters,

@@ -1,6 +1,7 @@
 #include "controller/decide/offline_replicas.h"
 
-#include <algorithm>
+#include <absl/algorithm/container.h>
+
 #include <set>
 
 #include "controller/decide/rules/partition_sweep.h"
@@ -14,9 +15,7 @@ using metadata::TopicPartition;
 namespace {
 
 bool counts(const PartitionImage& partition, BrokerId broker) {
-  return partition.is_in_sync(broker) ||
-         std::find(partition.eligible.begin(), partition.eligible.end(), broker) !=
-             partition.eligible.end();
+  return partition.is_in_sync(broker) || absl::c_linear_search(partition.eligible, broker);
 }
 
 bool is_only_copy(const PartitionImage& partition, BrokerId broker) {

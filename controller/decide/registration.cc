@@ -1,5 +1,6 @@
 #include "controller/decide/registration.h"
 
+#include <absl/algorithm/container.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -44,8 +45,7 @@ Failure check_directories(const Image& image, const proto::Register& command) {
     }
     for (const auto& [other, broker] : image.brokers()) {
       if (other.value() == command.broker()) continue;
-      if (std::find(broker.directories.begin(), broker.directories.end(), *id) !=
-          broker.directories.end()) {
+      if (absl::c_linear_search(broker.directories, *id)) {
         return {ErrorCode::kInvalidRegistration,
                 absl::StrCat("Directory ", id->text(), " belongs to broker ", other.value(),
                              ". Has a data directory been copied?")};
@@ -53,11 +53,6 @@ Failure check_directories(const Image& image, const proto::Register& command) {
     }
   }
   return {};
-}
-
-template <class T>
-bool lists(const std::vector<T>& list, const T& item) {
-  return std::find(list.begin(), list.end(), item) != list.end();
 }
 
 const Uuid& directory_entry(const PartitionImage& partition, BrokerId broker) {
@@ -84,24 +79,26 @@ class Trust {
     PartitionIntent wish;
     const Uuid& entry = directory_entry(partition, broker);
     // An entry can be an outdated marker. The replica is then where the broker last registered.
-    const bool there =
-        lists(directories_, entry) || (remembers_ && before_->directories == directories_);
+    const bool there = absl::c_linear_search(directories_, entry) ||
+                       (remembers_ && before_->directories == directories_);
     if (planted("controller: trusts a wiped directory")) return wish;
     if (!there || before_ == nullptr || !is_intact(partition, before_->served)) {
       reached("controller: what a broker came back with is not trusted");
       wish.distrusted = broker;
     }
-    const bool counted = partition.is_in_sync(broker) || lists(partition.eligible, broker);
+    const bool counted =
+        partition.is_in_sync(broker) || absl::c_linear_search(partition.eligible, broker);
     if (counted && !wish.distrusted && !command_.clean_stop()) {
       wish.unconfirmed = unconfirmed(partition, broker);
     }
     if (there) return wish;
     if (remembers_ && counted) {
-      const Uuid& held = lists(before_->directories, entry) ? entry : before_->directories.front();
+      const Uuid& held =
+          absl::c_linear_search(before_->directories, entry) ? entry : before_->directories.front();
       wish.absent = AbsentReplica{held, before_->served};
     } else if (remembers_ && partition.leader == kNoBroker &&
-               !lists(partition.last_known_eligible, broker) &&
-               !lists(before_->directories, entry)) {
+               !absl::c_linear_search(partition.last_known_eligible, broker) &&
+               !absl::c_linear_search(before_->directories, entry)) {
       return wish;  // keeps the marker of an earlier directory
     }
     wish.new_directory = directories_.front();

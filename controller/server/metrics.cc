@@ -173,9 +173,9 @@ void ControllerMetrics::show_quorum(const ControllerFacts& facts, Instant now, E
                "Messages received from other controllers", quorum.counters.received_messages);
   into.counter("barnabas_quorum_terms_led_total", "How often this node has become leader",
                quorum.counters.terms_led);
-  const auto voters = std::count_if(
-      quorum.members.begin(), quorum.members.end(),
-      [](const raft::ProgressView& member) { return member.kind == raft::MemberKind::kVoter; });
+  const auto voters = std::ranges::count_if(quorum.members, [](const raft::ProgressView& member) {
+    return member.kind == raft::MemberKind::kVoter;
+  });
   into.gauge("barnabas_quorum_voters", "Voters of the quorum", voters);
   into.gauge("barnabas_quorum_trouble",
              "1: this node is not a full voter or cannot write its store; see its log",
@@ -188,11 +188,10 @@ void ControllerMetrics::show_quorum(const ControllerFacts& facts, Instant now, E
       const bool self = voter.id == self_;
       lost += !self && voter.since_contact > kVoterLostAfter;
       // While a wiped node is being replaced, two voters have its id. Show only the live one.
-      const bool former = std::any_of(quorum.members.begin(), quorum.members.end(),
-                                      [&](const raft::ProgressView& other) {
-                                        return other.kind == voter.kind && other.id == voter.id &&
-                                               other.since_contact < voter.since_contact;
-                                      });
+      const bool former = std::ranges::any_of(quorum.members, [&](const raft::ProgressView& other) {
+        return other.kind == voter.kind && other.id == voter.id &&
+               other.since_contact < voter.since_contact;
+      });
       if (former) continue;
       into.gauge("barnabas_quorum_voter_lag_entries",
                  "Entries not yet on a voter's disk; leader only",

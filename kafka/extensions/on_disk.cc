@@ -7,8 +7,7 @@ namespace {
 
 bool has_tag(const UnknownTags& tags) {
   const auto& all = tags.all();
-  return std::any_of(all.begin(), all.end(),
-                     [](const UnknownTag& one) { return one.tag == kOnDiskTag; });
+  return std::ranges::any_of(all, [](const UnknownTag& one) { return one.tag == kOnDiskTag; });
 }
 
 }  // namespace

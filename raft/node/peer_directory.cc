@@ -43,9 +43,8 @@ bool PeerDirectory::conflicts_with_voter(const VoterId& node, const Introduction
                                          bool here) const {
   const ConfigurationAt& present = driver_.core().configurations().latest();
   const auto& voters = present.configuration.voters;
-  const auto taken = std::find_if(voters.begin(), voters.end(), [&](const auto& voter) {
-    return voter.first.id == node.id && voter.first != node;
-  });
+  const auto taken = std::ranges::find_if(
+      voters, [&](const auto& voter) { return voter.first.id == node.id && voter.first != node; });
   if (taken == voters.end() || present.configuration.contains(node)) return false;
   if (driver_.core().change_pending() &&
       driver_.core().configurations().before_latest().configuration.contains(node)) {
