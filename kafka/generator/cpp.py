@@ -2,16 +2,16 @@
 
 import re
 
-# C++ type and the stem of the reader's and writer's functions.
+# Schema type to C++ type.
 SCALARS = {
-    "bool": ("bool", "bool"),
-    "int8": ("int8_t", "int8"),
-    "int16": ("int16_t", "int16"),
-    "int32": ("int32_t", "int32"),
-    "int64": ("int64_t", "int64"),
-    "uint16": ("uint16_t", "uint16"),
-    "uint32": ("uint32_t", "uint32"),
-    "float64": ("double", "float64"),
+    "bool": "bool",
+    "int8": "int8_t",
+    "int16": "int16_t",
+    "int32": "int32_t",
+    "int64": "int64_t",
+    "uint16": "uint16_t",
+    "uint32": "uint32_t",
+    "float64": "double",
 }
 RESERVED = {"default", "delete", "operator", "namespace", "class", "public", "register", "union"}
 
@@ -42,7 +42,7 @@ def module_name(path):
 
 def base_type(field):
     if field.type in SCALARS:
-        return SCALARS[field.type][0]
+        return SCALARS[field.type]
     return {
         "string": "std::string_view",
         "bytes": "std::string_view",
@@ -51,11 +51,12 @@ def base_type(field):
     }.get(field.type, field.type)
 
 
+def value_type(field):
+    return f"std::vector<{base_type(field)}>" if field.is_array else base_type(field)
+
+
 def cpp_type(field):
-    out = base_type(field)
-    if field.is_array:
-        out = f"std::vector<{out}>"
-    return f"std::optional<{out}>" if field.nullable else out
+    return f"std::optional<{value_type(field)}>" if field.nullable else value_type(field)
 
 
 def is_null_default(field):
@@ -64,8 +65,7 @@ def is_null_default(field):
 
 def initializer(field):
     if field.nullable and not is_null_default(field):
-        inner = f"std::vector<{base_type(field)}>" if field.is_array else base_type(field)
-        return f" = {inner}()"
+        return f" = {value_type(field)}()"
     if field.is_array or field.type not in SCALARS:
         return ""
     value = field.default or {"bool": "false", "float64": "0.0"}.get(field.type, "0")

@@ -5,6 +5,7 @@
 Each message becomes a struct with read(), write() and visit(); see kafka/messages/README.md.
 """
 
+import contextlib
 import sys
 
 import cpp
@@ -20,25 +21,20 @@ class Lines:
     def __call__(self, text=""):
         self.lines.append("  " * self.depth + text if text else "")
 
-    def block(self, head):
-        return Block(self, head)
+    @contextlib.contextmanager
+    def block(self, head, end="}"):
+        self(head + " {")
+        self.depth += 1
+        yield
+        self.depth -= 1
+        self(end)
+
+    def only_if(self, condition):
+        """An if block, or no block if the condition is empty."""
+        return self.block(f"if ({condition})") if condition else contextlib.nullcontext()
 
     def text(self):
         return "\n".join(self.lines) + "\n"
-
-
-class Block:
-
-    def __init__(self, lines, head):
-        self.lines, self.head = lines, head
-
-    def __enter__(self):
-        self.lines(self.head + " {")
-        self.lines.depth += 1
-
-    def __exit__(self, *_):
-        self.lines.depth -= 1
-        self.lines("}")
 
 
 class Message:
@@ -118,7 +114,8 @@ def emit_header(messages, source_name):
         out(f"struct {message.name};")
     for message in messages:
         out()
-        emit_struct(out, message)
+        with out.block(f"struct {message.name}", end="};"):
+            emit_struct_body(out, message)
     out()
     out("}  // namespace barnabas::kafka")
     return out.text()
@@ -135,11 +132,9 @@ def emit_refusal_facts(out, message):
         out(f"static constexpr int16_t kLastWithErrorCode = {max(versions)};")
 
 
-def emit_struct(out, message):
+def emit_struct_body(out, message):
     section, entry = message.section, message.entry
     flexible = "INT16_MAX" if section.first_flexible is None else section.first_flexible
-    out(f"struct {message.name} {{")
-    out.depth += 1
     if entry.kind == "api":
         out(f"static constexpr int16_t kApiKey = {entry.number};")
         emit_refusal_facts(out, message)
@@ -150,11 +145,8 @@ def emit_struct(out, message):
     out(f"static constexpr int16_t kFirstFlexible = {flexible};")
     out()
     for struct in section.structs.values():
-        out(f"struct {struct.name} {{")
-        out.depth += 1
-        emit_members(out, message, struct.name, struct.fields)
-        out.depth -= 1
-        out("};")
+        with out.block(f"struct {struct.name}", end="};"):
+            emit_members(out, message, struct.name, struct.fields)
         out()
     emit_members(out, message, message.name, section.fields)
     out()
@@ -162,8 +154,6 @@ def emit_struct(out, message):
     out("absl::Status read(ByteReader& in, int16_t version);")
     out("// INVALID_ARGUMENT if a field is set that this version cannot carry.")
     out("absl::Status write(MessageWriter& out, int16_t version) const;")
-    out.depth -= 1
-    out("};")
 
 
 def emit_source(messages, header, source_name, visitors):
@@ -224,11 +214,7 @@ def emit_read(out, message, name, fields):
             present = field.versions - field.tagged
             if not present:
                 continue
-            when = cpp.condition(present, section.versions)
-            if when:
-                with out.block(f"if ({when})"):
-                    read_field(out, message, field, present)
-            else:
+            with out.only_if(cpp.condition(present, section.versions)):
                 read_field(out, message, field, present)
         if not message.has_tags:
             return
@@ -286,7 +272,7 @@ def read_value(out, message, field, versions, nullable, in_tag):
             out(f"{target} = {{}};")
         out(f"{place}.read_fields(in, version);")
     elif field.type in cpp.SCALARS:
-        out(f"{target} = in.read_{cpp.SCALARS[field.type][1]}();")
+        out(f"{target} = in.read_{field.type}();")
     elif field.type == "uuid":
         out(f"{target} = read_uuid(in);")
     else:
@@ -307,11 +293,7 @@ def emit_write(out, message, name, fields):
             present = field.versions - field.tagged
             if not present:
                 continue
-            when = cpp.condition(present, section.versions)
-            if when:
-                with out.block(f"if ({when})"):
-                    write_field(out, message, name, field, present)
-            else:
+            with out.only_if(cpp.condition(present, section.versions)):
                 write_field(out, message, name, field, present)
         if not message.has_tags:
             return
@@ -379,10 +361,8 @@ def write_value(out, field, nullable, in_tag):
         out(f"if ({target}.has_value()) {target}->write_fields(out, version);")
     elif field.struct:
         out(f"{target}.write_fields(out, version);")
-    elif field.type in cpp.SCALARS:
-        out(f"out.write_{cpp.SCALARS[field.type][1]}({target});")
-    elif field.type == "uuid":
-        out(f"out.write_uuid({target});")
+    elif field.type in cpp.SCALARS or field.type == "uuid":
+        out(f"out.write_{field.type}({target});")
     else:
         out(f"{prefix}{field.type}({target}, {flexible});")
 
@@ -404,11 +384,8 @@ def emit_visit(out, message, name, fields):
                 wants = f'visitor.wants("{field.name}", {cpp.at_default(field)})'
                 untagged = cpp.condition(field.versions - field.tagged, field.versions)
                 tests.append(f"({untagged}) || {wants}" if untagged != "false" else wants)
-            if tests:
-                test = tests[0] if len(tests) == 1 else " && ".join(f"({t})" for t in tests)
-                with out.block(f"if ({test})"):
-                    visit_field(out, field)
-            else:
+            test = tests[0] if len(tests) == 1 else " && ".join(f"({t})" for t in tests)
+            with out.only_if(test):
                 visit_field(out, field)
         if message.has_tags:
             guard = "" if message.flexible == "true" else f"if ({message.flexible}) "

@@ -58,19 +58,17 @@ class Struct:
 class Field:
 
     def __init__(self, match, section):
-        every = section.versions
         self.name = match["name"]
         self.is_array = bool(match["array"])
         self.type = match["type"]
-        self.versions = parse_range(match["versions"], section) if match["versions"] else set(every)
+        self.versions = parse_range(match["versions"] or "0+", section)
         self.nullable = set()
         if match["null"]:
-            self.nullable = (parse_range(match["null_in"], section)
-                             if match["null_in"] else set(every)) & self.versions
+            self.nullable = parse_range(match["null_in"] or "0+", section) & self.versions
         self.tag = int(match["tag"]) if match["tag"] else None
         self.tagged = set()
         if self.tag is not None:
-            self.tagged = parse_range(match["tag_in"], section) if match["tag_in"] else set(every)
+            self.tagged = parse_range(match["tag_in"] or "0+", section)
             self.tagged &= {v for v in self.versions if section.flexible(v)}
         self.default = match["default"]
         flags = match["flags"].split()
@@ -167,12 +165,10 @@ def parse_nested(text, indent, section, stack):
 
 def new_struct(section, name):
     # A shared struct may have been used by an earlier one before its own lines come.
-    if name in section.structs and not section.structs[name].fields:
-        return section.structs[name]
-    if name in section.structs:
+    struct = section.structs.setdefault(name, Struct(name))
+    if struct.fields:
         raise SchemaError(f"struct {name} is defined twice")
-    section.structs[name] = Struct(name)
-    return section.structs[name]
+    return struct
 
 
 def resolve(entry, section):
