@@ -68,11 +68,11 @@ void Persistence::write_formation(FormationState state, const FoundingConfigurat
 // have the current term: peers may remember acknowledgements from an older one (acquaintances.h).
 absl::Status Persistence::prepare_vote_file_for_truncation(LogIndex keep) {
   const bool term_is_durable = hard_durable_version_ == hard_version_;
-  if (storage_.record.last_round.end <= keep.next() && term_is_durable) return absl::OkStatus();
-  if (storage_.record.last_round.end <= keep.next()) {
-    return storage_.votes->write_and_wait(storage_.record);
+  if (storage_.record.last_round.end > keep.next()) {
+    storage_.record.last_round = {keep.next(), keep.next(), 0};
+  } else if (term_is_durable) {
+    return absl::OkStatus();
   }
-  storage_.record.last_round = {keep.next(), keep.next(), 0};
   return storage_.votes->write_and_wait(storage_.record);
 }
 

@@ -20,7 +20,7 @@ class Scan {
       : disk_(disk), directory_(directory), claimed_(claimed) {}
 
   absl::StatusOr<LogScan> run() {
-    if (!disk_.exists(directory_)) return judged();
+    if (!disk_.exists(directory_)) return verify();
     ASSIGN_OR_RETURN(const std::vector<std::string> names, disk_.list(directory_));
     for (const std::string& name : names) {
       if (!name.ends_with(kSuffix)) continue;
@@ -29,7 +29,7 @@ class Scan {
       ASSIGN_OR_RETURN(std::string bytes, read(absl::StrCat(directory_, "/", name)));
       walk(name, LogIndex{base}, Buffer::own(std::move(bytes)));
     }
-    return judged();
+    return verify();
   }
 
  private:
@@ -115,7 +115,7 @@ class Scan {
 
   bool broken() const { return !out_.broken.empty(); }
 
-  absl::StatusOr<LogScan> judged() {
+  absl::StatusOr<LogScan> verify() {
     out_.proven_end = std::max(out_.proven_end, claimed_.end);
     if (out_.proven_end > out_.end) {
       return damage(absl::StrCat(

@@ -97,12 +97,12 @@ absl::Status LogStore::flush_and_wait() {
 
 absl::Status LogStore::truncate_above(LogIndex keep) {
   const Offset to = offset_of(keep.next());
-  const bool durable_entries_go = to < std::max(log_->durable_end(), reported_end_);
+  const bool truncates_durable = to < std::max(log_->durable_end(), reported_end_);
   reported_end_ = std::min(reported_end_, to);
   while (!unsynced_.empty() && unsynced_.back().first.index > keep) unsynced_.pop_back();
   RETURN_IF_ERROR(log_->truncate(to));
   dirty_ = true;
-  if (!durable_entries_go) return absl::OkStatus();
+  if (!truncates_durable) return absl::OkStatus();
   RETURN_IF_ERROR(flush_and_wait());
   unsynced_.clear();
   dirty_ = false;

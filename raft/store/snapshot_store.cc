@@ -18,9 +18,9 @@ constexpr std::string_view kMagic("BNBSNAP\1", 8);
 constexpr std::string_view kMagicWithConfiguration("BNBSNAP\2", 8);
 constexpr size_t kHeaderSize = 36;  // without a configuration
 constexpr size_t kLargestHeader = size_t{64} << 10;
-constexpr std::string_view kSnapshotSuffix = ".snapshot";
-constexpr std::string_view kPartSuffix = ".part";
-constexpr std::string_view kUnsavedSuffix = ".tmp";
+constexpr char kSnapshotSuffix[] = ".snapshot";
+constexpr char kPartSuffix[] = ".part";
+constexpr char kUnsavedSuffix[] = ".tmp";
 constexpr char kDamagedSuffix[] = ".damaged";
 constexpr size_t kKept = 2;
 // A snapshot counts as being fetched for this long after its last read.
@@ -81,7 +81,7 @@ absl::StatusOr<SnapshotOffer> parse_header(std::string_view bytes) {
 std::string snapshot_path(const std::string& directory, const EntryId& last) {
   return absl::StrCat(directory,
                       absl::StrFormat("/%020d-%010d", last.index.value(), last.term.value()),
-                      absl::string_view(kSnapshotSuffix.data(), kSnapshotSuffix.size()));
+                      kSnapshotSuffix);
 }
 
 }  // namespace
@@ -190,7 +190,7 @@ absl::StatusOr<std::string> SnapshotStore::read(const EntryId& last, uint64_t po
 void SnapshotStore::save(const EntryId& last, std::string_view content, Saved done,
                          const ConfigurationAt& configuration) {
   const SnapshotOffer offer{last, content.size(), crc32c(content), configuration};
-  const std::string aside = absl::StrCat(path(last), kUnsavedSuffix.data());
+  const std::string aside = path(last) + kUnsavedSuffix;
   absl::StatusOr<storage::FilePtr> file = disk_.open(aside, storage::OpenMode::kCreate);
   absl::Status status = file.status();
   if (status.ok()) status = (*file)->truncate(0);
@@ -217,10 +217,7 @@ void SnapshotStore::publish(storage::FilePtr file, const std::string& from,
                SnapshotStore* store = *self;
                if (store == nullptr) return;
                if (status.ok()) status = store->disk_.rename(from, store->path(offer.last));
-               if (!status.ok()) {
-                 done(status);
-                 return;
-               }
+               if (!status.ok()) return done(status);
                storage::SyncSet name;
                name.directories.push_back(store->directory_);
                store->disk_.sync(
@@ -228,15 +225,11 @@ void SnapshotStore::publish(storage::FilePtr file, const std::string& from,
                    [self, offer, done = std::move(done)](absl::Status status) mutable {
                      SnapshotStore* store = *self;
                      if (store == nullptr) return;
-                     if (status.ok()) {
-                       store->offers_[offer.last] = offer;
-                       status = store->prune();
-                     }
-                     if (status.ok()) {
-                       done(offer);
-                     } else {
-                       done(status);
-                     }
+                     if (!status.ok()) return done(status);
+                     store->offers_[offer.last] = offer;
+                     status = store->prune();
+                     if (!status.ok()) return done(status);
+                     done(offer);
                    });
              });
 }
@@ -271,7 +264,7 @@ absl::StatusOr<uint64_t> SnapshotStore::begin(const SnapshotOffer& offer) {
       arriving_->checksum == offer.checksum) {
     return arrived_;
   }
-  const std::string part = absl::StrCat(path(offer.last), kPartSuffix.data());
+  const std::string part = path(offer.last) + kPartSuffix;
   RETURN_IF_ERROR(drop_parts(part));
   ASSIGN_OR_RETURN(arriving_file_, disk_.open(part, storage::OpenMode::kCreate));
   arriving_ = offer;
@@ -307,7 +300,7 @@ void SnapshotStore::finish(Saved done) {
   storage::FilePtr file = std::move(arriving_file_);
   arriving_.reset();
   arrived_ = 0;
-  const std::string part = absl::StrCat(path(offer.last), kPartSuffix.data());
+  const std::string part = path(offer.last) + kPartSuffix;
   if (sound) {
     publish(std::move(file), part, offer, std::move(done));
     return;
