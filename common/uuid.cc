@@ -41,9 +41,7 @@ absl::StatusOr<Uuid> Uuid::parse(std::string_view text) {
 }
 
 std::string Uuid::text() const {
-  std::string out = absl::WebSafeBase64Escape(absl::string_view(view().data(), view().size()));
-  while (!out.empty() && out.back() == '=') out.pop_back();
-  return out;
+  return absl::WebSafeBase64Escape(absl::string_view(view().data(), view().size()));
 }
 
 }  // namespace barnabas

@@ -4,8 +4,6 @@
 
 #include <glog/logging.h>
 
-#include <algorithm>
-
 #include "metadata/image.h"
 #include "metadata/records.h"
 #include "metadata/scram_records.h"

@@ -2,8 +2,6 @@
 
 #include <absl/algorithm/container.h>
 
-#include <algorithm>
-
 #include "security/acl/acl_set.h"
 
 namespace barnabas::metadata {

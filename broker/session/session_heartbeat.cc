@@ -4,7 +4,6 @@
 #include <absl/strings/str_cat.h>
 
 #include <string>
-#include <utility>
 
 #include "broker/session/session.h"
 #include "broker/session/session_errors.h"

@@ -1,8 +1,6 @@
 #include "common/grpc/grpc_server.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
-#include <glog/logging.h>
 
 #include <atomic>
 #include <mutex>

@@ -1,6 +1,5 @@
 #include "common/net/tcp_listener.h"
 
-#include <absl/strings/str_cat.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glog/logging.h>

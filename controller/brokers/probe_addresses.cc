@@ -1,6 +1,5 @@
 #include "controller/brokers/probe_addresses.h"
 
-#include <algorithm>
 #include <string>
 
 namespace barnabas::controller {

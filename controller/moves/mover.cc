@@ -3,8 +3,6 @@
 #include <absl/algorithm/container.h>
 #include <glog/logging.h>
 
-#include <algorithm>
-
 #include "common/probe.h"
 #include "controller/moves/cluster_layout.h"
 #include "controller/moves/decommission.h"

@@ -7,7 +7,6 @@
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
-#include <utility>
 
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"

@@ -1,7 +1,5 @@
 #include <snappy.h>
 
-#include <algorithm>
-
 #include "common/bytes.h"
 #include "kafka/records/codecs.h"
 

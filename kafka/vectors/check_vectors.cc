@@ -4,8 +4,6 @@
 // error; the last line of the output is `N passed, N failed`. What counts as neither stands before
 // it: lines that are skipped, and those that we refuse on purpose. Exits with 1 if anything failed.
 
-#include <absl/strings/str_cat.h>
-
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>

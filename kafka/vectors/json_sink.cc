@@ -3,7 +3,6 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 
-#include <limits>
 #include <utility>
 
 namespace barnabas::kafka {

@@ -3,7 +3,6 @@
 #include <absl/strings/str_cat.h>
 
 #include <limits>
-#include <memory>
 #include <string>
 #include <utility>
 

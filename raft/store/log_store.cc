@@ -4,7 +4,6 @@
 #include <glog/logging.h>
 
 #include <algorithm>
-#include <limits>
 
 #include "common/status.h"
 #include "kafka/records/batch.h"

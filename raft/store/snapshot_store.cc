@@ -1,6 +1,5 @@
 #include "raft/store/snapshot_store.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_format.h>
 

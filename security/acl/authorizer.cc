@@ -3,8 +3,6 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
-#include <utility>
-
 #include "common/metrics/metrics.h"
 #include "security/acl/acl_set.h"
 

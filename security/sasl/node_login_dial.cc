@@ -3,9 +3,6 @@
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
-#include <optional>
-#include <utility>
-
 #include "common/escape.h"
 #include "security/sasl/client_exchange.h"
 #include "security/sasl/mechanism.h"

@@ -84,8 +84,7 @@ class ServerReader {
   void read_limits(ServerSettings& out) {
     out.failure_delay = read_ms(use(kFailureDelayKey), out.failure_delay, 0, 60'000);
     out.login_timeout = read_ms(use(kLoginTimeoutKey), out.login_timeout, 100, 600'000);
-    out.max_request_bytes = static_cast<size_t>(reader_.number(
-        use(kReceiveSizeKey), static_cast<int64_t>(out.max_request_bytes), 1024, INT32_MAX));
+    reader_.read_number(use(kReceiveSizeKey), out.max_request_bytes, 1024, INT32_MAX);
   }
 
   ListenerSettings read_listener(const std::string& name) {

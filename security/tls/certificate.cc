@@ -3,6 +3,7 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 #include <absl/time/time.h>
 #include <arpa/inet.h>
 
@@ -81,11 +82,7 @@ std::string name_text(const X509_NAME* name) {
     absl::StrAppend(&rdns.back(), rdns.back().empty() ? "" : "+", attribute_text(entry));
     previous_set = set;
   }
-  std::string out;
-  for (auto rdn = rdns.rbegin(); rdn != rdns.rend(); ++rdn) {
-    absl::StrAppend(&out, out.empty() ? "" : ",", *rdn);
-  }
-  return out;
+  return absl::StrJoin(rdns.rbegin(), rdns.rend(), ",");
 }
 
 int64_t seconds_of(const ASN1_TIME* time) {

@@ -1,6 +1,5 @@
 #include "security/tls/config.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>

@@ -35,8 +35,8 @@ bool has_broker(const std::vector<PlacementBroker>& chosen, BrokerId id) {
 }
 
 size_t count_racks(const std::vector<PlacementBroker>& brokers) {
-  std::map<std::string, bool> racks;
-  for (const PlacementBroker& broker : brokers) racks[broker.rack] = true;
+  std::set<std::string> racks;
+  for (const PlacementBroker& broker : brokers) racks.insert(broker.rack);
   return racks.size();
 }
 
