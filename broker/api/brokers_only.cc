@@ -81,21 +81,7 @@ bool refuse_client_markers(const Services& services, const Request& request, Res
       services, *request.connection, "WriteTxnMarkers",
       commits ? "a commit marker needs a broker's certificate or login"
               : "an abort marker needs a super user, or an ACL for Alter on the cluster");
-  kafka::WriteTxnMarkersResponse response;
-  for (const auto& marker : message.markers) {
-    auto& result = response.markers.emplace_back();
-    result.producer_id = marker.producer_id;
-    for (const auto& topic : marker.topics) {
-      auto& topic_result = result.topics.emplace_back();
-      topic_result.name = topic.name;
-      for (const int32_t index : topic.partition_indexes) {
-        auto& partition = topic_result.partitions.emplace_back();
-        partition.partition_index = index;
-        partition.error_code = kNotABroker;
-      }
-    }
-  }
-  responder.send(response, kNotABroker);
+  responder.send(refused_markers(message, kNotABroker), kNotABroker);
   return true;
 }
 
@@ -145,6 +131,25 @@ bool is_from_broker(const Services& services, const Request& request) {
   return trusts_any_broker(services, from) &&
          access_of(services, from, "")
              .allows(acl::Operation::kClusterAction, acl::Resource::kCluster);
+}
+
+kafka::WriteTxnMarkersResponse refused_markers(const kafka::WriteTxnMarkersRequest& message,
+                                               int16_t error) {
+  kafka::WriteTxnMarkersResponse response;
+  for (const auto& marker : message.markers) {
+    auto& result = response.markers.emplace_back();
+    result.producer_id = marker.producer_id;
+    for (const auto& topic : marker.topics) {
+      auto& topic_result = result.topics.emplace_back();
+      topic_result.name = topic.name;
+      for (const int32_t index : topic.partition_indexes) {
+        auto& partition = topic_result.partitions.emplace_back();
+        partition.partition_index = index;
+        partition.error_code = error;
+      }
+    }
+  }
+  return response;
 }
 
 }  // namespace barnabas::api

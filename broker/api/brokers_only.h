@@ -9,6 +9,7 @@
 
 #include "broker/api/request.h"
 #include "broker/api/services.h"
+#include "kafka/messages/write_txn_markers.h"
 
 namespace barnabas::api {
 
@@ -54,5 +55,9 @@ inline bool is_secured_client(const Services& services, const ConnectionFacts& c
 // the cluster: that is how an operator ends a hanging transaction.
 bool refuse_coordinator_request(const Services& services, const Request& request,
                                 Responder& responder);
+
+// Gives every partition `error`. The response borrows from `message`.
+kafka::WriteTxnMarkersResponse refused_markers(const kafka::WriteTxnMarkersRequest& message,
+                                               int16_t error);
 
 }  // namespace barnabas::api

@@ -26,6 +26,9 @@ inline int32_t throttle_ms(kafka::ErrorCode error) {
   return error == kafka::ErrorCode::kThrottlingQuotaExceeded ? 1000 : 0;
 }
 
+// For the APIs whose requests have no timeout.
+inline constexpr int32_t kForwardTimeoutMs = 30'000;
+
 // `done` runs on the connection's loop. `timeout_ms` is the client's own.
 void forward(Services& services, const Request& request, proto::AdminRequest message,
              int32_t timeout_ms, absl::AnyInvocable<void(Forwarded)> done);

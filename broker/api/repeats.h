@@ -5,14 +5,15 @@
 
 #include <absl/container/btree_set.h>
 
+#include <functional>
 #include <type_traits>
 #include <vector>
 
 namespace barnabas::api {
 
 // Keeps the first item with each key.
-template <class Item, class KeyOf>
-void drop_repeats(std::vector<Item>& items, KeyOf key_of) {
+template <class Item, class KeyOf = std::identity>
+void drop_repeats(std::vector<Item>& items, KeyOf key_of = {}) {
   absl::btree_set<std::decay_t<decltype(key_of(items.front()))>> seen;
   std::erase_if(items, [&](const Item& item) { return !seen.insert(key_of(item)).second; });
 }

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 
+#include "broker/api/request.h"
 #include "broker/api/services.h"
 #include "common/probe.h"
 #include "kafka/errors.h"
@@ -53,7 +54,5 @@ inline std::optional<partition::ReplicaIdentity> identify(const metadata::Image&
   return partition::ReplicaIdentity{broker->id, broker->epoch,
                                     broker->directories.empty() ? Uuid() : broker->directories[0]};
 }
-
-inline int16_t code(kafka::ErrorCode error) { return static_cast<int16_t>(error); }
 
 }  // namespace barnabas::api

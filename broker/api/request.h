@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -33,6 +34,21 @@ class ClientThrottle;
 }
 
 namespace barnabas::api {
+
+inline int16_t code(kafka::ErrorCode error) { return static_cast<int16_t>(error); }
+
+// The first error code in a response's entries, or in their partitions if they have none; 0: none.
+template <class Entries>
+int16_t first_error_of(const Entries& entries) {
+  for (const auto& entry : entries) {
+    if constexpr (requires { entry.error_code; }) {
+      if (entry.error_code != 0) return entry.error_code;
+    } else if (const int16_t error = first_error_of(entry.partitions); error != 0) {
+      return error;
+    }
+  }
+  return 0;
+}
 
 struct ConnectionFacts {
   std::string listener;  // the name in `listeners`; responses give this listener's endpoints
@@ -109,6 +125,18 @@ class Responder {
   template <class Response>
   void send(const Response& response, int16_t error = 0, size_t expected_size = 256) {
     send_as(response, version_, error, expected_size);
+  }
+
+  // Sends a response that has only a top-level error, which may be kNone.
+  template <class Response>
+  void send_error(kafka::ErrorCode error,
+                  [[maybe_unused]] std::optional<std::string_view> message = {}) {
+    Response response;
+    response.error_code = code(error);
+    if constexpr (requires { response.error_message; }) {
+      if (response.error_code != 0 && message.has_value()) response.error_message = *message;
+    }
+    send(response, response.error_code);
   }
 
   // Responds in a version other than the request's. Only ApiVersions does that (KIP-511).
@@ -202,9 +230,7 @@ void refuse_too_many_entries(const Request& request, Responder& responder) {
   if constexpr (requires { Response::kFirstWithErrorCode; }) {
     if (request.version >= Response::kFirstWithErrorCode &&
         request.version <= Response::kLastWithErrorCode) {
-      Response response;
-      response.error_code = static_cast<int16_t>(kafka::ErrorCode::kInvalidRequest);
-      return responder.send(response, response.error_code);
+      return responder.send_error<Response>(kafka::ErrorCode::kInvalidRequest);
     }
   }
   responder.close("a request has more than " + std::to_string(request.max_entries) +

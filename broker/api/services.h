@@ -21,6 +21,7 @@
 #include "common/clock.h"
 #include "common/config/access_config.h"
 #include "common/ids.h"
+#include "metadata/feature_levels.h"
 #include "metadata/image.h"
 
 namespace barnabas {
@@ -123,5 +124,8 @@ struct Services {
 // The loops on which handlers run: `network_loops`, and the worker's.
 std::vector<Executor*> handler_loops(const Services& services,
                                      std::vector<Executor*> network_loops);
+
+// Takes the image's reader lock.
+bool is_finalized(const Services& services, metadata::Level level);
 
 }  // namespace barnabas::api

@@ -6,6 +6,8 @@
 #include <absl/types/span.h>
 
 #include <cstdint>
+#include <memory>
+#include <utility>
 
 #include "broker/api/request.h"
 #include "broker/api/services.h"
@@ -13,6 +15,19 @@
 namespace barnabas::api {
 
 using Handler = void (*)(Services&, Request, Responder);
+
+// The base of a handler that keeps state across several asynchronous steps.
+template <class Derived>
+class AsyncCall : public std::enable_shared_from_this<Derived> {
+ public:
+  AsyncCall(Services& services, Request request, Responder responder)
+      : services_(services), request_(std::move(request)), responder_(std::move(responder)) {}
+
+ protected:
+  Services& services_;
+  const Request request_;  // the decoded message and the response borrow from it
+  Responder responder_;
+};
 
 struct Api {
   int16_t key;
@@ -92,6 +107,11 @@ void handle_describe_transactions(Services&, Request, Responder);
 void handle_list_transactions(Services&, Request, Responder);
 void handle_write_txn_markers(Services&, Request, Responder);
 void handle_describe_producers(Services&, Request, Responder);
+void handle_share_group_heartbeat(Services&, Request, Responder);
+void handle_share_group_describe(Services&, Request, Responder);
+void handle_describe_share_group_offsets(Services&, Request, Responder);
+void handle_alter_share_group_offsets(Services&, Request, Responder);
+void handle_delete_share_group_offsets(Services&, Request, Responder);
 void handle_share_fetch(Services&, Request, Responder);
 void handle_share_acknowledge(Services&, Request, Responder);
 void handle_initialize_share_group_state(Services&, Request, Responder);

@@ -13,6 +13,20 @@
 
 namespace barnabas::coordinator {
 
+// Collects the results of `count` steps on one loop, and passes them to `then` after the last.
+template <class Result>
+struct Gathered {
+  using Done = absl::AnyInvocable<void(std::vector<Result>)>;
+  Gathered(size_t count, Done then) : pending(count), done(std::move(then)) {}
+  void finish_one() {
+    if (--pending == 0) done(std::move(results));
+  }
+
+  size_t pending;
+  std::vector<Result> results;
+  Done done;
+};
+
 template <class Machine>
 class LoopShards {
  public:
@@ -95,24 +109,15 @@ void LoopShards<Machine>::ask(int32_t partition, Command command, typename Runne
 
 template <class Machine>
 void LoopShards<Machine>::ask_each(const Command& command, AllDone done) {
-  struct Gathered {
-    size_t pending = 1;  // one for the loop below
-    std::vector<Result> results;
-    AllDone done;
-  };
-  auto gathered = std::make_shared<Gathered>();
-  gathered->done = std::move(done);
-  const auto arrived = [](const std::shared_ptr<Gathered>& all) {
-    if (--all->pending == 0) all->done(std::move(all->results));
-  };
+  // The extra step is this function, so that `done` also runs if there is no shard.
+  const auto all = std::make_shared<Gathered<Result>>(shards_.size() + 1, std::move(done));
   for (const auto& [partition, shard] : shards_) {
-    ++gathered->pending;
-    shard->ask(command, [gathered, arrived](Result result) {
-      gathered->results.push_back(std::move(result));
-      arrived(gathered);
+    shard->ask(command, [all](Result result) {
+      all->results.push_back(std::move(result));
+      all->finish_one();
     });
   }
-  arrived(gathered);
+  all->finish_one();
 }
 
 template <class Machine>

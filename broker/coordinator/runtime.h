@@ -12,6 +12,7 @@
 #include <glog/logging.h>
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -70,6 +71,14 @@ class Runtime {
   // Sends the command to every shard on this broker. `done` runs on `from`.
   void ask_each_shard(const Command& command, Executor& from, AllDone done);
 
+  // The key's partition and its leader. Takes the image's reader lock.
+  Place locate(std::string_view key) const {
+    Place place;
+    session_.with_image(
+        [&](const metadata::Image& image) { place = place_of(image, Machine::kNames.topic, key); });
+    return place;
+  }
+
   // Returns the last snapshot of the metrics, and starts a new one asynchronously, at most once a
   // second. So a caller that polls every few seconds sees values no older than its previous call.
   Facts facts();
@@ -79,14 +88,13 @@ class Runtime {
 
   // Room for the batch header, and for the record's framing around its key and value.
   static constexpr size_t kBatchOverheadBytes = 1024;
-  static constexpr Duration kBetweenLooks = std::chrono::seconds(1);
+  static constexpr Duration kSnapshotInterval = std::chrono::seconds(1);
 
   // The last metrics snapshot of each loop.
-  struct Looks {
+  struct Snapshots {
     Mutex mutex;
     std::vector<Facts> of_loop GUARDED_BY(mutex);
-    Instant taken GUARDED_BY(mutex){};
-    bool ever GUARDED_BY(mutex) = false;
+    std::optional<Instant> taken GUARDED_BY(mutex);
   };
 
   const Shards& shards_of(int32_t partition) const {
@@ -101,8 +109,8 @@ class Runtime {
   const std::unique_ptr<Random> random_;
   InternalTopic topic_;
   std::vector<Shards> loops_;
-  const std::shared_ptr<Looks> snapshots_ = std::make_shared<Looks>();
-  bool judged_ = false;
+  const std::shared_ptr<Snapshots> snapshots_ = std::make_shared<Snapshots>();
+  bool has_seen_image_ = false;
   std::set<int32_t> led_;  // on the metadata loop
 };
 
@@ -127,7 +135,7 @@ template <class Machine>
 void Runtime<Machine>::image_changed(const metadata::Image& image, const metadata::Delta& delta,
                                      bool registered) {
   if (!registered) return;
-  const bool first = !std::exchange(judged_, true);
+  const bool first = !std::exchange(has_seen_image_, true);
   if (first) topic_.registered(loops_.front()->loop().now());
   // A config change can affect max.message.bytes, which limits the appends of every shard.
   const bool all = delta.whole || first || !delta.configs.empty();
@@ -200,10 +208,7 @@ void Runtime<Machine>::stop() {
 
 template <class Machine>
 void Runtime<Machine>::ask(Command command, Executor& from, Done done) {
-  Place place;
-  session_.with_image([&](const metadata::Image& image) {
-    place = place_of(image, Machine::kNames.topic, Machine::key_of(command));
-  });
+  Place place = locate(Machine::key_of(command));
   if (place.error == kafka::ErrorCode::kNone && place.leader != options_.self) {
     place.error = kafka::ErrorCode::kNotCoordinator;
   }
@@ -233,36 +238,26 @@ void Runtime<Machine>::ask_partition(int32_t partition, Command command, Executo
 
 template <class Machine>
 void Runtime<Machine>::ask_all(std::vector<Command> commands, Executor& from, AllDone then) {
-  struct Gathered {  // on `from` only
-    size_t pending;
-    std::vector<Result> results;
-    AllDone then;
-  };
-  auto gathered = std::make_shared<Gathered>(Gathered{commands.size(), {}, std::move(then)});
+  auto gathered = std::make_shared<Gathered<Result>>(commands.size(), std::move(then));
   gathered->results.resize(commands.size());
-  if (commands.empty()) return gathered->then({});
+  if (commands.empty()) return gathered->done({});
   for (size_t i = 0; i < commands.size(); ++i) {
     ask(std::move(commands[i]), from, [gathered, i](Result result) {
       gathered->results[i] = std::move(result);
-      if (--gathered->pending == 0) gathered->then(std::move(gathered->results));
+      gathered->finish_one();
     });
   }
 }
 
 template <class Machine>
 void Runtime<Machine>::ask_each_shard(const Command& command, Executor& from, AllDone done) {
-  struct Gathered {  // on `from` only
-    size_t pending;
-    std::vector<Result> results;
-    AllDone done;
-  };
-  auto gathered = std::make_shared<Gathered>(Gathered{loops_.size(), {}, std::move(done)});
+  auto gathered = std::make_shared<Gathered<Result>>(loops_.size(), std::move(done));
   for (const Shards& shards : loops_) {
     shards->loop().post([shards, command, &from, gathered] {
       shards->ask_each(command, [&from, gathered](std::vector<Result> results) {
         from.post([gathered, results = std::move(results)]() mutable {
           for (Result& result : results) gathered->results.push_back(std::move(result));
-          if (--gathered->pending == 0) gathered->done(std::move(gathered->results));
+          gathered->finish_one();
         });
       });
     });
@@ -274,23 +269,18 @@ void Runtime<Machine>::ask_each_shard(const Command& command, Executor& from, Al
 template <class Machine>
 typename Machine::Facts Runtime<Machine>::facts() {
   Facts out;
-  bool look = false;
   {
     const Instant now = loops_.front()->loop().now();
     MutexLock lock(snapshots_->mutex);
     for (const Facts& one : snapshots_->of_loop) out.add(one);
-    look = !snapshots_->ever || now - snapshots_->taken >= kBetweenLooks;
-    if (look) {
-      snapshots_->ever = true;
-      snapshots_->taken = now;
-    }
+    if (snapshots_->taken.has_value() && now - *snapshots_->taken < kSnapshotInterval) return out;
+    snapshots_->taken = now;
   }
-  if (!look) return out;
   for (size_t i = 0; i < loops_.size(); ++i) {
-    loops_[i]->loop().post([shards = loops_[i], looks = snapshots_, i] {
+    loops_[i]->loop().post([shards = loops_[i], snapshots = snapshots_, i] {
       Facts facts = shards->facts();
-      MutexLock lock(looks->mutex);
-      looks->of_loop[i] = std::move(facts);
+      MutexLock lock(snapshots->mutex);
+      snapshots->of_loop[i] = std::move(facts);
     });
   }
   return out;

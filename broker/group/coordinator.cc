@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-template class barnabas::coordinator::Runtime<barnabas::group::GroupMachine>;
+template class barnabas::coordinator::Runtime<barnabas::group::Shard>;
 
 namespace barnabas::group {
 namespace {
@@ -26,21 +26,6 @@ void Coordinator::image_changed(const metadata::Image& image, const metadata::De
                                 bool registered) {
   catalog_->image_changed(image, delta);
   Runtime::image_changed(image, delta, registered);
-}
-
-void Coordinator::list(ListGroupsCommand command, Executor& from,
-                       absl::AnyInvocable<void(ListGroupsAnswer)> done) {
-  ask_each_shard(std::move(command), from,
-                 [done = std::move(done)](std::vector<Result> results) mutable {
-                   ListGroupsAnswer sum;
-                   for (Result& result : results) {
-                     auto& answer = std::get<ListGroupsAnswer>(result);
-                     if (answer.error != kafka::ErrorCode::kNone) sum.error = answer.error;
-                     for (ListedGroup& group : answer.groups)
-                       sum.groups.push_back(std::move(group));
-                   }
-                   done(std::move(sum));
-                 });
 }
 
 void Coordinator::write_marker(int32_t index, const partition::MarkerArgs& args, Executor& from,

@@ -1,4 +1,4 @@
-// The group coordinator of a broker: the coordinator runtime with one GroupMachine for each
+// The group coordinator of a broker: the coordinator runtime with one Shard for each
 // partition of __consumer_offsets that this broker leads.
 
 #pragma once
@@ -6,19 +6,19 @@
 #include <absl/functional/any_invocable.h>
 
 #include "broker/coordinator/runtime.h"
-#include "broker/group/group_machine.h"
 #include "broker/group/image_catalog.h"
 #include "broker/group/offsets_topic.h"
+#include "broker/group/shard.h"
 #include "common/executor.h"
 
 // Compiled once, in coordinator.cc.
-extern template class barnabas::coordinator::Runtime<barnabas::group::GroupMachine>;
+extern template class barnabas::coordinator::Runtime<barnabas::group::Shard>;
 
 namespace barnabas::group {
 
 using CoordinatorOptions = coordinator::RuntimeOptions<Options>;
 
-class Coordinator : public coordinator::Runtime<GroupMachine> {
+class Coordinator : public coordinator::Runtime<Shard> {
  public:
   // `file`: the defaults from this broker's configuration file.
   Coordinator(const CoordinatorOptions& options, broker::ControllerSession& session,
@@ -31,10 +31,15 @@ class Coordinator : public coordinator::Runtime<GroupMachine> {
   void image_changed(const metadata::Image& image, const metadata::Delta& delta, bool registered);
 
   OffsetsTopic& offsets_topic() { return internal_topic(); }
-  // Lists the groups of all shards on this broker. If a shard cannot answer, the result has its
-  // error and the groups of the other shards. Thread-safe; `done` runs on `from`.
-  void list(ListGroupsCommand command, Executor& from,
-            absl::AnyInvocable<void(ListGroupsAnswer)> done);
+  const Catalog& catalog() const { return *catalog_; }
+
+  // As ask(), but `done` gets the command's own type of response.
+  template <class OneCommand, class Callback>
+  void call(OneCommand command, Executor& from, Callback done) {
+    ask(std::move(command), from, [done = std::move(done)](group::Result result) mutable {
+      done(std::get<typename OneCommand::Answer>(std::move(result)));
+    });
+  }
   // Writes a transaction marker to a partition of __consumer_offsets, and commits or drops the
   // producer's pending offsets. The errors are a partition's. Thread-safe; `done` runs on `from`.
   void write_marker(int32_t index, const partition::MarkerArgs& args, Executor& from,

@@ -1,7 +1,5 @@
 // Commands that wait for appends, which the test completes, and the parts that all kinds share.
 
-#include "broker/group/group_machine.h"
-
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -12,6 +10,7 @@
 
 #include "broker/coordinator/shard_runner.h"
 #include "broker/coordinator/testing/hand_replica.h"
+#include "broker/group/shard.h"
 #include "broker/group/state/members.h"
 #include "broker/group/testing/consumer_world.h"
 #include "common/sim/simulation.h"
@@ -22,7 +21,7 @@ namespace {
 using coordinator::ManualReplica;
 using partition::ProduceAnswer;
 using partition::ProduceDone;
-using ShardRunner = coordinator::ShardRunner<GroupMachine>;
+using ShardRunner = coordinator::ShardRunner<Shard>;
 
 constexpr LeaderEpoch kEpoch{1};
 

@@ -18,30 +18,46 @@ struct Growth {
 };
 
 template <class Other>
-Growth growth_of(const Shard& /*shard*/, const Other& /*command*/) {
+Growth growth_of(GroupTable& /*table*/, const Other& /*command*/) {
   return {};
 }
 
-Growth growth_of(const Shard& /*shard*/, const JoinCommand& command) {
+Growth growth_of(GroupTable& /*table*/, const JoinCommand& command) {
   return {kMemberBytes + command.client_id.size() + command.protocol_type.size() +
               text_bytes(command.instance_id) + protocol_bytes(command.protocols),
           &command.user};
 }
 
-Growth growth_of(const Shard& /*shard*/, const SyncCommand& command) {
+Growth growth_of(GroupTable& /*table*/, const SyncCommand& command) {
   size_t bytes = 0;
   for (const MemberAssignment& one : command.assignments) bytes += one.assignment.size();
   return {bytes, &command.user, ErrorCode::kCoordinatorNotAvailable};
 }
 
-Growth growth_of(const Shard& shard, const CommitOffsetsCommand& command) {
-  return {shard.growth_by(command), &command.user, ErrorCode::kInvalidCommitOffsetSize};
+Growth growth_of(GroupTable& table, const CommitOffsetsCommand& command) {
+  const Group* group = table.lookup(command.group);
+  size_t bytes = 0;
+  for (const TopicOffsetsToCommit& topic : command.topics) {
+    for (const OffsetToCommit& offset : topic.partitions) {
+      const StoredOffset* stored =
+          group == nullptr ? nullptr : group->offsets.find_committed(topic.topic, offset.partition);
+      const size_t metadata = offset.metadata.size();
+      if (command.transaction.has_value()) {
+        bytes += pending_offset_bytes(command.group, topic.topic) + metadata;
+      } else if (stored == nullptr) {
+        bytes += 2 * kOffsetBytes + topic.topic.size() + metadata;
+      } else {
+        bytes += metadata - std::min(metadata, stored->metadata.size());
+      }
+    }
+  }
+  return {bytes, &command.user, ErrorCode::kInvalidCommitOffsetSize};
 }
 
 // The heartbeat of any modern group.
 template <class Heartbeat>
   requires requires(Heartbeat command) { command.rack; }
-Growth growth_of(const Shard& /*shard*/, const Heartbeat& command) {
+Growth growth_of(GroupTable& /*table*/, const Heartbeat& command) {
   if (command.member_epoch < kJoinEpoch) return {};
   size_t bytes = text_bytes(command.rack);
   if (command.member_epoch == kJoinEpoch) {
@@ -53,18 +69,31 @@ Growth growth_of(const Shard& /*shard*/, const Heartbeat& command) {
   return {bytes, &command.user};
 }
 
+// A group may be visited several times.
+void each_size(const GroupTable& table, GroupKind::VisitSize visit) {
+  for (const auto& [name, group] : table.groups()) {
+    visit(name, group_bytes(name) + group->bytes());
+  }
+  for (const auto& kind : table.kinds) kind->each_size(visit);
+  table.pending_offsets.each_of_all(
+      [&](const std::string& group, const std::string& topic, int32_t, const StoredOffset& offset) {
+        visit(group, pending_offset_bytes(group, topic) + offset.metadata.size());
+      });
+}
+
 }  // namespace
 
 MemoryCharge& GroupMemory::charge_of(const std::string& user) {
   return charges_.try_emplace(user, budget_.get(), MemoryUse::kCoordinators, user).first->second;
 }
 
-ErrorCode GroupMemory::admit(const Shard& shard, const Command& command, Instant now) {
-  if (budget_ == nullptr || !shard.active()) return ErrorCode::kNone;
-  const Growth growth = std::visit([&](const auto& one) { return growth_of(shard, one); }, command);
+ErrorCode GroupMemory::admit(const Command& command, Instant now) {
+  if (budget_ == nullptr) return ErrorCode::kNone;
+  const Growth growth =
+      std::visit([&](const auto& one) { return growth_of(table_, one); }, command);
   if (growth.bytes == 0) return ErrorCode::kNone;
   const std::string_view group = group_of(command);
-  const bool exists = shard.has_group(group);
+  const bool exists = table_.lookup(group) != nullptr || table_.kind_of(group) != nullptr;
   // Groups that exist must be able to rebalance after new ones are refused.
   const auto take = [&] {
     MemoryCharge& charge = charge_of(*growth.user);
@@ -74,7 +103,7 @@ ErrorCode GroupMemory::admit(const Shard& shard, const Command& command, Instant
   bool is_taken = take();
   if (!is_taken && has_estimates_) {
     if (now - measured_at_ < kMeasureAtMostEvery) return ErrorCode::kCoordinatorNotAvailable;
-    measure(shard, now);
+    measure(now);
     is_taken = take();
   }
   if (!is_taken) {
@@ -86,13 +115,13 @@ ErrorCode GroupMemory::admit(const Shard& shard, const Command& command, Instant
   return ErrorCode::kNone;
 }
 
-void GroupMemory::measure(const Shard& shard, Instant now) {
+void GroupMemory::measure(Instant now) {
   measured_at_ = now;
   has_estimates_ = false;
   if (budget_ == nullptr) return;
   std::map<std::string, size_t> by_user;
   decltype(owners_) living;
-  shard.each_size([&](std::string_view group, size_t bytes) {
+  each_size(table_, [&](std::string_view group, size_t bytes) {
     if (const auto owner = owners_.find(group); owner != owners_.end()) {
       living.insert(owners_.extract(owner));
     }
@@ -104,8 +133,8 @@ void GroupMemory::measure(const Shard& shard, Instant now) {
   for (const auto& [user, bytes] : by_user) charge_of(user).set(bytes);
 }
 
-std::optional<Instant> GroupMemory::next_measurement() const {
-  if (charges_.empty()) return std::nullopt;
+Instant GroupMemory::next_measurement() const {
+  if (charges_.empty()) return Instant::max();
   return measured_at_ + (has_estimates_ ? kMeasureAtMostEvery : kMeasureEvery);
 }
 

@@ -8,10 +8,9 @@
 
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 
-#include "broker/group/shard.h"
+#include "broker/group/state/group_table.h"
 #include "common/limits/memory_budget.h"
 
 namespace barnabas::group {
@@ -21,19 +20,19 @@ class GroupMemory {
   static constexpr Duration kMeasureEvery = std::chrono::seconds(30);
   static constexpr Duration kMeasureAtMostEvery = std::chrono::seconds(1);
 
-  // `budget` may be null.
-  explicit GroupMemory(std::shared_ptr<const MemoryBudget> budget) : budget_(std::move(budget)) {}
+  explicit GroupMemory(GroupTable& table) : table_(table), budget_(table.options.memory) {}
 
   // Charges the command. Returns the error to respond with if the budget is exhausted.
-  kafka::ErrorCode admit(const Shard& shard, const Command& command, Instant now);
-  void measure(const Shard& shard, Instant now);
-  std::optional<Instant> next_measurement() const;
+  kafka::ErrorCode admit(const Command& command, Instant now);
+  void measure(Instant now);
+  Instant next_measurement() const;  // Instant::max(): none
   void clear();
 
  private:
   MemoryCharge& charge_of(const std::string& user);
 
-  const std::shared_ptr<const MemoryBudget> budget_;
+  GroupTable& table_;
+  const std::shared_ptr<const MemoryBudget> budget_;        // may be null
   std::map<std::string, std::string, std::less<>> owners_;  // by group
   std::map<std::string, MemoryCharge> charges_;             // by user
   Instant measured_at_{};

@@ -7,17 +7,60 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/group/classic/classic_groups.h"
+#include "broker/group/consumer/consumer_protocol.h"
 #include "broker/group/group_commands.h"
-#include "broker/group/kinds.h"
+#include "broker/group/group_memory.h"
 #include "broker/group/offsets/offset_commands.h"
-#include "broker/group/state/group_sizes.h"
-#include "broker/group/state/refusals.h"
+#include "broker/group/share/share_groups.h"
+#include "common/escape.h"
 #include "common/probe.h"
 #include "common/status.h"
 
 namespace barnabas::group {
 
 using kafka::ErrorCode;
+
+namespace {
+
+// Kinds with groups in the GroupTable come before the classic kind, which takes every classic
+// request that reaches it and erases the groups that are still unused after a load.
+void add_kinds(GroupTable& table, Membership& classic, Random& random) {
+  table.kinds.push_back(std::make_unique<ConsumerProtocol>(table, classic, random));
+  table.kinds.push_back(std::make_unique<ClassicGroups>(table, classic));
+  table.kinds.push_back(std::make_unique<ShareGroups>(table));
+}
+
+void add_statistics(const Statistics& from, Statistics& to) {
+  for (size_t state = 0; state < from.groups_by_state.size(); ++state) {
+    to.groups_by_state[state] += from.groups_by_state[state];
+  }
+  for (size_t type = 0; type < kGroupTypes; ++type) {
+    to.groups_by_type[type] += from.groups_by_type[type];
+  }
+  to.members += from.members;
+  to.offsets += from.offsets;
+  for (size_t kind = 0; kind < kRebalanceKinds; ++kind) {
+    to.rebalances[kind] += from.rebalances[kind];
+  }
+  to.completed_rebalances += from.completed_rebalances;
+  to.offset_commits += from.offset_commits;
+  to.expired_offsets += from.expired_offsets;
+  to.deleted_groups += from.deleted_groups;
+  to.target_assignments += from.target_assignments;
+  to.fenced_members += from.fenced_members;
+  to.upgrades += from.upgrades;
+  to.downgrades += from.downgrades;
+  to.share_initialization_failures += from.share_initialization_failures;
+}
+
+}  // namespace
+
+void CoordinatorFacts::add(const CoordinatorFacts& other) {
+  add_statistics(other.sums, sums);
+  groups.insert(groups.end(), other.groups.begin(), other.groups.end());
+  offsets.insert(offsets.end(), other.offsets.begin(), other.offsets.end());
+}
 
 // The parts of a shard.
 class Coordination {
@@ -42,11 +85,12 @@ class Coordination {
   TransactionalOffsets transactional{table};
   OffsetCommands offsets{table, transactional};
   GroupCommands groups{table, membership};
+  GroupMemory memory{table};
   std::optional<Timers::Handle> retention;
   ErrorCode closed = ErrorCode::kCoordinatorLoadInProgress;  // for all commands; kNone: active
 };
 
-Shard::Shard(Options options, Random& random)
+Shard::Shard(const Options& options, Random& random)
     : coordination_(std::make_unique<Coordination>(options, random)) {}
 Shard::~Shard() = default;
 
@@ -72,7 +116,7 @@ absl::Status Shard::replay(std::string_view key, std::optional<std::string_view>
   return absl::OkStatus();
 }
 
-void Shard::loading() { coordination_->table.pending_offsets.clear(); }
+void Shard::loading(LeaderEpoch /*epoch*/) { coordination_->table.pending_offsets.clear(); }
 
 absl::Status Shard::replay_transactional(ProducerId producer, std::string_view key,
                                          std::optional<std::string_view> value) {
@@ -95,12 +139,15 @@ void Shard::loaded(Now now, Effects& effects) {
   for (const auto& kind : table.kinds) kind->loaded(now, effects);
   coordination_->retention = table.timers.add({Due::Kind::kRetention, nullptr, nullptr, nullptr});
   table.timers.set(*coordination_->retention, now.steady + table.options.retention_check_interval);
+  coordination_->memory.measure(now.steady);
 }
 
 // ---- Commands ----
 
 void Shard::handle(Token token, Command command, Now now, Effects& effects) {
-  if (!active()) return effects.answers.push_back({token, refused(command, coordination_->closed)});
+  const ErrorCode error =
+      active() ? coordination_->memory.admit(command, now.steady) : coordination_->closed;
+  if (error != ErrorCode::kNone) return effects.answers.push_back({token, refused(command, error)});
   if (dispatch(coordination_->offsets, token, command, now, effects) ||
       dispatch(coordination_->transactional, token, command, now, effects) ||
       dispatch(coordination_->groups, token, command, now, effects)) {
@@ -112,12 +159,10 @@ void Shard::handle(Token token, Command command, Now now, Effects& effects) {
   LOG(FATAL) << "no group kind handles command " << command.index();
 }
 
-void Shard::partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects) {
+void Shard::topic_deleted(const std::string& topic, Now now, Effects& effects) {
   if (!active()) return;
-  coordination_->offsets.partitions_deleted(deleted, now, effects);
-  if (!deleted.partitions.empty()) return;
-  for (const auto& kind : coordination_->table.kinds)
-    kind->topic_deleted(deleted.topic, now, effects);
+  coordination_->offsets.topic_deleted(topic, now, effects);
+  for (const auto& kind : coordination_->table.kinds) kind->topic_deleted(topic, now, effects);
 }
 
 void Shard::reconcile_topics(Now now, Effects& effects) {
@@ -148,6 +193,7 @@ void Shard::append_refused(AppendId id, ErrorCode error, Effects& effects) {
 void Shard::resign(Effects& effects) {
   coordination_->drop(ErrorCode::kNotCoordinator, effects);
   coordination_->closed = ErrorCode::kNotCoordinator;
+  coordination_->memory.clear();
 }
 
 // ---- Time ----
@@ -158,7 +204,8 @@ std::optional<Instant> Shard::next_deadline() const {
     const std::optional<Instant> deadline = kind->next_deadline();
     if (deadline.has_value() && (!first.has_value() || *deadline < *first)) first = deadline;
   }
-  return first;
+  if (!first.has_value()) return first;  // an active shard always has a deadline
+  return std::min(*first, coordination_->memory.next_measurement());
 }
 
 void Shard::tick(Now now, Effects& effects) {
@@ -174,6 +221,8 @@ void Shard::tick(Now now, Effects& effects) {
                      now.steady + table.options.retention_check_interval);
   }
   for (const auto& kind : table.kinds) kind->tick(now, effects);
+  GroupMemory& memory = coordination_->memory;
+  if (memory.next_measurement() <= now.steady) memory.measure(now.steady);
 }
 
 void Shard::limit_appends(size_t bytes) { coordination_->table.options.max_append_bytes = bytes; }
@@ -195,58 +244,28 @@ Statistics Shard::statistics() const {
   return statistics;
 }
 
-void Shard::each_group(
-    absl::FunctionRef<void(std::string_view group, GroupState state, size_t members)> visit) const {
-  coordination_->table.each_group(
-      [&](const ListedGroup& group, size_t members) { visit(group.group, group.state, members); });
+void Shard::perform(const Effects& effects) {
+  for (const RebalanceBegun& rebalance : effects.rebalances) {
+    LOG(INFO) << "group " << rebalance.group << " rebalances (" << name_of(rebalance.reason.kind)
+              << "): " << rebalance.reason.text << "; generation " << rebalance.reason.generation
+              << " with " << rebalance.members << " members ends";
+  }
+  for (const std::string& line : effects.log_lines) LOG(INFO) << escape_text(line);
 }
 
-void Shard::each_offset(absl::FunctionRef<void(std::string_view group, std::string_view topic,
-                                               int32_t partition, int64_t offset)>
-                            visit) const {
+void Shard::add_facts(CoordinatorFacts& facts) const {
+  add_statistics(statistics(), facts.sums);
+  if (!active()) return;
+  coordination_->table.each_group([&](const ListedGroup& group, size_t members) {
+    facts.groups.push_back({group.group, group.state, members});
+  });
   for (const auto& [name, group] : coordination_->table.groups()) {
     for (const auto& [topic, partitions] : group->offsets.committed()) {
       for (const auto& [partition, offset] : partitions) {
-        visit(name, topic, partition, offset.offset);
+        facts.offsets.push_back({name, topic, partition, offset.offset});
       }
     }
   }
-}
-
-bool Shard::has_group(std::string_view group) const {
-  GroupTable& table = coordination_->table;
-  return table.lookup(group) != nullptr || table.kind_of(group) != nullptr;
-}
-
-size_t Shard::growth_by(const CommitOffsetsCommand& command) const {
-  const Group* group = coordination_->table.lookup(command.group);
-  size_t bytes = 0;
-  for (const TopicOffsetsToCommit& topic : command.topics) {
-    for (const OffsetToCommit& offset : topic.partitions) {
-      const StoredOffset* stored =
-          group == nullptr ? nullptr : group->offsets.find_committed(topic.topic, offset.partition);
-      const size_t metadata = offset.metadata.size();
-      if (command.transaction.has_value()) {
-        bytes += pending_offset_bytes(command.group, topic.topic) + metadata;
-      } else if (stored == nullptr) {
-        bytes += 2 * kOffsetBytes + topic.topic.size() + metadata;
-      } else {
-        bytes += metadata - std::min(metadata, stored->metadata.size());
-      }
-    }
-  }
-  return bytes;
-}
-
-void Shard::each_size(absl::FunctionRef<void(std::string_view group, size_t bytes)> visit) const {
-  for (const auto& [name, group] : coordination_->table.groups()) {
-    visit(name, group_bytes(name) + group->bytes());
-  }
-  for (const auto& kind : coordination_->table.kinds) kind->each_size(visit);
-  coordination_->table.pending_offsets.each_of_all(
-      [&](const std::string& group, const std::string& topic, int32_t, const StoredOffset& offset) {
-        visit(group, pending_offset_bytes(group, topic) + offset.metadata.size());
-      });
 }
 
 std::string Shard::stored_state() const {

@@ -1,6 +1,6 @@
 // The coordinator of all groups of one partition of __consumer_offsets, as a pure state machine: no
-// thread, lock, clock, log or message of its own. The shell feeds it commands, completions and the
-// time, and carries out the effects.
+// thread, lock, clock, log or message of its own. The runtime feeds it commands, completions and
+// the time, and carries out the effects.
 //
 //              replay()*, loaded()                        resign()
 //   [loading] ---------------------> [active] ---------------------------> [resigned]
@@ -29,87 +29,101 @@
 
 #pragma once
 
-#include <absl/functional/function_ref.h>
 #include <absl/status/status.h>
 
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
+#include "broker/coordinator/state_machine.h"
+#include "broker/group/offsets_topic.h"
 #include "broker/group/state/commands.h"
 #include "broker/group/state/effects.h"
 #include "broker/group/state/options.h"
+#include "broker/group/state/refusals.h"
 #include "broker/group/state/statistics.h"
 #include "common/clock.h"
 #include "common/random.h"
 
 namespace barnabas::group {
 
+// The state and size of one group, for metrics.
+struct GroupFacts {
+  std::string group;
+  GroupState state = GroupState::kEmpty;
+  size_t members = 0;
+};
+struct OffsetFacts {
+  std::string group;
+  std::string topic;
+  int32_t partition = 0;
+  int64_t offset = -1;
+};
+
+// The coordinator's metrics. `groups` and `offsets` cover the groups that this broker coordinates.
+struct CoordinatorFacts {
+  Statistics sums;
+  std::vector<GroupFacts> groups;
+  std::vector<OffsetFacts> offsets;
+
+  void add(const CoordinatorFacts& other);
+};
+
 class Coordination;
 
-class Shard {
+class Shard final : public coordinator::StateMachine<Command, Effects, CoordinatorFacts> {
  public:
+  using Options = group::Options;
+  static constexpr coordinator::Names kNames{kOffsetsTopic, "groups",
+                                             "offsets.topic.replication.factor"};
+
   // `random`: for member ids; must outlive the shard.
-  Shard(Options options, Random& random);
-  ~Shard();
-  Shard(const Shard&) = delete;
-  Shard& operator=(const Shard&) = delete;
+  Shard(const Options& options, Random& random);
+  ~Shard() override;
 
-  // ---- Loading (S26) ----
-  // Call for every record of the partition in order, compacted or not; a tombstone has no value.
+  static std::string_view key_of(const Command& command) { return group_of(command); }
+  static Result refused(const Command& command, kafka::ErrorCode error) {
+    return group::refused(command, error);
+  }
+
+  // Forgets the pending offsets that a failed replay has left.
+  void loading(LeaderEpoch epoch) override;
   // Skips record types that this version does not know. DATA_LOSS: the record is damaged.
-  absl::Status replay(std::string_view key, std::optional<std::string_view> value);
-  // A replay begins: forgets the pending offsets that a failed replay has left.
-  void loading();
+  absl::Status replay(std::string_view key, std::optional<std::string_view> value) override;
   absl::Status replay_transactional(ProducerId producer, std::string_view key,
-                                    std::optional<std::string_view> value);
-  void replay_marker(ProducerId producer, bool commit);
-  // The log has been replayed to its end, and the high watermark has passed that end. Sessions of
-  // all members begin now.
-  void loaded(Now now, Effects& effects);
+                                    std::optional<std::string_view> value) override;
+  void replay_marker(ProducerId producer, bool commit) override;
+  // The sessions of all members begin now.
+  void loaded(Now now, Effects& effects) override;
 
-  // ---- Commands ----
-  void handle(Token token, Command command, Now now, Effects& effects);
-  // Deletes the committed offsets of deleted partitions. An empty list means the whole topic.
-  // Produces no response.
-  void partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects);
-  // Does the same for deletions that the shard has missed, by comparing with the catalog.
-  void reconcile_topics(Now now, Effects& effects);
+  void handle(Token token, Command command, Now now, Effects& effects) override;
+  // OffsetFetch sees every commit that arrived before it, pending ones included (KIP-447).
+  bool waits_for_appends(const Command& command) const override {
+    return std::holds_alternative<FetchOffsetsCommand>(command);
+  }
+  // Both delete the committed offsets of deleted topics.
+  void topic_deleted(const std::string& topic, Now now, Effects& effects) override;
+  void reconcile_topics(Now now, Effects& effects) override;
 
-  // ---- The log ----
-  // This batch and all earlier ones are committed. Ids from before a reload are ignored.
-  void committed(AppendId id, Now now, Effects& effects);
-  // The append was rejected, or its outcome is unknown. Open requests get NOT_COORDINATOR for
-  // NOT_LEADER_OR_FOLLOWER, else COORDINATOR_NOT_AVAILABLE. The client's retry finds the outcome.
-  void append_failed(AppendId id, kafka::ErrorCode error, Effects& effects);
-  // The newest append, a transactional commit or a marker, is not in the log.
-  void append_refused(AppendId id, kafka::ErrorCode error, Effects& effects);
-  // Leadership is lost, or the broker stops.
-  void resign(Effects& effects);
+  void committed(AppendId id, Now now, Effects& effects) override;
+  // Open requests get NOT_COORDINATOR for NOT_LEADER_OR_FOLLOWER, else COORDINATOR_NOT_AVAILABLE.
+  // The client's retry finds the outcome.
+  void append_failed(AppendId id, kafka::ErrorCode error, Effects& effects) override;
+  void append_refused(AppendId id, kafka::ErrorCode error, Effects& effects) override;
+  void resign(Effects& effects) override;
 
-  // ---- Time ----
-  // The time of the next tick(). It may be early, but never late.
-  std::optional<Instant> next_deadline() const;
-  void tick(Now now, Effects& effects);
+  std::optional<Instant> next_deadline() const override;
+  void tick(Now now, Effects& effects) override;
+  void limit_appends(size_t bytes) override;
+  // Logs the rebalances.
+  void perform(const Effects& effects) override;
+  void add_facts(CoordinatorFacts& facts) const override;
 
-  // Updates Options::max_append_bytes after the offsets topic's batch size limit has changed.
-  void limit_appends(size_t bytes);
-
-  // ---- Inspection ----
   bool active() const;
   Statistics statistics() const;
-  // Every group that ListGroups shows, with the number of its members.
-  void each_group(absl::FunctionRef<void(std::string_view group, GroupState state, size_t members)>
-                      visit) const;
-  // Visits every committed offset, for the lag metrics.
-  void each_offset(absl::FunctionRef<void(std::string_view group, std::string_view topic,
-                                          int32_t partition, int64_t offset)>
-                       visit) const;
-  // Estimates of memory (state/group_sizes.h). A group may be visited several times.
-  bool has_group(std::string_view group) const;
-  size_t growth_by(const CommitOffsetsCommand& command) const;
-  void each_size(absl::FunctionRef<void(std::string_view group, size_t bytes)> visit) const;
   // The state that a replay must reproduce, as text: one line per offset and group, in order. A
   // group that is rebalancing shows only its offsets, because its members are not stored yet.
   // For tests: it also checks the invariants that are too expensive for a broker.

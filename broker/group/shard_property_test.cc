@@ -283,7 +283,7 @@ class History {
         return;
       }
       case 3:
-        if (random_->chance(20)) world_.partitions_deleted({topic, {}});
+        if (random_->chance(20)) world_.topic_deleted(topic);
         return;
       default: {
         FetchOffsetsCommand command;

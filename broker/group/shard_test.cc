@@ -377,19 +377,20 @@ TEST_F(GroupShard, StatisticsCountWhatIsThere) {
   EXPECT_EQ(statistics.offsets, 1U);
   EXPECT_EQ(statistics.offset_commits, 1U);
   size_t seen = 0;
-  world.shard().each_offset(
-      [&](std::string_view group, std::string_view topic, int32_t partition, int64_t offset) {
-        ++seen;
-        EXPECT_EQ(group, "simple");
-        EXPECT_EQ(topic, "t");
-        EXPECT_EQ(partition, 0);
-        EXPECT_EQ(offset, 10);
-      });
+  CoordinatorFacts facts;
+  world.shard().add_facts(facts);
+  for (const auto& [group, topic, partition, offset] : facts.offsets) {
+    ++seen;
+    EXPECT_EQ(group, "simple");
+    EXPECT_EQ(topic, "t");
+    EXPECT_EQ(partition, 0);
+    EXPECT_EQ(offset, 10);
+  }
   EXPECT_EQ(seen, 1U);
   std::map<std::string, size_t> members;
-  world.shard().each_group([&](std::string_view group, GroupState state, size_t size) {
-    members[std::string(group) + " " + name_of(state)] = size;
-  });
+  for (const auto& [group, state, size] : facts.groups) {
+    members[group + " " + name_of(state)] = size;
+  }
   EXPECT_EQ(members, (std::map<std::string, size_t>{{"g Stable", 2}, {"simple Empty", 0}}));
 }
 

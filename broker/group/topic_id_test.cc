@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/group/group_machine.h"
+#include "broker/group/shard.h"
 #include "broker/group/state/group_records.h"
 #include "broker/group/testing/fake_catalog.h"
 
@@ -90,7 +90,7 @@ class OffsetTopicIds : public ::testing::Test {
   const std::unique_ptr<Random> random = seeded_random(1);
   const Now now{Instant(), WallTime(std::chrono::milliseconds(1000))};
   std::vector<Append> log;
-  std::optional<GroupMachine> machine;
+  std::optional<Shard> machine;
 };
 
 TEST_F(OffsetTopicIds, ATopicThatWasRecreatedDuringAFailoverHasNoOffsets) {

@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "broker/group/group_machine.h"
+#include "broker/group/shard.h"
 #include "broker/group/state/group_records.h"
 #include "common/sim/probes.h"
 
@@ -115,8 +115,8 @@ class PendingWorld {
     }
     return true;
   }
-  std::unique_ptr<GroupMachine> load(bool compacted) {
-    auto machine = std::make_unique<GroupMachine>(Options(), *random_);
+  std::unique_ptr<Shard> load(bool compacted) {
+    auto machine = std::make_unique<Shard>(Options(), *random_);
     for (size_t i = 0; i < log_.size(); ++i) {
       const auto* guard = std::get_if<partition::TransactionGuard>(&log_[i].transaction);
       for (const auto& [key, value] : log_[i].records) {
@@ -134,13 +134,13 @@ class PendingWorld {
     machine->loaded(now_, effects);
     return machine;
   }
-  FetchedOffset fetch(GroupMachine& machine, int32_t partition, bool stable) {
+  FetchedOffset fetch(Shard& machine, int32_t partition, bool stable) {
     Effects effects;
     const std::vector<TopicPartitions> topics = {{"t", {partition}}};
     machine.handle(1, FetchOffsetsCommand{"g", topics, stable}, now_, effects);
     return std::get<FetchOffsetsAnswer>(effects.answers.at(0).result).topics.at(0).partitions.at(0);
   }
-  bool matches_model(GroupMachine& machine) {
+  bool matches_model(Shard& machine) {
     std::vector<int64_t> offsets(kPartitions, -1);
     std::vector<bool> unstable(kPartitions, false);
     for (size_t i = 0; i < log_.size(); ++i) {
@@ -168,7 +168,7 @@ class PendingWorld {
   std::vector<Append> log_;
   std::deque<Append> uncommitted_;
   int64_t last_offset_ = 0;
-  std::unique_ptr<GroupMachine> live_;
+  std::unique_ptr<Shard> live_;
 };
 
 TEST(TransactionalOffsets, MatchTheLogLiveReplayedAndCompacted) {

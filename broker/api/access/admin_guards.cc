@@ -6,7 +6,6 @@
 #include "broker/api/access/guards.h"
 #include "broker/api/config_resources.h"
 #include "broker/api/repeats.h"
-#include "broker/api/replicas.h"
 #include "kafka/messages/alter_configs.h"
 #include "kafka/messages/create_partitions.h"
 #include "kafka/messages/create_topics.h"

@@ -1,11 +1,11 @@
 #include "broker/api/access/group_guards.h"
 
+#include <algorithm>
 #include <set>
 #include <string_view>
 
 #include "broker/api/access/guards.h"
 #include "broker/api/repeats.h"
-#include "broker/api/replicas.h"
 #include "kafka/messages/consumer_group_describe.h"
 #include "kafka/messages/consumer_group_heartbeat.h"
 #include "kafka/messages/delete_groups.h"
@@ -19,38 +19,18 @@ namespace {
 
 using acl::Resource;
 
-template <class Response, class Message>
-void guard_group_descriptions(GuardedCall& call, Message& message,
-                              std::vector<std::string_view>& groups) {
-  drop_repeats(groups, [](std::string_view group) { return group; });
-  call.pass_allowed<Response>(
-      message, groups, [&](std::string_view group) { return call.check(Resource::kGroup, group); },
-      [version = call.version()](std::string_view group, const Denial& denial, Response& response) {
-        auto& out = response.groups.emplace_back();
-        out.group_id = group;
-        out.error_code = denial.code;
-        if (version >= 6) out.error_message = denial.message;
-      });
-}
-
 // A group is described only to a caller that may describe every topic in its assignments.
-void hide_if_topics_denied(kafka::ConsumerGroupDescribeResponse::DescribedGroup& group,
-                           const acl::Access& access, acl::Operation operation) {
+bool may_describe_topics(const kafka::ConsumerGroupDescribeResponse::DescribedGroup& group,
+                         const acl::Access& access, acl::Operation operation) {
   std::set<std::string_view> topics;
   for (const auto& member : group.members) {
     for (const auto* assignment : {&member.assignment, &member.target_assignment}) {
       for (const auto& topic : assignment->topic_partitions) topics.insert(topic.topic_name);
     }
   }
-  for (const std::string_view topic : topics) {
-    if (access.check(operation, Resource::kTopic, topic)) continue;
-    kafka::ConsumerGroupDescribeResponse::DescribedGroup hidden;
-    hidden.group_id = group.group_id;
-    hidden.error_code = code(kafka::ErrorCode::kTopicAuthorizationFailed);
-    hidden.error_message = "The group consumes a topic that the client may not describe.";
-    group = std::move(hidden);
-    return;
-  }
+  return std::ranges::all_of(topics, [&](std::string_view topic) {
+    return access.check(operation, Resource::kTopic, topic);
+  });
 }
 
 // Hides the offsets of topics that the caller may not describe. The read had no side effects.
@@ -180,32 +160,32 @@ void guard_find_coordinator(GuardedCall& call) {
 void guard_describe_groups(GuardedCall& call) {
   kafka::DescribeGroupsRequest message;
   if (!call.decode(message)) return;
-  guard_group_descriptions<kafka::DescribeGroupsResponse>(call, message, message.groups);
-}
-
-void guard_consumer_group_describe(GuardedCall& call) {
-  kafka::ConsumerGroupDescribeRequest message;
-  if (!call.decode(message)) return;
-  using Response = kafka::ConsumerGroupDescribeResponse;
-  drop_repeats(message.group_ids, [](std::string_view group) { return group; });
-  call.pass_allowed<Response>(
-      message, message.group_ids,
-      [&](std::string_view group) { return call.check(Resource::kGroup, group); }, kAddDeniedGroup,
-      [access = call.access(), operation = call.needed(Resource::kTopic)](Response& response) {
-        for (auto& group : response.groups) hide_if_topics_denied(group, access, operation);
+  drop_repeats(message.groups);
+  call.pass_allowed<kafka::DescribeGroupsResponse>(
+      message, message.groups,
+      [&](std::string_view group) { return call.check(Resource::kGroup, group); },
+      [version = call.version()](std::string_view group, const Denial& denial, auto& response) {
+        auto& out = response.groups.emplace_back();
+        out.group_id = group;
+        out.error_code = denial.code;
+        if (version >= 6) out.error_message = denial.message;
       });
 }
 
+void guard_consumer_group_describe(GuardedCall& call) {
+  guard_modern_describe<kafka::ConsumerGroupDescribeRequest>(
+      call, may_describe_topics, "The group consumes a topic that the client may not describe.");
+}
+
 void guard_consumer_group_heartbeat(GuardedCall& call) {
-  guard_subscribing_heartbeat<kafka::ConsumerGroupHeartbeatRequest,
-                              kafka::ConsumerGroupHeartbeatResponse>(call);
+  guard_subscribing_heartbeat<kafka::ConsumerGroupHeartbeatRequest>(call);
 }
 
 void guard_delete_groups(GuardedCall& call) {
   using Response = kafka::DeleteGroupsResponse;
   kafka::DeleteGroupsRequest message;
   if (!call.decode(message)) return;
-  drop_repeats(message.groups_names, [](std::string_view group) { return group; });
+  drop_repeats(message.groups_names);
   call.pass_allowed<Response>(
       message, message.groups_names,
       [&](std::string_view group) { return call.check(Resource::kGroup, group); },

@@ -2,7 +2,6 @@
 
 #include <glog/logging.h>
 
-#include "broker/api/replicas.h"
 #include "common/utf8.h"
 #include "proto/admin.pb.h"
 

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "broker/api/access/guarded_call.h"
+#include "broker/api/brokers_only.h"
 #include "kafka/messages/add_offsets_to_txn.h"
 #include "kafka/messages/add_raft_voter.h"
 #include "kafka/messages/alter_client_quotas.h"
@@ -84,19 +85,7 @@ inline void write_refusal(const kafka::AlterReplicaLogDirsRequest& message, int1
 
 inline void write_refusal(const kafka::WriteTxnMarkersRequest& message, int16_t,
                           const Denial& denial, kafka::WriteTxnMarkersResponse& response) {
-  for (const auto& marker : message.markers) {
-    auto& result = response.markers.emplace_back();
-    result.producer_id = marker.producer_id;
-    for (const auto& topic : marker.topics) {
-      auto& out = result.topics.emplace_back();
-      out.name = topic.name;
-      for (const int32_t index : topic.partition_indexes) {
-        auto& partition = out.partitions.emplace_back();
-        partition.partition_index = index;
-        partition.error_code = denial.code;
-      }
-    }
-  }
+  response = refused_markers(message, denial.code);
 }
 
 inline void write_refusal(const kafka::AlterClientQuotasRequest& message, int16_t,

@@ -7,7 +7,6 @@
 #include "broker/api/access/group_guards.h"
 #include "broker/api/access/guards.h"
 #include "broker/api/repeats.h"
-#include "broker/api/replicas.h"
 #include "kafka/messages/alter_share_group_offsets.h"
 #include "kafka/messages/delete_share_group_offsets.h"
 #include "kafka/messages/describe_share_group_offsets.h"
@@ -38,41 +37,25 @@ void guard_offset_changes(GuardedCall& call, DenyTopic deny_topic) {
 }  // namespace
 
 void guard_share_group_heartbeat(GuardedCall& call) {
-  guard_subscribing_heartbeat<kafka::ShareGroupHeartbeatRequest,
-                              kafka::ShareGroupHeartbeatResponse>(call);
+  guard_subscribing_heartbeat<kafka::ShareGroupHeartbeatRequest>(call);
 }
 
 // A group is hidden if it names a topic that the caller may not describe.
 void guard_share_group_describe(GuardedCall& call) {
-  using Response = kafka::ShareGroupDescribeResponse;
-  kafka::ShareGroupDescribeRequest message;
-  if (!call.decode(message)) return;
-  drop_repeats(message.group_ids, [](std::string_view group) { return group; });
-  call.pass_allowed<Response>(
-      message, message.group_ids,
-      [&](std::string_view group) { return call.check(Resource::kGroup, group); }, kAddDeniedGroup,
-      [access = call.access(), operation = call.needed(Resource::kTopic)](Response& response) {
-        for (auto& group : response.groups) {
-          std::set<std::string_view> topics;
-          for (const auto& member : group.members) {
-            topics.insert(member.subscribed_topic_names.begin(),
-                          member.subscribed_topic_names.end());
-            for (const auto& topic : member.assignment.topic_partitions) {
-              topics.insert(topic.topic_name);
-            }
-          }
-          if (std::ranges::all_of(topics, [&](std::string_view topic) {
-                return access.allows(operation, Resource::kTopic, topic);
-              })) {
-            continue;
-          }
-          const std::string_view id = group.group_id;
-          group = Response::DescribedGroup();
-          group.group_id = id;
-          group.error_code = code(kafka::ErrorCode::kTopicAuthorizationFailed);
-          group.error_message = "The group uses a topic that this principal may not describe.";
-        }
-      });
+  const auto may_describe = [](const auto& group, const acl::Access& access, auto operation) {
+    std::set<std::string_view> topics;
+    for (const auto& member : group.members) {
+      topics.insert(member.subscribed_topic_names.begin(), member.subscribed_topic_names.end());
+      for (const auto& topic : member.assignment.topic_partitions) {
+        topics.insert(topic.topic_name);
+      }
+    }
+    return std::ranges::all_of(topics, [&](std::string_view topic) {
+      return access.allows(operation, Resource::kTopic, topic);
+    });
+  };
+  guard_modern_describe<kafka::ShareGroupDescribeRequest>(
+      call, may_describe, "The group uses a topic that this principal may not describe.");
 }
 
 // Denied topics are hidden in the response. That is safe because the read has no side effects.

@@ -4,7 +4,6 @@
 #include "broker/api/access/guarded_call.h"
 #include "broker/api/access/guards.h"
 #include "broker/api/repeats.h"
-#include "broker/api/replicas.h"
 #include "kafka/messages/add_partitions_to_txn.h"
 #include "kafka/messages/describe_transactions.h"
 #include "kafka/messages/init_producer_id.h"
@@ -63,7 +62,7 @@ void guard_describe_transactions(GuardedCall& call) {
   using Response = kafka::DescribeTransactionsResponse;
   kafka::DescribeTransactionsRequest message;
   if (!call.decode(message)) return;
-  drop_repeats(message.transactional_ids, [](std::string_view id) { return id; });
+  drop_repeats(message.transactional_ids);
   call.pass_allowed<Response>(
       message, message.transactional_ids,
       [&](std::string_view id) { return call.check(Resource::kTransactionalId, id); },

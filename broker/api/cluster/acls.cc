@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "broker/api/forwarding.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "kafka/messages/create_acls.h"
 #include "kafka/messages/delete_acls.h"
@@ -19,7 +18,6 @@ namespace {
 
 using kafka::ErrorCode;
 
-constexpr int32_t kAclTimeoutMs = 30'000;
 constexpr char kNoAuthorizer[] =
     "No authorizer is configured on this broker: set authorizer.class.name to use ACLs.";
 
@@ -67,14 +65,12 @@ class AclEntries {
   int16_t fill(const Forwarded& forwarded, const Decided& decided, std::vector<Result>& results,
                Copy copy) const {
     int next = 0;
-    int16_t first_error = 0;
     results.resize(count_);
     for (size_t i = 0; i < count_; ++i) {
       const auto set = [&](int32_t error, const std::string& message) {
         results[i].error_code = static_cast<int16_t>(error);
         results[i].error_message.reset();
         if (error != 0) results[i].error_message = message;
-        if (first_error == 0) first_error = results[i].error_code;
       };
       if (refused()) {
         set(code(whole_.first), whole_.second);
@@ -88,7 +84,7 @@ class AclEntries {
         set(code(failed ? forwarded.error : ErrorCode::kUnknownServerError), forwarded.message);
       }
     }
-    return first_error;
+    return first_error_of(results);
   }
 
  private:
@@ -121,10 +117,8 @@ void handle_describe_acls(Services& services, Request request, Responder respond
   const acl::Filter filter = acl_filter_of(message);
   const bool disabled = services.authorizer == nullptr;
   if (const std::string why = disabled ? kNoAuthorizer : problem_of(filter); !why.empty()) {
-    response.error_code =
-        code(disabled ? ErrorCode::kSecurityDisabled : ErrorCode::kInvalidRequest);
-    response.error_message = why;
-    return responder.send(response, response.error_code);
+    return responder.send_error<kafka::DescribeAclsResponse>(
+        disabled ? ErrorCode::kSecurityDisabled : ErrorCode::kInvalidRequest, why);
   }
   std::shared_ptr<const acl::AclSet> acls;
   services.session.with_image([&](const metadata::Image& image) { acls = image.acls(); });
@@ -166,7 +160,7 @@ void handle_create_acls(Services& services, Request request, Responder responder
     responder.send(response, error);
   };
   if (!admin.has_create_acls()) return done({});
-  forward(services, request, std::move(admin), kAclTimeoutMs, std::move(done));
+  forward(services, request, std::move(admin), kForwardTimeoutMs, std::move(done));
 }
 
 void handle_delete_acls(Services& services, Request request, Responder responder) {
@@ -188,7 +182,7 @@ void handle_delete_acls(Services& services, Request request, Responder responder
     responder.send(response, error);
   };
   if (!admin.has_delete_acls()) return done({});
-  forward(services, request, std::move(admin), kAclTimeoutMs, std::move(done));
+  forward(services, request, std::move(admin), kForwardTimeoutMs, std::move(done));
 }
 
 }  // namespace barnabas::api

@@ -22,7 +22,6 @@ void handle_alter_replica_log_dirs(Services& services, Request request, Responde
   kafka::AlterReplicaLogDirsRequest message;
   if (!decode(request, message, responder)) return;
   kafka::AlterReplicaLogDirsResponse response;
-  int16_t first_error = 0;
   services.session.with_image([&](const metadata::Image& image) {
     for (const auto& directory : message.dirs) {
       const bool is_ours = without_trailing_slash(directory.path) ==
@@ -38,12 +37,11 @@ void handle_alter_replica_log_dirs(Services& services, Request request, Responde
           out.partition_index = index;
           if (!is_replica) out.error_code = code(kafka::ErrorCode::kReplicaNotAvailable);
           if (!is_ours) out.error_code = code(kafka::ErrorCode::kLogDirNotFound);
-          if (first_error == 0) first_error = out.error_code;
         }
       }
     }
   });
-  responder.send(response, first_error);
+  responder.send(response, first_error_of(response.results));
 }
 
 }  // namespace barnabas::api

@@ -8,7 +8,6 @@
 
 #include "broker/api/access_of.h"
 #include "broker/api/addresses.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 
 namespace barnabas::api {
@@ -23,18 +22,15 @@ void handle_describe_cluster(Services& services, Request request, Responder resp
   kafka::DescribeClusterRequest message;
   if (!decode(request, message, responder)) return;
   kafka::DescribeClusterResponse response;
-  const auto refuse = [&](kafka::ErrorCode error, std::string_view text) {
-    response.error_code = code(error);
-    response.error_message = text;
-    responder.send(response, response.error_code);
-  };
   if (message.endpoint_type == kControllers) {
-    return refuse(kafka::ErrorCode::kMismatchedEndpointType,
-                  "this is a broker's listener: ask for brokers, or ask a controller");
+    return responder.send_error<kafka::DescribeClusterResponse>(
+        kafka::ErrorCode::kMismatchedEndpointType,
+        "this is a broker's listener: ask for brokers, or ask a controller");
   }
   if (message.endpoint_type != kBrokers) {
-    return refuse(kafka::ErrorCode::kUnsupportedEndpointType,
-                  "the endpoint type can be 1 (brokers) or 2 (controllers)");
+    return responder.send_error<kafka::DescribeClusterResponse>(
+        kafka::ErrorCode::kUnsupportedEndpointType,
+        "the endpoint type can be 1 (brokers) or 2 (controllers)");
   }
   response.cluster_id = services.options.cluster_id;
   if (message.include_cluster_authorized_operations) {

@@ -12,7 +12,6 @@
 #include <utility>
 #include <vector>
 
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "kafka/extensions/disk_health.h"
 

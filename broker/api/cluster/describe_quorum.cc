@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "broker/api/forwarding.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 
 namespace barnabas::api {
@@ -27,14 +26,12 @@ using ReplicaState = DescribeQuorumResponse::ReplicaState;
 
 constexpr std::string_view kMetadataTopic = "__cluster_metadata";
 constexpr std::string_view kControllerListener = "CONTROLLER";
-constexpr int32_t kTimeoutMs = 30'000;
 
-// The state of one request in progress. `message` borrows from the frame, which `request` holds.
-struct Asking {
+// The state of one request in progress.
+struct QuorumCall {
   Services& services;
   Request request;
   Responder responder;
-  DescribeQuorumRequest message;
   proto::DescribeQuorumAnswer quorum;
 };
 
@@ -61,13 +58,6 @@ void refuse_partitions(const DescribeQuorumRequest& message, int16_t version,
   responder.send(response, code(ErrorCode::kUnknownTopicOrPartition));
 }
 
-void refuse(ErrorCode error, std::string_view text, Responder& responder) {
-  DescribeQuorumResponse response;
-  response.error_code = code(error);
-  response.error_message = text;
-  responder.send(response, response.error_code);
-}
-
 // `since_ms`: the time since the last contact with the member; -1: never.
 ReplicaState member(int32_t id, int64_t last, int64_t newest, int64_t since_ms, int64_t now_ms) {
   ReplicaState out;
@@ -79,46 +69,47 @@ ReplicaState member(int32_t id, int64_t last, int64_t newest, int64_t since_ms, 
   return out;
 }
 
-void add_voters(const Asking& asking, int64_t now_ms, DescribeQuorumResponse::PartitionData& out) {
-  const proto::DescribeQuorumAnswer& quorum = asking.quorum;
+void add_voters(const QuorumCall& call, int64_t now_ms,
+                DescribeQuorumResponse::PartitionData& out) {
+  const proto::DescribeQuorumAnswer& quorum = call.quorum;
   for (const proto::VoterView& voter : quorum.voters()) {
     const bool leads = voter.id() == quorum.leader();
     ReplicaState& to = out.current_voters.emplace_back(
         member(voter.id(), leads ? quorum.last() : voter.match(), quorum.last(),
                leads ? 0 : voter.since_contact_ms(), now_ms));
-    if (asking.request.version >= 2) {
+    if (call.request.version >= 2) {
       to.replica_directory_id = Uuid::from_bytes(voter.directory()).value_or(Uuid());
     }
   }
 }
 
-void add_observers(const Asking& asking, const proto::DescribeClusterAnswer& cluster,
+void add_observers(const QuorumCall& call, const proto::DescribeClusterAnswer& cluster,
                    int64_t now_ms, DescribeQuorumResponse::PartitionData& out) {
-  for (const auto* members : {&asking.quorum.learners(), &asking.quorum.observers()}) {
+  for (const auto* members : {&call.quorum.learners(), &call.quorum.observers()}) {
     for (const proto::VoterView& controller : *members) {
-      ReplicaState& to = out.observers.emplace_back(member(controller.id(), controller.match(),
-                                                           asking.quorum.last(),
-                                                           controller.since_contact_ms(), now_ms));
-      if (asking.request.version < 2) continue;
+      ReplicaState& to =
+          out.observers.emplace_back(member(controller.id(), controller.match(), call.quorum.last(),
+                                            controller.since_contact_ms(), now_ms));
+      if (call.request.version < 2) continue;
       to.replica_directory_id = Uuid::from_bytes(controller.directory()).value_or(Uuid());
     }
   }
-  asking.services.session.with_image([&](const metadata::Image& image) {
+  call.services.session.with_image([&](const metadata::Image& image) {
     for (const proto::BrokerView& broker : cluster.brokers()) {
       if (broker.since_heartbeat_ms() < 0) continue;  // it has no controller session
       ReplicaState& to = out.observers.emplace_back(member(broker.id(), broker.metadata_index(),
-                                                           asking.quorum.last(),
+                                                           call.quorum.last(),
                                                            broker.since_heartbeat_ms(), now_ms));
       const metadata::BrokerImage* known = image.broker(BrokerId{broker.id()});
-      if (asking.request.version >= 2 && known != nullptr && !known->directories.empty()) {
+      if (call.request.version >= 2 && known != nullptr && !known->directories.empty()) {
         to.replica_directory_id = known->directories[0];
       }
     }
   });
 }
 
-void answer(Asking& asking, const proto::DescribeClusterAnswer& cluster) {
-  const proto::DescribeQuorumAnswer& quorum = asking.quorum;
+void answer(QuorumCall& call, const proto::DescribeClusterAnswer& cluster) {
+  const proto::DescribeQuorumAnswer& quorum = call.quorum;
   DescribeQuorumResponse response;
   auto& topic = response.topics.emplace_back();
   topic.topic_name = kMetadataTopic;
@@ -126,15 +117,15 @@ void answer(Asking& asking, const proto::DescribeClusterAnswer& cluster) {
   partition.leader_id = quorum.leader();
   partition.leader_epoch = quorum.term();
   partition.high_watermark = quorum.commit() + 1;
-  const int64_t now_ms = asking.services.clock.wall().time_since_epoch().count();
-  add_voters(asking, now_ms, partition);
-  add_observers(asking, cluster, now_ms, partition);
+  const int64_t now_ms = call.services.clock.wall().time_since_epoch().count();
+  add_voters(call, now_ms, partition);
+  add_observers(call, cluster, now_ms, partition);
   std::vector<std::string> hosts;
   hosts.reserve(static_cast<size_t>(quorum.voters_size()));  // the response borrows them
   std::set<int32_t> named;  // two voters may share an id while one is being replaced
   for (const proto::VoterView& voter : quorum.voters()) {
     const auto endpoint = parse_endpoint(voter.endpoint());
-    if (asking.request.version < 2 || !endpoint.ok() || !named.insert(voter.id()).second) continue;
+    if (call.request.version < 2 || !endpoint.ok() || !named.insert(voter.id()).second) continue;
     auto& node = response.nodes.emplace_back();
     node.node_id = voter.id();
     auto& listener = node.listeners.emplace_back();
@@ -142,18 +133,17 @@ void answer(Asking& asking, const proto::DescribeClusterAnswer& cluster) {
     listener.host = hosts.emplace_back(endpoint->host);
     listener.port = endpoint->port;
   }
-  asking.responder.send(response);
+  call.responder.send(response);
 }
 
-void ask_for_brokers(std::shared_ptr<Asking> asking) {
-  proto::AdminRequest message;
-  message.mutable_describe_cluster();
-  forward(asking->services, asking->request, std::move(message), kTimeoutMs,
-          [asking](Forwarded forwarded) {
-            if (forwarded.error != ErrorCode::kNone) {
-              return refuse(forwarded.error, forwarded.message, asking->responder);
-            }
-            answer(*asking, forwarded.answer.describe_cluster());
+// Forwards `message`. Responds with its error, or passes its response to `then`.
+template <class Then>
+void query_controller(const std::shared_ptr<QuorumCall>& call, proto::AdminRequest message,
+                      Then then) {
+  forward(call->services, call->request, std::move(message), kForwardTimeoutMs,
+          [call, then](const Forwarded& forwarded) {
+            if (forwarded.error == ErrorCode::kNone) return then(forwarded.answer);
+            call->responder.send_error<DescribeQuorumResponse>(forwarded.error, forwarded.message);
           });
 }
 
@@ -165,18 +155,18 @@ void handle_describe_quorum(Services& services, Request request, Responder respo
   if (!asks_for_the_metadata_log(message)) {
     return refuse_partitions(message, request.version, responder);
   }
-  auto asking = std::make_shared<Asking>(
-      Asking{services, std::move(request), std::move(responder), std::move(message), {}});
+  auto call = std::make_shared<QuorumCall>(
+      QuorumCall{services, std::move(request), std::move(responder), {}});
   proto::AdminRequest question;
   question.mutable_describe_quorum();
-  forward(services, asking->request, std::move(question), kTimeoutMs,
-          [asking](Forwarded forwarded) {
-            if (forwarded.error != ErrorCode::kNone) {
-              return refuse(forwarded.error, forwarded.message, asking->responder);
-            }
-            asking->quorum = std::move(*forwarded.answer.mutable_describe_quorum());
-            ask_for_brokers(asking);
-          });
+  query_controller(call, std::move(question), [call](const proto::AdminAnswer& quorum) {
+    call->quorum = quorum.describe_quorum();
+    proto::AdminRequest brokers;
+    brokers.mutable_describe_cluster();
+    query_controller(call, std::move(brokers), [call](const proto::AdminAnswer& cluster) {
+      answer(*call, cluster.describe_cluster());
+    });
+  });
 }
 
 }  // namespace barnabas::api

@@ -8,15 +8,12 @@
 #include <utility>
 
 #include "broker/api/forwarding.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "kafka/messages/add_raft_voter.h"
 #include "kafka/messages/remove_raft_voter.h"
 
 namespace barnabas::api {
 namespace {
-
-constexpr int32_t kRemoveVoterTimeoutMs = 30'000;
 
 // Checks the voter set, and then repeats the change until the controller has finished it.
 template <class Response>
@@ -88,10 +85,7 @@ class VoterChange : public std::enable_shared_from_this<VoterChange<Response>> {
   }
 
   void finish(kafka::ErrorCode error, const std::string& message) {
-    Response response;
-    response.error_code = code(error);
-    if (error != kafka::ErrorCode::kNone) response.error_message = message;
-    responder_.send(response, response.error_code);
+    responder_.send_error<Response>(error, message);
   }
 
   Services& services_;
@@ -121,7 +115,7 @@ void handle_remove_raft_voter(Services& services, Request request, Responder res
   change.mutable_remove_voter()->set_id(message.voter_id);
   change.mutable_remove_voter()->set_directory(message.voter_directory_id.bytes());
   std::make_shared<VoterChange<kafka::RemoveRaftVoterResponse>>(
-      services, std::move(request), std::move(responder), kRemoveVoterTimeoutMs)
+      services, std::move(request), std::move(responder), kForwardTimeoutMs)
       ->start(message, std::move(change));
 }
 

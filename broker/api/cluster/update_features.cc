@@ -9,7 +9,6 @@
 #include <string>
 
 #include "broker/api/kafka_features.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "common/utf8.h"
 

@@ -17,7 +17,6 @@
 
 #include "broker/api/config_views.h"
 #include "broker/api/repeats.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/api/topic_name.h"
 #include "metadata/group_settings.h"

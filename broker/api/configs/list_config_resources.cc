@@ -11,7 +11,6 @@
 
 #include "broker/api/addresses.h"
 #include "broker/api/config_resources.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 
 namespace barnabas::api {

@@ -31,7 +31,6 @@ void handle_describe_producers(Services& services, Request request, Responder re
   kafka::DescribeProducersRequest message;
   if (!decode(request, message, responder)) return;
   kafka::DescribeProducersResponse response;
-  int16_t first_error = 0;
   // Repeats would let a small request demand a response of any size.
   std::set<metadata::TopicPartition> described;
   for (const auto& topic : message.topics) {
@@ -50,10 +49,9 @@ void handle_describe_producers(Services& services, Request request, Responder re
       out.error_code = code(at.error);
       if (at.error == kafka::ErrorCode::kNone)
         list_producers(at.replica->describe_producers(), out);
-      if (first_error == 0) first_error = out.error_code;
     }
   }
-  responder.send(response, first_error);
+  responder.send(response, first_error_of(response.topics));
 }
 
 }  // namespace barnabas::api

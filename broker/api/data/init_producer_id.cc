@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "broker/api/producer_ids.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/transaction/service/service.h"
 #include "metadata/feature_levels.h"
@@ -31,10 +30,7 @@ void init_transactional(Services& services, const Request& request,
   if (message.transactional_id->empty() || !is_pair) {
     return refuse(responder, kafka::ErrorCode::kInvalidRequest);
   }
-  bool finalized = false;
-  services.session.with_image([&](const metadata::Image& image) {
-    finalized = metadata::is_finalized(image, metadata::Level::kTransactions);
-  });
+  const bool finalized = is_finalized(services, metadata::Level::kTransactions);
   // No client retries this error. FindCoordinator, which comes first, gives the reason.
   if (!finalized) return refuse(responder, kafka::ErrorCode::kUnsupportedVersion);
   transaction::ask(

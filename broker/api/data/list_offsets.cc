@@ -121,10 +121,9 @@ struct OffsetsLookup {
   Responder responder;
   ListOffsetsRequest message{};
   ListOffsetsResponse response{};
-  ErrorCode first_error = ErrorCode::kNone;
 
   void run(Services& services);  // on any thread
-  void respond() { responder.send(response, code(first_error)); }
+  void respond() { responder.send(response, first_error_of(response.topics)); }
 };
 
 void OffsetsLookup::run(Services& services) {
@@ -148,7 +147,6 @@ void OffsetsLookup::run(Services& services) {
         sought[t][p].error = ErrorCode::kInvalidRequest;
       }
       const ListOffsetsAnswer answer = ask(sought[t][p], message, asked, request.version);
-      if (first_error == ErrorCode::kNone) first_error = answer.error;
       auto& out = topic.partitions.emplace_back();
       out.partition_index = asked.partition_index;
       out.error_code = code(answer.error);

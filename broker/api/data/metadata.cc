@@ -16,7 +16,6 @@
 #include "broker/api/mutation_quota.h"
 #include "broker/api/partition_state.h"
 #include "broker/api/repeats.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/api/topic_name.h"
 

@@ -24,7 +24,6 @@ void handle_offset_for_leader_epoch(Services& services, Request request, Respond
     }
   });
   kafka::OffsetForLeaderEpochResponse response;
-  kafka::ErrorCode first_error = kafka::ErrorCode::kNone;
   for (size_t t = 0; t < message.topics.size(); ++t) {
     auto& topic = response.topics.emplace_back();
     topic.topic = message.topics[t].topic;
@@ -38,7 +37,6 @@ void handle_offset_for_leader_epoch(Services& services, Request request, Respond
         answer = at.replica->epoch_end(LeaderEpoch{asked.leader_epoch},
                                        LeaderEpoch{asked.current_leader_epoch});
       }
-      if (first_error == kafka::ErrorCode::kNone) first_error = answer.error;
       auto& out = topic.partitions.emplace_back();
       out.partition = asked.partition;
       out.error_code = code(answer.error);
@@ -47,7 +45,7 @@ void handle_offset_for_leader_epoch(Services& services, Request request, Respond
       out.end_offset = answer.end.end.value();
     }
   }
-  responder.send(response, code(first_error));
+  responder.send(response, first_error_of(response.topics));
 }
 
 }  // namespace barnabas::api

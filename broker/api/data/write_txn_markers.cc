@@ -24,10 +24,9 @@ using kafka::WriteTxnMarkersRequest;
 // The request has no timeout of its own. Senders retry.
 constexpr Duration kMarkerTimeout = std::chrono::seconds(5);
 
-class MarkersCall : public std::enable_shared_from_this<MarkersCall> {
+class MarkersCall : public AsyncCall<MarkersCall> {
  public:
-  MarkersCall(Services& services, Request request, Responder responder)
-      : services_(services), request_(std::move(request)), responder_(std::move(responder)) {}
+  using AsyncCall::AsyncCall;
 
   void run();
 
@@ -46,9 +45,6 @@ class MarkersCall : public std::enable_shared_from_this<MarkersCall> {
   void written(int16_t& error_code, ErrorCode error);
   void count_down();
 
-  Services& services_;
-  const Request request_;  // the response borrows from it
-  Responder responder_;
   kafka::WriteTxnMarkersResponse response_;
   ErrorCode first_error_ = ErrorCode::kNone;
   size_t pending_ = 1;  // one for run() itself

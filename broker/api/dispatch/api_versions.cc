@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "broker/api/kafka_features.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 
 namespace barnabas::api {

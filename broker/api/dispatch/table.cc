@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "broker/api/share_groups/handlers.h"
-
 namespace barnabas::api {
 namespace {
 

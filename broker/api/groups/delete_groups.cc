@@ -2,14 +2,13 @@
 
 #include "kafka/messages/delete_groups.h"
 
-#include <set>
 #include <string>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "broker/api/access_of.h"
-#include "broker/api/replicas.h"
+#include "broker/api/repeats.h"
 #include "broker/api/share_groups/state_operations.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
@@ -20,7 +19,7 @@ namespace {
 using kafka::ErrorCode;
 
 // The error message: why the group was not deleted, and what to do.
-std::string_view sentence(ErrorCode error) {
+std::string_view deletion_message(ErrorCode error) {
   switch (error) {
     case ErrorCode::kNonEmptyGroup:
       return "the group has members; stop its consumers first, or wait for their sessions to end";
@@ -45,30 +44,27 @@ void handle_delete_groups(Services& services, Request request, Responder respond
   if (!decode(request, message, responder)) return;
   // One command for each group, because groups may be in different __consumer_offsets partitions.
   std::vector<group::Command> commands;
-  std::set<std::string_view> named;
+  drop_repeats(message.groups_names);
   for (std::string_view group : message.groups_names) {
-    if (!named.insert(group).second) continue;
     commands.emplace_back(group::DeleteGroupsCommand{{std::string(group)}});
   }
   Executor& loop = *request.connection->loop;
   auto respond = [&services, connection = request.connection, responder = std::move(responder)](
                      const std::vector<group::Result>& results) mutable {
     kafka::DeleteGroupsResponse response;
-    int16_t first_error = 0;
     for (const group::Result& result : results) {
       for (const auto& deleted : std::get<group::DeleteGroupsAnswer>(result).groups) {
         auto& out = response.results.emplace_back();
         out.group_id = deleted.group;
         out.error_code = code(deleted.error);
         if (out.error_code != 0) {
-          out.error_message = sentence(deleted.error);
+          out.error_message = deletion_message(deleted.error);
         } else {
           audit_change(services, *connection, "DeleteGroups", {{"group", deleted.group}});
         }
-        if (first_error == 0) first_error = out.error_code;
       }
     }
-    responder.send(response, first_error);
+    responder.send(response, first_error_of(response.results));
   };
   services.groups.ask_all(
       std::move(commands), loop,

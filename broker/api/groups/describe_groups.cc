@@ -5,15 +5,10 @@
 #include <deque>
 #include <string>
 #include <utility>
-#include <variant>
-#include <vector>
 
-#include "broker/api/access_of.h"
+#include "broker/api/group_calls.h"
 #include "broker/api/groups/group_details.h"
-#include "broker/api/repeats.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
-#include "broker/group/coordinator.h"
 #include "kafka/extensions/last_rebalance.h"
 
 namespace barnabas::api {
@@ -53,48 +48,17 @@ void fill(const DescribeGroupAnswer& answer, int16_t version, std::deque<std::st
   }
 }
 
-// Only for clients that request it (kafka/extensions/last_rebalance.h).
-void add_details(const DescribeGroupAnswer& answer, std::deque<std::string>& texts,
-                 DescribeGroupsResponse::DescribedGroup& out) {
-  if (answer.error != ErrorCode::kNone) return;
-  const std::string& details = texts.emplace_back(
-      encode_group_details(answer.last_rebalance, answer.generation, answer.offsets_expire_ms));
-  out.unknown_tags.add({kafka::kLastRebalanceTag, details});
-}
-
 }  // namespace
 
 void handle_describe_groups(Services& services, Request request, Responder responder) {
   DescribeGroupsRequest message;
   if (!decode(request, message, responder)) return;
-  drop_repeats(message.groups, [](std::string_view group) { return group; });
-  std::vector<group::Command> commands;
-  for (std::string_view group : message.groups) {
-    commands.emplace_back(group::DescribeGroupCommand{std::string(group)});
-  }
-  Executor& loop = *request.connection->loop;
-  services.groups.ask_all(
-      std::move(commands), loop,
-      [&services, request = std::move(request), message = std::move(message),
-       responder = std::move(responder)](const std::vector<group::Result>& results) mutable {
-        DescribeGroupsResponse response;
-        std::deque<std::string> texts;
-        int16_t first_error = 0;
-        for (size_t i = 0; i < results.size(); ++i) {
-          auto& out = response.groups.emplace_back();
-          out.group_id = message.groups[i];
-          const auto& answer = std::get<DescribeGroupAnswer>(results[i]);
-          fill(answer, request.version, texts, out);
-          if (kafka::asks_for_last_rebalance(message.unknown_tags)) {
-            add_details(answer, texts, out);
-          }
-          if (message.include_authorized_operations && out.error_code == 0) {
-            out.authorized_operations = access_of(services, *request.connection, "DescribeGroups")
-                                            .operations(acl::Resource::kGroup, out.group_id);
-          }
-          if (first_error == 0) first_error = out.error_code;
-        }
-        responder.send(response, first_error);
+  describe_each_group<group::DescribeGroupCommand>(
+      services, request, std::move(responder), "DescribeGroups", message, message.groups,
+      [version = request.version, details = kafka::asks_for_last_rebalance(message.unknown_tags)](
+          const DescribeGroupAnswer& answer, auto& texts, auto& out) {
+        fill(answer, version, texts, out);
+        if (details) add_group_details(answer, answer.generation, texts, out.unknown_tags);
       });
 }
 

@@ -3,14 +3,12 @@
 
 #include "kafka/messages/find_coordinator.h"
 
-#include <deque>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "broker/api/addresses.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
 #include "broker/group/offsets_topic.h"
@@ -29,16 +27,15 @@ constexpr int8_t kTransaction = 1;
 
 struct Found {
   ErrorCode error = ErrorCode::kNone;
-  std::string message;
+  std::string message = {};
   int32_t node = -1;
-  std::string host;
+  std::string host = {};
   int32_t port = -1;
 };
 
-class FindCall : public std::enable_shared_from_this<FindCall> {
+class FindCall : public AsyncCall<FindCall> {
  public:
-  FindCall(Services& services, Request request, Responder responder)
-      : services_(services), request_(std::move(request)), responder_(std::move(responder)) {}
+  using AsyncCall::AsyncCall;
 
   void run();
 
@@ -53,9 +50,6 @@ class FindCall : public std::enable_shared_from_this<FindCall> {
   Found find(const metadata::Image& image, std::string_view key) const;
   void answer();
 
-  Services& services_;
-  const Request request_;
-  Responder responder_;
   FindCoordinatorRequest message_;
   std::vector<std::string_view> keys_;
 };
@@ -75,36 +69,27 @@ std::string FindCall::refusal(const metadata::Image& image) const {
 }
 
 Found FindCall::find(const metadata::Image& image, std::string_view key) const {
-  Found out;
-  out.message = refusal(image);
-  if (!out.message.empty()) {
-    out.error = ErrorCode::kInvalidRequest;
-    return out;
+  if (std::string why = refusal(image); !why.empty()) {
+    return {ErrorCode::kInvalidRequest, std::move(why)};
   }
   const coordinator::Place place = coordinator::place_of(image, topic(), key);
-  out.error = place.error;
-  if (out.error != ErrorCode::kNone) {
+  if (place.error != ErrorCode::kNone) {
     const std::string name(topic());
-    out.message = absl::StrCat(
-        place.topic_exists ? absl::StrCat("the key's partition of ", name, " has no leader now")
-                           : absl::StrCat(name, " is being created"),
-        "; ask again in a moment");
-    return out;
+    const std::string why = place.topic_exists
+                                ? "the key's partition of " + name + " has no leader now"
+                                : name + " is being created";
+    return {place.error, why + "; ask again in a moment"};
   }
   const metadata::BrokerImage* leader = image.broker(place.leader);
   const auto address = leader == nullptr
                            ? std::nullopt
                            : address_for(image, *leader, *request_.connection, services_.options);
   if (!address.has_value()) {
-    out.error = ErrorCode::kCoordinatorNotAvailable;
-    out.message = absl::StrCat("broker ", place.leader.value(), " is the coordinator, and has ",
-                               "no listener ", request_.connection->listener);
-    return out;
+    return {ErrorCode::kCoordinatorNotAvailable,
+            absl::StrCat("broker ", place.leader.value(), " is the coordinator, and has ",
+                         "no listener ", request_.connection->listener)};
   }
-  out.node = place.leader.value();
-  out.host = address->host;
-  out.port = address->port;
-  return out;
+  return {.node = place.leader.value(), .host = address->host, .port = address->port};
 }
 
 void FindCall::run() {
@@ -137,20 +122,18 @@ void FindCall::answer() {
   for (size_t i = 0; i < found.size(); ++i) {
     const Found& one = found[i];
     if (first == ErrorCode::kNone) first = one.error;
-    if (many()) {
-      auto& out = response.coordinators.emplace_back();
-      out.key = keys_[i];
+    const auto write = [&](auto& out) {
       out.node_id = one.node;
       out.host = one.host;
       out.port = one.port;
       out.error_code = code(one.error);
       out.error_message = one.message;
+    };
+    if (many()) {
+      write(response.coordinators.emplace_back());
+      response.coordinators.back().key = keys_[i];
     } else {
-      response.node_id = one.node;
-      response.host = one.host;
-      response.port = one.port;
-      response.error_code = code(one.error);
-      response.error_message = one.message;
+      write(response);
     }
   }
   responder_.send(response, code(first));

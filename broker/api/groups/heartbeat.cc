@@ -3,9 +3,7 @@
 #include "kafka/messages/heartbeat.h"
 
 #include <utility>
-#include <variant>
 
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
 
@@ -20,7 +18,7 @@ void send(Responder& responder, kafka::ErrorCode error) {
 
 // Clients treat COORDINATOR_LOAD_IN_PROGRESS on a heartbeat as a failure. Success is correct,
 // because all session timers restart once the group is loaded.
-kafka::ErrorCode told(kafka::ErrorCode error) {
+kafka::ErrorCode heartbeat_error(kafka::ErrorCode error) {
   const bool loading = error == kafka::ErrorCode::kCoordinatorLoadInProgress;
   return loading ? kafka::ErrorCode::kNone : error;
 }
@@ -36,10 +34,10 @@ void handle_heartbeat(Services& services, Request request, Responder responder) 
   command.generation = message.generation_id;
   command.member_id = message.member_id;
   if (message.group_instance_id.has_value()) command.instance_id = *message.group_instance_id;
-  services.groups.ask(std::move(command), *request.connection->loop,
-                      [responder = std::move(responder)](group::Result result) mutable {
-                        send(responder, told(std::get<group::HeartbeatAnswer>(result).error));
-                      });
+  services.groups.call(std::move(command), *request.connection->loop,
+                       [responder = std::move(responder)](const auto& answer) mutable {
+                         send(responder, heartbeat_error(answer.error));
+                       });
 }
 
 }  // namespace barnabas::api

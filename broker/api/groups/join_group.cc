@@ -4,9 +4,7 @@
 
 #include <string>
 #include <utility>
-#include <variant>
 
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
 
@@ -41,12 +39,8 @@ void send(Responder& responder, int16_t version, const group::JoinAnswer& answer
   response.error_code = code(answer.error);
   response.generation_id = answer.generation;
   if (answer.protocol_type.has_value()) response.protocol_type = *answer.protocol_type;
-  response.protocol_name.reset();
-  if (answer.protocol.has_value()) {
-    response.protocol_name = *answer.protocol;
-  } else if (version < 7) {
-    response.protocol_name = "";
-  }
+  response.protocol_name = answer.protocol;
+  if (!answer.protocol.has_value() && version < 7) response.protocol_name = "";
   response.leader = answer.leader;
   response.skip_assignment = answer.skip_assignment;
   response.member_id = answer.member_id;
@@ -70,11 +64,9 @@ void handle_join_group(Services& services, Request request, Responder responder)
     answer.member_id = message.member_id;
     return send(responder, request.version, answer);
   }
-  services.groups.ask(
-      command_of(request, message), *request.connection->loop,
-      [responder = std::move(responder), version = request.version](group::Result result) mutable {
-        send(responder, version, std::get<group::JoinAnswer>(result));
-      });
+  services.groups.call(command_of(request, message), *request.connection->loop,
+                       [responder = std::move(responder), version = request.version](
+                           const auto& answer) mutable { send(responder, version, answer); });
 }
 
 }  // namespace barnabas::api

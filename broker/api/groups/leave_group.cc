@@ -4,9 +4,7 @@
 
 #include <string>
 #include <utility>
-#include <variant>
 
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
 
@@ -42,8 +40,7 @@ void send(Responder& responder, int16_t version, const group::LeaveAnswer& answe
     if (version < 3) continue;
     auto& out = response.members.emplace_back();
     out.member_id = member.member_id;
-    out.group_instance_id.reset();
-    if (member.instance_id.has_value()) out.group_instance_id = *member.instance_id;
+    out.group_instance_id = member.instance_id;
     out.error_code = code(member.error);
   }
   if (version < 3) response.error_code = first_error;
@@ -56,15 +53,11 @@ void handle_leave_group(Services& services, Request request, Responder responder
   LeaveGroupRequest message;
   if (!decode(request, message, responder)) return;
   if (message.group_id.empty()) {
-    group::LeaveAnswer answer;
-    answer.error = ErrorCode::kInvalidGroupId;
-    return send(responder, request.version, answer);
+    return responder.send_error<LeaveGroupResponse>(ErrorCode::kInvalidGroupId);
   }
-  services.groups.ask(
-      command_of(request, message), *request.connection->loop,
-      [responder = std::move(responder), version = request.version](group::Result result) mutable {
-        send(responder, version, std::get<group::LeaveAnswer>(result));
-      });
+  services.groups.call(command_of(request, message), *request.connection->loop,
+                       [responder = std::move(responder), version = request.version](
+                           const auto& answer) mutable { send(responder, version, answer); });
 }
 
 }  // namespace barnabas::api

@@ -4,8 +4,8 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
 
@@ -17,13 +17,13 @@ void handle_list_groups(Services& services, Request request, Responder responder
   group::ListGroupsCommand command;
   for (std::string_view state : message.states_filter) command.states.emplace_back(state);
   for (std::string_view type : message.types_filter) command.types.emplace_back(type);
-  services.groups.list(
+  services.groups.ask_each_shard(
       std::move(command), *request.connection->loop,
-      [responder = std::move(responder)](const group::ListGroupsAnswer& answer) mutable {
+      [responder = std::move(responder)](const std::vector<group::Result>& results) mutable {
         kafka::ListGroupsResponse response;
-        response.error_code = code(answer.error);
-        // On an error, list nothing: a client would mistake a partial list for a complete one.
-        if (answer.error == kafka::ErrorCode::kNone) {
+        for (const group::Result& result : results) {
+          const auto& answer = std::get<group::ListGroupsAnswer>(result);
+          if (answer.error != kafka::ErrorCode::kNone) response.error_code = code(answer.error);
           for (const group::ListedGroup& group : answer.groups) {
             auto& out = response.groups.emplace_back();
             out.group_id = group.group;
@@ -32,6 +32,8 @@ void handle_list_groups(Services& services, Request request, Responder responder
             out.group_type = group::name_of(group.type);
           }
         }
+        // On an error, list nothing: a client would mistake a partial list for a complete one.
+        if (response.error_code != 0) response.groups.clear();
         responder.send(response, response.error_code);
       });
 }

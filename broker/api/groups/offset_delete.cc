@@ -4,7 +4,6 @@
 
 #include <string>
 #include <utility>
-#include <variant>
 
 #include "broker/api/access_of.h"
 #include "broker/api/replicas.h"
@@ -20,9 +19,7 @@ void handle_offset_delete(Services& services, Request request, Responder respond
   OffsetDeleteRequest message;
   if (!decode(request, message, responder)) return;
   if (message.group_id.empty()) {
-    OffsetDeleteResponse refusal;
-    refusal.error_code = code(kafka::ErrorCode::kInvalidGroupId);
-    return responder.send(refusal, refusal.error_code);
+    return responder.send_error<OffsetDeleteResponse>(kafka::ErrorCode::kInvalidGroupId);
   }
   group::DeleteOffsetsCommand command;
   command.group = message.group_id;
@@ -48,32 +45,30 @@ void handle_offset_delete(Services& services, Request request, Responder respond
     }
   });
   Executor& loop = *request.connection->loop;
-  services.groups.ask(std::move(command), loop,
-                      [&services, group_id = message.group_id, request = std::move(request),
-                       response = std::move(unknown),
-                       responder = std::move(responder)](const group::Result& result) mutable {
-                        const auto& answer = std::get<group::DeleteOffsetsAnswer>(result);
-                        response.error_code = code(answer.error);
-                        int16_t first_error = response.error_code;
-                        if (first_error != 0) response.topics.clear();
-                        for (const group::TopicErrors& topic : answer.topics) {
-                          auto& out = response.topics.emplace_back();
-                          out.name = topic.topic;
-                          for (const group::PartitionError& partition : topic.partitions) {
-                            auto& to = out.partitions.emplace_back();
-                            to.partition_index = partition.partition;
-                            to.error_code = code(partition.error);
-                            if (first_error == 0) first_error = to.error_code;
-                            if (to.error_code != 0) continue;
-                            audit_change(
-                                services, *request.connection, "OffsetDelete",
-                                {{"group", group_id},
-                                 {"topic", topic.topic},
-                                 {"partition", std::to_string(partition.partition), true}});
-                          }
-                        }
-                        responder.send(response, first_error);
-                      });
+  auto respond = [&services, group_id = message.group_id, request = std::move(request),
+                  response = std::move(unknown), responder = std::move(responder)](
+                     const group::DeleteOffsetsAnswer& answer) mutable {
+    response.error_code = code(answer.error);
+    int16_t first_error = response.error_code;
+    if (first_error != 0) response.topics.clear();
+    for (const group::TopicErrors& topic : answer.topics) {
+      auto& out = response.topics.emplace_back();
+      out.name = topic.topic;
+      for (const group::PartitionError& partition : topic.partitions) {
+        auto& to = out.partitions.emplace_back();
+        to.partition_index = partition.partition;
+        to.error_code = code(partition.error);
+        if (first_error == 0) first_error = to.error_code;
+        if (to.error_code != 0) continue;
+        audit_change(services, *request.connection, "OffsetDelete",
+                     {{"group", group_id},
+                      {"topic", topic.topic},
+                      {"partition", std::to_string(partition.partition), true}});
+      }
+    }
+    responder.send(response, first_error);
+  };
+  services.groups.call(std::move(command), loop, std::move(respond));
 }
 
 }  // namespace barnabas::api

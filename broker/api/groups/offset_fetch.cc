@@ -14,7 +14,6 @@
 #include <variant>
 #include <vector>
 
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
 
@@ -30,10 +29,9 @@ constexpr int16_t kTopErrors = 2;  // older versions have only per-partition err
 constexpr int16_t kManyGroups = 8;
 constexpr int16_t kFetchByTopicId = 10;
 
-class FetchOffsetsCall : public std::enable_shared_from_this<FetchOffsetsCall> {
+class FetchOffsetsCall : public AsyncCall<FetchOffsetsCall> {
  public:
-  FetchOffsetsCall(Services& services, Request request, Responder responder)
-      : services_(services), request_(std::move(request)), responder_(std::move(responder)) {}
+  using AsyncCall::AsyncCall;
 
   void run();
 
@@ -51,9 +49,6 @@ class FetchOffsetsCall : public std::enable_shared_from_this<FetchOffsetsCall> {
     if (first_error_ == ErrorCode::kNone) first_error_ = error;
   }
 
-  Services& services_;
-  const Request request_;
-  Responder responder_;
   OffsetFetchRequest message_;
   OffsetFetchResponse response_;
   ErrorCode first_error_ = ErrorCode::kNone;
@@ -200,17 +195,13 @@ void FetchOffsetsCall::fill_group(const OffsetFetchRequest::OffsetFetchRequestGr
   }
 }
 
-// Older clients do not expect COORDINATOR_NOT_AVAILABLE here, but NOT_COORDINATOR makes them look
-// for the coordinator again.
-void map_to_not_coordinator(group::FetchOffsetsAnswer& answer) {
-  if (answer.error == ErrorCode::kCoordinatorNotAvailable) {
-    answer.error = ErrorCode::kNotCoordinator;
-  }
-}
-
 void FetchOffsetsCall::answered(std::vector<group::Result> results) {
-  for (group::Result& result : results)
-    map_to_not_coordinator(std::get<group::FetchOffsetsAnswer>(result));
+  // Older clients do not expect COORDINATOR_NOT_AVAILABLE here, but NOT_COORDINATOR makes them look
+  // for the coordinator again.
+  for (group::Result& result : results) {
+    ErrorCode& error = std::get<group::FetchOffsetsAnswer>(result).error;
+    if (error == ErrorCode::kCoordinatorNotAvailable) error = ErrorCode::kNotCoordinator;
+  }
   if (request_.version < kManyGroups) {
     fill_one(std::get<group::FetchOffsetsAnswer>(results[0]));
   } else {

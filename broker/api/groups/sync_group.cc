@@ -4,9 +4,7 @@
 
 #include <string>
 #include <utility>
-#include <variant>
 
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
 
@@ -33,14 +31,14 @@ group::SyncCommand command_of(const SyncGroupRequest& message) {
 
 // A loading coordinator has lost the rebalance in progress. Clients do not expect
 // COORDINATOR_LOAD_IN_PROGRESS here, but they rejoin on REBALANCE_IN_PROGRESS.
-ErrorCode told(ErrorCode error) {
+ErrorCode sync_error(ErrorCode error) {
   const bool loading = error == ErrorCode::kCoordinatorLoadInProgress;
   return loading ? ErrorCode::kRebalanceInProgress : error;
 }
 
 void send(Responder& responder, const group::SyncAnswer& answer) {
   SyncGroupResponse response;
-  response.error_code = code(told(answer.error));
+  response.error_code = code(sync_error(answer.error));
   if (answer.protocol_type.has_value()) response.protocol_type = *answer.protocol_type;
   if (answer.protocol.has_value()) response.protocol_name = *answer.protocol;
   response.assignment = answer.assignment;
@@ -65,10 +63,9 @@ void handle_sync_group(Services& services, Request request, Responder responder)
   if (refusal.error != ErrorCode::kNone) return send(responder, refusal);
   group::SyncCommand command = command_of(message);
   command.user = request.connection->user();
-  services.groups.ask(std::move(command), *request.connection->loop,
-                      [responder = std::move(responder)](group::Result result) mutable {
-                        send(responder, std::get<group::SyncAnswer>(result));
-                      });
+  services.groups.call(
+      std::move(command), *request.connection->loop,
+      [responder = std::move(responder)](const auto& answer) mutable { send(responder, answer); });
 }
 
 }  // namespace barnabas::api

@@ -5,14 +5,11 @@
 #include <utility>
 
 #include "broker/api/forwarding.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "common/utf8.h"
 
 namespace barnabas::api {
 namespace {
-
-constexpr int32_t kAlterQuotasTimeoutMs = 30'000;
 
 proto::AdminRequest quota_changes(const kafka::AlterClientQuotasRequest& message) {
   proto::AdminRequest admin;
@@ -42,12 +39,11 @@ void handle_alter_client_quotas(Services& services, Request request, Responder r
   kafka::AlterClientQuotasRequest message;
   if (!decode(request, message, responder)) return;
   proto::AdminRequest admin = quota_changes(message);
-  forward(services, request, std::move(admin), kAlterQuotasTimeoutMs,
+  forward(services, request, std::move(admin), kForwardTimeoutMs,
           [frame = request.frame, message = std::move(message),
            responder = std::move(responder)](const Forwarded& forwarded) mutable {
             kafka::AlterClientQuotasResponse response;
             const auto& altered = forwarded.answer.alter_quotas().entities();
-            int16_t first_error = 0;
             for (const auto& entry : message.entries) {
               const auto index = static_cast<int>(response.entries.size());
               auto& out = response.entries.emplace_back();
@@ -61,9 +57,8 @@ void handle_alter_client_quotas(Services& services, Request request, Responder r
                 out.error_message = altered[index].error().message();
               }
               if (out.error_code == 0) out.error_message.reset();
-              if (first_error == 0) first_error = out.error_code;
             }
-            responder.send(response, first_error);
+            responder.send(response, first_error_of(response.entries));
           });
 }
 

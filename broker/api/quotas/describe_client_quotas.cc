@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <set>
 
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "metadata/client_quotas.h"
 

@@ -69,10 +69,7 @@ bool ShareCall::admit() {
                   acl::denial_message(connection_->principal.name, acl::Operation::kRead,
                                       acl::Resource::kGroup));
   }
-  bool finalized = false;
-  services_.session.with_image([&](const metadata::Image& image) {
-    finalized = metadata::is_finalized(image, metadata::Level::kShareGroups);
-  });
+  const bool finalized = is_finalized(services_, metadata::Level::kShareGroups);
   if (!finalized || services_.shares == nullptr) {
     return refuse(ErrorCode::kUnsupportedVersion,
                   "share groups are not available until this cluster's upgrade is finalized; run: "

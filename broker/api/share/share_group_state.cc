@@ -7,7 +7,6 @@
 
 #include "broker/api/access_of.h"
 #include "broker/api/brokers_only.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/share/service/service.h"
 #include "broker/share/state/encoding.h"
@@ -64,14 +63,12 @@ void handle_state(const char* name, StateKind kind, Services& services, const Re
                     const std::vector<share::Result>& results) mutable {
     share::Storage storage;
     auto result = results.begin();
-    int16_t first_error = 0;
     for (auto& topic : response.results) {
       for (auto& out : topic.partitions) {
         if (out.error_code == 0) share::write_result(*result++, out, storage);
-        if (first_error == 0) first_error = out.error_code;
       }
     }
-    responder.send(response, first_error);
+    responder.send(response, first_error_of(response.results));
   };
   if (commands.empty()) return finish({});
   services.shares->coordinator().ask_all(std::move(commands), *request.connection->loop,

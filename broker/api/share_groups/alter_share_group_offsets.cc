@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "broker/api/access_of.h"
-#include "broker/api/replicas.h"
-#include "broker/api/share_groups/handlers.h"
 #include "broker/api/share_groups/state_operations.h"
+#include "broker/api/table.h"
+#include "broker/group/coordinator.h"
 
 namespace barnabas::api {
 
@@ -19,14 +19,12 @@ void handle_alter_share_group_offsets(Services& services, Request request, Respo
   if (!decode(request, message, responder)) return;
   Response response;
   if (!share_groups_enabled(services)) {
-    response.error_code = code(ErrorCode::kUnsupportedVersion);
-    response.error_message = kShareGroupsDisabled;
-    return responder.send(response, response.error_code);
+    return responder.send_error<Response>(ErrorCode::kUnsupportedVersion, kShareGroupsDisabled);
   }
   std::map<Uuid, group::TopicInfo> topics;
   std::map<metadata::TopicPartition, int64_t> offsets;  // the last one of each partition
   for (const auto& topic : message.topics) {
-    const auto info = find_topic_info(services, topic.topic_name);
+    const auto info = services.groups.catalog().topic_by_name(topic.topic_name);
     auto& result = response.responses.emplace_back();
     result.topic_name = topic.topic_name;
     if (info.has_value()) result.topic_id = info->id;
@@ -62,21 +60,18 @@ void handle_alter_share_group_offsets(Services& services, Request request, Respo
           audit_change(services, *request.connection, "AlterShareGroupOffsets", {{"group", group}});
         }
         if (change.error != ErrorCode::kNone) {
-          response = Response();
-          response.error_code = code(change.error);
-          if (!change.message.empty()) response.error_message = change.message;
+          if (change.message.empty()) return responder.send_error<Response>(change.error);
+          return responder.send_error<Response>(change.error, change.message);
         }
-        int16_t first_error = response.error_code;
         for (auto& topic : response.responses) {
           for (auto& row : topic.partitions) {
             if (row.error_code == 0) {
               row.error_code =
                   code(change.partitions.at({topic.topic_id, PartitionIndex{row.partition_index}}));
             }
-            if (first_error == 0) first_error = row.error_code;
           }
         }
-        responder.send(response, first_error);
+        responder.send(response, first_error_of(response.responses));
       });
 }
 

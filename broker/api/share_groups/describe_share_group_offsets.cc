@@ -7,9 +7,8 @@
 #include <utility>
 
 #include "broker/api/repeats.h"
-#include "broker/api/replicas.h"
-#include "broker/api/share_groups/handlers.h"
 #include "broker/api/share_groups/state_operations.h"
+#include "broker/api/table.h"
 #include "broker/group/coordinator.h"
 
 namespace barnabas::api {
@@ -18,10 +17,9 @@ namespace {
 using kafka::ErrorCode;
 
 // Sends the response when every group is done.
-class OffsetsCall : public std::enable_shared_from_this<OffsetsCall> {
+class OffsetsCall : public AsyncCall<OffsetsCall> {
  public:
-  OffsetsCall(Services& services, Request request, Responder responder)
-      : services_(services), request_(std::move(request)), responder_(std::move(responder)) {}
+  using AsyncCall::AsyncCall;
 
   void run() {
     if (!decode(request_, message_, responder_)) return;
@@ -37,11 +35,10 @@ class OffsetsCall : public std::enable_shared_from_this<OffsetsCall> {
         refuse(i, ErrorCode::kInvalidGroupId);
       } else {
         ++pending_;
-        services_.groups.ask(
+        services_.groups.call(
             group::DescribeShareGroupCommand{.group = std::string(id), .with_members = false},
-            *request_.connection->loop, [self = shared_from_this(), i](group::Result result) {
-              self->summarize(i, std::get<group::DescribeShareGroupAnswer>(std::move(result)));
-            });
+            *request_.connection->loop,
+            [self = shared_from_this(), i](const auto& answer) { self->summarize(i, answer); });
       }
     }
     finish_one();
@@ -76,10 +73,10 @@ class OffsetsCall : public std::enable_shared_from_this<OffsetsCall> {
     }
     for (auto& topic : *named) {
       topics.emplace_back().topic_name = topic.topic_name;
-      if (const auto info = find_topic_info(services_, topic.topic_name)) {
+      if (const auto info = services_.groups.catalog().topic_by_name(topic.topic_name)) {
         topics.back().topic_id = info->id;
       }
-      drop_repeats(topic.partitions, [](int32_t index) { return index; });
+      drop_repeats(topic.partitions);
       for (const int32_t index : topic.partitions) add_row(index);
     }
   }
@@ -124,9 +121,6 @@ class OffsetsCall : public std::enable_shared_from_this<OffsetsCall> {
     if (--pending_ == 0) responder_.send(response_, first_error_);
   }
 
-  Services& services_;
-  const Request request_;
-  Responder responder_;
   kafka::DescribeShareGroupOffsetsRequest message_;
   Response response_;
   std::deque<std::string> texts_;

@@ -6,12 +6,9 @@
 #include <map>
 #include <utility>
 
-#include "broker/api/access_of.h"
-#include "broker/api/repeats.h"
-#include "broker/api/replicas.h"
-#include "broker/api/share_groups/handlers.h"
+#include "broker/api/group_calls.h"
 #include "broker/api/share_groups/state_operations.h"
-#include "broker/group/coordinator.h"
+#include "broker/api/table.h"
 #include "broker/group/share/share_assignor.h"
 
 namespace barnabas::api {
@@ -29,14 +26,9 @@ void describe_share_group(const group::DescribeShareGroupAnswer& answer, Describ
   out.assignor_name = group::kShareAssignor;
   std::map<Uuid, std::string_view> names;
   for (const group::TopicInfo& topic : answer.topics) names[topic.id] = topic.name;
-  for (const group::DescribedShareMember& member : answer.members) {
+  for (const group::DescribedConsumer& member : answer.members) {
     auto& to = out.members.emplace_back();
-    to.member_id = member.member_id;
-    if (member.rack.has_value()) to.rack_id = *member.rack;
-    to.member_epoch = member.member_epoch;
-    to.client_id = member.client_id;
-    to.client_host = member.client_host;
-    to.subscribed_topic_names.assign(member.topics.begin(), member.topics.end());
+    write_modern_member(member, to);
     auto& topics = to.assignment.topic_partitions;
     group::write_partition_set(member.assigned, topics);
     std::erase_if(topics, [&](const auto& topic) { return !names.contains(topic.topic_id); });
@@ -49,8 +41,8 @@ void describe_share_group(const group::DescribeShareGroupAnswer& answer, Describ
 void handle_share_group_describe(Services& services, Request request, Responder responder) {
   kafka::ShareGroupDescribeRequest message;
   if (!decode(request, message, responder)) return;
-  drop_repeats(message.group_ids, [](std::string_view group) { return group; });
   if (!share_groups_enabled(services)) {
+    drop_repeats(message.group_ids);
     constexpr auto kError = kafka::ErrorCode::kUnsupportedVersion;
     kafka::ShareGroupDescribeResponse response;
     for (const std::string_view group : message.group_ids) {
@@ -61,29 +53,9 @@ void handle_share_group_describe(Services& services, Request request, Responder 
     }
     return responder.send(response, code(kError));
   }
-  std::vector<group::Command> commands;
-  for (const std::string_view group : message.group_ids) {
-    commands.emplace_back(group::DescribeShareGroupCommand{.group = std::string(group)});
-  }
-  Executor& loop = *request.connection->loop;
-  services.groups.ask_all(
-      std::move(commands), loop,
-      [&services, request = std::move(request), message = std::move(message),
-       responder = std::move(responder)](const std::vector<group::Result>& results) mutable {
-        const acl::Access access = access_of(services, *request.connection, "ShareGroupDescribe");
-        kafka::ShareGroupDescribeResponse response;
-        int16_t first_error = 0;
-        for (size_t i = 0; i < results.size(); ++i) {
-          DescribedShareGroup& out = response.groups.emplace_back();
-          out.group_id = message.group_ids[i];
-          describe_share_group(std::get<group::DescribeShareGroupAnswer>(results[i]), out);
-          if (message.include_authorized_operations && out.error_code == 0) {
-            out.authorized_operations = access.operations(acl::Resource::kGroup, out.group_id);
-          }
-          if (first_error == 0) first_error = out.error_code;
-        }
-        responder.send(response, first_error);
-      });
+  describe_each_group<group::DescribeShareGroupCommand>(
+      services, request, std::move(responder), "ShareGroupDescribe", message, message.group_ids,
+      [](const auto& answer, auto& /*texts*/, auto& out) { describe_share_group(answer, out); });
 }
 
 }  // namespace barnabas::api

@@ -38,36 +38,21 @@ share::StateAdmin::Done end_operation(Services& services, Executor& loop, const 
         command.failed.push_back(partitions[i].topic);
       }
     }
-    services.groups.ask(
-        std::move(command), loop,
-        [change = std::move(change), done = std::move(done)](group::Result result) mutable {
-          auto& ended = std::get<group::ShareOperationAnswer>(result);
-          change.error = ended.error;
-          change.message = std::move(ended.message);
-          done(std::move(change));
-        });
+    services.groups.call(std::move(command), loop,
+                         [change = std::move(change),
+                          done = std::move(done)](group::ShareOperationAnswer ended) mutable {
+                           change.error = ended.error;
+                           change.message = std::move(ended.message);
+                           done(std::move(change));
+                         });
   };
 }
 
 }  // namespace
 
 bool share_groups_enabled(const Services& services) {
-  bool finalized = false;
-  services.session.with_image([&](const metadata::Image& image) {
-    finalized = metadata::is_finalized(image, metadata::Level::kShareGroups);
-  });
+  const bool finalized = is_finalized(services, metadata::Level::kShareGroups);
   return finalized && services.share_states != nullptr;
-}
-
-std::optional<group::TopicInfo> find_topic_info(const Services& services, std::string_view name) {
-  std::optional<group::TopicInfo> info;
-  services.session.with_image([&](const metadata::Image& image) {
-    if (const metadata::TopicImage* topic = image.topic_by_name(name)) {
-      info =
-          group::TopicInfo{topic->id, topic->name, static_cast<int32_t>(topic->partitions.size())};
-    }
-  });
-  return info;
 }
 
 void initialize_share_state(Services& services, Executor& loop, const std::string& group,
@@ -83,11 +68,10 @@ void change_share_state(Services& services, Executor& loop,
                         std::vector<share::NewStart> starts,
                         absl::AnyInvocable<void(ShareChange)> done) {
   std::string group = command.group;
-  services.groups.ask(
+  services.groups.call(
       std::move(command), loop,
       [&services, &loop, group = std::move(group), starts = std::move(starts),
-       done = std::move(done)](group::Result result) mutable {
-        auto& begun = std::get<group::ShareOperationAnswer>(result);
+       done = std::move(done)](group::ShareOperationAnswer begun) mutable {
         if (begun.error != ErrorCode::kNone) {
           return done({.error = begun.error, .message = std::move(begun.message)});
         }
@@ -109,16 +93,8 @@ void change_share_state(Services& services, Executor& loop,
 
 void finish_share_deletions(Services& services, Executor& loop, std::vector<group::Result> results,
                             absl::AnyInvocable<void(std::vector<group::Result>)> done) {
-  struct Gathered {
-    std::vector<group::Result> results;
-    absl::AnyInvocable<void(std::vector<group::Result>)> done;
-    size_t pending = 1;
-
-    void finish_one() {
-      if (--pending == 0) done(std::move(results));
-    }
-  };
-  const auto gathered = std::make_shared<Gathered>(Gathered{std::move(results), std::move(done)});
+  const auto gathered = std::make_shared<coordinator::Gathered<group::Result>>(1, std::move(done));
+  gathered->results = std::move(results);
   for (group::Result& result : gathered->results) {
     for (auto& deletion : std::get<group::DeleteGroupsAnswer>(result).groups) {
       if (deletion.error != group::kShareStateRemains) continue;

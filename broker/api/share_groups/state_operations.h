@@ -6,7 +6,6 @@
 #include <absl/functional/any_invocable.h>
 
 #include <map>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,7 +20,6 @@ inline constexpr std::string_view kShareGroupsDisabled =
     "Share groups need a newer metadata.version. Run `barnabas upgrade finalize`.";
 
 bool share_groups_enabled(const Services& services);
-std::optional<group::TopicInfo> find_topic_info(const Services& services, std::string_view name);
 
 // Runs the operation in the background.
 void initialize_share_state(Services& services, Executor& loop, const std::string& group,

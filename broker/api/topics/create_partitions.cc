@@ -3,7 +3,6 @@
 
 #include "kafka/messages/create_partitions.h"
 
-#include <algorithm>
 #include <set>
 #include <string>
 #include <string_view>
@@ -11,7 +10,6 @@
 #include <vector>
 
 #include "broker/api/forwarding.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 
 namespace barnabas::api {
@@ -83,8 +81,7 @@ void handle_create_partitions(Services& services, Request request, Responder res
   if (names.empty()) {
     CreatePartitionsResponse response;
     add_refused(response);
-    return responder.send(
-        response, response.results.empty() ? 0 : code(ErrorCode::kInvalidReplicaAssignment));
+    return responder.send(response, first_error_of(response.results));
   }
   forward(services, request, translate(message, refused), message.timeout_ms,
           [responder = std::move(responder), names = std::move(names),
@@ -103,11 +100,7 @@ void handle_create_partitions(Services& services, Request request, Responder res
               add(topic.name(), static_cast<int16_t>(topic.error().code()), topic.error().message(),
                   response);
             }
-            const auto failed =
-                std::find_if(response.results.begin(), response.results.end(),
-                             [](const auto& result) { return result.error_code != 0; });
-            responder.send(response,
-                           failed == response.results.end() ? int16_t{0} : failed->error_code);
+            responder.send(response, first_error_of(response.results));
           });
 }
 

@@ -11,7 +11,6 @@
 
 #include "broker/api/config_views.h"
 #include "broker/api/forwarding.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 
 namespace barnabas::api {
@@ -105,14 +104,12 @@ void handle_create_topics(Services& services, Request request, Responder respond
               response.throttle_time_ms = throttle_ms(forwarded.error);
               return responder.send(response, code(forwarded.error));
             }
-            int16_t first_error = 0;
             std::deque<std::vector<ConfigView>> views;  // the response borrows their values
             services.session.with_image([&](const metadata::Image& image) {
               for (const proto::CreatedTopic& topic : forwarded.answer.create_topics().topics()) {
                 add(topic, image, services.options, views, response);
-                if (first_error == 0) first_error = response.topics.back().error_code;
               }
-              responder.send(response, first_error);
+              responder.send(response, first_error_of(response.topics));
             });
           });
 }

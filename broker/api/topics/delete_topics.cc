@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "broker/api/forwarding.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 
 namespace barnabas::api {
@@ -49,22 +48,16 @@ std::vector<Topic> asked_topics(const DeleteTopicsRequest& message) {
 
 void send(const std::vector<Outcome>& outcomes, int16_t version, Responder& responder) {
   DeleteTopicsResponse response;
-  int16_t first_error = 0;
   for (const Outcome& outcome : outcomes) {
     auto& out = response.responses.emplace_back();
-    out.name.reset();
-    if (outcome.topic.name.has_value()) {
-      out.name = *outcome.topic.name;
-    } else if (version < 6) {
-      out.name = std::string_view();  // the name is not nullable before version 6
-    }
+    out.name = outcome.topic.name;
+    if (!out.name.has_value() && version < 6) out.name = "";  // not nullable before version 6
     out.topic_id = outcome.topic.id;
     out.error_code = code(outcome.error);
     if (out.error_code != 0) out.error_message = outcome.text;
-    if (first_error == 0) first_error = out.error_code;
     response.throttle_time_ms = std::max(response.throttle_time_ms, throttle_ms(outcome.error));
   }
-  responder.send(response, first_error);
+  responder.send(response, first_error_of(response.responses));
 }
 
 // Validates a topic entry. kNone: forward it to the controller.

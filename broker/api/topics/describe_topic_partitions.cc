@@ -15,7 +15,6 @@
 #include "broker/api/access_of.h"
 #include "broker/api/internal_topics.h"
 #include "broker/api/partition_state.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/api/topic_name.h"
 
@@ -33,8 +32,7 @@ constexpr int32_t kMostPartitions = 2000;
 class Page {
  public:
   Page(Services& services, const Request& request, const DescribeTopicPartitionsRequest& message)
-      : services_(services),
-        connection_(*request.connection),
+      : connection_(*request.connection),
         access_(access_of(services, connection_, "DescribeTopicPartitions")),
         left_(static_cast<size_t>(
             std::clamp(message.response_partition_limit, int32_t{1}, kMostPartitions))) {
@@ -46,7 +44,6 @@ class Page {
   std::string_view from_topic() const { return from_topic_; }
   const acl::Access& access() const { return access_; }
   DescribeTopicPartitionsResponse& response() { return response_; }
-  int16_t first_error() const { return first_error_; }
 
   // The add functions return false when the page is full.
   bool add(const metadata::Image& image, const metadata::TopicImage& topic) {
@@ -93,7 +90,6 @@ class Page {
     out.name = name;
     out.is_internal = is_internal_topic(name);
     out.topic_authorized_operations = access_.operations(acl::Resource::kTopic, name);
-    if (first_error_ == 0) first_error_ = out.error_code;
     return out;
   }
   void add_partition(const metadata::Image& image, const metadata::PartitionImage& state,
@@ -111,14 +107,12 @@ class Page {
     add_offline(image, state, out.offline_replicas);
   }
 
-  Services& services_;
   const ConnectionFacts& connection_;
   const acl::Access access_;
   size_t left_;
   std::string_view from_topic_;
   size_t from_partition_ = 0;
   DescribeTopicPartitionsResponse response_;
-  int16_t first_error_ = 0;
 };
 
 // The response has no top-level error, so each topic gets the error.
@@ -170,7 +164,8 @@ void handle_describe_topic_partitions(Services& services, Request request, Respo
     } else {
       add_named(image, names, page);
     }
-    responder.send(page.response(), page.first_error(), 256 + 64 * page.response().topics.size());
+    const auto& topics = page.response().topics;
+    responder.send(page.response(), first_error_of(topics), 256 + 64 * topics.size());
   });
 }
 

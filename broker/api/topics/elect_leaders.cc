@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "broker/api/forwarding.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 
 namespace barnabas::api {

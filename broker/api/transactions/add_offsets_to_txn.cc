@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
 #include "broker/transaction/service/service.h"
@@ -14,14 +13,13 @@
 namespace barnabas::api {
 namespace {
 
-class AddOffsetsCall : public std::enable_shared_from_this<AddOffsetsCall> {
+class AddOffsetsCall : public AsyncCall<AddOffsetsCall> {
  public:
-  AddOffsetsCall(Services& services, Request request, Responder responder)
-      : services_(services), request_(std::move(request)), responder_(std::move(responder)) {}
+  using AsyncCall::AsyncCall;
 
   void run() {
     if (!decode(request_, message_, responder_)) return;
-    if (place().topic_exists) return add();
+    if (services_.groups.locate(message_.group_id).topic_exists) return add();
     // Clients send this request before they look for the group's coordinator.
     services_.groups.offsets_topic().create(*request_.connection->loop,
                                             [self = shared_from_this()] { self->add(); });
@@ -30,15 +28,8 @@ class AddOffsetsCall : public std::enable_shared_from_this<AddOffsetsCall> {
  private:
   static constexpr int16_t kProducerFencedVersion = 2;
 
-  group::GroupPlace place() const {
-    group::GroupPlace out;
-    services_.session.with_image(
-        [&](const metadata::Image& image) { out = group::place_of(image, message_.group_id); });
-    return out;
-  }
-
   void add() {
-    const group::GroupPlace at = place();
+    const coordinator::Place at = services_.groups.locate(message_.group_id);
     if (!at.topic_exists) return respond(kafka::ErrorCode::kCoordinatorLoadInProgress);
     transaction::ask(
         services_,
@@ -52,15 +43,10 @@ class AddOffsetsCall : public std::enable_shared_from_this<AddOffsetsCall> {
   }
 
   void respond(kafka::ErrorCode error) {
-    kafka::AddOffsetsToTxnResponse response;
-    response.error_code =
-        code(transaction::for_client(error, request_.version >= kProducerFencedVersion));
-    responder_.send(response, response.error_code);
+    responder_.send_error<kafka::AddOffsetsToTxnResponse>(
+        transaction::for_client(error, request_.version >= kProducerFencedVersion));
   }
 
-  Services& services_;
-  const Request request_;
-  Responder responder_;
   kafka::AddOffsetsToTxnRequest message_;
 };
 

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "broker/api/internal_topics.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/transaction/service/service.h"
 #include "kafka/extensions/transaction_order.h"
@@ -20,10 +19,9 @@ namespace {
 
 using kafka::ErrorCode;
 
-class AddPartitionsCall : public std::enable_shared_from_this<AddPartitionsCall> {
+class AddPartitionsCall : public AsyncCall<AddPartitionsCall> {
  public:
-  AddPartitionsCall(Services& services, Request request, Responder responder)
-      : services_(services), request_(std::move(request)), responder_(std::move(responder)) {}
+  using AsyncCall::AsyncCall;
 
   void run();
 
@@ -41,9 +39,6 @@ class AddPartitionsCall : public std::enable_shared_from_this<AddPartitionsCall>
   void added(const TransactionVerifier::Result& result, Results& results, kafka::UnknownTags* tags);
   void count_down();
 
-  Services& services_;
-  const Request request_;  // the response borrows from it
-  Responder responder_;
   kafka::AddPartitionsToTxnResponse response_;
   std::deque<std::string> tag_bytes_;
   ErrorCode first_error_ = ErrorCode::kNone;

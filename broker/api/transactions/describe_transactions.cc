@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "broker/api/repeats.h"
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/transaction/service/service.h"
 
@@ -41,7 +40,7 @@ kafka::DescribeTransactionsResponse::TransactionState describe_transaction(
 void handle_describe_transactions(Services& services, Request request, Responder responder) {
   kafka::DescribeTransactionsRequest message;
   if (!decode(request, message, responder)) return;
-  drop_repeats(message.transactional_ids, [](std::string_view id) { return id; });
+  drop_repeats(message.transactional_ids);
   std::vector<transaction::Command> commands;
   commands.reserve(message.transactional_ids.size());
   for (const std::string_view id : message.transactional_ids) {
@@ -51,12 +50,10 @@ void handle_describe_transactions(Services& services, Request request, Responder
       [frame = request.frame, ids = std::move(message.transactional_ids),
        responder = std::move(responder)](const std::vector<transaction::Result>& results) mutable {
         kafka::DescribeTransactionsResponse response;
-        int16_t first_error = 0;
         for (size_t i = 0; i < ids.size(); ++i) {
           response.transaction_states.push_back(describe_transaction(ids[i], results[i]));
-          if (first_error == 0) first_error = code(results[i].error);
         }
-        responder.send(response, first_error);
+        responder.send(response, first_error_of(response.transaction_states));
       };
   if (services.transactions == nullptr) {
     const transaction::Result unavailable{.error = kafka::ErrorCode::kCoordinatorNotAvailable};

@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/transaction/service/service.h"
 

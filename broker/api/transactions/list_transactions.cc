@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/transaction/service/service.h"
 

@@ -3,26 +3,24 @@
 
 #include "kafka/messages/txn_offset_commit.h"
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
-#include "broker/api/replicas.h"
+#include "broker/api/group_calls.h"
 #include "broker/api/table.h"
 #include "broker/api/transaction_verifier.h"
-#include "broker/group/coordinator.h"
 
 namespace barnabas::api {
 namespace {
 
 using kafka::ErrorCode;
 
-class TxnCommitCall : public std::enable_shared_from_this<TxnCommitCall> {
+class TxnCommitCall : public AsyncCall<TxnCommitCall> {
  public:
-  TxnCommitCall(Services& services, Request request, Responder responder)
-      : services_(services), request_(std::move(request)), responder_(std::move(responder)) {}
+  using AsyncCall::AsyncCall;
 
   void run();
 
@@ -31,19 +29,14 @@ class TxnCommitCall : public std::enable_shared_from_this<TxnCommitCall> {
   static constexpr int16_t kAddingVersion = 5;
   static constexpr Duration kVerificationTimeout = std::chrono::seconds(5);
 
-  // Lays out the response, and puts the offsets of existing partitions into the command.
-  void build_command(const metadata::Image& image);
   void take_guard();
   void verified(partition::TransactionGuard guard, const TransactionVerifier::Result& result);
   void commit(const partition::TransactionGuard& guard);
   void committed(const group::CommitOffsetsAnswer& answer);
   // Gives every offset of the command this error.
   void fail(ErrorCode error);
-  void respond();
+  void respond() { responder_.send(response_, first_error_of(response_.topics)); }
 
-  Services& services_;
-  const Request request_;
-  Responder responder_;
   kafka::TxnOffsetCommitRequest message_;
   kafka::TxnOffsetCommitResponse response_;
   group::CommitOffsetsCommand command_;
@@ -69,7 +62,8 @@ ErrorCode as_coordinator_error(ErrorCode error) {
 
 void TxnCommitCall::run() {
   if (!decode(request_, message_, responder_)) return;
-  services_.session.with_image([&](const metadata::Image& image) { build_command(image); });
+  command_ =
+      commit_command(services_, request_, message_, /*by_id=*/false, response_, error_codes_);
   if (error_codes_.empty()) return respond();
   if (message_.producer_id < 0 || message_.producer_epoch < 0) {
     return fail(ErrorCode::kInvalidProducerIdMapping);
@@ -77,37 +71,8 @@ void TxnCommitCall::run() {
   take_guard();
 }
 
-void TxnCommitCall::build_command(const metadata::Image& image) {
-  command_.group = message_.group_id;
-  command_.user = request_.connection->user();
-  command_.generation = message_.generation_id_or_member_epoch;
-  command_.member_id = message_.member_id;
-  if (message_.group_instance_id.has_value()) command_.instance_id = *message_.group_instance_id;
-  response_.topics.reserve(message_.topics.size());
-  for (const auto& topic : message_.topics) {
-    const metadata::TopicImage* known = image.topic_by_name(topic.name);
-    auto& topic_out = response_.topics.emplace_back();
-    topic_out.name = topic.name;
-    topic_out.partitions.reserve(topic.partitions.size());
-    std::vector<group::OffsetToCommit> offsets;
-    for (const auto& partition : topic.partitions) {
-      auto& out = topic_out.partitions.emplace_back();
-      out.partition_index = partition.partition_index;
-      out.error_code = code(seek(known, partition.partition_index).error);
-      if (out.error_code != 0) continue;
-      error_codes_.push_back(&out.error_code);
-      offsets.push_back({partition.partition_index, partition.committed_offset,
-                         partition.committed_leader_epoch,
-                         std::string(partition.committed_metadata.value_or(""))});
-    }
-    if (!offsets.empty()) command_.topics.push_back({known->name, std::move(offsets), known->id});
-  }
-}
-
 void TxnCommitCall::take_guard() {
-  group::GroupPlace place;
-  services_.session.with_image(
-      [&](const metadata::Image& image) { place = group::place_of(image, message_.group_id); });
+  const coordinator::Place place = services_.groups.locate(message_.group_id);
   if (place.error != ErrorCode::kNone) return fail(place.error);
   if (place.leader != services_.options.self) return fail(ErrorCode::kNotCoordinator);
   const auto replica = services_.partitions.find(place.partition);
@@ -150,10 +115,8 @@ void TxnCommitCall::verified(partition::TransactionGuard guard,
 
 void TxnCommitCall::commit(const partition::TransactionGuard& guard) {
   command_.transaction = guard;
-  services_.groups.ask(command_, *request_.connection->loop,
-                       [self = shared_from_this()](const group::Result& result) {
-                         self->committed(std::get<group::CommitOffsetsAnswer>(result));
-                       });
+  services_.groups.call(command_, *request_.connection->loop,
+                        std::bind_front(&TxnCommitCall::committed, shared_from_this()));
 }
 
 void TxnCommitCall::committed(const group::CommitOffsetsAnswer& answer) {
@@ -174,16 +137,6 @@ void TxnCommitCall::committed(const group::CommitOffsetsAnswer& answer) {
 void TxnCommitCall::fail(ErrorCode error) {
   for (int16_t* error_code : error_codes_) *error_code = code(error);
   respond();
-}
-
-void TxnCommitCall::respond() {
-  int16_t first_error = 0;
-  for (const auto& topic : response_.topics) {
-    for (const auto& partition : topic.partitions) {
-      if (first_error == 0) first_error = partition.error_code;
-    }
-  }
-  responder_.send(response_, first_error);
 }
 
 }  // namespace

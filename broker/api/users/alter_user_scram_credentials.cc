@@ -19,8 +19,6 @@
 namespace barnabas::api {
 namespace {
 
-constexpr int32_t kAlterUsersTimeoutMs = 30'000;
-
 // Groups the request's entries by user, in the order of first mention.
 class UserChanges {
  public:
@@ -60,7 +58,6 @@ void send_altered_users(const std::vector<std::string_view>& names, const Forwar
                         Responder& responder) {
   const auto& results = forwarded.answer.alter_users().users();
   kafka::AlterUserScramCredentialsResponse response;
-  int16_t first_error = 0;
   for (int i = 0; i < static_cast<int>(names.size()); ++i) {
     auto& out = response.results.emplace_back();
     out.user = names[static_cast<size_t>(i)];
@@ -69,17 +66,13 @@ void send_altered_users(const std::vector<std::string_view>& names, const Forwar
                              : static_cast<int16_t>(forwarded.error);
     out.error_message = decided ? results[i].error().message() : forwarded.message;
     if (out.error_code == 0) out.error_message.reset();
-    if (first_error == 0) first_error = out.error_code;
   }
-  responder.send(response, first_error);
+  responder.send(response, first_error_of(response.results));
 }
 
 // The error of the whole request, if this broker must not forward it.
 std::optional<Forwarded> refuse_alter_users(Services& services, size_t entries) {
-  bool finalized = false;
-  services.session.with_image([&](const metadata::Image& image) {
-    finalized = metadata::is_finalized(image, metadata::Level::kSecurity);
-  });
+  const bool finalized = is_finalized(services, metadata::Level::kSecurity);
   if (!finalized)
     return Forwarded{kafka::ErrorCode::kUnsupportedVersion, metadata::kUsersNeedUpgrade, {}};
   if (entries <= metadata::kMaxCredentialChanges) return std::nullopt;
@@ -108,7 +101,7 @@ void handle_alter_user_scram_credentials(Services& services, Request request, Re
     return send_altered_users(changes.names, refusal.value_or(Forwarded()), responder);
   }
   forward(
-      services, request, std::move(changes.request), kAlterUsersTimeoutMs,
+      services, request, std::move(changes.request), kForwardTimeoutMs,
       [names = std::move(changes.names), frame = request.frame, responder = std::move(responder)](
           const Forwarded& forwarded) mutable { send_altered_users(names, forwarded, responder); });
 }

@@ -11,18 +11,15 @@ namespace barnabas::api {
 void handle_sasl_handshake(Services& /*services*/, Request request, Responder responder) {
   kafka::SaslHandshakeRequest message;
   if (!decode(request, message, responder)) return;
-  kafka::SaslHandshakeResponse response;
-  response.error_code = static_cast<int16_t>(kafka::ErrorCode::kIllegalSaslState);
-  responder.send(response, response.error_code);
+  responder.send_error<kafka::SaslHandshakeResponse>(kafka::ErrorCode::kIllegalSaslState);
 }
 
 void handle_sasl_authenticate(Services& /*services*/, Request request, Responder responder) {
   kafka::SaslAuthenticateRequest message;
   if (!decode(request, message, responder)) return;
-  kafka::SaslAuthenticateResponse response;
-  response.error_code = static_cast<int16_t>(kafka::ErrorCode::kIllegalSaslState);
-  response.error_message = "This listener does not use SASL. Check the client's security.protocol.";
-  responder.send(response, response.error_code);
+  responder.send_error<kafka::SaslAuthenticateResponse>(
+      kafka::ErrorCode::kIllegalSaslState,
+      "This listener does not use SASL. Check the client's security.protocol.");
 }
 
 }  // namespace barnabas::api

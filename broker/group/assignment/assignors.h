@@ -12,7 +12,6 @@
 
 namespace barnabas::group {
 
-inline constexpr std::string_view kUniformAssignor = "uniform";
 inline constexpr std::string_view kRangeAssignor = "range";
 
 struct AssignorInput {

@@ -2,6 +2,7 @@
 
 #include <absl/container/btree_set.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_format.h>
 
 #include <algorithm>
 #include <utility>
@@ -119,13 +120,9 @@ bool Membership::has_room(const Group& group, const Member* member) const {
     case GroupState::kCompletingRebalance:
     case GroupState::kStable:
       return member != nullptr || group.size() < table_.options.max_group_size;
-    case GroupState::kEmpty:
-    case GroupState::kDead:
-    case GroupState::kAssigning:
-    case GroupState::kReconciling:
-      break;
+    default:  // no classic members
+      return true;
   }
-  return true;
 }
 
 void Membership::join_new(Group& group, Token token, JoinCommand command, Now now,
@@ -145,10 +142,8 @@ void Membership::join_new(Group& group, Token token, JoinCommand command, Now no
 
 void Membership::require_id(Group& group, Token token, const JoinCommand& command,
                             std::string member_id, Now now, Effects& effects) {
-  const std::string& pending = group.add_pending(std::move(member_id));
-  const Timers::Handle timer =
-      table_.timers.add({Due::Kind::kPendingJoin, &group, nullptr, &pending});
-  group.set_pending_timer(pending, timer);
+  auto& [pending, timer] = *group.pending.try_emplace(std::move(member_id)).first;
+  timer = table_.timers.add({Due::Kind::kPendingJoin, &group, nullptr, &pending});
   table_.timers.set(timer, now.steady + std::chrono::milliseconds(command.session_timeout_ms));
   refuse_join(&group, token, ErrorCode::kMemberIdRequired, pending, effects);
 }
@@ -168,7 +163,7 @@ void Membership::join_known(Group& group, Token token, JoinCommand command, Now 
 
 void Membership::join_member(Group& group, Member& member, Token token, JoinCommand command,
                              Now now, Effects& effects) {
-  const bool unchanged = same_protocols(member, command.protocols);
+  const bool unchanged = member.protocols() == command.protocols;
   switch (group.state) {
     case GroupState::kPreparingRebalance:
       // The member joins the rebalance in progress, so the kind is not used.
@@ -190,10 +185,7 @@ void Membership::join_member(Group& group, Member& member, Token token, JoinComm
         return table_.reply(&group, token, std::move(answer), effects);
       }
       break;
-    case GroupState::kEmpty:
-    case GroupState::kDead:
-    case GroupState::kAssigning:
-    case GroupState::kReconciling:
+    default:  // no classic members
       return refuse_join(&group, token, ErrorCode::kUnknownMemberId, member.id, effects);
   }
   update_member(group, member, token, std::move(command), RebalanceKind::kSubscriptionChanged, now,
@@ -245,13 +237,9 @@ std::string Membership::new_member_id(const JoinCommand& command) {
                kClientIdInMemberId);
   const uint64_t high = (random_.next() & ~uint64_t{0xF000}) | uint64_t{0x4000};
   const uint64_t low = (random_.next() >> 2U) | (uint64_t{1} << 63U);
-  const auto hex = [](uint64_t value, absl::PadSpec digits) {
-    return absl::StrCat(absl::Hex(value, digits));
-  };
-  return absl::StrCat(std::string(name), "-", hex(high >> 32U, absl::kZeroPad8), "-",
-                      hex((high >> 16U) & 0xFFFFU, absl::kZeroPad4), "-",
-                      hex(high & 0xFFFFU, absl::kZeroPad4), "-", hex(low >> 48U, absl::kZeroPad4),
-                      "-", hex(low & 0xFFFFFFFFFFFFU, absl::kZeroPad12));
+  return std::string(name) + absl::StrFormat("-%08x-%04x-%04x-%04x-%012x", high >> 32U,
+                                             (high >> 16U) & 0xFFFFU, high & 0xFFFFU, low >> 48U,
+                                             low & 0xFFFFFFFFFFFFU);
 }
 
 JoinAnswer Membership::joined(const Group& group, const Member& member) const {

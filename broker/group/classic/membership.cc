@@ -116,10 +116,7 @@ void Membership::after_removal(Group& group, RebalanceKind kind, std::string tex
       return prepare(group, kind, std::move(text), now, effects);
     case GroupState::kPreparingRebalance:
       return maybe_complete_join(group, now, effects);
-    case GroupState::kEmpty:
-    case GroupState::kDead:
-    case GroupState::kAssigning:
-    case GroupState::kReconciling:
+    default:  // no classic members
       return table_.erase_if_unused(group);
   }
 }
@@ -136,16 +133,11 @@ void Membership::session_due(Group& group, Member& member, Now now, Effects& eff
   after_removal(group, RebalanceKind::kSessionExpired, std::move(text), now, effects);
 }
 
-void Membership::pending_due(Group& group, const std::string& member_id, Now now,
-                             Effects& effects) {
-  forget_pending(group, std::string(member_id));
-  pending_gone(group, now, effects);
-}
-
 bool Membership::forget_pending(Group& group, const std::string& member_id) {
-  if (!group.is_pending(member_id)) return false;
-  table_.timers.remove(group.pending().at(member_id));
-  group.remove_pending(member_id);
+  const auto found = group.pending.find(member_id);
+  if (found == group.pending.end()) return false;
+  table_.timers.remove(found->second);
+  group.pending.erase(found);
   return true;
 }
 
@@ -158,9 +150,8 @@ void Membership::pending_gone(Group& group, Now now, Effects& effects) {
 }
 
 void Membership::drop_pending(Group& group) {
-  while (!group.pending().empty()) {
-    forget_pending(group, std::string(group.pending().begin()->first));
-  }
+  for (const auto& [id, timer] : group.pending) table_.timers.remove(timer);
+  group.pending.clear();
 }
 
 void Membership::dissolve(Group& group, Effects& effects) {
@@ -206,7 +197,8 @@ void Membership::due(const Due& due, Now now, Effects& effects) {
     case Due::Kind::kSession:
       return session_due(*due.group, *due.member, now, effects);
     case Due::Kind::kPendingJoin:
-      return pending_due(*due.group, *due.pending, now, effects);
+      forget_pending(*due.group, *due.pending);
+      return pending_gone(*due.group, now, effects);
     case Due::Kind::kJoinPhase:
       return join_phase_due(*due.group, now, effects);
     case Due::Kind::kSyncPhase:

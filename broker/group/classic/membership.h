@@ -101,7 +101,6 @@ class Membership {
   // False if the id is not pending.
   bool forget_pending(Group& group, const std::string& member_id);
   void pending_gone(Group& group, Now now, Effects& effects);
-  void pending_due(Group& group, const std::string& member_id, Now now, Effects& effects);
 
   JoinAnswer joined(const Group& group, const Member& member) const;
   void refuse_join(const Group* group, Token token, kafka::ErrorCode error, std::string member_id,

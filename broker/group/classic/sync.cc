@@ -42,11 +42,6 @@ void Membership::handle(Token token, SyncCommand command, Now now, Effects& effe
   }
   Member& member = *group->find(command.member_id);
   switch (group->state) {
-    case GroupState::kEmpty:
-    case GroupState::kDead:
-    case GroupState::kAssigning:
-    case GroupState::kReconciling:
-      return refuse(ErrorCode::kUnknownMemberId);
     case GroupState::kPreparingRebalance:
       return refuse(ErrorCode::kRebalanceInProgress);
     case GroupState::kStable:
@@ -54,6 +49,8 @@ void Membership::handle(Token token, SyncCommand command, Now now, Effects& effe
       return table_.reply(group, token, assigned(*group, member), effects);
     case GroupState::kCompletingRebalance:
       break;
+    default:  // no classic members
+      return refuse(ErrorCode::kUnknownMemberId);
   }
   synced(*group, member);
   if (const std::optional<Token> before = std::exchange(member.sync, token); before.has_value()) {

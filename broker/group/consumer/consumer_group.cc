@@ -8,7 +8,6 @@
 #include <iterator>
 #include <utility>
 
-#include "broker/group/consumer/consumer_records.h"
 #include "common/probe.h"
 
 namespace barnabas::group {
@@ -190,7 +189,5 @@ ErrorCode ConsumerGroup::check_fetch(const FetchOffsetsCommand& command) const {
   if (member->may_have_epoch(command.member_epoch)) return ErrorCode::kNone;
   return member->classic != nullptr ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
 }
-
-std::vector<LogRecord> ConsumerGroup::tombstones() const { return all_tombstones(*this); }
 
 }  // namespace barnabas::group

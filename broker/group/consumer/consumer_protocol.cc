@@ -35,20 +35,25 @@ void ConsumerProtocol::loaded(Now now, Effects& /*effects*/) {
   for (const std::string& id : replayed_.ids()) {
     Group& base = table_.find_or_create(id);
     base.forget_membership();
-    base.modern = replayed_.restore(base);
-    ConsumerGroup& group = *ConsumerGroup::of(&base);
-    base.protocol_type = kConsumerProtocolType;
     base.record_appended = base.record_committed = true;
-    base.state = group.state();
-    base.state_timestamp_ms = group.assignment_ms;
-    refresh_settings(group);
-    for (const auto& [member_id, member] : group.members()) {
-      timers_.add(group, *member);
-      keep_alive(group, *member, now);
-      if (member->state == ConsumerState::kUnrevoked) timers_.start_rebalance(*member, now);
-    }
+    install(replayed_.restore(base), now);
   }
   replayed_.clear();
+}
+
+ConsumerGroup& ConsumerProtocol::install(std::unique_ptr<ConsumerGroup> owned, Now now) {
+  ConsumerGroup& group = *owned;
+  group.base.modern = std::move(owned);
+  group.base.protocol_type = kConsumerProtocolType;
+  group.base.state = group.state();
+  group.base.state_timestamp_ms = group.assignment_ms;
+  refresh_settings(group);
+  for (const auto& [member_id, member] : group.members()) {
+    timers_.add(group, *member);
+    keep_alive(group, *member, now);
+    if (member->state == ConsumerState::kUnrevoked) timers_.start_rebalance(*member, now);
+  }
+  return group;
 }
 
 void ConsumerProtocol::drop(kafka::ErrorCode /*error*/, Effects& /*effects*/) {
@@ -107,10 +112,7 @@ void ConsumerProtocol::handle(Token token, const DescribeConsumersCommand& comma
   answer.offsets_expire_ms = base->first_expiry(table_.options.offsets_retention);
   answer.members.reserve(group->size());
   for (const auto& [id, member] : group->members()) {
-    answer.members.push_back({member->id, member->instance_id, member->rack, member->epoch,
-                              member->client_id, member->client_host, member->subscription->topics,
-                              member->subscription->regex, member->assigned, member->target,
-                              member->classic != nullptr});
+    answer.members.emplace_back(member->describe()).classic = member->classic != nullptr;
   }
   table_.reply(base, token, std::move(answer), effects);
 }

@@ -79,6 +79,8 @@ class ConsumerProtocol final : public GroupKind {
               Effects& effects);
 
   // ---- Shared steps (consumer_protocol.cc) ----
+  // Gives a loaded or upgraded group to its base, and starts its members' timers.
+  ConsumerGroup& install(std::unique_ptr<ConsumerGroup> owned, Now now);
   void keep_alive(const ConsumerGroup& group, const Consumer& member, Now now);
   Consumer& add_member(ConsumerGroup& group, std::string member_id,
                        std::optional<std::string> instance_id, Now now, Effects& effects);

@@ -49,15 +49,15 @@ class RecordList {
 
   void metadata(const Consumer& member) {
     MemberValue value;
-    value.instance_id = text_view(member.instance_id);
-    value.rack_id = text_view(member.rack);
+    value.instance_id = member.instance_id;
+    value.rack_id = member.rack;
     value.client_id = member.client_id;
     value.client_host = member.client_host;
     value.subscribed_topic_names.assign(member.subscription->topics.begin(),
                                         member.subscription->topics.end());
     value.subscribed_topic_regex = member.subscription->regex;
     value.rebalance_timeout_ms = member.rebalance_timeout_ms;
-    value.server_assignor = text_view(member.assignor);
+    value.server_assignor = member.assignor;
     value.classic_member_metadata.reset();
     if (member.classic != nullptr) {
       MemberValue::ClassicMemberMetadata classic;
@@ -106,11 +106,7 @@ class RecordList {
 
   template <class Key>
   void erase(std::string_view name) {
-    Key key;
-    key.group_id = group_.base.id();
-    if constexpr (requires { key.member_id; }) key.member_id = name;
-    if constexpr (requires { key.regular_expression; }) key.regular_expression = name;
-    records_.push_back({encode_key(key), std::nullopt});
+    records_.push_back(group_tombstone<Key>(group_.base.id(), name));
   }
 
  private:
@@ -148,8 +144,8 @@ void restore_metadata(ConsumerGroup& group, const std::string& member_id,
                       const MemberValue& value) {
   if (value.instance_id.has_value() && group.find_static(*value.instance_id) != nullptr) return;
   Consumer& member = group.add(member_id, owned_text(value.instance_id));
-  member.rack = owned_text(value.rack_id);
-  member.assignor = owned_text(value.server_assignor);
+  member.rack = value.rack_id;
+  member.assignor = value.server_assignor;
   member.client_id = value.client_id;
   member.client_host = value.client_host;
   member.rebalance_timeout_ms = value.rebalance_timeout_ms;
@@ -224,10 +220,10 @@ std::vector<LogRecord> all_records(const ConsumerGroup& group) {
   return list.take();
 }
 
-std::vector<LogRecord> all_tombstones(const ConsumerGroup& group) {
-  RecordList list(group);
-  for (const auto& [id, member] : group.members()) list.erase_member(id);
-  for (const auto& [pattern, regex] : group.regexes) list.erase<RegexKey>(pattern);
+std::vector<LogRecord> ConsumerGroup::tombstones() const {
+  RecordList list(*this);
+  for (const auto& [id, member] : members_) list.erase_member(id);
+  for (const auto& [pattern, regex] : regexes) list.erase<RegexKey>(pattern);
   list.erase<AssignmentKey>("");
   list.erase<GroupKey>("");
   return list.take();

@@ -28,7 +28,6 @@ namespace barnabas::group {
 // and last the member epochs that refer to it. Then a partial assignment is computed again.
 std::vector<LogRecord> changed_records(const ConsumerGroup& group);
 std::vector<LogRecord> all_records(const ConsumerGroup& group);
-std::vector<LogRecord> all_tombstones(const ConsumerGroup& group);
 
 // The last value of each key, while the log is replayed. Compaction removes records out of order,
 // so groups are built only at the end.

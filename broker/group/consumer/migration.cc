@@ -126,17 +126,8 @@ absl::StatusOr<ConsumerGroup*> ConsumerProtocol::upgrade(
                                              " members now uses the consumer protocol"));
   }
   classic_.dissolve(base, effects);
-  ConsumerGroup& upgraded = *group;
-  upgraded.clear_changes();
-  base.modern = std::move(group);
-  base.protocol_type = kConsumerProtocolType;
-  base.state = upgraded.state();
-  base.state_timestamp_ms = upgraded.assignment_ms;
-  refresh_settings(upgraded);
-  for (const auto& [member_id, member] : upgraded.members()) {
-    timers_.add(upgraded, *member);
-    keep_alive(upgraded, *member, now);
-  }
+  group->clear_changes();
+  ConsumerGroup& upgraded = install(std::move(group), now);
   table_.append_state(base, std::move(records), now, effects);
   return &upgraded;
 }
@@ -151,7 +142,7 @@ bool ConsumerProtocol::downgrade(ConsumerGroup& group, Now now, Effects& effects
   std::optional<StoredGroup> stored = as_classic_group(group, catalog());
   if (!stored.has_value()) return false;
   Group& base = group.base;
-  std::vector<LogRecord> records = all_tombstones(group);
+  std::vector<LogRecord> records = group.tombstones();
   records.push_back(group_record(base.id(), stored));
   if (!fit_one_batch(records, table_.options.max_append_bytes)) return false;
 

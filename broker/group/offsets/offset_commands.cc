@@ -236,14 +236,10 @@ void OffsetCommands::handle(Token token, const DeleteOffsetsCommand& command, No
   table_.uncommitted.answer_after(group->last_append, {token, std::move(answer)}, effects);
 }
 
-void OffsetCommands::partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects) {
+void OffsetCommands::topic_deleted(const std::string& deleted, Now now, Effects& effects) {
   CurrentTopics current(table_);
-  const auto is_deleted = [&](const std::string& topic, int32_t partition,
-                              const StoredOffset& offset) {
-    if (topic != deleted.topic) return false;
-    if (!deleted.partitions.empty()) {
-      return std::ranges::find(deleted.partitions, partition) != deleted.partitions.end();
-    }
+  const auto is_deleted = [&](const std::string& topic, const StoredOffset& offset) {
+    if (topic != deleted) return false;
     // An offset of the next topic with this name may have arrived before this call.
     return offset.topic_id.is_none() || offset.topic_id != current.id_of(topic);
   };
@@ -255,7 +251,7 @@ void OffsetCommands::reconcile(Now now, Effects& effects) {
   if (catalog == nullptr) return;
   CurrentTopics current(table_);
   drop_obsolete(
-      [&](const std::string& topic, int32_t, const StoredOffset& offset) {
+      [&](const std::string& topic, const StoredOffset& offset) {
         return current.id_of(topic).is_none() || current.was_deleted(topic, offset.topic_id);
       },
       now, effects);
@@ -282,14 +278,14 @@ void OffsetCommands::drop_obsolete(IsObsolete is_obsolete, Now now, Effects& eff
   transactional_.each_open([&](const std::string& group, const std::string& topic,
                                int32_t partition, const StoredOffset& offset) {
     bool& obsolete = verdicts[group].try_emplace({topic, partition}, true).first->second;
-    obsolete = obsolete && is_obsolete(topic, partition, offset);
+    obsolete = obsolete && is_obsolete(topic, offset);
   });
   for (const auto& [name, group] : table_.groups()) {
     const std::string& id = name;
     const bool has_open = verdicts.contains(id);
     group->offsets.each_working(
         [&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
-          if (is_obsolete(topic, partition, offset)) {
+          if (is_obsolete(topic, offset)) {
             verdicts[id].try_emplace({topic, partition}, true);
           } else if (has_open) {
             verdicts[id].erase({topic, partition});
@@ -340,7 +336,7 @@ void OffsetCommands::expire_group(Group& group, Now now, Effects& effects) {
         }
       });
   table_.counted.expired_offsets += expired.size();
-  const bool whole_group = all && empty && group.pending().empty();
+  const bool whole_group = all && empty && group.pending.empty();
   if (whole_group && group.record_appended) {
     group.deleted = true;
     group.forget_membership();

@@ -30,7 +30,7 @@ class OffsetCommands {
   void handle(Token token, CommitOffsetsCommand command, Now now, Effects& effects);
   void handle(Token token, const FetchOffsetsCommand& command, Now now, Effects& effects);
   void handle(Token token, const DeleteOffsetsCommand& command, Now now, Effects& effects);
-  void partitions_deleted(const TopicPartitions& deleted, Now now, Effects& effects);
+  void topic_deleted(const std::string& deleted, Now now, Effects& effects);
   // Catches up on deletions that this shard has missed, and gives ids to offsets without one.
   void reconcile(Now now, Effects& effects);
   // Deletes offsets older than the retention time, and empty groups that have no offset left.
@@ -38,8 +38,7 @@ class OffsetCommands {
 
  private:
   kafka::ErrorCode check_commit(const CommitOffsetsCommand& command, Group* group) const;
-  using IsObsolete = absl::FunctionRef<bool(const std::string& topic, int32_t partition,
-                                            const StoredOffset& offset)>;
+  using IsObsolete = absl::FunctionRef<bool(const std::string& topic, const StoredOffset& offset)>;
   void drop_obsolete(IsObsolete is_obsolete, Now now, Effects& effects);
   void expire_group(Group& group, Now now, Effects& effects);
 

@@ -264,7 +264,7 @@ TEST_F(Offsets, OfADeletedTopicGoWithIt) {
   world.commit_one(10);
   world.commit_one(20, -1, "", "g", "u");
   world.commit_one(30, -1, "", "h", "t");
-  world.partitions_deleted({"t", {}});
+  world.topic_deleted("t");
   EXPECT_EQ(world.committed_offset("g", "t"), -1);
   EXPECT_EQ(world.committed_offset("h", "t"), -1);
   EXPECT_EQ(world.committed_offset("g", "u"), 20);

@@ -11,14 +11,6 @@
 namespace barnabas::group {
 namespace {
 
-template <class Key>
-LogRecord share_tombstone(std::string_view id, std::string_view member_id = {}) {
-  Key key;
-  key.group_id = id;
-  if constexpr (requires { key.member_id; }) key.member_id = member_id;
-  return {encode_key(key), std::nullopt};
-}
-
 template <class Topics>
 void add_partition_range(const Uuid& id, const ShareTopic& topic, int32_t first, int32_t end,
                          Topics& out) {
@@ -53,7 +45,7 @@ void apply_share_value(const kafka::ShareGroupStatePartitionMetadataKey&,
 void apply_share_value(const kafka::ShareGroupMemberMetadataKey& key,
                        const kafka::ShareGroupMemberMetadataValue& value, ShareGroup& group) {
   ShareMember& member = group.find_or_add(key.member_id);
-  member.rack = owned_text(value.rack_id);
+  member.rack = value.rack_id;
   member.client_id = value.client_id;
   member.client_host = value.client_host;
   group.subscribe(member, std::vector<std::string>(value.subscribed_topic_names.begin(),
@@ -124,7 +116,7 @@ void ShareGroup::subscribe(ShareMember& member, std::vector<std::string> names) 
 }
 
 LogRecord share_epoch_record(std::string_view id, const ShareGroup* group) {
-  LogRecord record = share_tombstone<kafka::ShareGroupMetadataKey>(id);
+  LogRecord record = group_tombstone<kafka::ShareGroupMetadataKey>(id);
   if (group == nullptr) return record;
   kafka::ShareGroupMetadataValue value;
   value.epoch = group->epoch;
@@ -134,7 +126,7 @@ LogRecord share_epoch_record(std::string_view id, const ShareGroup* group) {
 }
 
 LogRecord share_topics_record(std::string_view id, const ShareGroup* group) {
-  LogRecord record = share_tombstone<kafka::ShareGroupStatePartitionMetadataKey>(id);
+  LogRecord record = group_tombstone<kafka::ShareGroupStatePartitionMetadataKey>(id);
   if (group == nullptr) return record;
   kafka::ShareGroupStatePartitionMetadataValue value;
   for (const auto& [topic_id, topic] : group->topics) {
@@ -149,10 +141,10 @@ LogRecord share_topics_record(std::string_view id, const ShareGroup* group) {
 
 LogRecord share_member_record(std::string_view id, std::string_view member_id,
                               const ShareMember* member) {
-  LogRecord record = share_tombstone<kafka::ShareGroupMemberMetadataKey>(id, member_id);
+  LogRecord record = group_tombstone<kafka::ShareGroupMemberMetadataKey>(id, member_id);
   if (member == nullptr) return record;
   kafka::ShareGroupMemberMetadataValue value;
-  value.rack_id = text_view(member->rack);
+  value.rack_id = member->rack;
   value.client_id = member->client_id;
   value.client_host = member->client_host;
   const std::vector<std::string>& names = member->subscription->topics;
@@ -163,7 +155,7 @@ LogRecord share_member_record(std::string_view id, std::string_view member_id,
 
 LogRecord share_assignment_record(std::string_view id, std::string_view member_id,
                                   const ShareMember* member) {
-  LogRecord record = share_tombstone<kafka::ShareGroupCurrentMemberAssignmentKey>(id, member_id);
+  LogRecord record = group_tombstone<kafka::ShareGroupCurrentMemberAssignmentKey>(id, member_id);
   if (member == nullptr) return record;
   kafka::ShareGroupCurrentMemberAssignmentValue value;
   value.member_epoch = member->epoch;

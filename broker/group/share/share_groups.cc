@@ -102,11 +102,7 @@ void ShareGroups::handle(Token token, const DescribeShareGroupCommand& command, 
   }
   std::ranges::sort(answer.topics, {}, &TopicInfo::name);
   if (command.with_members) {
-    for (const auto& [id, member] : group.members) {
-      answer.members.push_back({member->id, member->rack, member->epoch, member->client_id,
-                                member->client_host, member->subscription->topics,
-                                member->assigned});
-    }
+    for (const auto& [id, member] : group.members) answer.members.push_back(member->describe());
   }
   reply(command.group, token, std::move(answer), effects);
 }

@@ -10,11 +10,10 @@ std::string_view group_of(const Command& command) {
         using Kind = std::decay_t<decltype(one)>;
         if constexpr (std::is_same_v<Kind, DeleteGroupsCommand>) {
           return one.groups.empty() ? std::string_view() : std::string_view(one.groups[0]);
-        } else if constexpr (std::is_same_v<Kind, ListGroupsCommand> ||
-                             std::is_same_v<Kind, MarkerCommand>) {
-          return {};
-        } else {
+        } else if constexpr (requires { one.group; }) {
           return one.group;
+        } else {
+          return {};
         }
       },
       command);

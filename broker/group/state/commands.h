@@ -38,6 +38,7 @@ struct Protocol {
 };
 
 struct JoinCommand {
+  using Answer = struct JoinAnswer;
   std::string group;
   std::string member_id;  // "": new
   std::optional<std::string> instance_id;
@@ -78,6 +79,7 @@ struct MemberAssignment {
 };
 
 struct SyncCommand {
+  using Answer = struct SyncAnswer;
   std::string group;
   int32_t generation = -1;
   std::string member_id;
@@ -96,6 +98,7 @@ struct SyncAnswer {
 };
 
 struct HeartbeatCommand {
+  using Answer = struct HeartbeatAnswer;
   std::string group;
   int32_t generation = -1;
   std::string member_id;
@@ -113,6 +116,7 @@ struct LeavingMember {
 };
 
 struct LeaveCommand {
+  using Answer = struct LeaveAnswer;
   std::string group;
   std::vector<LeavingMember> members;
 };
@@ -145,6 +149,7 @@ struct TopicOffsetsToCommit {
 };
 
 struct CommitOffsetsCommand {
+  using Answer = struct CommitOffsetsAnswer;
   std::string group;
   int32_t generation = -1;  // -1 with an empty member id: not a member
   std::string member_id;
@@ -162,6 +167,7 @@ struct CommitOffsetsCommand {
 
 // A transaction marker for the shard's partition of __consumer_offsets.
 struct MarkerCommand {
+  using Answer = struct MarkerAnswer;
   partition::MarkerArgs args;
 };
 
@@ -190,6 +196,7 @@ struct TopicPartitions {
 };
 
 struct FetchOffsetsCommand {
+  using Answer = struct FetchOffsetsAnswer;
   std::string group;
   std::optional<std::vector<TopicPartitions>> topics;  // nullopt: all that are committed
   bool require_stable = false;
@@ -217,6 +224,7 @@ struct FetchOffsetsAnswer {
 };
 
 struct DeleteOffsetsCommand {
+  using Answer = struct DeleteOffsetsAnswer;
   std::string group;
   std::vector<TopicPartitions> topics;
 };
@@ -229,6 +237,7 @@ struct DeleteOffsetsAnswer {
 // ---- Groups ----
 
 struct DeleteGroupsCommand {
+  using Answer = struct DeleteGroupsAnswer;
   std::vector<std::string> groups;
 };
 
@@ -242,6 +251,7 @@ struct DeleteGroupsAnswer {
 };
 
 struct ListGroupsCommand {
+  using Answer = struct ListGroupsAnswer;
   std::vector<std::string> states;  // case-insensitive; empty: all
   std::vector<std::string> types;   // case-insensitive; empty: all
 };
@@ -259,6 +269,7 @@ struct ListGroupsAnswer {
 };
 
 struct DescribeGroupCommand {
+  using Answer = struct DescribeGroupAnswer;
   std::string group;
 };
 

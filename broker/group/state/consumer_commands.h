@@ -52,6 +52,7 @@ struct ConsumerHeartbeatCommand {
   std::string user{};  // is charged for the memory
 };
 
+// A member of any modern group.
 struct DescribedConsumer {
   std::string member_id;
   std::optional<std::string> instance_id;

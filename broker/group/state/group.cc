@@ -9,49 +9,13 @@
 
 namespace barnabas::group {
 
-const char* name_of(GroupType type) {
-  switch (type) {
-    case GroupType::kClassic:
-      return "classic";
-    case GroupType::kConsumer:
-      return "consumer";
-    case GroupType::kShare:
-      return "share";
-  }
-  return "unknown";
-}
-
-const char* name_of(GroupState state) {
-  switch (state) {
-    case GroupState::kEmpty:
-      return "Empty";
-    case GroupState::kPreparingRebalance:
-      return "PreparingRebalance";
-    case GroupState::kCompletingRebalance:
-      return "CompletingRebalance";
-    case GroupState::kStable:
-      return "Stable";
-    case GroupState::kDead:
-      return "Dead";
-    case GroupState::kAssigning:
-      return "Assigning";
-    case GroupState::kReconciling:
-      return "Reconciling";
-  }
-  return "Unknown";
-}
-
-bool same_protocols(const Member& member, const std::vector<Protocol>& protocols) {
-  return member.protocols() == protocols;
-}
-
 size_t Group::bytes() const {
   size_t sum = text_bytes(protocol_type);
   for (const auto& [id, member] : members_) {
     sum += kMemberBytes + 2 * id.size() + member->client_id.size() + member->assignment.size() +
            text_bytes(member->instance_id) + protocol_bytes(member->protocols());
   }
-  for (const auto& [id, timer] : pending_) sum += kMemberBytes + id.size();
+  for (const auto& [id, timer] : pending) sum += kMemberBytes + id.size();
   offsets.each_working([&](const std::string&, int32_t, const StoredOffset& offset) {
     sum += kOffsetBytes + offset.metadata.size();
   });
@@ -90,10 +54,8 @@ void Group::set_protocols(Member& member, std::vector<Protocol> protocols) {
 }
 
 std::optional<Token> Group::park_join(Member& member, Token token) {
-  std::optional<Token> before = member.join_;
-  if (!before.has_value()) ++waiting_for_join_;
-  member.join_ = token;
-  return before;
+  if (!member.join_.has_value()) ++waiting_for_join_;
+  return std::exchange(member.join_, token);
 }
 
 std::optional<Token> Group::take_join(Member& member) {
@@ -105,14 +67,6 @@ void Group::set_must_sync(Member& member, bool must) {
   if (member.must_sync_ == must) return;
   member.must_sync_ = must;
   must_sync_ = must ? must_sync_ + 1 : must_sync_ - 1;
-}
-
-const std::string& Group::add_pending(std::string member_id) {
-  return pending_.emplace(std::move(member_id), Timers::Handle{}).first->first;
-}
-
-void Group::set_pending_timer(const std::string& member_id, Timers::Handle timer) {
-  pending_[member_id] = timer;
 }
 
 int64_t Group::expiry_of(const StoredOffset& offset, std::chrono::milliseconds retention) const {

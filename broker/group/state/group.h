@@ -131,13 +131,9 @@ class Group {
   bool all_have_synced() const { return must_sync_ == 0; }
 
   // Member ids that were handed out with MEMBER_ID_REQUIRED and have not been used to join yet.
-  const std::map<std::string, Timers::Handle>& pending() const { return pending_; }
-  const std::string& add_pending(std::string member_id);
-  void set_pending_timer(const std::string& member_id, Timers::Handle timer);
-  bool is_pending(const std::string& member_id) const { return pending_.count(member_id) != 0; }
-  void remove_pending(const std::string& member_id) { pending_.erase(member_id); }
+  std::map<std::string, Timers::Handle> pending;
 
-  bool all_have_joined() const { return waiting_for_join_ == size() && pending_.empty(); }
+  bool all_have_joined() const { return waiting_for_join_ == size() && pending.empty(); }
 
   // ---- Decisions about members ----
   const std::string& leader() const { return leader_; }  // "": none
@@ -178,14 +174,10 @@ class Group {
 
   const std::string id_;
   Members<Member> members_;
-  std::map<std::string, Timers::Handle> pending_;
   absl::btree_map<std::string, int32_t> support_;  // protocol -> how many members support it
   std::string leader_;
   size_t waiting_for_join_ = 0;
   size_t must_sync_ = 0;
 };
-
-// Equal in name and metadata, in the same order.
-bool same_protocols(const Member& member, const std::vector<Protocol>& protocols);
 
 }  // namespace barnabas::group

@@ -1,5 +1,6 @@
-// A group protocol: classic, consumer or share. The shard calls its kinds in the order of the table
-// in kinds.cc. They share the shard's log, its uncommitted appends and the namespace of group ids.
+// A group protocol: classic, consumer or share. The shard calls its kinds in the order of
+// add_kinds() in shard.cc. They share the shard's log, its uncommitted appends and the namespace of
+// group ids.
 //
 // A kind whose groups commit offsets keeps them in the GroupTable, behind Group::modern. The table
 // then lists, measures, expires and deletes them. Any other kind keeps its groups itself, and

@@ -4,6 +4,7 @@
 
 #include "broker/group/state/record_codec.h"
 #include "common/bytes.h"
+#include "common/status.h"
 #include "kafka/messages/records_group.h"
 
 namespace barnabas::group {
@@ -20,16 +21,12 @@ constexpr size_t kRecordOverhead = 32;
 absl::StatusOr<DecodedRecord> decode_offset(ByteReader& key,
                                             std::optional<std::string_view> value) {
   kafka::OffsetCommitKey name;
-  absl::Status status = decode_message(key, 0, "key of a committed offset", name);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(decode_message(key, 0, "key of a committed offset", name));
   OffsetRecord record{std::string(name.group),
                       {std::string(name.topic), name.partition, std::nullopt}};
   if (value.has_value()) {
-    ByteReader in(*value);
-    const int16_t version = in.read_int16();
     kafka::OffsetCommitValue offset;
-    status = decode_message(in, version, "committed offset", offset);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(decode_value(*value, "committed offset", offset));
     for (const kafka::UnknownTag& tag : offset.unknown_tags.all()) {
       if (tag.tag == kExpiryTag && tag.bytes.size() == sizeof(int64_t)) {
         offset.expire_timestamp = ByteReader(tag.bytes).read_int64();
@@ -59,15 +56,11 @@ StoredGroup stored(const kafka::GroupMetadataValue& value) {
 
 absl::StatusOr<DecodedRecord> decode_group(ByteReader& key, std::optional<std::string_view> value) {
   kafka::GroupMetadataKey name;
-  absl::Status status = decode_message(key, 0, "key of a group", name);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(decode_message(key, 0, "key of a group", name));
   GroupRecord record{std::string(name.group), std::nullopt};
   if (value.has_value()) {
-    ByteReader in(*value);
-    const int16_t version = in.read_int16();
     kafka::GroupMetadataValue group;
-    status = decode_message(in, version, "group", group);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(decode_value(*value, "group", group));
     record.value = stored(group);
   }
   return DecodedRecord(std::move(record));
@@ -111,14 +104,14 @@ LogRecord group_record(std::string_view group, const std::optional<StoredGroup>&
   kafka::GroupMetadataValue out;
   out.protocol_type = value->protocol_type;
   out.generation = value->generation;
-  out.protocol = text_view(value->protocol);
-  out.leader = text_view(value->leader);
+  out.protocol = value->protocol;
+  out.leader = value->leader;
   out.current_state_timestamp = value->state_timestamp_ms;
   out.members.reserve(value->members.size());
   for (const StoredMember& member : value->members) {
     kafka::GroupMetadataValue::MemberMetadata& to = out.members.emplace_back();
     to.member_id = member.member_id;
-    to.group_instance_id = text_view(member.instance_id);
+    to.group_instance_id = member.instance_id;
     to.client_id = member.client_id;
     to.client_host = member.client_host;
     to.rebalance_timeout = member.rebalance_timeout_ms;

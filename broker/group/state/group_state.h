@@ -2,13 +2,15 @@
 
 #pragma once
 
+#include <array>
 #include <cstddef>
 
 namespace barnabas::group {
 
 enum class GroupType { kClassic, kConsumer, kShare };
-inline constexpr size_t kGroupTypes = 3;
-const char* name_of(GroupType type);
+inline constexpr std::array kGroupTypeNames = {"classic", "consumer", "share"};
+inline constexpr size_t kGroupTypes = kGroupTypeNames.size();
+inline const char* name_of(GroupType type) { return kGroupTypeNames.at(static_cast<size_t>(type)); }
 
 enum class GroupState {
   kEmpty,
@@ -19,7 +21,12 @@ enum class GroupState {
   kAssigning,    // consumer: the target assignment is older than the group epoch
   kReconciling,  // consumer: a member has not reached its target assignment
 };
-inline constexpr size_t kGroupStates = 7;
-const char* name_of(GroupState state);
+inline constexpr std::array kGroupStateNames = {
+    "Empty", "PreparingRebalance", "CompletingRebalance", "Stable",
+    "Dead",  "Assigning",          "Reconciling"};
+inline constexpr size_t kGroupStates = kGroupStateNames.size();
+inline const char* name_of(GroupState state) {
+  return kGroupStateNames.at(static_cast<size_t>(state));
+}
 
 }  // namespace barnabas::group

@@ -30,7 +30,7 @@ Group& GroupTable::lookup_or_create(const std::string& name) {
 
 void GroupTable::erase_if_unused(Group& group) {
   const bool used = group.state != GroupState::kEmpty || group.size() > 0 ||
-                    !group.pending().empty() || group.record_appended ||
+                    !group.pending.empty() || group.record_appended ||
                     !group.offsets.working_empty() || uncommitted.waits(group.last_append);
   if (used) return;
   if (group.join_phase.has_value()) timers.remove(*group.join_phase);
@@ -40,7 +40,7 @@ void GroupTable::erase_if_unused(Group& group) {
 
 bool GroupTable::visible(const Group& group) {
   return group.state != GroupState::kEmpty || group.record_committed ||
-         !group.offsets.committed().empty() || !group.pending().empty();
+         !group.offsets.committed().empty() || !group.pending.empty();
 }
 
 void GroupTable::clear() {

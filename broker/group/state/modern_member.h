@@ -32,6 +32,18 @@ struct ModernMember : MemberIdentity {
   bool may_have_epoch(int32_t claimed) const {
     return claimed == epoch || (claimed > epoch && claimed <= max_epoch);
   }
+  DescribedConsumer describe() const {
+    return {id,
+            instance_id,
+            rack,
+            epoch,
+            client_id,
+            client_host,
+            subscription->topics,
+            subscription->regex,
+            assigned,
+            target};
+  }
   size_t bytes() const {
     return kMemberBytes + id.size() + client_id.size() + text_bytes(rack) +
            text_bytes(instance_id) + target.size() * kAssignedPartitionBytes;

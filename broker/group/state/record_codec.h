@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "broker/group/state/effects.h"
 #include "common/bytes.h"
 #include "kafka/wire/message_writer.h"
 #include "kafka/wire/record_framing.h"
@@ -29,6 +30,16 @@ std::string encode_message(const Message& message, int16_t version) {
 template <class Key>
 std::string encode_key(const Key& key) {
   return kafka::frame_coordinator_key(Key::kRecordId, encode_message(key, 0));
+}
+
+// A record of a modern group. `name`: the member id or regular expression, if the key has one.
+template <class Key>
+LogRecord group_tombstone(std::string_view group, [[maybe_unused]] std::string_view name = {}) {
+  Key key;
+  key.group_id = group;
+  if constexpr (requires { key.member_id; }) key.member_id = name;
+  if constexpr (requires { key.regular_expression; }) key.regular_expression = name;
+  return {encode_key(key), std::nullopt};
 }
 
 template <class Value>
@@ -61,13 +72,7 @@ absl::Status decode_value(std::string_view bytes, absl::string_view what, Value&
 }
 
 inline std::optional<std::string> owned_text(const std::optional<std::string_view>& text) {
-  if (!text.has_value()) return std::nullopt;
-  return std::string(*text);
-}
-
-inline std::optional<std::string_view> text_view(const std::optional<std::string>& text) {
-  if (!text.has_value()) return std::nullopt;
-  return std::string_view(*text);
+  return std::optional<std::string>(text);
 }
 
 }  // namespace barnabas::group

@@ -13,16 +13,6 @@ JoinAnswer refusal(const JoinCommand& command, ErrorCode error) {
   return answer;
 }
 
-SyncAnswer refusal(const SyncCommand&, ErrorCode error) {
-  SyncAnswer answer;
-  answer.error = error;
-  return answer;
-}
-
-HeartbeatAnswer refusal(const HeartbeatCommand&, ErrorCode error) { return {error}; }
-
-LeaveAnswer refusal(const LeaveCommand&, ErrorCode error) { return {error, {}}; }
-
 CommitOffsetsAnswer refusal(const CommitOffsetsCommand& command, ErrorCode error) {
   CommitOffsetsAnswer answer;
   answer.topics.reserve(command.topics.size());
@@ -36,25 +26,11 @@ CommitOffsetsAnswer refusal(const CommitOffsetsCommand& command, ErrorCode error
   return answer;
 }
 
-FetchOffsetsAnswer refusal(const FetchOffsetsCommand&, ErrorCode error) { return {error, {}}; }
-
-DeleteOffsetsAnswer refusal(const DeleteOffsetsCommand&, ErrorCode error) { return {error, {}}; }
-
 DeleteGroupsAnswer refusal(const DeleteGroupsCommand& command, ErrorCode error) {
   DeleteGroupsAnswer answer;
   for (const std::string& group : command.groups) answer.groups.push_back({group, error});
   return answer;
 }
-
-ListGroupsAnswer refusal(const ListGroupsCommand&, ErrorCode error) { return {error, {}}; }
-
-DescribeGroupAnswer refusal(const DescribeGroupCommand&, ErrorCode error) {
-  DescribeGroupAnswer answer;
-  answer.error = error;
-  return answer;
-}
-
-MarkerAnswer refusal(const MarkerCommand&, ErrorCode error) { return {error}; }
 
 namespace {
 

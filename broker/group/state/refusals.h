@@ -7,18 +7,9 @@
 namespace barnabas::group {
 
 JoinAnswer refusal(const JoinCommand& command, kafka::ErrorCode error);
-SyncAnswer refusal(const SyncCommand& command, kafka::ErrorCode error);
-HeartbeatAnswer refusal(const HeartbeatCommand& command, kafka::ErrorCode error);
-LeaveAnswer refusal(const LeaveCommand& command, kafka::ErrorCode error);
 CommitOffsetsAnswer refusal(const CommitOffsetsCommand& command, kafka::ErrorCode error);
-FetchOffsetsAnswer refusal(const FetchOffsetsCommand& command, kafka::ErrorCode error);
-DeleteOffsetsAnswer refusal(const DeleteOffsetsCommand& command, kafka::ErrorCode error);
 DeleteGroupsAnswer refusal(const DeleteGroupsCommand& command, kafka::ErrorCode error);
-ListGroupsAnswer refusal(const ListGroupsCommand& command, kafka::ErrorCode error);
-DescribeGroupAnswer refusal(const DescribeGroupCommand& command, kafka::ErrorCode error);
-MarkerAnswer refusal(const MarkerCommand& command, kafka::ErrorCode error);
 
-// For commands that declare their Answer.
 template <class OtherCommand>
 typename OtherCommand::Answer refusal(const OtherCommand& /*command*/, kafka::ErrorCode error) {
   typename OtherCommand::Answer answer;

@@ -13,6 +13,7 @@
 
 #include "broker/group/assignment/catalog.h"
 #include "broker/group/assignment/partition_set.h"
+#include "broker/group/state/consumer_commands.h"
 #include "kafka/errors.h"
 
 namespace barnabas::group {
@@ -50,21 +51,11 @@ struct ShareHeartbeatCommand {
   std::string user{};  // is charged for the memory
 };
 
-struct DescribedShareMember {
-  std::string member_id;
-  std::optional<std::string> rack;
-  int32_t member_epoch = 0;
-  std::string client_id;
-  std::string client_host;
-  std::vector<std::string> topics;
-  PartitionSet assigned;
-};
-
 struct DescribeShareGroupAnswer {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   std::string message = {};
   int32_t epoch = 0;
-  std::vector<DescribedShareMember> members = {};
+  std::vector<DescribedConsumer> members = {};
   std::vector<TopicInfo> topics = {};  // the partitions that may have delivery state
 };
 

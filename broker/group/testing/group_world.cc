@@ -53,9 +53,9 @@ Token GroupWorld::send(Command command) {
   return token;
 }
 
-void GroupWorld::partitions_deleted(const TopicPartitions& deleted) {
+void GroupWorld::topic_deleted(const std::string& deleted) {
   Effects effects;
-  shard_->partitions_deleted(deleted, now(), effects);
+  shard_->topic_deleted(deleted, now(), effects);
   carry_out(std::move(effects));
 }
 

@@ -47,7 +47,7 @@ class GroupWorld {
   Token list_groups(ListGroupsCommand command) { return send(std::move(command)); }
   Token describe_group(DescribeGroupCommand command) { return send(std::move(command)); }
   Token send(Command command);
-  void partitions_deleted(const TopicPartitions& deleted);
+  void topic_deleted(const std::string& deleted);
 
   // Carries out the shard's effects, or effects that a test has made up.
   void carry_out(Effects effects);

@@ -28,8 +28,6 @@ struct Links::Channels {
     }
     std::shared_ptr<transaction::PeerChannel<Call>> channel;
   };
-  template <class Request, class Response>
-  using State = Of<StateCall<Request, Response>>;
 
   Channels(const transaction::PeerContext& peers, Executor& loop, Random& random)
       : initialize(peers, loop, random),
@@ -41,13 +39,11 @@ struct Links::Channels {
         end_offsets(peers, loop, random),
         load(peers, loop, random) {}
 
-  State<kafka::InitializeShareGroupStateRequest, kafka::InitializeShareGroupStateResponse>
-      initialize;
-  State<kafka::ReadShareGroupStateRequest, kafka::ReadShareGroupStateResponse> read;
-  State<kafka::WriteShareGroupStateRequest, kafka::WriteShareGroupStateResponse> write;
-  State<kafka::DeleteShareGroupStateRequest, kafka::DeleteShareGroupStateResponse> erase;
-  State<kafka::ReadShareGroupStateSummaryRequest, kafka::ReadShareGroupStateSummaryResponse>
-      summarize;
+  Of<StateCall<kafka::InitializeShareGroupStateRequest>> initialize;
+  Of<StateCall<kafka::ReadShareGroupStateRequest>> read;
+  Of<StateCall<kafka::WriteShareGroupStateRequest>> write;
+  Of<StateCall<kafka::DeleteShareGroupStateRequest>> erase;
+  Of<StateCall<kafka::ReadShareGroupStateSummaryRequest>> summarize;
   Of<ProduceCall> produce;
   Of<EndOffsetsCall> end_offsets;
   Of<LoadCall> load;
@@ -78,10 +74,7 @@ void Links::send(Command command, StateDone done) {
   using Kind = Command::Kind;
   if (channels_ == nullptr) return;
   done = posted(std::move(done));
-  coordinator::Place place;
-  services_.session.with_image([&](const metadata::Image& image) {
-    place = coordinator::place_of(image, kStateTopic, command.route);
-  });
+  const coordinator::Place place = coordinator_.locate(command.route);
   const Kind kind = command.kind;
   if (!place.topic_exists && kind == Kind::kInitialize) {
     return coordinator_.internal_topic().create(loop_, [done = std::move(done)]() mutable {

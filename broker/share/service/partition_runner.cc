@@ -128,10 +128,7 @@ void PartitionRunner::add_facts(DeliveryFacts& facts) const {
 // ---- Loading ----
 
 ErrorCode PartitionRunner::list_boundaries(std::vector<EpochBoundary>& into) const {
-  bool allowed = false;
-  links_->services().session.with_image([&](const metadata::Image& image) {
-    allowed = metadata::is_finalized(image, metadata::Level::kVerifiedData);
-  });
+  const bool allowed = api::is_finalized(links_->services(), metadata::Level::kVerifiedData);
   for (int32_t epoch = epoch_.value() - 1;
        allowed && epoch >= 0 && into.size() < kMaxEpochBoundaries;) {
     const auto [error, found] = replica_->epoch_end(LeaderEpoch{epoch}, epoch_);

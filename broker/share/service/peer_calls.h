@@ -25,10 +25,10 @@ inline std::string produce_error(kafka::ErrorCode error, std::string_view messag
          std::string(message);
 }
 
-template <class RequestType, class ResponseType>
+template <class RequestType>
 struct StateCall {
   using Request = RequestType;
-  using Response = ResponseType;
+  using Response = typename Request::ResponseType;
   static constexpr int16_t kVersion = Request::kMaxVersion;
 
   // Weighted, so that the channel's limit also bounds the bytes of a request.

@@ -119,10 +119,7 @@ void Service::verify(Query query, Executor& loop, Done done) {
   if (query.transactional_id.empty() || query.transactional_id.size() > kMaxTransactionalIdBytes) {
     return refuse(ErrorCode::kInvalidProducerIdMapping);
   }
-  coordinator::Place place;
-  services_.session.with_image([&](const metadata::Image& image) {
-    place = coordinator::place_of(image, kStateTopic, query.transactional_id);
-  });
+  const coordinator::Place place = coordinator_->locate(query.transactional_id);
   if (place.error != ErrorCode::kNone) return refuse(place.error);
   Done bounded = with_deadline(query, loop, std::move(done));
   if (place.leader != services_.options.self) {
