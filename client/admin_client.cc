@@ -139,6 +139,24 @@ Result<proto::AdminAnswer> AdminClient::call(proto::AdminRequest request, const 
   }
 }
 
+Result<proto::DescribeClusterAnswer> AdminClient::describe_cluster(const std::string& tried) {
+  proto::AdminRequest request;
+  request.mutable_describe_cluster();
+  auto answer = call(std::move(request), tried);
+  if (!answer.ok()) return answer.problem();
+  return std::move(*answer.value().mutable_describe_cluster());
+}
+
+Result<proto::DescribeTopicsAnswer> AdminClient::describe_topics(
+    const std::vector<std::string>& names, bool partitions, const std::string& tried) {
+  proto::AdminRequest request;
+  request.mutable_describe_topics()->set_partitions(partitions);
+  for (const std::string& name : names) request.mutable_describe_topics()->add_names(name);
+  auto answer = call(std::move(request), tried);
+  if (!answer.ok()) return answer.problem();
+  return std::move(*answer.value().mutable_describe_topics());
+}
+
 Result<proto::AdminAnswer> AdminClient::call_any(proto::AdminRequest request,
                                                  const std::string& tried,
                                                  const std::string& endpoint) {

@@ -66,6 +66,11 @@ class AdminClient {
   Result<proto::AdminAnswer> call_any(proto::AdminRequest request, const std::string& tried,
                                       const std::string& endpoint = "");
 
+  Result<proto::DescribeClusterAnswer> describe_cluster(const std::string& tried);
+  // All topics if `names` is empty. Each topic has its own error.
+  Result<proto::DescribeTopicsAnswer> describe_topics(const std::vector<std::string>& names,
+                                                      bool partitions, const std::string& tried);
+
   // When no connection succeeds, `diagnose` may find a better reason than "refused".
   using Diagnose =
       std::function<std::optional<Problem>(const std::string& endpoint, const std::string& tried)>;

@@ -14,13 +14,11 @@ std::string address_of(const proto::BrokerView& broker) {
 }
 
 Result<std::string> find_brokers(AdminClient& client) {
-  proto::AdminRequest request;
-  request.mutable_describe_cluster();
   const std::string tried = "ask the controllers where the brokers are";
-  const auto answer = client.call(std::move(request), tried);
+  const auto answer = client.describe_cluster(tried);
   if (!answer.ok()) return answer.problem();
   std::string found;
-  for (const proto::BrokerView& broker : answer.value().describe_cluster().brokers()) {
+  for (const proto::BrokerView& broker : answer.value().brokers()) {
     if (broker.state() != "running" || broker.listeners().empty()) continue;
     const std::string address = address_of(broker);
     // A broker that listens everywhere registers no host: it is where its controller is.

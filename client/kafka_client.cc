@@ -128,6 +128,7 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
 
 Problem kafka_problem(rd_kafka_resp_err_t error, const std::string& tried,
                       const StreamOptions& stream) {
+  const std::string code = absl::StrCat(rd_kafka_err2name(error), " ", static_cast<int>(error));
   switch (error) {
     case RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN:
     case RD_KAFKA_RESP_ERR__TRANSPORT:
@@ -136,17 +137,14 @@ Problem kafka_problem(rd_kafka_resp_err_t error, const std::string& tried,
         return kafka_problem(RD_KAFKA_RESP_ERR__TIMED_OUT, tried, stream);
       }
       return {ExitCode::kUnreachable, tried,
-              absl::StrCat(rd_kafka_err2name(error), " ", static_cast<int>(error),
-                           ": no broker answers at ", stream.connection.bootstrap),
+              absl::StrCat(code, ": no broker answers at ", stream.connection.bootstrap),
               "the brokers are not running, or listen elsewhere",
               "--bootstrap HOST:PORT,... (or BARNABAS_BROKERS); barnabas status"};
     case RD_KAFKA_RESP_ERR__TIMED_OUT:
     case RD_KAFKA_RESP_ERR__MSG_TIMED_OUT:
     case RD_KAFKA_RESP_ERR__TIMED_OUT_QUEUE:
       return {
-          ExitCode::kTimedOut, tried,
-          absl::StrCat(rd_kafka_err2name(error), " ", static_cast<int>(error), ": ",
-                       rd_kafka_err2str(error)),
+          ExitCode::kTimedOut, tried, absl::StrCat(code, ": ", rd_kafka_err2str(error)),
           "no broker answered in time, too few replicas are in sync for acks=all, or the leader's "
           "disk is full",
           absl::StrCat("barnabas status   and   barnabas topic describe ", stream.topic)};
@@ -160,9 +158,7 @@ Problem kafka_problem(rd_kafka_resp_err_t error, const std::string& tried,
   if (error > 0) {
     return problem_of(static_cast<int>(error), rd_kafka_err2str(error), tried, stream.topic);
   }
-  return {ExitCode::kFailed, tried,
-          absl::StrCat(rd_kafka_err2name(error), " ", static_cast<int>(error), ": ",
-                       rd_kafka_err2str(error)),
+  return {ExitCode::kFailed, tried, absl::StrCat(code, ": ", rd_kafka_err2str(error)),
           "the client library says so, and no broker: often it is a property given with -X",
           "barnabas status"};
 }

@@ -17,8 +17,12 @@ namespace barnabas::client {
 
 struct KafkaDestroy {
   void operator()(rd_kafka_t* handle) const { rd_kafka_destroy(handle); }
+  void operator()(rd_kafka_topic_partition_list_t* list) const {
+    rd_kafka_topic_partition_list_destroy(list);
+  }
 };
 using KafkaHandle = std::unique_ptr<rd_kafka_t, KafkaDestroy>;
+using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t, KafkaDestroy>;
 
 using Properties = std::vector<std::pair<std::string, std::string>>;
 

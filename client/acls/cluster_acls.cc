@@ -64,13 +64,11 @@ BrokerAccess broker_access(const std::map<std::string, std::string>& settings) {
 
 Result<std::map<int32_t, BrokerAccess>> read_broker_access(AdminClient& client,
                                                            ClusterPort& brokers) {
-  proto::AdminRequest request;
-  request.mutable_describe_cluster();
-  const auto cluster = client.call(std::move(request), "list the brokers");
+  const auto cluster = client.describe_cluster("list the brokers");
   if (!cluster.ok()) return cluster.problem();
   std::map<int32_t, BrokerAccess> out;
   std::optional<Problem> problem;
-  for (const proto::BrokerView& broker : cluster.value().describe_cluster().brokers()) {
+  for (const proto::BrokerView& broker : cluster.value().brokers()) {
     if (broker.state() != "running") continue;
     const auto values = brokers.node_config(broker.id());
     if (!values.ok()) {

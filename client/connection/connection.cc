@@ -75,12 +75,11 @@ absl::StatusOr<int16_t> Connection::learn_versions(int16_t version, Deadline dea
     request.client_software_name = "barnabas";
     request.client_software_version = kVersion;
   }
-  auto answer = call_as<kafka::ApiVersionsResponse>(request, version, deadline);
-  if (!answer.ok()) return answer.status();
-  for (const auto& api : answer->body.api_keys) {
+  ASSIGN_OR_RETURN(auto answer, call_as<kafka::ApiVersionsResponse>(request, version, deadline));
+  for (const auto& api : answer.body.api_keys) {
     apis_[api.api_key] = {api.min_version, api.max_version};
   }
-  return answer->body.error_code;
+  return answer.body.error_code;
 }
 
 absl::StatusOr<int16_t> Connection::version_of(int16_t api_key, Versions ours) const {

@@ -168,13 +168,11 @@ Result<ClusterStatus> cluster_status(AdminClient& client) {
   const auto quorum = describe_quorum(client);
   if (!quorum.ok()) return without_cluster(quorum.problem(), kStatusDown, "no controller answers");
   status.quorum = quorum.value();
-  proto::AdminRequest request;
-  request.mutable_describe_cluster();
-  const auto answer = client.call(std::move(request), "ask for the state of the cluster");
+  const auto answer = client.describe_cluster("ask for the state of the cluster");
   if (!answer.ok()) {
     return without_cluster(answer.problem(), kStatusDegraded, "no controller is active");
   }
-  proto::DescribeClusterAnswer& cluster = status.cluster.emplace(answer.value().describe_cluster());
+  proto::DescribeClusterAnswer& cluster = status.cluster.emplace(answer.value());
   std::sort(cluster.mutable_brokers()->begin(), cluster.mutable_brokers()->end(),
             [](const auto& a, const auto& b) { return a.id() < b.id(); });
   status.health = judge(cluster, &quorum.value(), ask_each_voter(client, quorum.value()));

@@ -9,6 +9,7 @@
 
 #include "client/connection/addresses.h"
 #include "client/connection/tls_client.h"
+#include "common/status.h"
 #include "kafka/errors.h"
 #include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/metadata.h"
@@ -293,6 +294,21 @@ std::optional<Problem> BrokerPool::ask_leaders(std::set<TopicPartition> wanted,
   }
 }
 
+Result<int> BrokerPool::ask_leader(const TopicPartition& partition, const std::string& tried,
+                                   absl::FunctionRef<absl::StatusOr<int>(Connection&)> ask) {
+  using Partitions = std::set<TopicPartition>;
+  int code = 0;
+  const auto problem = ask_leaders(
+      {partition}, tried,
+      [&](Connection& leader, const Partitions& chosen) -> absl::StatusOr<Partitions> {
+        ASSIGN_OR_RETURN(code, ask(leader));
+        return passes(code) ? chosen : Partitions{};
+      },
+      [&](const TopicPartition&, int error) { code = error; });
+  if (problem.has_value()) return *problem;
+  return code;
+}
+
 Result<std::map<std::string, BrokerPool::Coordinator>> BrokerPool::coordinators(
     const std::set<std::string>& wanted, const std::string& tried) {
   std::map<std::string, Coordinator> found;
@@ -349,6 +365,23 @@ std::optional<Problem> BrokerPool::ask_coordinators(const std::set<std::string>&
     if (steady_clock::now() < deadline() - kPause) restart_timeout();
   }
   return ask_batch(std::move(batch), tried, ask, lost);
+}
+
+std::optional<Problem> BrokerPool::ask_coordinator(const std::string& key, const std::string& tried,
+                                                   AskOne ask, CoordinatorType type) {
+  using Keys = std::set<std::string>;
+  std::optional<Problem> refused;
+  const auto refuse = [&](const std::string&, int code, const std::string& message) {
+    refused = problem_of(code, message, tried, key);
+  };
+  const auto once = [&](Connection& link, const Node&, const Keys& keys) -> absl::StatusOr<Keys> {
+    ASSIGN_OR_RETURN(const CoordinatorReply reply, ask(link));
+    if (reply.retry || passes(reply.code)) return keys;
+    if (reply.code != 0) refuse(key, reply.code, reply.message);
+    return Keys{};
+  };
+  const auto problem = ask_coordinators({key}, tried, once, refuse, type);
+  return problem.has_value() ? problem : refused;
 }
 
 std::optional<Problem> BrokerPool::ask_batch(std::set<std::string> wanted, const std::string& tried,

@@ -36,6 +36,12 @@ inline constexpr size_t kGroupsPerRequest = 1000;
 // As FindCoordinator numbers them.
 enum class CoordinatorType : int8_t { kGroup = 0, kTransaction = 1 };
 
+struct CoordinatorReply {
+  int code = 0;
+  std::string message = {};
+  bool retry = false;  // regardless of the code
+};
+
 struct Timeouts {
   std::chrono::milliseconds timeout{10'000};
   // How long to retry a partition that has no leader.
@@ -81,6 +87,15 @@ class BrokerPool {
   // Any broker; finds one if there is none yet.
   Result<Connection*> any(const std::string& tried);
   Result<Connection*> node(int32_t id, const std::string& tried);
+  // One request on a connection from any() or node().
+  template <class Response, class Request>
+  Result<Received<Response>> call(const Result<Connection*>& link, const Request& request,
+                                  const std::string& tried) {
+    if (!link.ok()) return link.problem();
+    auto response = link.value()->call<Response>(request, deadline());
+    if (!response.ok()) return broken(response.status(), tried);
+    return *std::move(response);
+  }
   // Asks for the cluster's nodes, and for `topics`, none of which is created by that.
   std::optional<Problem> refresh(const std::set<std::string>& topics, const std::string& tried);
 
@@ -102,6 +117,9 @@ class BrokerPool {
   using Lost = absl::FunctionRef<void(const TopicPartition&, int code)>;
   std::optional<Problem> ask_leaders(std::set<TopicPartition> wanted, const std::string& tried,
                                      Ask ask, Lost lost);
+  // For one partition. Repeats `ask` while its error code passes, and returns the final code.
+  Result<int> ask_leader(const TopicPartition& partition, const std::string& tried,
+                         absl::FunctionRef<absl::StatusOr<int>(Connection&)> ask);
 
   // Asks the coordinator of each group of `wanted`, in the same way. `ask` gets at most
   // kGroupsPerRequest groups at a time. With kTransaction, the names are transactional ids.
@@ -111,6 +129,11 @@ class BrokerPool {
   std::optional<Problem> ask_coordinators(const std::set<std::string>& wanted,
                                           const std::string& tried, AskGroups ask, LostGroup lost,
                                           CoordinatorType type = CoordinatorType::kGroup);
+  // For one group or transactional id. An error that does not pass is a problem.
+  using AskOne = absl::FunctionRef<absl::StatusOr<CoordinatorReply>(Connection&)>;
+  std::optional<Problem> ask_coordinator(const std::string& key, const std::string& tried,
+                                         AskOne ask,
+                                         CoordinatorType type = CoordinatorType::kGroup);
 
   // The problem for what went wrong on a connection; forgets all connections.
   Problem broken(const absl::Status& status, const std::string& tried);

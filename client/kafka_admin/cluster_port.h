@@ -157,6 +157,12 @@ class ClusterPort {
   // For each partition kAtStart, kAtEnd, or a time in ms: the first record at it or later.
   virtual Result<std::map<TopicPartition, OffsetAnswer>> offsets(
       const std::map<TopicPartition, int64_t>& at) = 0;
+  Result<std::map<TopicPartition, OffsetAnswer>> offsets_at(
+      const std::set<TopicPartition>& partitions, int64_t when) {
+    std::map<TopicPartition, int64_t> at;
+    for (const TopicPartition& one : partitions) at[one] = when;
+    return offsets(at);
+  }
   // When the record at an offset, or the first one behind it, was made; ms since 1970. Offsets
   // without such a record are left out. Markers and aborted records do not count.
   virtual Result<RecordTimes> record_times(std::map<TopicPartition, std::set<int64_t>> at) = 0;

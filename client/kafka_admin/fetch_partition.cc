@@ -1,5 +1,6 @@
 #include "client/kafka_admin/fetch_partition.h"
 
+#include "common/status.h"
 #include "kafka/messages/fetch.h"
 
 namespace barnabas::client {
@@ -24,6 +25,7 @@ absl::StatusOr<FetchedBatches> fetch_partition(Connection& leader, const TopicPa
     for (const auto& result : each.partitions) {
       fetched.code = result.error_code;
       fetched.high_watermark = result.high_watermark;
+      fetched.log_start = result.log_start_offset;
       if (fetched.code == 0 && result.records.has_value()) fetched.batches = result.records->view();
       if (!result.aborted_transactions.has_value()) continue;
       for (const auto& aborted : *result.aborted_transactions) {
@@ -31,6 +33,20 @@ absl::StatusOr<FetchedBatches> fetch_partition(Connection& leader, const TopicPa
       }
     }
   }
+  return fetched;
+}
+
+Result<FetchedBatches> fetch_from_leader(BrokerPool& pool, const TopicPartition& partition,
+                                         int64_t offset, int32_t max_bytes,
+                                         const std::string& tried, Isolation isolation) {
+  FetchedBatches fetched;
+  const auto code = pool.ask_leader(partition, tried, [&](Connection& link) -> absl::StatusOr<int> {
+    ASSIGN_OR_RETURN(
+        fetched, fetch_partition(link, partition, offset, max_bytes, pool.deadline(), isolation));
+    return fetched.code;
+  });
+  if (!code.ok()) return code.problem();
+  fetched.code = code.value();
   return fetched;
 }
 

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "client/connection/connection.h"
+#include "client/kafka_admin/broker_pool.h"
 #include "client/kafka_admin/cluster_port.h"
 
 namespace barnabas::client {
@@ -25,10 +26,16 @@ struct FetchedBatches {
   int64_t high_watermark = -1;
   // With kReadCommitted: the producer of each aborted transaction, by its first offset.
   std::multimap<int64_t, int64_t> aborted = {};
+  int64_t log_start = -1;
 };
 
 absl::StatusOr<FetchedBatches> fetch_partition(Connection& leader, const TopicPartition& partition,
                                                int64_t offset, int32_t max_bytes, Deadline deadline,
                                                Isolation isolation = Isolation::kReadUncommitted);
+// The same, but finds the leader and follows it if it moves.
+Result<FetchedBatches> fetch_from_leader(BrokerPool& pool, const TopicPartition& partition,
+                                         int64_t offset, int32_t max_bytes,
+                                         const std::string& tried,
+                                         Isolation isolation = Isolation::kReadUncommitted);
 
 }  // namespace barnabas::client

@@ -71,25 +71,14 @@ absl::StatusOr<std::map<TopicPartition, int>> commit_offsets(
   OffsetCommitRequest request;
   request.group_id = group;
   for (const auto& [partition, offset] : offsets) {
-    if (request.topics.empty() || request.topics.back().name != partition.topic) {
-      request.topics.emplace_back().name = partition.topic;
-    }
-    auto& line = request.topics.back().partitions.emplace_back();
-    line.partition_index = partition.partition;
-    line.committed_offset = offset;
+    element_for(request.topics, partition).committed_offset = offset;
   }
   const auto version = coordinator.version_of(
       OffsetCommitRequest::kApiKey, {OffsetCommitRequest::kMinVersion, kOffsetCommitByName});
   if (!version.ok()) return version.status();
   const auto answer = coordinator.call_as<kafka::OffsetCommitResponse>(request, *version, deadline);
   if (!answer.ok()) return answer.status();
-  std::map<TopicPartition, int> errors;
-  for (const auto& topic : answer->body.topics) {
-    for (const auto& partition : topic.partitions) {
-      errors[{std::string(topic.name), partition.partition_index}] = partition.error_code;
-    }
-  }
-  return errors;
+  return partition_codes(answer->body.topics);
 }
 
 std::map<std::string, std::vector<int32_t>> parse_assignment(std::string_view bytes) {

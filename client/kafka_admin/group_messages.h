@@ -18,6 +18,27 @@
 
 namespace barnabas::client {
 
+// Adds a partition to the topics of a request. The partitions of a topic must be added in a row.
+template <class Topics>
+auto& element_for(Topics& topics, const TopicPartition& one) {
+  if (topics.empty() || topics.back().name != one.topic) topics.emplace_back().name = one.topic;
+  auto& partition = topics.back().partitions.emplace_back();
+  partition.partition_index = one.partition;
+  return partition;
+}
+
+// The error code of each partition in the topics of a response.
+template <class Topics>
+std::map<TopicPartition, int> partition_codes(const Topics& topics) {
+  std::map<TopicPartition, int> codes;
+  for (const auto& topic : topics) {
+    for (const auto& partition : topic.partitions) {
+      codes[{std::string(topic.name), partition.partition_index}] = partition.error_code;
+    }
+  }
+  return codes;
+}
+
 struct CommittedOffsets {
   int16_t error = 0;  // of the whole group
   std::map<TopicPartition, CommittedOffset>

@@ -28,25 +28,20 @@ int64_t visit_batches(const FetchedBatches& fetched, HiddenOffsets& hidden,
 }
 
 bool RecordScan::read(int64_t from, int64_t to) {
-  const auto problem = pool_.ask_leaders(
-      {partition_}, "read records",
-      [&](Connection& leader,
-          const std::set<TopicPartition>& chosen) -> absl::StatusOr<std::set<TopicPartition>> {
-        for (int32_t size = kSmallFetchBytes; from < to && bytes_left_ > 0;
-             size = kLargeFetchBytes) {
-          const auto fetched =
-              fetch_partition(leader, partition_, from, size, pool_.deadline(), isolation_);
-          if (!fetched.ok()) return fetched.status();
-          if (passes(fetched->code)) return chosen;
-          bytes_left_ -= std::ssize(fetched->batches);
-          const int64_t end = visit_batches(*fetched, hidden_, [](const kafka::BatchView&) {});
-          if (end <= from) break;
-          from = end;
-        }
-        return std::set<TopicPartition>{};
-      },
-      [](const TopicPartition&, int) {});
-  return !problem.has_value() && from >= to;
+  const auto scan = [&](Connection& leader) -> absl::StatusOr<int> {
+    for (int32_t size = kSmallFetchBytes; from < to && bytes_left_ > 0; size = kLargeFetchBytes) {
+      const auto fetched =
+          fetch_partition(leader, partition_, from, size, pool_.deadline(), isolation_);
+      if (!fetched.ok()) return fetched.status();
+      if (passes(fetched->code)) return fetched->code;
+      bytes_left_ -= std::ssize(fetched->batches);
+      const int64_t end = visit_batches(*fetched, hidden_, [](const kafka::BatchView&) {});
+      if (end <= from) break;
+      from = end;
+    }
+    return 0;
+  };
+  return pool_.ask_leader(partition_, "read records", scan).ok() && from >= to;
 }
 
 int64_t RecordScan::start_of_last(int64_t count, int64_t start, int64_t end) {

@@ -39,21 +39,11 @@ std::optional<UnreadableBatch> find_unreadable(WireCluster& cluster,
     if (!resolved.ok() || resolved.value()[partition].code != 0) return std::nullopt;
     offset = resolved.value()[partition].offset;
   }
-  std::optional<UnreadableBatch> found;
-  const auto problem = cluster.pool().ask_leaders(
-      {partition}, "read a batch",
-      [&](Connection& link,
-          const std::set<TopicPartition>& chosen) -> absl::StatusOr<std::set<TopicPartition>> {
-        const auto fetched =
-            fetch_partition(link, partition, offset, kSmallFetchBytes, cluster.pool().deadline());
-        if (!fetched.ok()) return fetched.status();
-        if (passes(fetched->code)) return chosen;
-        found = first_unreadable(fetched->batches, offset);
-        return std::set<TopicPartition>{};
-      },
-      [](const TopicPartition&, int) {});
-  if (problem.has_value() || !found.has_value()) return std::nullopt;
-  found->partition = partition;
+  const auto fetched =
+      fetch_from_leader(cluster.pool(), partition, offset, kSmallFetchBytes, "read a batch");
+  if (!fetched.ok()) return std::nullopt;
+  std::optional<UnreadableBatch> found = first_unreadable(fetched.value().batches, offset);
+  if (found.has_value()) found->partition = partition;
   return found;
 }
 

@@ -41,6 +41,10 @@ class WireCluster final : public ClusterPort {
                                       int64_t offset) override;
   Result<LogDirs> log_dirs(const std::set<std::string>& topics) override;
   Result<std::vector<ConfigValue>> node_config(int32_t node) override;
+  // All settings of a resource, from the broker `link`. `subject` is as for problem_of().
+  Result<std::vector<ConfigValue>> configs(const Result<Connection*>& link, int8_t type,
+                                           const std::string& name, const std::string& tried,
+                                           const std::string& subject);
 
  private:
   BrokerPool pool_;

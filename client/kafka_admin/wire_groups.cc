@@ -8,6 +8,7 @@
 #include "client/kafka_admin/consumer_group_views.h"
 #include "client/kafka_admin/group_messages.h"
 #include "client/kafka_admin/wire_cluster.h"
+#include "common/status.h"
 #include "kafka/errors.h"
 #include "kafka/extensions/last_rebalance.h"
 #include "kafka/messages/delete_groups.h"
@@ -31,9 +32,7 @@ GroupView view_of(const kafka::DescribeGroupsResponse::DescribedGroup& group, co
   for (const auto& member : group.members) {
     GroupMember& out = view.members.emplace_back();
     out.id = std::string(member.member_id);
-    if (member.group_instance_id.has_value()) {
-      out.instance = std::string(*member.group_instance_id);
-    }
+    out.instance = member.group_instance_id;
     out.client_id = std::string(member.client_id);
     out.host = std::string(member.client_host);
     if (view.protocol_type != "consumer") continue;
@@ -42,47 +41,6 @@ GroupView view_of(const kafka::DescribeGroupsResponse::DescribedGroup& group, co
     }
   }
   return view;
-}
-
-// A new element for `one` in a request's lists; those of one topic come behind each other.
-template <class Topics>
-auto& element_for(Topics& topics, const TopicPartition& one) {
-  if (topics.empty() || topics.back().name != one.topic) topics.emplace_back().name = one.topic;
-  auto& partition = topics.back().partitions.emplace_back();
-  partition.partition_index = one.partition;
-  return partition;
-}
-
-template <class Topics>
-void collect_codes(const Topics& topics, std::map<TopicPartition, int>& codes) {
-  for (const auto& topic : topics) {
-    for (const auto& partition : topic.partitions) {
-      codes[{std::string(topic.name), partition.partition_index}] = partition.error_code;
-    }
-  }
-}
-
-// One group, asked of its coordinator. `ask` returns the code that the answer carries for all of
-// it: one that passes means again, any other refuses the question.
-std::optional<Problem> ask_about(BrokerPool& pool, const std::string& group,
-                                 const std::string& tried,
-                                 const std::function<absl::StatusOr<int>(Connection&)>& ask) {
-  std::optional<Problem> refused;
-  const auto refuse = [&](const std::string&, int code, const std::string& message) {
-    refused = problem_of(code, message, tried, group);
-  };
-  auto problem = pool.ask_coordinators(
-      {group}, tried,
-      [&](Connection& link, const Node& /*node*/,
-          const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
-        const auto code = ask(link);
-        if (!code.ok()) return code.status();
-        if (passes(*code)) return groups;
-        if (*code != 0) refuse(group, *code, "");
-        return std::set<std::string>{};
-      },
-      refuse);
-  return problem.has_value() ? problem : refused;
 }
 
 }  // namespace
@@ -97,23 +55,18 @@ Result<std::vector<GroupListing>> WireCluster::list_groups() {
     std::optional<Problem> problem;
     for (const Node& node : pool_.nodes()) {
       const int32_t id = node.id;
-      auto link = pool_.node(id, tried);
-      if (!link.ok()) {
-        problem = link.problem();
-        break;
-      }
-      auto answer = link.value()->call<kafka::ListGroupsResponse>(kafka::ListGroupsRequest{},
-                                                                  pool_.deadline());
+      const auto answer = pool_.call<kafka::ListGroupsResponse>(pool_.node(id, tried),
+                                                                kafka::ListGroupsRequest{}, tried);
       if (!answer.ok()) {
-        problem = pool_.broken(answer.status(), tried);
+        problem = answer.problem();
         break;
       }
-      if (answer->body.error_code != 0) {
-        problem = problem_of(answer->body.error_code, "", tried, "");
-        if (passes(answer->body.error_code)) problem->exit = ExitCode::kUnreachable;
+      if (const int code = answer.value().body.error_code; code != 0) {
+        problem = problem_of(code, "", tried, "");
+        if (passes(code)) problem->exit = ExitCode::kUnreachable;
         break;
       }
-      for (const auto& group : answer->body.groups) {
+      for (const auto& group : answer.value().body.groups) {
         found.push_back({std::string(group.group_id), std::string(group.group_state),
                          std::string(group.protocol_type), std::string(group.group_type), id});
       }
@@ -184,10 +137,9 @@ Result<OffsetsByGroup> WireCluster::committed_by_group(const std::set<std::strin
       names, names.size() == 1 ? kTried + *names.begin() : "ask for the offsets of groups",
       [&](Connection& link, const Node& /*node*/,
           const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
-        auto answer = fetch_committed(link, groups, pool_.deadline());
-        if (!answer.ok()) return answer.status();
+        ASSIGN_OR_RETURN(auto answer, fetch_committed(link, groups, pool_.deadline()));
         std::set<std::string> again;
-        for (auto& [group, offsets] : *answer) {
+        for (auto& [group, offsets] : answer) {
           if (passes(offsets.error)) {
             again.insert(group);
           } else if (offsets.error != 0) {
@@ -211,10 +163,9 @@ Result<std::map<TopicPartition, int>> WireCluster::commit(
       {group}, absl::StrCat("set the offsets of group ", group),
       [&](Connection& link, const Node& /*node*/,
           const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
-        const auto errors = commit_offsets(link, group, offsets, pool_.deadline());
-        if (!errors.ok()) return errors.status();
+        ASSIGN_OR_RETURN(const auto errors, commit_offsets(link, group, offsets, pool_.deadline()));
         bool again = false;
-        for (const auto& [partition, error] : *errors) {
+        for (const auto& [partition, error] : errors) {
           codes[partition] = error;
           again = again || passes(error);
         }
@@ -266,17 +217,17 @@ Result<std::map<std::string, int>> WireCluster::delete_groups(
 Result<std::map<TopicPartition, int>> WireCluster::delete_offsets(
     const std::string& group, const std::set<TopicPartition>& partitions) {
   std::map<TopicPartition, int> codes;
-  const auto problem =
-      ask_about(pool_, group, absl::StrCat("delete offsets of group ", group),
-                [&](Connection& link) -> absl::StatusOr<int> {
-                  kafka::OffsetDeleteRequest request;
-                  request.group_id = group;
-                  for (const TopicPartition& one : partitions) element_for(request.topics, one);
-                  auto answer = link.call<kafka::OffsetDeleteResponse>(request, pool_.deadline());
-                  if (!answer.ok()) return answer.status();
-                  if (answer->body.error_code == 0) collect_codes(answer->body.topics, codes);
-                  return answer->body.error_code;
-                });
+  const auto problem = pool_.ask_coordinator(
+      group, absl::StrCat("delete offsets of group ", group),
+      [&](Connection& link) -> absl::StatusOr<CoordinatorReply> {
+        kafka::OffsetDeleteRequest request;
+        request.group_id = group;
+        for (const TopicPartition& one : partitions) element_for(request.topics, one);
+        auto answer = link.call<kafka::OffsetDeleteResponse>(request, pool_.deadline());
+        if (!answer.ok()) return answer.status();
+        if (answer->body.error_code == 0) codes = partition_codes(answer->body.topics);
+        return CoordinatorReply{answer->body.error_code};
+      });
   if (problem.has_value()) return *problem;
   return codes;
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "client/kafka_admin/fetch_partition.h"
+#include "client/kafka_admin/group_messages.h"
 #include "client/kafka_admin/record_scan.h"
 #include "client/kafka_admin/wire_cluster.h"
 #include "kafka/messages/delete_records.h"
@@ -24,18 +25,7 @@ constexpr int64_t kLastPlainTime = -5;   // the last special time of kPlainOffse
 constexpr int64_t kNearbyRecords = 500;  // offsets this close are worth one larger fetch
 constexpr int kFetchesPerTimeout = 100;
 constexpr int8_t kBrokerResource = 4;
-
-// The same topics and partitions in a request's lists. `put` fills the partition's element.
-template <class Topics, class Map, class Name, class Put>
-void fill(Topics& topics, const Map& wanted, const std::set<TopicPartition>& chosen, Name name,
-          Put put) {
-  for (const TopicPartition& one : chosen) {  // ordered by topic
-    if (topics.empty() || name(topics.back()) != one.topic) {
-      name(topics.emplace_back()) = one.topic;
-    }
-    put(topics.back().partitions.emplace_back(), one, wanted.at(one));
-  }
-}
+constexpr int32_t kReplicaFetchBytes = 4 << 20;
 
 template <class Value>
 std::set<TopicPartition> keys_of(const std::map<TopicPartition, Value>& map) {
@@ -56,7 +46,7 @@ Result<std::map<TopicPartition, OffsetAnswer>> ask_offsets(
       [&](Connection& link,
           const std::set<TopicPartition>& chosen) -> absl::StatusOr<std::set<TopicPartition>> {
         Request request = empty;
-        fill(request.topics, wanted, chosen, [](auto& topic) -> auto& { return topic.name; }, put);
+        for (const auto& one : chosen) put(element_for(request.topics, one), wanted.at(one));
         auto answer = link.call<Response>(request, pool.deadline(), newest);
         if (!answer.ok()) return answer.status();
         std::set<TopicPartition> again;
@@ -167,10 +157,7 @@ Result<std::map<TopicPartition, OffsetAnswer>> WireCluster::offsets(
   }
   return ask_offsets<kafka::ListOffsetsResponse>(
       pool_, "ask for offsets", at, empty, newest,
-      [](auto& partition, const TopicPartition& one, int64_t time) {
-        partition.partition_index = one.partition;
-        partition.timestamp = time;
-      },
+      [](auto& partition, int64_t time) { partition.timestamp = time; },
       [](const auto& partition) { return partition.offset; });
 }
 
@@ -200,11 +187,22 @@ Result<std::map<TopicPartition, OffsetAnswer>> WireCluster::delete_records(
   empty.timeout_ms = static_cast<int32_t>(timeout_.count());
   return ask_offsets<kafka::DeleteRecordsResponse>(
       pool_, "delete records", before, empty, INT16_MAX,
-      [](auto& partition, const TopicPartition& one, int64_t offset) {
-        partition.partition_index = one.partition;
-        partition.offset = offset;
-      },
+      [](auto& partition, int64_t offset) { partition.offset = offset; },
       [](const auto& partition) { return partition.low_watermark; });
+}
+
+Result<ReplicaRecords> WireCluster::read_replica(int32_t node, const TopicPartition& partition,
+                                                 int64_t offset) {
+  const std::string tried = absl::StrCat("read from broker ", node);
+  if (pool_.nodes().empty()) {
+    if (auto problem = pool_.refresh({}, tried)) return *problem;
+  }
+  const Result<Connection*> link = pool_.node(node, tried);
+  if (!link.ok()) return link.problem();
+  auto got =
+      fetch_partition(*link.value(), partition, offset, kReplicaFetchBytes, pool_.deadline());
+  if (!got.ok()) return pool_.broken(got.status(), tried);
+  return ReplicaRecords{got->code, got->log_start, got->high_watermark, std::move(got->batches)};
 }
 
 Result<LogDirs> WireCluster::log_dirs(const std::set<std::string>& topics) {
@@ -224,11 +222,10 @@ Result<LogDirs> WireCluster::log_dirs(const std::set<std::string>& topics) {
   LogDirs found;
   for (const Node& node : pool_.nodes()) {
     const int32_t id = node.id;
-    auto link = pool_.node(id, tried);
-    if (!link.ok()) return link.problem();
-    auto answer = link.value()->call<kafka::DescribeLogDirsResponse>(request, pool_.deadline());
-    if (!answer.ok()) return pool_.broken(answer.status(), tried);
-    for (const auto& directory : answer->body.results) {
+    const auto answer =
+        pool_.call<kafka::DescribeLogDirsResponse>(pool_.node(id, tried), request, tried);
+    if (!answer.ok()) return answer.problem();
+    for (const auto& directory : answer.value().body.results) {
       const std::string path(directory.log_dir);
       found.disks.push_back(
           {id, path, directory.error_code, directory.total_bytes, directory.usable_bytes});
@@ -250,21 +247,25 @@ Result<LogDirs> WireCluster::log_dirs(const std::set<std::string>& topics) {
 Result<std::vector<ConfigValue>> WireCluster::node_config(int32_t node) {
   const std::string tried = absl::StrCat("ask broker ", node, " for its settings");
   if (auto problem = pool_.refresh({}, tried)) return *problem;
-  auto link = pool_.node(node, tried);
-  if (!link.ok()) return link.problem();
-  const std::string name = absl::StrCat(node);
+  return configs(pool_.node(node, tried), kBrokerResource, absl::StrCat(node), tried, "");
+}
+
+Result<std::vector<ConfigValue>> WireCluster::configs(const Result<Connection*>& link, int8_t type,
+                                                      const std::string& name,
+                                                      const std::string& tried,
+                                                      const std::string& subject) {
   kafka::DescribeConfigsRequest request;
   auto& resource = request.resources.emplace_back();
-  resource.resource_type = kBrokerResource;
+  resource.resource_type = type;
   resource.resource_name = name;
   resource.configuration_keys.reset();  // all
-  request.include_documentation = true;
-  auto answer = link.value()->call<kafka::DescribeConfigsResponse>(request, pool_.deadline());
-  if (!answer.ok()) return pool_.broken(answer.status(), tried);
+  request.include_documentation = type == kBrokerResource;
+  const auto answer = pool_.call<kafka::DescribeConfigsResponse>(link, request, tried);
+  if (!answer.ok()) return answer.problem();
   std::vector<ConfigValue> found;
-  for (const auto& result : answer->body.results) {
+  for (const auto& result : answer.value().body.results) {
     if (result.error_code != 0) {
-      return problem_of(result.error_code, result.error_message.value_or(""), tried, "");
+      return problem_of(result.error_code, result.error_message.value_or(""), tried, subject);
     }
     for (const auto& config : result.configs) {
       ConfigValue& value = found.emplace_back();

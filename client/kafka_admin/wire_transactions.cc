@@ -70,13 +70,12 @@ Result<std::vector<TransactionListing>> WireTransactions::list_once(
   if (filter.pattern.has_value()) request.transactional_id_pattern = *filter.pattern;
   std::vector<TransactionListing> found;
   for (const Node& node : pool_.nodes()) {
-    auto link = pool_.node(node.id, tried);
-    if (!link.ok()) return link.problem();
     const auto response =
-        link.value()->call<kafka::ListTransactionsResponse>(request, pool_.deadline());
-    if (!response.ok()) return pool_.broken(response.status(), tried);
-    if (response->body.error_code != 0) return problem_of(response->body.error_code, "", tried, "");
-    for (const auto& one : response->body.transaction_states) {
+        pool_.call<kafka::ListTransactionsResponse>(pool_.node(node.id, tried), request, tried);
+    if (!response.ok()) return response.problem();
+    const auto& body = response.value().body;
+    if (body.error_code != 0) return problem_of(body.error_code, "", tried, "");
+    for (const auto& one : body.transaction_states) {
       found.push_back({std::string(one.transactional_id), one.producer_id,
                        std::string(one.transaction_state), node.id});
     }
@@ -187,30 +186,19 @@ Result<ProducersByPartition> WireTransactions::producers(const std::set<TopicPar
 std::optional<Problem> WireTransactions::fence(const std::string& id,
                                                int32_t transaction_timeout_ms) {
   const std::string tried = absl::StrCat("fence the producer of ", id);
-  std::optional<Problem> refused;
-  const auto refuse = [&](const std::string&, int code, const std::string& message) {
-    refused = problem_of(code, message, tried, id);
+  const auto ask = [&](Connection& link) -> absl::StatusOr<CoordinatorReply> {
+    kafka::InitProducerIdRequest request;
+    request.transactional_id = id;
+    request.transaction_timeout_ms = transaction_timeout_ms;
+    const auto response =
+        link.call<kafka::InitProducerIdResponse>(request, pool_.deadline(), kStableInitProducerId);
+    if (!response.ok()) return response.status();
+    const int code = response->body.error_code;
+    // CONCURRENT_TRANSACTIONS: the abort markers are being written.
+    const bool retry = code == static_cast<int>(ErrorCode::kConcurrentTransactions);
+    return CoordinatorReply{.code = code, .retry = retry};
   };
-  const auto problem = pool_.ask_coordinators(
-      {id}, tried,
-      [&](Connection& link, const Node&,
-          const std::set<std::string>& chosen) -> absl::StatusOr<std::set<std::string>> {
-        kafka::InitProducerIdRequest request;
-        request.transactional_id = id;
-        request.transaction_timeout_ms = transaction_timeout_ms;
-        const auto response = link.call<kafka::InitProducerIdResponse>(request, pool_.deadline(),
-                                                                       kStableInitProducerId);
-        if (!response.ok()) return response.status();
-        const int code = response->body.error_code;
-        // CONCURRENT_TRANSACTIONS: the abort markers are being written.
-        if (passes(code) || code == static_cast<int>(ErrorCode::kConcurrentTransactions)) {
-          return chosen;
-        }
-        if (code != 0) refuse(id, code, "");
-        return std::set<std::string>{};
-      },
-      refuse, CoordinatorType::kTransaction);
-  return problem.has_value() ? problem : refused;
+  return pool_.ask_coordinator(id, tried, ask, CoordinatorType::kTransaction);
 }
 
 std::optional<Problem> WireTransactions::write_abort_marker(const TopicPartition& partition,
@@ -228,10 +216,8 @@ std::optional<Problem> WireTransactions::write_abort_marker(const TopicPartition
   topic.name = partition.topic;
   topic.partition_indexes.push_back(partition.partition);
   int code = static_cast<int>(ErrorCode::kUnknownServerError);
-  auto problem = pool_.ask_leaders(
-      {partition}, tried,
-      [&](Connection& link,
-          const std::set<TopicPartition>& chosen) -> absl::StatusOr<std::set<TopicPartition>> {
+  const auto last =
+      pool_.ask_leader(partition, tried, [&](Connection& link) -> absl::StatusOr<int> {
         const auto response = link.call<kafka::WriteTxnMarkersResponse>(request, pool_.deadline());
         if (!response.ok()) return response.status();
         for (const auto& result : response->body.markers) {
@@ -239,11 +225,11 @@ std::optional<Problem> WireTransactions::write_abort_marker(const TopicPartition
             for (const auto& written : each.partitions) code = written.error_code;
           }
         }
-        return passes(code) ? chosen : std::set<TopicPartition>{};
-      },
-      [&](const TopicPartition&, int why) { code = why; });
-  if (problem.has_value() || code == 0) return problem;
-  return problem_of(code, "", tried, partition.topic);
+        return code;
+      });
+  if (!last.ok()) return last.problem();
+  if (last.value() == 0) return std::nullopt;
+  return problem_of(last.value(), "", tried, partition.topic);
 }
 
 }  // namespace barnabas::client

@@ -9,8 +9,7 @@ namespace barnabas::client {
 namespace {
 
 const Setting* find_setting(const std::vector<Setting>& settings, const std::string& key) {
-  const auto found = std::find_if(settings.begin(), settings.end(),
-                                  [&](const Setting& one) { return one.key == key; });
+  const auto found = std::ranges::find(settings, key, &Setting::key);
   return found == settings.end() ? nullptr : &*found;
 }
 

@@ -31,18 +31,14 @@ std::vector<PartitionLag> partitions_of(
 int64_t unread_from(const PartitionLag& lag) { return std::max(lag.committed, lag.start); }
 
 std::optional<Problem> add_ends(ClusterPort& brokers, std::vector<GroupFacts>& groups) {
-  std::map<TopicPartition, int64_t> starts;
-  std::map<TopicPartition, int64_t> ends;
+  std::set<TopicPartition> partitions;
   for (const GroupFacts& group : groups) {
-    for (const PartitionLag& lag : group.partitions) {
-      starts[lag.partition] = kAtStart;
-      ends[lag.partition] = kAtEnd;
-    }
+    for (const PartitionLag& lag : group.partitions) partitions.insert(lag.partition);
   }
-  if (ends.empty()) return std::nullopt;
-  auto end = brokers.offsets(ends);
+  if (partitions.empty()) return std::nullopt;
+  auto end = brokers.offsets_at(partitions, kAtEnd);
   if (!end.ok()) return end.problem();
-  auto start = brokers.offsets(starts);
+  auto start = brokers.offsets_at(partitions, kAtStart);
   if (!start.ok()) return start.problem();
   for (GroupFacts& group : groups) {
     for (PartitionLag& lag : group.partitions) {

@@ -19,12 +19,11 @@ std::optional<Problem> has_members(const GroupView& group, const std::string& tr
       absl::StrJoin(group.members, ", ", [](std::string* out, const GroupMember& member) {
         absl::StrAppend(out, member.client_id, " (", member.host, ")");
       });
-  Problem problem = problem_of(
-      kNonEmptyGroup,
-      absl::StrCat("group ", group.id, " is ", group.state, " with ",
-                   counted(static_cast<int64_t>(group.members.size()), "member", "members"), ": ",
-                   who),
-      tried, group.id);
+  Problem problem =
+      problem_of(kNonEmptyGroup,
+                 absl::StrCat("group ", group.id, " is ", group.state, " with ",
+                              counted(std::ssize(group.members), "member", "members"), ": ", who),
+                 tried, group.id);
   problem.cause = "its members would overwrite the offsets with their own at the next commit";
   return problem;
 }
@@ -130,6 +129,16 @@ Json partitions_json(const std::vector<TopicPartition>& partitions) {
     rows.push_back({{"topic", topic}, {"partition", partition}});
   }
   return rows;
+}
+
+std::string partitions_text(const std::vector<TopicPartition>& partitions, const char* separator,
+                            const char* none) {
+  if (partitions.empty()) return none;
+  std::map<std::string, std::vector<int32_t>> by_topic;
+  for (const TopicPartition& one : partitions) by_topic[one.topic].push_back(one.partition);
+  return absl::StrJoin(by_topic, separator, [](std::string* out, const auto& entry) {
+    absl::StrAppend(out, entry.first, ":", absl::StrJoin(entry.second, ","));
+  });
 }
 
 Json deleted_groups_json(const std::vector<DeletedGroup>& groups) {

@@ -39,6 +39,9 @@ Json offset_changes_json(const GroupSeekOptions& options, const OffsetChanges& c
 
 // [{"topic": "a", "partition": 0}, ...]
 Json partitions_json(const std::vector<TopicPartition>& partitions);
+// "a:0,1 b:2" with the separator " ", or `none`.
+std::string partitions_text(const std::vector<TopicPartition>& partitions, const char* separator,
+                            const char* none);
 
 struct DeletedGroup {
   std::string name;

@@ -13,13 +13,9 @@ int64_t PartitionLog::bytes_on(int32_t node) const {
 
 PartitionLogs look_at_logs(ClusterPort& brokers, const std::set<TopicPartition>& partitions) {
   PartitionLogs found;
-  std::map<TopicPartition, int64_t> starts;
-  std::map<TopicPartition, int64_t> ends;
   std::set<std::string> topics;
   for (const TopicPartition& one : partitions) {
     found.logs[one];
-    starts[one] = kAtStart;
-    ends[one] = kAtEnd;
     topics.insert(one.topic);
   }
   if (partitions.empty()) return found;
@@ -33,10 +29,10 @@ PartitionLogs look_at_logs(ClusterPort& brokers, const std::set<TopicPartition>&
       if (offset.code == 0) found.logs[one].*where = offset.offset;
     }
   };
-  const auto first = brokers.offsets(starts);
+  const auto first = brokers.offsets_at(partitions, kAtStart);
   take(first, &PartitionLog::start);
   if (!first.ok()) return found;  // nobody answers: no use in asking on
-  take(brokers.offsets(ends), &PartitionLog::end);
+  take(brokers.offsets_at(partitions, kAtEnd), &PartitionLog::end);
   auto disks = brokers.log_dirs(topics);
   if (!disks.ok()) {
     found.missing = disks.problem().came_back;
@@ -48,8 +44,7 @@ PartitionLogs look_at_logs(ClusterPort& brokers, const std::set<TopicPartition>&
     log->second.replicas.push_back({replica.node, replica.bytes, replica.lag});
   }
   for (auto& [one, log] : found.logs) {
-    std::sort(log.replicas.begin(), log.replicas.end(),
-              [](const ReplicaLog& a, const ReplicaLog& b) { return a.node < b.node; });
+    std::ranges::sort(log.replicas, {}, &ReplicaLog::node);
   }
   return found;
 }

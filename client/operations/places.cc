@@ -33,21 +33,13 @@ Result<std::map<TopicPartition, Place>> places_of(ClusterPort& brokers,
                                                   const std::set<TopicPartition>& partitions,
                                                   const Position& position,
                                                   const std::map<TopicPartition, int64_t>& now_at) {
-  std::map<TopicPartition, int64_t> starts;
-  std::map<TopicPartition, int64_t> ends;
-  std::map<TopicPartition, int64_t> times;
-  for (const TopicPartition& one : partitions) {
-    starts[one] = kAtStart;
-    ends[one] = kAtEnd;
-    times[one] = position.value;
-  }
-  auto start = brokers.offsets(starts);
+  auto start = brokers.offsets_at(partitions, kAtStart);
   if (!start.ok()) return start.problem();
-  auto end = brokers.offsets(ends);
+  auto end = brokers.offsets_at(partitions, kAtEnd);
   if (!end.ok()) return end.problem();
   std::map<TopicPartition, OffsetAnswer> at_time;
   if (position.kind == Position::Kind::kTime) {
-    auto found = brokers.offsets(times);
+    auto found = brokers.offsets_at(partitions, position.value);
     if (!found.ok()) return found.problem();
     at_time = std::move(found.value());
   }

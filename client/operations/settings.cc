@@ -16,8 +16,6 @@ constexpr auto kFiles = static_cast<int32_t>(metadata::ResourceType::kBrokerFile
 
 using Values = std::map<std::string, std::string>;
 
-std::string text_of_key(std::string_view text) { return std::string(text); }
-
 // What was set, of each resource in turn.
 Result<std::vector<Values>> ask_configs(
     AdminClient& client, const std::vector<std::pair<int32_t, std::string>>& resources,
@@ -54,7 +52,18 @@ Result<std::vector<Values>> ask_configs(
 }
 
 Setting setting_of(const ConfigKey& key, std::string value, const char* source) {
-  return {text_of_key(key.name), std::move(value), source, &key};
+  return {std::string(key.name), std::move(value), source, &key};
+}
+
+// The first value that is set: the resource's own, or that of `broker_key` in the cluster's
+// defaults or in the files.
+Setting resolve(const ConfigKey& key, const std::string& broker_key, const char* own_source,
+                const Values& own, const Values& cluster, const Values& files) {
+  const std::string name(key.name);
+  if (own.contains(name)) return setting_of(key, own.at(name), own_source);
+  if (cluster.contains(broker_key)) return setting_of(key, cluster.at(broker_key), "cluster");
+  if (files.contains(broker_key)) return setting_of(key, files.at(broker_key), "file");
+  return setting_of(key, std::string(key.default_value), "default");
 }
 
 std::vector<Setting> of_topic_or_group(const ConfigTarget& target, const Values& own,
@@ -62,17 +71,8 @@ std::vector<Setting> of_topic_or_group(const ConfigTarget& target, const Values&
   const bool is_group = target.kind == ConfigTarget::Kind::kGroup;
   std::vector<Setting> out;
   for (const ConfigKey& key : is_group ? metadata::group_keys() : metadata::topic_keys()) {
-    const auto set = own.find(text_of_key(key.name));
-    const auto common = cluster.find(text_of_key(key.broker_key));
-    if (set != own.end()) {
-      out.push_back(setting_of(key, set->second, is_group ? "group" : "topic"));
-    } else if (!key.broker_key.empty() && common != cluster.end()) {
-      out.push_back(setting_of(key, common->second, "cluster"));
-    } else if (const auto line = files.find(text_of_key(key.broker_key)); line != files.end()) {
-      out.push_back(setting_of(key, line->second, "file"));
-    } else {
-      out.push_back(setting_of(key, text_of_key(key.default_value), "default"));
-    }
+    out.push_back(resolve(key, std::string(key.broker_key), is_group ? "group" : "topic", own,
+                          cluster, files));
   }
   return out;
 }
@@ -80,21 +80,11 @@ std::vector<Setting> of_topic_or_group(const ConfigTarget& target, const Values&
 std::vector<Setting> of_brokers(const Values& own, const Values& cluster, const Values& files) {
   std::vector<Setting> out;
   for (const ConfigKey& key : metadata::broker_keys()) {
-    const auto set = own.find(text_of_key(key.name));
-    const auto common = cluster.find(text_of_key(key.name));
-    if (set != own.end()) {
-      out.push_back(setting_of(key, set->second, "node"));
-    } else if (common != cluster.end()) {
-      out.push_back(setting_of(key, common->second, "cluster"));
-    } else if (const auto line = files.find(text_of_key(key.name)); line != files.end()) {
-      out.push_back(setting_of(key, line->second, "file"));
-    } else {
-      out.push_back(setting_of(key, text_of_key(key.default_value), "default"));
-    }
+    out.push_back(resolve(key, std::string(key.name), "node", own, cluster, files));
   }
   // What stands in the file is not known to the controllers, what goes before it is.
   for (const ConfigKey& key : metadata::static_broker_keys()) {
-    const auto set = own.find(text_of_key(key.name));
+    const auto set = own.find(std::string(key.name));
     if (set != own.end()) out.push_back(setting_of(key, set->second, "node"));
   }
   return out;
@@ -102,18 +92,8 @@ std::vector<Setting> of_brokers(const Values& own, const Values& cluster, const 
 
 // As DescribeConfigs numbers them.
 const char* source_name(int8_t source) {
-  switch (source) {
-    case 1:
-      return "topic";
-    case 2:
-      return "node";
-    case 3:
-      return "cluster";
-    case 4:
-      return "file";
-    default:
-      return "default";
-  }
+  constexpr const char* kNames[] = {"topic", "node", "cluster", "file"};
+  return source >= 1 && source <= std::ssize(kNames) ? kNames[source - 1] : "default";
 }
 
 }  // namespace
@@ -143,14 +123,14 @@ std::optional<std::string> effect_warning(const std::string& key, const std::str
   const ConfigKey* about = find_key(key);
   if (about == nullptr || about->has_effect || about->default_value == value) return std::nullopt;
   return absl::StrCat("warning: ", key, " is stored but has no effect. ",
-                      text_of_key(about->documentation));
+                      std::string(about->documentation));
 }
 
 std::vector<std::string> all_keys() {
   std::vector<std::string> out;
   for (const auto& keys : {metadata::topic_keys(), metadata::group_keys(), metadata::broker_keys(),
                            metadata::static_broker_keys(), metadata::controller_keys()}) {
-    for (const ConfigKey& key : keys) out.push_back(text_of_key(key.name));
+    for (const ConfigKey& key : keys) out.push_back(std::string(key.name));
   }
   std::sort(out.begin(), out.end());
   out.erase(std::unique(out.begin(), out.end()), out.end());
@@ -182,8 +162,7 @@ Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* broke
         out.push_back({value.key, value.sensitive ? "(hidden)" : value.value.value_or(""),
                        source_name(value.source), about});
       }
-      std::sort(out.begin(), out.end(),
-                [](const Setting& a, const Setting& b) { return a.key < b.key; });
+      std::ranges::sort(out, {}, &Setting::key);
       return out;
     }
     note = absl::StrCat("what stands in the file of ", name_of(target),
@@ -214,8 +193,7 @@ Result<std::vector<Setting>> chosen(const std::vector<Setting>& all,
   if (keys.empty()) return all;
   std::vector<Setting> out;
   for (const std::string& key : keys) {
-    const auto found =
-        std::find_if(all.begin(), all.end(), [&](const Setting& one) { return one.key == key; });
+    const auto found = std::ranges::find(all, key, &Setting::key);
     if (found != all.end()) {
       out.push_back(*found);
       continue;

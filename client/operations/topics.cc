@@ -70,11 +70,9 @@ std::optional<Problem> check_partition_count(const AddPartitionsOptions& options
 
 Result<AddedPartitions> add_partitions(AdminClient& client, const AddPartitionsOptions& options) {
   const std::string tried = absl::StrCat("add partitions to ", options.name);
-  proto::AdminRequest look;
-  look.mutable_describe_topics()->add_names(options.name);
-  const auto found = client.call(std::move(look), tried);
+  const auto found = client.describe_topics({options.name}, /*partitions=*/false, tried);
   if (!found.ok()) return found.problem();
-  const auto& topics = found.value().describe_topics().topics();
+  const auto& topics = found.value().topics();
   if (!topics.empty() && topics[0].error().code() != 0) {
     return problem_of(topics[0].error().code(), topics[0].error().message(), tried, options.name);
   }

@@ -17,8 +17,6 @@
 namespace barnabas::client {
 namespace {
 
-using Partitions = std::set<TopicPartition>;
-
 constexpr size_t kRedriveBatchBytes = 16 << 10;
 // A record this large may have fitted max.message.bytes only because it was compressed.
 constexpr size_t kCompressAboveBytes = 64 << 10;
@@ -54,9 +52,6 @@ class Redrive {
   // Empty if the offset is not in the log.
   Result<DecodedBatches> read(const TopicPartition& partition, int64_t offset, int32_t max_bytes);
   std::optional<Problem> send(const TopicPartition& target, Outgoing& outgoing);
-  // Calls `ask` with the partition's leader until its error code is final.
-  Result<int> ask_leader(const TopicPartition& partition,
-                         absl::FunctionRef<absl::StatusOr<int>(Connection&)> ask);
 
   WireCluster& cluster_;
   const RedriveOptions& options_;
@@ -71,37 +66,14 @@ class Redrive {
   std::vector<StoredRecord> cached_;
 };
 
-Result<int> Redrive::ask_leader(const TopicPartition& partition,
-                                absl::FunctionRef<absl::StatusOr<int>(Connection&)> ask) {
-  int code = 0;
-  const auto problem = cluster_.pool().ask_leaders(
-      {partition}, tried_,
-      [&](Connection& leader, const Partitions& chosen) -> absl::StatusOr<Partitions> {
-        const auto result = ask(leader);
-        if (!result.ok()) return result.status();
-        code = *result;
-        return passes(code) ? chosen : Partitions{};
-      },
-      [&](const TopicPartition&, int error) { code = error; });
-  if (problem.has_value()) return *problem;
-  return code;
-}
-
 Result<DecodedBatches> Redrive::read(const TopicPartition& partition, int64_t offset,
                                      int32_t max_bytes) {
-  std::string bytes;
-  const auto code = ask_leader(partition, [&](Connection& leader) -> absl::StatusOr<int> {
-    auto fetched =
-        fetch_partition(leader, partition, offset, max_bytes, cluster_.pool().deadline());
-    if (!fetched.ok()) return fetched.status();
-    bytes = std::move(fetched->batches);
-    return fetched->code;
-  });
-  if (!code.ok()) return code.problem();
-  if (code.value() == static_cast<int>(kafka::ErrorCode::kOffsetOutOfRange))
-    return DecodedBatches();
-  if (code.value() != 0) return problem_of(code.value(), "", tried_, partition.topic);
-  auto decoded = decode_batches(bytes);
+  const auto fetched = fetch_from_leader(cluster_.pool(), partition, offset, max_bytes, tried_);
+  if (!fetched.ok()) return fetched.problem();
+  const int code = fetched.value().code;
+  if (code == static_cast<int>(kafka::ErrorCode::kOffsetOutOfRange)) return DecodedBatches();
+  if (code != 0) return problem_of(code, "", tried_, partition.topic);
+  auto decoded = decode_batches(fetched.value().batches);
   if (decoded.ok()) return *std::move(decoded);
   return Problem{ExitCode::kFailed, tried_, std::string(decoded.status().message()),
                  "the log is damaged", absl::StrCat("barnabas verify ", partition.topic)};
@@ -142,7 +114,7 @@ std::optional<Problem> Redrive::send(const TopicPartition& target, Outgoing& out
     auto& partition = topic.partition_data.emplace_back();
     partition.index = target.partition;
     partition.records = Buffer::own(builder.finish());
-    const auto code = ask_leader(target, [&](Connection& leader) -> absl::StatusOr<int> {
+    const auto produce = [&](Connection& leader) -> absl::StatusOr<int> {
       const auto response =
           leader.call<kafka::ProduceResponse>(request, cluster_.pool().deadline(), kProduceByName);
       if (!response.ok()) return response.status();
@@ -151,7 +123,8 @@ std::optional<Problem> Redrive::send(const TopicPartition& target, Outgoing& out
         return absl::DataLossError("the Produce response names no partition");
       }
       return topics[0].partition_responses[0].error_code;
-    });
+    };
+    const auto code = cluster_.pool().ask_leader(target, tried_, produce);
     if (!code.ok()) return code.problem();
     if (code.value() != 0) return problem_of(code.value(), "", tried_, target.topic);
   }

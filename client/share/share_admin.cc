@@ -8,7 +8,6 @@
 #include "kafka/extensions/share_status.h"
 #include "kafka/messages/alter_share_group_offsets.h"
 #include "kafka/messages/delete_share_group_offsets.h"
-#include "kafka/messages/describe_configs.h"
 #include "kafka/messages/describe_share_group_offsets.h"
 #include "kafka/messages/share_group_describe.h"
 
@@ -74,26 +73,13 @@ ShareOffsets share_offsets_of(
 template <class Response, class Request, class Take>
 std::optional<Problem> change_group(BrokerPool& pool, const std::string& group,
                                     const std::string& tried, const Request& request, Take take) {
-  std::optional<Problem> refused;
-  const auto refuse = [&](const std::string&, int code, const std::string& message) {
-    refused = problem_of(code, message, tried, group);
+  const auto ask = [&](Connection& link) -> absl::StatusOr<CoordinatorReply> {
+    const auto response = link.call<Response>(request, pool.deadline());
+    if (!response.ok()) return response.status();
+    if (response->body.error_code == 0) take(response->body);
+    return CoordinatorReply{response->body.error_code, message_of(response->body.error_message)};
   };
-  const auto problem = pool.ask_coordinators(
-      {group}, tried,
-      [&](Connection& link, const Node&, const GroupNames& groups) -> absl::StatusOr<GroupNames> {
-        const auto response = link.call<Response>(request, pool.deadline());
-        if (!response.ok()) return response.status();
-        const Response& body = response->body;
-        if (passes(body.error_code)) return groups;
-        if (body.error_code != 0) {
-          refuse(group, body.error_code, message_of(body.error_message));
-        } else {
-          take(body);
-        }
-        return GroupNames{};
-      },
-      refuse);
-  return problem.has_value() ? problem : refused;
+  return pool.ask_coordinator(group, tried, ask);
 }
 
 }  // namespace
@@ -184,32 +170,9 @@ Result<std::map<std::string, ShareOffsets>> ShareAdmin::offsets(const GroupNames
 Result<std::vector<ConfigValue>> ShareAdmin::settings(const std::string& group) {
   constexpr int8_t kGroupResource = 32;
   const std::string tried = absl::StrCat("read the settings of group ", group);
-  BrokerPool& pool = cluster_.pool();
-  const auto link = pool.any(tried);
-  if (!link.ok()) return link.problem();
-  kafka::DescribeConfigsRequest request;
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = kGroupResource;
-  resource.resource_name = group;
-  resource.configuration_keys.reset();
-  const auto response =
-      link.value()->call<kafka::DescribeConfigsResponse>(request, pool.deadline());
-  if (!response.ok()) return pool.broken(response.status(), tried);
-  std::vector<ConfigValue> out;
-  for (const auto& result : response->body.results) {
-    if (result.error_code != 0) {
-      return problem_of(result.error_code, message_of(result.error_message), tried, group);
-    }
-    for (const auto& config : result.configs) {
-      ConfigValue& value = out.emplace_back();
-      value.key = config.name;
-      if (config.value.has_value()) value.value = std::string(*config.value);
-      value.source = config.config_source;
-      value.type = config.config_type;
-    }
-  }
-  std::ranges::sort(out, {}, &ConfigValue::key);
-  return out;
+  auto found = cluster_.configs(cluster_.pool().any(tried), kGroupResource, group, tried, group);
+  if (found.ok()) std::ranges::sort(found.value(), {}, &ConfigValue::key);
+  return found;
 }
 
 Result<std::map<TopicPartition, ShareError>> ShareAdmin::reset(

@@ -84,51 +84,39 @@ Problem ShareConsumer::drop_connections(const absl::Status& status) {
 }
 
 std::optional<Problem> ShareConsumer::heartbeat(bool leave) {
-  using Groups = std::set<std::string>;
-  std::optional<Problem> refused;
-  const auto refuse = [&](const std::string&, int code, const std::string& message) {
-    refused = problem_of(code, message, tried_, group_);
+  const auto ask = [&](Connection& link) -> absl::StatusOr<CoordinatorReply> {
+    kafka::ShareGroupHeartbeatRequest request;
+    request.group_id = group_;
+    request.member_id = member_id_;
+    request.member_epoch = leave ? kFinalEpoch : member_epoch_;
+    // With the subscription, the response has the assignment even if an earlier one was lost.
+    if (!leave) request.subscribed_topic_names.emplace(topics_.begin(), topics_.end());
+    const auto response = link.call<kafka::ShareGroupHeartbeatResponse>(request, pool_.deadline());
+    if (!response.ok()) return response.status();
+    const auto& body = response->body;
+    const auto error = static_cast<ErrorCode>(body.error_code);
+    if (leave) return CoordinatorReply{.retry = passes(body.error_code)};
+    if (member_epoch_ != 0 &&
+        (error == ErrorCode::kUnknownMemberId || error == ErrorCode::kFencedMemberEpoch ||
+         error == ErrorCode::kGroupIdNotFound)) {
+      member_epoch_ = 0;
+      return CoordinatorReply{.retry = true};
+    }
+    if (error != ErrorCode::kNone) {
+      return CoordinatorReply{body.error_code, std::string(body.error_message.value_or(""))};
+    }
+    member_epoch_ = body.member_epoch;
+    next_heartbeat_ = steady_clock::now() + std::chrono::milliseconds(body.heartbeat_interval_ms);
+    if (body.assignment.has_value()) {
+      assigned_.clear();
+      for (const auto& topic : body.assignment->topic_partitions) {
+        for (const int32_t index : topic.partitions) assigned_.emplace(topic.topic_id, index);
+      }
+      next_metadata_ = {};
+    }
+    return CoordinatorReply{};
   };
-  const auto problem = pool_.ask_coordinators(
-      {group_}, tried_,
-      [&](Connection& link, const Node&, const Groups& groups) -> absl::StatusOr<Groups> {
-        kafka::ShareGroupHeartbeatRequest request;
-        request.group_id = group_;
-        request.member_id = member_id_;
-        request.member_epoch = leave ? kFinalEpoch : member_epoch_;
-        // With the subscription, the response has the assignment even if an earlier one was lost.
-        if (!leave) request.subscribed_topic_names.emplace(topics_.begin(), topics_.end());
-        const auto response =
-            link.call<kafka::ShareGroupHeartbeatResponse>(request, pool_.deadline());
-        if (!response.ok()) return response.status();
-        const auto& body = response->body;
-        const auto error = static_cast<ErrorCode>(body.error_code);
-        if (leave) return passes(body.error_code) ? groups : Groups{};
-        if (member_epoch_ != 0 &&
-            (error == ErrorCode::kUnknownMemberId || error == ErrorCode::kFencedMemberEpoch ||
-             error == ErrorCode::kGroupIdNotFound)) {
-          member_epoch_ = 0;
-          return groups;
-        }
-        if (passes(body.error_code)) return groups;
-        if (error != ErrorCode::kNone) {
-          refuse(group_, body.error_code, std::string(body.error_message.value_or("")));
-          return Groups{};
-        }
-        member_epoch_ = body.member_epoch;
-        next_heartbeat_ =
-            steady_clock::now() + std::chrono::milliseconds(body.heartbeat_interval_ms);
-        if (body.assignment.has_value()) {
-          assigned_.clear();
-          for (const auto& topic : body.assignment->topic_partitions) {
-            for (const int32_t index : topic.partitions) assigned_.emplace(topic.topic_id, index);
-          }
-          next_metadata_ = {};
-        }
-        return Groups{};
-      },
-      refuse);
-  return problem.has_value() ? problem : refused;
+  return pool_.ask_coordinator(group_, tried_, ask);
 }
 
 std::optional<Problem> ShareConsumer::find_leaders() {

@@ -8,11 +8,6 @@
 namespace barnabas::client {
 namespace {
 
-std::optional<std::string> copy_of(std::optional<std::string_view> bytes) {
-  if (!bytes.has_value()) return std::nullopt;
-  return std::string(*bytes);
-}
-
 absl::Status decode_batch(const kafka::BatchView& batch, std::vector<StoredRecord>& out) {
   if (!batch.crc_matches()) return absl::DataLossError("checksum mismatch");
   if (batch.control()) return absl::OkStatus();
@@ -25,10 +20,10 @@ absl::Status decode_batch(const kafka::BatchView& batch, std::vector<StoredRecor
     stored.offset = record->offset.value();
     stored.timestamp_ms = record->timestamp;
     stored.log_append_time = batch.timestamp_type() == kafka::TimestampType::kLogAppendTime;
-    stored.key = copy_of(record->key);
-    stored.value = copy_of(record->value);
+    stored.key = record->key;
+    stored.value = record->value;
     for (const kafka::RecordHeaderView& header : record->headers()) {
-      stored.headers.emplace_back(std::string(header.key), copy_of(header.value));
+      stored.headers.emplace_back(header.key, header.value);
     }
   }
   return reader.status();

@@ -25,7 +25,6 @@ Json text_json(const FieldDescriptor& field, const std::string& text) {
 
 Json one(const Message& message, const FieldDescriptor& field) {
   const Reflection& reflection = *message.GetReflection();
-  std::string scratch;
   switch (field.cpp_type()) {
     case FieldDescriptor::CPPTYPE_INT32:
       return reflection.GetInt32(message, &field);
@@ -44,7 +43,7 @@ Json one(const Message& message, const FieldDescriptor& field) {
     case FieldDescriptor::CPPTYPE_ENUM:
       return reflection.GetEnum(message, &field)->name();
     case FieldDescriptor::CPPTYPE_STRING:
-      return text_json(field, reflection.GetStringReference(message, &field, &scratch));
+      return text_json(field, reflection.GetString(message, &field));
     case FieldDescriptor::CPPTYPE_MESSAGE:
       return message_json(reflection.GetMessage(message, &field));
   }
@@ -54,14 +53,13 @@ Json one(const Message& message, const FieldDescriptor& field) {
 // The i-th element. Only the kinds that proto/admin.proto repeats.
 Json element(const Message& message, const FieldDescriptor& field, int i) {
   const Reflection& reflection = *message.GetReflection();
-  std::string scratch;
   switch (field.cpp_type()) {
     case FieldDescriptor::CPPTYPE_INT32:
       return reflection.GetRepeatedInt32(message, &field, i);
     case FieldDescriptor::CPPTYPE_INT64:
       return absl::StrCat(reflection.GetRepeatedInt64(message, &field, i));
     case FieldDescriptor::CPPTYPE_STRING:
-      return text_json(field, reflection.GetRepeatedStringReference(message, &field, i, &scratch));
+      return text_json(field, reflection.GetRepeatedString(message, &field, i));
     case FieldDescriptor::CPPTYPE_MESSAGE:
       return packed(message_json(reflection.GetRepeatedMessage(message, &field, i)));
     default:

@@ -2,10 +2,12 @@
 
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
 #include "client/kafka_admin/cluster_port.h"
+#include "client/operations/groups.h"
 #include "client/text/json.h"
 
 namespace barnabas::console {
@@ -17,11 +19,8 @@ inline constexpr size_t kMaxAssignedShown = 100;
 
 // {"count": 3, "partitions": [{"topic": "a", "partition": 0}, ...]}
 inline Json assignment_json(const std::vector<client::TopicPartition>& assigned) {
-  std::vector<Json> shown;
-  for (const auto& [topic, partition] : assigned) {
-    if (shown.size() == kMaxAssignedShown) break;
-    shown.push_back(Json{{"topic", topic}, {"partition", partition}});
-  }
+  const auto count = static_cast<ptrdiff_t>(std::min(assigned.size(), kMaxAssignedShown));
+  const Json shown = client::partitions_json({assigned.begin(), assigned.begin() + count});
   return {{"count", assigned.size()}, {"partitions", shown}};
 }
 

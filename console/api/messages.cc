@@ -86,28 +86,6 @@ int64_t start_position(const MessageQuery& query, int32_t partition, const clien
   return query.position.kind == client::Position::Kind::kStart ? 0 : client::kAtEnd;
 }
 
-client::Result<client::FetchedBatches> fetch_from_leader(client::BrokerPool& pool,
-                                                         const client::TopicPartition& partition,
-                                                         int64_t offset, int32_t max_bytes,
-                                                         client::Isolation isolation) {
-  using Partitions = std::set<client::TopicPartition>;
-  const std::string tried = "read records of topic " + partition.topic;
-  client::FetchedBatches result;
-  const auto problem = pool.ask_leaders(
-      {partition}, tried,
-      [&](client::Connection& leader, const Partitions& asked) -> absl::StatusOr<Partitions> {
-        auto fetched = client::fetch_partition(leader, partition, offset, max_bytes,
-                                               pool.deadline(), isolation);
-        if (!fetched.ok()) return fetched.status();
-        result = *std::move(fetched);
-        return client::passes(result.code) ? asked : Partitions();
-      },
-      [&](const client::TopicPartition&, int code) { result.code = code; });
-  if (problem.has_value()) return *problem;
-  if (result.code != 0) return client::problem_of(result.code, "", tried, partition.topic);
-  return result;
-}
-
 Json shown_json(const std::optional<ShownBytes>& bytes) {
   if (!bytes.has_value()) return nullptr;
   return {{"base64", absl::Base64Escape(bytes->prefix)}, {"size", bytes->size}};
@@ -157,9 +135,14 @@ client::Result<std::string> read_messages(Call& call) {
 
   const auto until = std::chrono::steady_clock::now() + kMaxScanTime;
   query.options.out_of_time = [until] { return std::chrono::steady_clock::now() >= until; };
+  const std::string tried = "read records of topic " + query.topic;
   auto page = scan(ranges, query.options, [&](int32_t partition, int64_t offset, int32_t bytes) {
-    return fetch_from_leader(call.brokers.pool(), {query.topic, partition}, offset, bytes,
-                             query.isolation);
+    auto fetched = client::fetch_from_leader(call.brokers.pool(), {query.topic, partition}, offset,
+                                             bytes, tried, query.isolation);
+    if (fetched.ok() && fetched.value().code != 0) {
+      fetched = client::problem_of(fetched.value().code, "", tried, query.topic);
+    }
+    return fetched;
   });
   if (!page.ok()) return page.problem();
   ScanResult& result = page.value();

@@ -1,7 +1,5 @@
 // The list of topics, one topic, and its partitions.
 
-#include <absl/strings/str_cat.h>
-
 #include <algorithm>
 
 #include "client/operations/group_facts.h"
@@ -55,12 +53,9 @@ client::Result<proto::TopicView> named_topic(Call& call, bool with_partitions) {
   const std::string name = call.params.required_text("topic");
   if (call.params.problem()) return *call.params.problem();
   const std::string tried = "describe topic " + name;
-  proto::AdminRequest request;
-  request.mutable_describe_topics()->add_names(name);
-  request.mutable_describe_topics()->set_partitions(with_partitions);
-  auto answer = call.controllers.call(std::move(request), tried);
+  auto answer = call.controllers.describe_topics({name}, with_partitions, tried);
   if (!answer.ok()) return answer.problem();
-  for (proto::TopicView& topic : *answer.value().mutable_describe_topics()->mutable_topics()) {
+  for (proto::TopicView& topic : *answer.value().mutable_topics()) {
     if (topic.error().code() == 0) return std::move(topic);
     return client::problem_of(topic.error().code(), topic.error().message(), tried, name);
   }
@@ -88,12 +83,10 @@ client::Result<std::string> list_topics(Call& call) {
   const bool with_sizes = call.params.flag("sizes");
   const bool by_partitions = call.params.choice("sort", {"name", "partitions"}) == 1;
   if (call.params.problem()) return *call.params.problem();
-  proto::AdminRequest request;
-  request.mutable_describe_topics();
-  const auto answer = call.controllers.call(std::move(request), "list topics");
+  const auto answer = call.controllers.describe_topics({}, /*partitions=*/false, "list topics");
   if (!answer.ok()) return answer.problem();
   std::vector<const proto::TopicView*> topics;
-  for (const proto::TopicView& topic : answer.value().describe_topics().topics()) {
+  for (const proto::TopicView& topic : answer.value().topics()) {
     if ((topic.internal() && !internal) || (only_unhealthy && !is_unhealthy(topic))) continue;
     if (paging.matches(topic.name())) topics.push_back(&topic);
   }
