@@ -21,8 +21,7 @@ void write_acl_filter(const acl::Filter& filter, Fields& out) {
 
 template <class Result>
 absl::Status acl_status(const Result& result) {
-  if (result.error_code == 0) return absl::OkStatus();
-  return absl::InternalError(exception(result.error_code, result.error_message));
+  return error_status(result.error_code, result.error_message);
 }
 
 }  // namespace
@@ -30,11 +29,10 @@ absl::Status acl_status(const Result& result) {
 absl::StatusOr<std::set<acl::Acl>> describe_acls(WireCluster& cluster, const acl::Filter& filter) {
   kafka::DescribeAclsRequest request;
   write_acl_filter(filter, request);
-  const auto response = cluster.pool().ask<kafka::DescribeAclsResponse>(request);
-  if (!response.ok()) return response.status();
-  RETURN_IF_ERROR(acl_status(response->body));
+  ASSIGN_OR_RETURN(const auto response, cluster.pool().ask<kafka::DescribeAclsResponse>(request));
+  RETURN_IF_ERROR(acl_status(response.body));
   std::set<acl::Acl> out;
-  for (const auto& resource : response->body.resources) {
+  for (const auto& resource : response.body.resources) {
     for (const auto& entry : resource.acls) {
       out.insert({acl::from_number<acl::Resource>(resource.resource_type),
                   std::string(resource.resource_name),
@@ -59,9 +57,8 @@ absl::Status create_acls(WireCluster& cluster, const std::set<acl::Acl>& acls) {
     out.operation = static_cast<int8_t>(one.operation);
     out.permission_type = static_cast<int8_t>(one.effect);
   }
-  const auto response = cluster.pool().ask<kafka::CreateAclsResponse>(request);
-  if (!response.ok()) return response.status();
-  for (const auto& result : response->body.results) RETURN_IF_ERROR(acl_status(result));
+  ASSIGN_OR_RETURN(const auto response, cluster.pool().ask<kafka::CreateAclsResponse>(request));
+  for (const auto& result : response.body.results) RETURN_IF_ERROR(acl_status(result));
   return absl::OkStatus();
 }
 
@@ -69,9 +66,8 @@ absl::Status delete_acls(WireCluster& cluster, const std::vector<acl::Filter>& f
   kafka::DeleteAclsRequest request;
   for (const acl::Filter& filter : filters)
     write_acl_filter(filter, request.filters.emplace_back());
-  const auto response = cluster.pool().ask<kafka::DeleteAclsResponse>(request);
-  if (!response.ok()) return response.status();
-  for (const auto& result : response->body.filter_results) {
+  ASSIGN_OR_RETURN(const auto response, cluster.pool().ask<kafka::DeleteAclsResponse>(request));
+  for (const auto& result : response.body.filter_results) {
     RETURN_IF_ERROR(acl_status(result));
     for (const auto& matching : result.matching_acls) RETURN_IF_ERROR(acl_status(matching));
   }

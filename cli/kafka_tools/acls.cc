@@ -16,8 +16,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kAclsPurpose[] = "Add, remove or list ACLs.";
-
 // A resource on the command line, with the ACLs that the other flags give it.
 struct AclTarget {
   acl::Resource resource;
@@ -292,16 +290,14 @@ int acls(const std::vector<std::string>& words, Streams streams) {
       {"force", Takes::kNothing, "Remove without asking"},
       {"bootstrap-controller", Takes::kValue, "Controllers as HOST:PORT,..., instead of brokers"},
   });
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kAclsPurpose, streams)) return *code;
-  if (const std::string problem = acl_flags_problem(*arguments); !problem.empty()) {
-    return misuse(streams, problem, kAclsPurpose, flags);
+  Invocation call("Add, remove or list ACLs.", flags, streams);
+  if (const auto code = call.read(words)) return *code;
+  if (const std::string problem = acl_flags_problem(call); !problem.empty()) {
+    return call.misuse(problem);
   }
-  const auto targets = acl_targets(*arguments);
-  if (!targets.ok()) {
-    return misuse(streams, std::string(targets.status().message()), kAclsPurpose, flags);
-  }
-  const absl::Status status = run_acls(*arguments, *targets, streams);
+  const auto targets = acl_targets(call);
+  if (!targets.ok()) return call.misuse(std::string(targets.status().message()));
+  const absl::Status status = run_acls(call, *targets, streams);
   if (status.ok()) return 0;
   streams.out << "Error while executing ACL command: " << escape_text(std::string(status.message()))
               << '\n';

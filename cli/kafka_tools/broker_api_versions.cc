@@ -11,8 +11,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kBrokerApiVersionsPurpose[] = "Show the API versions that each broker supports.";
-
 std::string range(int16_t min, int16_t max) {
   return min == max ? absl::StrCat(min) : absl::StrCat(min, " to ", max);
 }
@@ -45,18 +43,11 @@ std::vector<std::string> lines_of(const std::map<int16_t, client::Versions>& api
 }  // namespace
 
 int broker_api_versions(const std::vector<std::string>& words, Streams streams) {
-  const std::vector<Flag> flags = with_common({});
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kBrokerApiVersionsPurpose, streams)) return *code;
-  if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required argument \"[bootstrap-server]\"",
-                  kBrokerApiVersionsPurpose, flags);
-  }
-  const auto cluster = find_cluster(*arguments);
-  if (!cluster.ok()) {
-    streams.err << cluster.status().message() << '\n';
-    return 1;
-  }
+  Invocation call("Show the API versions that each broker supports.", with_common({}), streams);
+  if (const auto code = call.read(words)) return *code;
+  if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
+  const auto cluster = find_cluster(call);
+  if (!cluster.ok()) return exit_code(cluster.status(), streams.err);
   int exit = 0;
   for (const client::Node& node : (*cluster)->pool().nodes()) {
     streams.out << node.endpoint << " (id: " << node.id

@@ -19,24 +19,20 @@ absl::StatusOr<client::Received<kafka::DescribeClusterResponse>> ask(WireCluster
                                                                      bool fenced) {
   kafka::DescribeClusterRequest request;
   request.include_fenced_brokers = fenced;
-  auto answer = cluster.pool().ask<kafka::DescribeClusterResponse>(request);
-  if (answer.ok() && answer->body.error_code != 0) {
-    return absl::UnavailableError(exception(answer->body.error_code, answer->body.error_message));
-  }
+  ASSIGN_OR_RETURN(auto answer, cluster.pool().ask<kafka::DescribeClusterResponse>(request));
+  RETURN_IF_ERROR(error_status(answer.body.error_code, answer.body.error_message));
   return answer;
 }
 
 absl::Status print_id(WireCluster& cluster, Streams streams) {
-  const auto answer = ask(cluster, false);
-  if (!answer.ok()) return answer.status();
-  streams.out << "Cluster ID: " << answer->body.cluster_id << '\n';
+  ASSIGN_OR_RETURN(const auto answer, ask(cluster, false));
+  streams.out << "Cluster ID: " << answer.body.cluster_id << '\n';
   return absl::OkStatus();
 }
 
 absl::Status list_endpoints(WireCluster& cluster, bool fenced, Streams streams) {
-  const auto answer = ask(cluster, fenced);
-  if (!answer.ok()) return answer.status();
-  const auto& brokers = answer->body.brokers;
+  ASSIGN_OR_RETURN(const auto answer, ask(cluster, fenced));
+  const auto& brokers = answer.body.brokers;
   // The columns are as wide as the longest entry, whatever stands above them.
   size_t host = brokers.empty() ? 100 : 0;
   size_t rack = 0;
@@ -62,26 +58,21 @@ absl::Status list_endpoints(WireCluster& cluster, bool fenced, Streams streams) 
 absl::Status unregister(WireCluster& cluster, int64_t id, Streams streams) {
   kafka::UnregisterBrokerRequest request;
   request.broker_id = static_cast<int32_t>(id);
-  const auto answer = cluster.pool().ask<kafka::UnregisterBrokerResponse>(request);
-  if (!answer.ok()) return answer.status();
-  if (answer->body.error_code != 0) {
-    return absl::InternalError(exception(answer->body.error_code, answer->body.error_message));
-  }
+  ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::UnregisterBrokerResponse>(request));
+  RETURN_IF_ERROR(error_status(answer.body.error_code, answer.body.error_message));
   streams.out << "Broker " << id << " is no longer registered.\n";
   return absl::OkStatus();
 }
 
 absl::Status run_cluster(const std::string& command, const Arguments& arguments, Streams streams) {
-  const auto id = arguments.number_or("id", -1);
-  if (!id.ok()) return id.status();
-  if (*id != static_cast<int32_t>(*id)) {
-    return absl::InvalidArgumentError(absl::StrCat("could not convert '", *id, "' to Integer"));
+  ASSIGN_OR_RETURN(const auto id, arguments.number_or("id", -1));
+  if (id != static_cast<int32_t>(id)) {
+    return absl::InvalidArgumentError(absl::StrCat("could not convert '", id, "' to Integer"));
   }
-  const auto cluster = find_cluster(arguments);
-  if (!cluster.ok()) return cluster.status();
-  if (command == "cluster-id") return print_id(**cluster, streams);
-  if (command == "unregister") return unregister(**cluster, *id, streams);
-  return list_endpoints(**cluster, arguments.has("include-fenced-brokers"), streams);
+  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
+  if (command == "cluster-id") return print_id(*cluster, streams);
+  if (command == "unregister") return unregister(*cluster, id, streams);
+  return list_endpoints(*cluster, arguments.has("include-fenced-brokers"), streams);
 }
 
 }  // namespace
@@ -94,22 +85,17 @@ int cluster(const std::vector<std::string>& words, Streams streams) {
       {"i", Takes::kValue, "", "id"},
       {"include-fenced-brokers", Takes::kNothing, "Include fenced brokers (with list-endpoints)"},
   });
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kClusterPurpose, streams, 1)) return *code;
-  const std::string command = arguments->rest().empty() ? "" : arguments->rest()[0];
+  Invocation call(kClusterPurpose, flags, streams);
+  if (const auto code = call.read(words, /*commands=*/1)) return *code;
+  const std::string command = call.command();
   if (command != "cluster-id" && command != "list-endpoints" && command != "unregister") {
-    return misuse(streams, absl::StrCat("invalid choice: '", command, "'"), kClusterPurpose, flags);
+    return call.misuse(absl::StrCat("invalid choice: '", command, "'"));
   }
-  if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Please specify --bootstrap-server.", kClusterPurpose, flags);
+  if (!call.has("bootstrap-server")) return call.misuse("Please specify --bootstrap-server.");
+  if (command == "unregister" && !call.has("id")) {
+    return call.misuse("argument --id/-i is required");
   }
-  if (command == "unregister" && !arguments->has("id")) {
-    return misuse(streams, "argument --id/-i is required", kClusterPurpose, flags);
-  }
-  const absl::Status status = run_cluster(command, *arguments, streams);
-  if (status.ok()) return 0;
-  streams.err << status.message() << '\n';
-  return 1;
+  return exit_code(run_cluster(command, call, streams), streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -148,12 +148,12 @@ absl::StatusOr<Settings> parse_additions(const std::string& text) {
     if (c == '[') ++depth;
     if (c == ']') --depth;
     if (c == ',' && depth == 0) {
-      if (absl::Status status = finish(); !status.ok()) return status;
+      RETURN_IF_ERROR(finish());
     } else {
       word.push_back(c);
     }
   }
-  if (absl::Status status = finish(); !status.ok()) return status;
+  RETURN_IF_ERROR(finish());
   return out;
 }
 
@@ -187,13 +187,10 @@ absl::Status describe_one(WireCluster& cluster, const Entity& entity, bool all, 
   resource.resource_type = entity.type;
   resource.resource_name = entity.name;
   resource.configuration_keys.reset();
-  auto answer = ask<kafka::DescribeConfigsResponse>(cluster, entity, request);
-  if (!answer.ok()) return answer.status();
+  ASSIGN_OR_RETURN(auto answer, ask<kafka::DescribeConfigsResponse>(cluster, entity, request));
   streams.out << headline(entity, all) << '\n';
-  for (auto& result : answer->body.results) {
-    if (result.error_code != 0) {
-      return absl::InternalError(exception(result.error_code, result.error_message));
-    }
+  for (auto& result : answer.body.results) {
+    RETURN_IF_ERROR(error_status(result.error_code, result.error_message));
     std::sort(result.configs.begin(), result.configs.end(),
               [](const auto& a, const auto& b) { return a.name < b.name; });
     for (const auto& config : result.configs) {
@@ -240,13 +237,11 @@ absl::Status describe(WireCluster& cluster, const Arguments& arguments, const En
       !entity.name.empty() || arguments.has("entity-default") || arguments.has("broker-defaults");
   std::vector<Entity> entities;
   if (entity.type == kTopic) {
-    const auto known = cluster.pool().metadata(std::nullopt);
-    if (!known.ok()) return known.status();
-    for (const auto& topic : known->body.topics) {
+    ASSIGN_OR_RETURN(const auto known, cluster.pool().metadata(std::nullopt));
+    for (const auto& topic : known.body.topics) {
       entities.push_back({kTopic, std::string(topic.name.value_or(""))});
     }
-    std::sort(entities.begin(), entities.end(),
-              [](const Entity& a, const Entity& b) { return a.name < b.name; });
+    std::ranges::sort(entities, {}, &Entity::name);
   } else if (entity.type == kGroup) {
     ASSIGN_OR_RETURN(const std::set<std::string> names, groups_to_describe(cluster));
     for (const std::string& name : names) entities.push_back({kGroup, name});
@@ -269,9 +264,7 @@ absl::Status describe(WireCluster& cluster, const Arguments& arguments, const En
     entities = {entity};
   }
   for (const Entity& each : entities) {
-    if (absl::Status status = describe_one(cluster, each, all, streams); !status.ok()) {
-      return status;
-    }
+    RETURN_IF_ERROR(describe_one(cluster, each, all, streams));
   }
   return absl::OkStatus();
 }
@@ -280,37 +273,34 @@ absl::Status describe(WireCluster& cluster, const Arguments& arguments, const En
 absl::StatusOr<std::map<std::string, std::string>> additions_of(const Arguments& arguments) {
   std::map<std::string, std::string> out;
   if (const auto file = arguments.value("add-config-file")) {
-    const auto read = read_settings(*file);
-    if (!read.ok()) return read.status();
-    out.insert(read->begin(), read->end());
+    ASSIGN_OR_RETURN(const auto read, read_settings(*file));
+    out.insert(read.begin(), read.end());
   }
-  const auto words = parse_additions(arguments.value_or("add-config", ""));
-  if (!words.ok()) return words.status();
-  for (const auto& [key, value] : *words) out[key] = value;
+  ASSIGN_OR_RETURN(const auto words, parse_additions(arguments.value_or("add-config", "")));
+  for (const auto& [key, value] : words) out[key] = value;
   return out;
 }
 
 absl::Status alter(WireCluster& cluster, const Arguments& arguments, const Entity& entity,
                    Streams streams) {
-  const auto additions = additions_of(arguments);
-  if (!additions.ok()) return additions.status();
+  ASSIGN_OR_RETURN(const auto additions, additions_of(arguments));
   std::vector<std::string> removals;
   for (const std::string& text : arguments.values("delete-config")) {
     for (const absl::string_view key : absl::StrSplit(text, ',', absl::SkipWhitespace())) {
       removals.emplace_back(absl::StripAsciiWhitespace(key));
     }
   }
-  if (additions->empty() && removals.empty()) {
+  if (additions.empty() && removals.empty()) {
     return absl::InvalidArgumentError(
         "At least one of --add-config, --add-config-file, or --delete-config must be specified "
         "with --alter");
   }
   if (entity.type == kClient) {
-    const std::string& key = additions->empty() ? removals.front() : additions->begin()->first;
+    const std::string& key = additions.empty() ? removals.front() : additions.begin()->first;
     if (!may_have_credentials(entity) || !key.starts_with("SCRAM-")) {
-      return alter_quotas(cluster, entity.clients, *additions, removals, streams);
+      return alter_quotas(cluster, entity.clients, additions, removals, streams);
     }
-    RETURN_IF_ERROR(alter_credentials(cluster, entity.name, *additions, removals));
+    RETURN_IF_ERROR(alter_credentials(cluster, entity.name, additions, removals));
     streams.out << "Completed updating config for user " << entity.name << ".\n";
     return absl::OkStatus();
   }
@@ -318,7 +308,7 @@ absl::Status alter(WireCluster& cluster, const Arguments& arguments, const Entit
   auto& resource = request.resources.emplace_back();
   resource.resource_type = entity.type;
   resource.resource_name = entity.name;
-  for (const auto& [key, value] : *additions) {
+  for (const auto& [key, value] : additions) {
     auto& config = resource.configs.emplace_back();
     config.name = key;
     config.config_operation = 0;
@@ -333,9 +323,7 @@ absl::Status alter(WireCluster& cluster, const Arguments& arguments, const Entit
   const auto answer = ask<kafka::IncrementalAlterConfigsResponse>(cluster, entity, request);
   if (!answer.ok()) return answer.status();
   for (const auto& result : answer->body.responses) {
-    if (result.error_code != 0) {
-      return absl::InternalError(exception(result.error_code, result.error_message));
-    }
+    RETURN_IF_ERROR(error_status(result.error_code, result.error_message));
   }
   if (entity.type == kBroker && entity.name.empty()) {
     streams.out << "Completed updating default config for brokers in the cluster.\n";
@@ -349,33 +337,26 @@ absl::Status alter(WireCluster& cluster, const Arguments& arguments, const Entit
 }  // namespace
 
 int configs(const std::vector<std::string>& words, Streams streams) {
-  const std::vector<Flag> flags = config_flags();
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kConfigsPurpose, streams)) return *code;
-  if (arguments->has("describe") == arguments->has("alter")) {
-    return misuse(streams, "Command must include exactly one action: --describe, --alter",
-                  kConfigsPurpose, flags);
+  Invocation call(kConfigsPurpose, config_flags(), streams);
+  if (const auto code = call.read(words)) return *code;
+  if (call.has("describe") == call.has("alter")) {
+    return call.misuse("Command must include exactly one action: --describe, --alter");
   }
-  if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kConfigsPurpose,
-                  flags);
+  if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
+  const auto entity = entity_of(call, words);
+  if (!entity.ok()) return call.misuse(std::string(entity.status().message()));
+  const bool named =
+      entity->type == kClient
+          ? std::ranges::all_of(entity->clients, &QuotaTarget::named)
+          : !entity->name.empty() || call.has("entity-default") || call.has("broker-defaults");
+  if (call.has("alter") && !named) {
+    return call.misuse("an entity name must be specified with --alter");
   }
-  const auto entity = entity_of(*arguments, words);
-  if (!entity.ok()) {
-    return misuse(streams, std::string(entity.status().message()), kConfigsPurpose, flags);
-  }
-  const bool named = entity->type == kClient
-                         ? std::ranges::all_of(entity->clients, &QuotaTarget::named)
-                         : !entity->name.empty() || arguments->has("entity-default") ||
-                               arguments->has("broker-defaults");
-  if (arguments->has("alter") && !named) {
-    return misuse(streams, "an entity name must be specified with --alter", kConfigsPurpose, flags);
-  }
-  const auto cluster = find_cluster(*arguments);
+  const auto cluster = find_cluster(call);
   absl::Status status = cluster.status();
   if (status.ok()) {
-    status = arguments->has("describe") ? describe(**cluster, *arguments, *entity, streams)
-                                        : alter(**cluster, *arguments, *entity, streams);
+    status = call.has("describe") ? describe(**cluster, call, *entity, streams)
+                                  : alter(**cluster, call, *entity, streams);
   }
   if (status.ok()) return 0;
   streams.err << "Error while executing config command with args '" << without_passwords(words)

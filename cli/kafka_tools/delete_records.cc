@@ -10,30 +10,26 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kDeleteRecordsPurpose[] = "Delete the records before the given offsets.";
-
 absl::Status run_delete_records(const Arguments& arguments, Streams streams) {
   const auto named =
       read_partitions(arguments.value_or("offset-json-file", ""), /*with_offsets=*/true);
   if (!named.ok()) return named.status();
-  const auto cluster = find_cluster(arguments);
-  if (!cluster.ok()) return cluster.status();
+  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
   std::vector<TopicPartition> ids;
   for (const NamedPartition& each : *named) ids.push_back(each.id);
-  const auto leaders = leaders_of(**cluster, ids);
-  if (!leaders.ok()) return leaders.status();
+  ASSIGN_OR_RETURN(const auto leaders, leaders_of(*cluster, ids));
   streams.out << "Executing records delete operation\n";
   std::map<TopicPartition, int64_t> before;
   std::map<TopicPartition, std::string> outcome;
   for (const NamedPartition& each : *named) {
-    const auto leader = leaders->find(each.id);
-    if (leader == leaders->end() || leader->second < 0) {
+    const auto leader = leaders.find(each.id);
+    if (leader == leaders.end() || leader->second < 0) {
       outcome[each.id] = "error: the partition does not exist or has no leader";
       continue;
     }
     before[each.id] = each.offset;
   }
-  const auto deleted = (*cluster)->delete_records(before);
+  const auto deleted = cluster->delete_records(before);
   if (!deleted.ok()) return status_of(deleted.problem());
   for (const auto& [id, result] : deleted.value()) {
     const auto code = static_cast<int16_t>(result.code);
@@ -57,18 +53,12 @@ int delete_records(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = with_common({
       {"offset-json-file", Takes::kValue, "JSON file with partitions and offsets"},
   });
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kDeleteRecordsPurpose, streams)) return *code;
+  Invocation call("Delete the records before the given offsets.", flags, streams);
+  if (const auto code = call.read(words)) return *code;
   for (const char* needed : {"bootstrap-server", "offset-json-file"}) {
-    if (!arguments->has(needed)) {
-      return misuse(streams, absl::StrCat("Missing required argument \"[", needed, "]\""),
-                    kDeleteRecordsPurpose, flags);
-    }
+    if (!call.has(needed)) return call.missing(needed);
   }
-  const absl::Status status = run_delete_records(*arguments, streams);
-  if (status.ok()) return 0;
-  streams.err << status.message() << '\n';
-  return 1;
+  return exit_code(run_delete_records(call, streams), streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

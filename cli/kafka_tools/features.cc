@@ -24,14 +24,12 @@ std::string level_text(std::string_view feature, int16_t level) {
 }
 
 absl::Status describe(const Arguments& arguments, Streams streams) {
-  const auto cluster = find_cluster(arguments);
-  if (!cluster.ok()) return cluster.status();
+  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
   kafka::ApiVersionsRequest request;
   request.client_software_name = "barnabas";
   request.client_software_version = "1";
-  const auto answer = (*cluster)->pool().ask<kafka::ApiVersionsResponse>(request);
-  if (!answer.ok()) return answer.status();
-  const kafka::ApiVersionsResponse& body = answer->body;
+  ASSIGN_OR_RETURN(const auto answer, cluster->pool().ask<kafka::ApiVersionsResponse>(request));
+  const kafka::ApiVersionsResponse& body = answer.body;
   std::map<std::string_view, int16_t> finalized;
   for (const auto& one : body.finalized_features) finalized[one.name] = one.max_version_level;
   std::map<std::string_view, std::pair<int16_t, int16_t>> supported;
@@ -78,25 +76,22 @@ absl::StatusOr<std::map<std::string, int16_t>> wanted_levels(const Arguments& ar
 }
 
 absl::Status update_features(const Arguments& arguments, const std::string& verb, Streams streams) {
-  const auto levels = wanted_levels(arguments, verb == "disable");
-  if (!levels.ok()) return levels.status();
-  const auto cluster = find_cluster(arguments);
-  if (!cluster.ok()) return cluster.status();
+  ASSIGN_OR_RETURN(const auto levels, wanted_levels(arguments, verb == "disable"));
+  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
   kafka::UpdateFeaturesRequest request;
   request.validate_only = arguments.has("dry-run");
-  for (const auto& [name, level] : *levels) {
+  for (const auto& [name, level] : levels) {
     auto& update = request.feature_updates.emplace_back();
     update.feature = name;
     update.max_version_level = level;
     if (verb != "upgrade") update.upgrade_type = arguments.has("unsafe") ? 3 : 2;
   }
-  const auto answer = (*cluster)->pool().ask<kafka::UpdateFeaturesResponse>(request);
-  if (!answer.ok()) return answer.status();
-  if (answer->body.error_code != 0) {
+  ASSIGN_OR_RETURN(const auto answer, cluster->pool().ask<kafka::UpdateFeaturesResponse>(request));
+  if (answer.body.error_code != 0) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "Could not ", verb, ": ", std::string(answer->body.error_message.value_or(""))));
+        "Could not ", verb, ": ", std::string(answer.body.error_message.value_or(""))));
   }
-  for (const auto& [name, level] : *levels) {
+  for (const auto& [name, level] : levels) {
     streams.out << name << (request.validate_only ? " can be " : " was ") << verb << 'd'
                 << (verb == "disable" ? "" : absl::StrCat(" to ", level)) << ".\n";
   }
@@ -113,21 +108,16 @@ int features(const std::vector<std::string>& words, Streams streams) {
       {"dry-run", Takes::kNothing, "Validate only"},
       {"unsafe", Takes::kNothing, "Allow a downgrade that loses metadata"},
   });
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kFeaturesPurpose, streams, 1)) return *code;
-  const std::string verb = arguments->rest().empty() ? "" : arguments->rest()[0];
+  Invocation call(kFeaturesPurpose, flags, streams);
+  if (const auto code = call.read(words, /*commands=*/1)) return *code;
+  const std::string verb = call.command();
   if (verb != "describe" && verb != "upgrade" && verb != "downgrade" && verb != "disable") {
-    return misuse(streams, "Give describe, upgrade, downgrade or disable", kFeaturesPurpose, flags);
+    return call.misuse("Give describe, upgrade, downgrade or disable");
   }
-  if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kFeaturesPurpose,
-                  flags);
-  }
-  const absl::Status status = verb == "describe" ? describe(*arguments, streams)
-                                                 : update_features(*arguments, verb, streams);
-  if (status.ok()) return 0;
-  streams.err << status.message() << '\n';
-  return 1;
+  if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
+  const absl::Status status =
+      verb == "describe" ? describe(call, streams) : update_features(call, verb, streams);
+  return exit_code(status, streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

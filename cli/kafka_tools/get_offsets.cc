@@ -13,8 +13,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kGetOffsetsPurpose[] = "Show partition offsets.";
-
 // "3", "1-4" (without 4), "-4", "2-"; in `end` the first index that is not meant.
 struct Range {
   int32_t begin = 0;
@@ -53,24 +51,20 @@ absl::StatusOr<std::vector<Rule>> rules_of(const Arguments& arguments) {
   if (const auto text = arguments.value("topic-partitions")) {
     for (const absl::string_view piece : absl::StrSplit(*text, ',', absl::SkipWhitespace())) {
       const std::vector<std::string> parts = absl::StrSplit(piece, absl::MaxSplits(':', 1));
-      auto topic = NamePattern::compile(parts[0].empty() ? ".*" : parts[0]);
-      if (!topic.ok()) return topic.status();
-      Rule& rule = out.emplace_back(Rule{*std::move(topic), {}});
+      ASSIGN_OR_RETURN(auto topic, NamePattern::compile(parts[0].empty() ? ".*" : parts[0]));
+      Rule& rule = out.emplace_back(Rule{std::move(topic), {}});
       if (parts.size() < 2 || parts[1].empty()) continue;
-      auto range = parse_range(parts[1]);
-      if (!range.ok()) return range.status();
-      rule.partitions.push_back(*range);
+      ASSIGN_OR_RETURN(auto range, parse_range(parts[1]));
+      rule.partitions.push_back(range);
     }
     return out;
   }
-  auto topic = NamePattern::compile(arguments.value_or("topic", ".*"));
-  if (!topic.ok()) return topic.status();
-  Rule& rule = out.emplace_back(Rule{*std::move(topic), {}});
+  ASSIGN_OR_RETURN(auto topic, NamePattern::compile(arguments.value_or("topic", ".*")));
+  Rule& rule = out.emplace_back(Rule{std::move(topic), {}});
   for (const absl::string_view piece :
        absl::StrSplit(arguments.value_or("partitions", ""), ',', absl::SkipWhitespace())) {
-    auto range = parse_range(std::string(piece));
-    if (!range.ok()) return range.status();
-    rule.partitions.push_back(*range);
+    ASSIGN_OR_RETURN(auto range, parse_range(std::string(piece)));
+    rule.partitions.push_back(range);
   }
   return out;
 }
@@ -92,21 +86,17 @@ absl::StatusOr<int64_t> requested_time(const Arguments& arguments) {
 }
 
 absl::Status run_get_offsets(const Arguments& arguments, Streams streams) {
-  const auto rules = rules_of(arguments);
-  if (!rules.ok()) return rules.status();
-  const auto when = requested_time(arguments);
-  if (!when.ok()) return when.status();
-  const auto cluster = find_cluster(arguments);
-  if (!cluster.ok()) return cluster.status();
-  const auto known = (*cluster)->pool().metadata(std::nullopt);
-  if (!known.ok()) return known.status();
+  ASSIGN_OR_RETURN(const auto rules, rules_of(arguments));
+  ASSIGN_OR_RETURN(const auto when, requested_time(arguments));
+  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
+  ASSIGN_OR_RETURN(const auto known, cluster->pool().metadata(std::nullopt));
   std::vector<TopicPartition> meant;
-  for (const auto& topic : known->body.topics) {
+  for (const auto& topic : known.body.topics) {
     const std::string name(topic.name.value_or(""));
     if (arguments.has("exclude-internal-topics") && is_internal_topic(name)) continue;
     for (const auto& partition : topic.partitions) {
       const TopicPartition id{name, partition.partition_index};
-      const bool wanted = std::any_of(rules->begin(), rules->end(),
+      const bool wanted = std::any_of(rules.begin(), rules.end(),
                                       [&](const Rule& rule) { return rule.matches(id); });
       if (!wanted) continue;
       if (partition.leader_id < 0) {
@@ -120,9 +110,8 @@ absl::Status run_get_offsets(const Arguments& arguments, Streams streams) {
   if (meant.empty()) {
     return absl::NotFoundError("Could not match any topic-partitions with the specified filters");
   }
-  const auto offsets = list_offsets(**cluster, meant, *when);
-  if (!offsets.ok()) return offsets.status();
-  for (const auto& [id, found] : *offsets) {
+  ASSIGN_OR_RETURN(const auto offsets, list_offsets(*cluster, meant, when));
+  for (const auto& [id, found] : offsets) {
     if (found.offset < 0) continue;  // nothing is there
     streams.out << id.topic << ':' << id.partition << ':' << found.offset << '\n';
   }
@@ -143,21 +132,13 @@ int get_offsets(const std::vector<std::string>& words, Streams streams) {
        "milliseconds since 1970"},
       {"exclude-internal-topics", Takes::kNothing, "Exclude internal topics"},
   });
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kGetOffsetsPurpose, streams)) return *code;
-  if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kGetOffsetsPurpose,
-                  flags);
+  Invocation call("Show partition offsets.", flags, streams);
+  if (const auto code = call.read(words)) return *code;
+  if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
+  if (call.has("topic-partitions") && (call.has("topic") || call.has("partitions"))) {
+    return call.misuse("--topic-partitions cannot be used with --topic or --partitions");
   }
-  if (arguments->has("topic-partitions") &&
-      (arguments->has("topic") || arguments->has("partitions"))) {
-    return misuse(streams, "--topic-partitions cannot be used with --topic or --partitions",
-                  kGetOffsetsPurpose, flags);
-  }
-  const absl::Status status = run_get_offsets(*arguments, streams);
-  if (status.ok()) return 0;
-  streams.err << "Error occurred: " << status.message() << '\n';
-  return 1;
+  return exit_code(run_get_offsets(call, streams), streams.err, "Error occurred: ");
 }
 
 }  // namespace barnabas::cli::kafka_tools

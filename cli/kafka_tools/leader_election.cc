@@ -14,47 +14,38 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kLeaderElectionPurpose[] = "Elect partition leaders.";
-
 absl::StatusOr<std::vector<TopicPartition>> meant(const Arguments& arguments) {
   std::vector<TopicPartition> out;
   if (const auto file = arguments.value("path-to-json-file")) {
-    const auto named = read_partitions(*file, /*with_offsets=*/false);
-    if (!named.ok()) return named.status();
-    for (const NamedPartition& each : *named) out.push_back(each.id);
+    ASSIGN_OR_RETURN(const auto named, read_partitions(*file, /*with_offsets=*/false));
+    for (const NamedPartition& each : named) out.push_back(each.id);
   } else if (const auto topic = arguments.value("topic")) {
-    const auto index = arguments.number("partition");
-    if (!index.ok()) return index.status();
-    out.emplace_back(*topic, static_cast<int32_t>(*index));
+    ASSIGN_OR_RETURN(const auto index, arguments.number("partition"));
+    out.emplace_back(*topic, static_cast<int32_t>(index));
   }
   return out;
 }
 
 absl::Status run_leader_election(const Arguments& arguments, bool unclean, Streams streams) {
-  const auto partitions = meant(arguments);
-  if (!partitions.ok()) return partitions.status();
-  const auto cluster = find_cluster(arguments);
-  if (!cluster.ok()) return cluster.status();
+  ASSIGN_OR_RETURN(const auto partitions, meant(arguments));
+  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
   kafka::ElectLeadersRequest request;
   request.election_type = unclean ? 1 : 0;
   request.timeout_ms = 30'000;
   request.topic_partitions.reset();
   if (!arguments.has("all-topic-partitions")) {
     request.topic_partitions.emplace();
-    for (const auto& [topic, index] : *partitions) {
+    for (const auto& [topic, index] : partitions) {
       auto& each = request.topic_partitions->emplace_back();
       each.topic = topic;
       each.partitions = {index};
     }
   }
-  const auto answer = (*cluster)->pool().ask<kafka::ElectLeadersResponse>(request);
-  if (!answer.ok()) return answer.status();
-  if (answer->body.error_code != 0) {
-    return absl::InternalError(exception(answer->body.error_code, std::nullopt));
-  }
+  ASSIGN_OR_RETURN(const auto answer, cluster->pool().ask<kafka::ElectLeadersResponse>(request));
+  RETURN_IF_ERROR(error_status(answer.body.error_code, std::nullopt));
   std::vector<std::string> done, needless;
   std::map<std::string, std::string> failed;
-  for (const auto& topic : answer->body.replica_election_results) {
+  for (const auto& topic : answer.body.replica_election_results) {
     for (const auto& result : topic.partition_result) {
       const std::string name = absl::StrCat(std::string(topic.topic), "-", result.partition_id);
       const auto error = static_cast<kafka::ErrorCode>(result.error_code);
@@ -95,32 +86,22 @@ int leader_election(const std::vector<std::string>& words, Streams streams) {
       {"partition", Takes::kValue, "Partition ID (with --topic)"},
       {"path-to-json-file", Takes::kValue, "JSON file with partitions"},
   });
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kLeaderElectionPurpose, streams)) return *code;
+  Invocation call("Elect partition leaders.", flags, streams);
+  if (const auto code = call.read(words)) return *code;
   for (const char* needed : {"bootstrap-server", "election-type"}) {
-    if (!arguments->has(needed)) {
-      return misuse(streams, absl::StrCat("Missing required option(s): ", needed),
-                    kLeaderElectionPurpose, flags);
-    }
+    if (!call.has(needed)) return call.misuse(absl::StrCat("Missing required option(s): ", needed));
   }
-  const std::string type = absl::AsciiStrToLower(arguments->value_or("election-type", ""));
+  const std::string type = absl::AsciiStrToLower(call.value_or("election-type", ""));
   if (type != "preferred" && type != "unclean") {
-    return misuse(streams, absl::StrCat(type, " is no election type: preferred or unclean"),
-                  kLeaderElectionPurpose, flags);
+    return call.misuse(absl::StrCat(type, " is no election type: preferred or unclean"));
   }
-  const int scopes = (arguments->has("all-topic-partitions") ? 1 : 0) +
-                     (arguments->has("topic") ? 1 : 0) +
-                     (arguments->has("path-to-json-file") ? 1 : 0);
-  if (scopes != 1 || arguments->has("topic") != arguments->has("partition")) {
-    return misuse(streams,
-                  "One and only one of the following options is required: --topic with "
-                  "--partition, --all-topic-partitions, --path-to-json-file",
-                  kLeaderElectionPurpose, flags);
+  const int64_t scopes = call.count({"all-topic-partitions", "topic", "path-to-json-file"});
+  if (scopes != 1 || call.has("topic") != call.has("partition")) {
+    return call.misuse(
+        "One and only one of the following options is required: --topic with "
+        "--partition, --all-topic-partitions, --path-to-json-file");
   }
-  const absl::Status status = run_leader_election(*arguments, type == "unclean", streams);
-  if (status.ok()) return 0;
-  streams.err << status.message() << '\n';
-  return 1;
+  return exit_code(run_leader_election(call, type == "unclean", streams), streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -16,8 +16,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kLogDirsPurpose[] = "Show the usage of the brokers' log directories.";
-
 // `topics`: only these; empty: all.
 Json directory_json(const kafka::DescribeLogDirsResponse::DescribeLogDirsResult& in,
                     const std::set<std::string>& topics) {
@@ -37,10 +35,9 @@ Json directory_json(const kafka::DescribeLogDirsResponse::DescribeLogDirsResult&
 }
 
 absl::Status run_log_dirs(const Arguments& arguments, Streams streams) {
-  const auto cluster = find_cluster(arguments);
-  if (!cluster.ok()) return cluster.status();
+  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
   std::set<int32_t> known, brokers, missing;
-  for (const client::Node& node : (*cluster)->pool().nodes()) known.insert(node.id);
+  for (const client::Node& node : cluster->pool().nodes()) known.insert(node.id);
   for (const absl::string_view word :
        absl::StrSplit(arguments.value_or("broker-list", ""), ',', absl::SkipEmpty())) {
     int32_t id = 0;
@@ -63,8 +60,7 @@ absl::Status run_log_dirs(const Arguments& arguments, Streams streams) {
   streams.out << "Querying brokers for log directories information\n";
   std::vector<Json> answers;
   for (const int32_t broker : brokers) {
-    const auto answer =
-        (*cluster)->pool().ask_broker<kafka::DescribeLogDirsResponse>(broker, request);
+    const auto answer = cluster->pool().ask_broker<kafka::DescribeLogDirsResponse>(broker, request);
     if (!answer.ok()) return answer.status();
     std::vector<Json> directories;
     for (const auto& directory : answer->body.results) {
@@ -86,18 +82,12 @@ int log_dirs(const std::vector<std::string>& words, Streams streams) {
       {"topic-list", Takes::kValue, "Comma-separated topics (default: all)"},
       {"broker-list", Takes::kValue, "Comma-separated broker IDs (default: all)"},
   });
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kLogDirsPurpose, streams)) return *code;
+  Invocation call("Show the usage of the brokers' log directories.", flags, streams);
+  if (const auto code = call.read(words)) return *code;
   for (const char* needed : {"bootstrap-server", "describe"}) {
-    if (!arguments->has(needed)) {
-      return misuse(streams, absl::StrCat("Missing required argument \"[", needed, "]\""),
-                    kLogDirsPurpose, flags);
-    }
+    if (!call.has(needed)) return call.missing(needed);
   }
-  const absl::Status status = run_log_dirs(*arguments, streams);
-  if (status.ok()) return 0;
-  streams.err << status.message() << '\n';
-  return 1;
+  return exit_code(run_log_dirs(call, streams), streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

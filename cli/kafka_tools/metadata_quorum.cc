@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/framework/run_verb.h"
 #include "cli/kafka_tools/framework/setting.h"
 #include "common/uuid.h"
 #include "kafka/messages/describe_quorum.h"
@@ -29,46 +30,36 @@ absl::StatusOr<client::Received<DescribeQuorumResponse>> ask(WireCluster& cluste
   auto& topic = request.topics.emplace_back();
   topic.topic_name = "__cluster_metadata";
   topic.partitions.emplace_back().partition_index = 0;
-  auto answer = cluster.pool().ask<DescribeQuorumResponse>(request);
-  if (!answer.ok()) return answer.status();
-  const DescribeQuorumResponse& body = answer->body;
-  if (body.error_code != 0) {
-    return absl::UnavailableError(exception(body.error_code, body.error_message));
-  }
+  ASSIGN_OR_RETURN(auto answer, cluster.pool().ask<DescribeQuorumResponse>(request));
+  const DescribeQuorumResponse& body = answer.body;
+  RETURN_IF_ERROR(error_status(body.error_code, body.error_message));
   if (body.topics.size() != 1 || body.topics[0].partitions.size() != 1) {
     return absl::DataLossError("the answer is not about one partition of one topic");
   }
   const QuorumPartition& quorum = body.topics[0].partitions[0];
-  if (quorum.error_code != 0) {
-    return absl::UnavailableError(exception(quorum.error_code, quorum.error_message));
-  }
+  RETURN_IF_ERROR(error_status(quorum.error_code, quorum.error_message));
   return answer;
 }
 
 const Replica* leader_of(const QuorumPartition& quorum) {
   const auto found =
-      std::find_if(quorum.current_voters.begin(), quorum.current_voters.end(),
-                   [&](const Replica& voter) { return voter.replica_id == quorum.leader_id; });
+      std::ranges::find(quorum.current_voters, quorum.leader_id, &Replica::replica_id);
   return found == quorum.current_voters.end() ? nullptr : &*found;
 }
 
 // [{"id": 1, "directoryId": "...", "endpoints": ["CONTROLLER://host:port"]}, ...]
 std::string replicas_text(const std::vector<Replica>& replicas,
                           const std::map<int32_t, std::string>& endpoints) {
-  return absl::StrCat("[",
-                      absl::StrJoin(replicas, ", ",
-                                    [&](std::string* out, const Replica& replica) {
-                                      absl::StrAppend(out, "{\"id\": ", replica.replica_id);
-                                      if (!replica.replica_directory_id.is_none()) {
-                                        absl::StrAppend(out, ", \"directoryId\": \"",
-                                                        replica.replica_directory_id.text(), "\"");
-                                      }
-                                      const auto at = endpoints.find(replica.replica_id);
-                                      if (at != endpoints.end())
-                                        absl::StrAppend(out, ", \"endpoints\": [", at->second, "]");
-                                      absl::StrAppend(out, "}");
-                                    }),
-                      "]");
+  const auto append = [&](std::string* out, const Replica& replica) {
+    absl::StrAppend(out, "{\"id\": ", replica.replica_id);
+    if (!replica.replica_directory_id.is_none()) {
+      absl::StrAppend(out, ", \"directoryId\": \"", replica.replica_directory_id.text(), "\"");
+    }
+    const auto at = endpoints.find(replica.replica_id);
+    if (at != endpoints.end()) absl::StrAppend(out, ", \"endpoints\": [", at->second, "]");
+    absl::StrAppend(out, "}");
+  };
+  return absl::StrCat("[", absl::StrJoin(replicas, ", ", append), "]");
 }
 
 std::map<int32_t, std::string> endpoints_of(const DescribeQuorumResponse& answer) {
@@ -113,9 +104,7 @@ absl::Status print_status(WireCluster& cluster, const DescribeQuorumResponse& an
 
 void print_replication(const QuorumPartition& quorum, const Replica& leader, bool human_readable,
                        Streams streams) {
-  const int64_t now_ms = std::chrono::duration_cast<std::chrono::milliseconds>(
-                             std::chrono::system_clock::now().time_since_epoch())
-                             .count();
+  const int64_t now_ms = wall_ms();
   const auto time = [&](int64_t at_ms) {
     if (at_ms < 0 || !human_readable) return absl::StrCat(at_ms);
     return absl::StrCat(now_ms - at_ms, " ms ago");
@@ -135,26 +124,17 @@ void print_replication(const QuorumPartition& quorum, const Replica& leader, boo
     if (voter.replica_id != quorum.leader_id) add(voter, "Follower");
   }
   for (const Replica& observer : quorum.observers) add(observer, "Observer");
-  std::vector<size_t> widths(rows[0].size());
-  for (const auto& row : rows) {
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
-  }
-  for (const auto& row : rows) {
-    for (size_t i = 0; i < row.size(); ++i) streams.out << pad(row[i], widths[i]) << '\t';
-    streams.out << '\n';
-  }
+  print_tabbed(streams.out, rows);
 }
 
 absl::Status print_quorum(const Arguments& arguments, Streams streams) {
-  const auto cluster = find_cluster(arguments);
-  if (!cluster.ok()) return cluster.status();
-  const auto answer = ask(**cluster);
-  if (!answer.ok()) return answer.status();
-  const QuorumPartition& quorum = answer->body.topics[0].partitions[0];
+  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
+  ASSIGN_OR_RETURN(const auto answer, ask(*cluster));
+  const QuorumPartition& quorum = answer.body.topics[0].partitions[0];
   const Replica* leader = leader_of(quorum);
   if (leader == nullptr) return absl::UnavailableError("The quorum has no leader.");
   if (arguments.has("status")) {
-    return print_status(**cluster, answer->body, quorum, *leader, streams);
+    return print_status(*cluster, answer.body, quorum, *leader, streams);
   }
   print_replication(quorum, *leader, arguments.has("human-readable"), streams);
   return absl::OkStatus();
@@ -168,30 +148,22 @@ int metadata_quorum(const std::vector<std::string>& words, Streams streams) {
       {"replication", Takes::kNothing, "Show the replication state of each member"},
       {"human-readable", Takes::kNothing, "With --replication: times as \"5 ms ago\""},
   });
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kMetadataQuorumPurpose, streams, 1)) return *code;
-  const std::string command = arguments->rest().empty() ? "" : arguments->rest()[0];
+  Invocation call(kMetadataQuorumPurpose, flags, streams);
+  if (const auto code = call.read(words, /*commands=*/1)) return *code;
+  const std::string command = call.command();
   if (command != "describe") {
-    return misuse(streams, "Give describe, add-controller or remove-controller",
-                  kMetadataQuorumPurpose, flags);
+    return call.misuse("Give describe, add-controller or remove-controller");
   }
-  if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required argument \"[bootstrap-server]\"",
-                  kMetadataQuorumPurpose, flags);
+  if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
+  if (call.has("status") == call.has("replication")) {
+    return call.misuse(
+        call.has("status")
+            ? "Only one of --status or --replication should be specified with describe "
+              "sub-command"
+            : "One of --status or --replication must be specified with describe "
+              "sub-command");
   }
-  if (arguments->has("status") == arguments->has("replication")) {
-    return misuse(streams,
-                  arguments->has("status")
-                      ? "Only one of --status or --replication should be specified with describe "
-                        "sub-command"
-                      : "One of --status or --replication must be specified with describe "
-                        "sub-command",
-                  kMetadataQuorumPurpose, flags);
-  }
-  const absl::Status status = print_quorum(*arguments, streams);
-  if (status.ok()) return 0;
-  streams.err << status.message() << '\n';
-  return 1;
+  return exit_code(print_quorum(call, streams), streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -122,9 +122,7 @@ absl::Status alter_quotas(WireCluster& cluster, const QuotaTargets& targets,
   const auto answer = cluster.pool().ask<kafka::AlterClientQuotasResponse>(request);
   if (!answer.ok()) return answer.status();
   for (const auto& result : answer->body.entries) {
-    if (result.error_code != 0) {
-      return absl::InternalError(exception(result.error_code, result.error_message));
-    }
+    RETURN_IF_ERROR(error_status(result.error_code, result.error_message));
   }
   const QuotaTarget& first = targets.front();
   if (first.name.has_value()) {

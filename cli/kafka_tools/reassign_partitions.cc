@@ -15,8 +15,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kReassignPurpose[] = "Move partitions between brokers.";
-
 std::string dashed(const TopicPartition& id) { return absl::StrCat(id.topic, "-", id.partition); }
 
 std::string dashed_list(const Assignments& partitions) {
@@ -270,14 +268,12 @@ int reassign_partitions(const std::vector<std::string>& words, Streams streams) 
       {"replica-alter-log-dirs-throttle", Takes::kValue, "No effect: a broker has one directory"},
       {"timeout", Takes::kValue, "No effect: a broker has one directory"},
   });
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kReassignPurpose, streams)) return *code;
-  if (const std::string wrong = reassign_misuse(*arguments); !wrong.empty()) {
-    return misuse(streams, wrong, kReassignPurpose, flags);
-  }
-  const auto cluster = find_cluster(*arguments);
+  Invocation call("Move partitions between brokers.", flags, streams);
+  if (const auto code = call.read(words)) return *code;
+  if (const std::string wrong = reassign_misuse(call); !wrong.empty()) return call.misuse(wrong);
+  const auto cluster = find_cluster(call);
   const absl::Status status =
-      cluster.ok() ? ReassignTool(**cluster, *arguments, streams.out).run() : cluster.status();
+      cluster.ok() ? ReassignTool(**cluster, call, streams.out).run() : cluster.status();
   if (status.ok()) return 0;
   // Kafka's tool prints its errors on stdout, and refusals without a prefix.
   streams.out << (absl::IsAborted(status) ? "" : "Error: ") << status.message() << '\n';

@@ -4,6 +4,7 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
+#include "client/kafka_admin/group_messages.h"
 #include "kafka/errors.h"
 #include "kafka/messages/alter_partition_reassignments.h"
 #include "kafka/messages/incremental_alter_configs.h"
@@ -59,7 +60,7 @@ absl::Status change_throttles(WireCluster& cluster, const ThrottleChanges& chang
     const auto answer = broker.has_value() ? cluster.pool().ask_broker<Response>(*broker, request)
                                            : cluster.pool().ask<Response>(request);
     if (!answer.ok()) return answer.status();
-    if (absl::Status status = first_error(answer->body); !status.ok()) return status;
+    RETURN_IF_ERROR(first_error(answer->body));
   }
   return absl::OkStatus();
 }
@@ -77,9 +78,7 @@ absl::StatusOr<ActiveReassignments> active_reassignments(WireCluster& cluster, i
   request.topics.reset();
   const auto answer = cluster.pool().ask<kafka::ListPartitionReassignmentsResponse>(request);
   if (!answer.ok()) return answer.status();
-  if (answer->body.error_code != 0) {
-    return absl::InternalError(exception(answer->body.error_code, answer->body.error_message));
-  }
+  RETURN_IF_ERROR(error_status(answer->body.error_code, answer->body.error_message));
   ActiveReassignments out;
   for (const auto& topic : answer->body.topics) {
     for (const auto& partition : topic.partitions) {
@@ -116,18 +115,12 @@ absl::StatusOr<std::map<TopicPartition, std::string>> alter_reassignments(
     kafka::AlterPartitionReassignmentsRequest request;
     request.allow_replication_factor_change = allow_factor_change;
     for (size_t i = 0; i < kReassignmentsPerRequest && next != targets.end(); ++i, ++next) {
-      if (request.topics.empty() || request.topics.back().name != next->first.topic) {
-        request.topics.emplace_back().name = next->first.topic;
-      }
-      auto& partition = request.topics.back().partitions.emplace_back();
-      partition.partition_index = next->first.partition;
+      auto& partition = client::element_for(request.topics, next->first);
       if (!next->second.empty()) partition.replicas = next->second;
     }
     const auto answer = cluster.pool().ask<kafka::AlterPartitionReassignmentsResponse>(request);
     if (!answer.ok()) return answer.status();
-    if (answer->body.error_code != 0) {
-      return absl::InternalError(exception(answer->body.error_code, answer->body.error_message));
-    }
+    RETURN_IF_ERROR(error_status(answer->body.error_code, answer->body.error_message));
     for (const auto& topic : answer->body.responses) {
       for (const auto& partition : topic.partitions) {
         if (partition.error_code == 0) continue;

@@ -68,9 +68,8 @@ absl::Status add_pages(WireCluster& cluster, const std::vector<std::string>& nam
 
 absl::Status add_from_metadata(WireCluster& cluster, const std::vector<std::string>& names,
                                std::map<std::string, Topic>& topics) {
-  const auto answer = cluster.pool().metadata(names);
-  if (!answer.ok()) return answer.status();
-  for (const auto& in : answer->body.topics) {
+  ASSIGN_OR_RETURN(const auto answer, cluster.pool().metadata(names));
+  for (const auto& in : answer.body.topics) {
     if (in.error_code != 0) continue;
     Topic& topic = topics[std::string(in.name.value_or(""))];
     topic.id = in.topic_id;
@@ -90,9 +89,8 @@ absl::Status add_settings(WireCluster& cluster, std::map<std::string, Topic>& to
     resource.resource_name = name;
     resource.configuration_keys.reset();
   }
-  const auto answer = cluster.pool().ask<kafka::DescribeConfigsResponse>(request);
-  if (!answer.ok()) return answer.status();
-  for (const auto& result : answer->body.results) {
+  ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::DescribeConfigsResponse>(request));
+  for (const auto& result : answer.body.results) {
     const auto found = topics.find(std::string(result.resource_name));
     if (found == topics.end() || result.error_code != 0) continue;
     for (const auto& config : result.configs) {
@@ -178,10 +176,9 @@ absl::StatusOr<std::vector<std::string>> topic_names(WireCluster& cluster,
   const auto pattern = arguments.value("topic");
   absl::StatusOr<NamePattern> compiled = NamePattern::compile(pattern.value_or(".*"));
   if (!compiled.ok()) return compiled.status();
-  const auto answer = cluster.pool().metadata(std::nullopt);
-  if (!answer.ok()) return answer.status();
+  ASSIGN_OR_RETURN(const auto answer, cluster.pool().metadata(std::nullopt));
   std::vector<std::string> out;
-  for (const auto& topic : answer->body.topics) {
+  for (const auto& topic : answer.body.topics) {
     const std::string_view name = topic.name.value_or("");
     if (arguments.has("exclude-internal") && is_internal_topic(name)) continue;
     if (const auto id = arguments.value("topic-id"); id.has_value()) {
@@ -201,10 +198,9 @@ absl::StatusOr<std::vector<std::string>> topic_names(WireCluster& cluster,
 absl::Status describe_topics(WireCluster& cluster, const Arguments& arguments,
                              const std::vector<std::string>& names, Streams streams) {
   if (names.empty()) return absl::OkStatus();
-  const auto page = arguments.number_or("partition-size-limit-per-response", 2000);
-  if (!page.ok()) return page.status();
+  ASSIGN_OR_RETURN(const auto page, arguments.number_or("partition-size-limit-per-response", 2000));
   std::map<std::string, Topic> topics;
-  absl::Status status = add_pages(cluster, names, static_cast<int32_t>(*page), topics);
+  absl::Status status = add_pages(cluster, names, static_cast<int32_t>(page), topics);
   if (status.code() == absl::StatusCode::kUnimplemented) {
     status = add_from_metadata(cluster, names, topics);
   }

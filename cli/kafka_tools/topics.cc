@@ -17,7 +17,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kTopicsPurpose[] = "Create, delete, describe or alter topics.";
 constexpr int32_t kTimeout = 60'000;
 
 std::vector<Flag> topic_flags() {
@@ -82,33 +81,28 @@ absl::Status create(WireCluster& cluster, const Arguments& arguments, Streams st
   request.timeout_ms = kTimeout;
   auto& topic = request.topics.emplace_back();
   topic.name = name;
-  const auto partitions = arguments.number_or("partitions", -1);
-  const auto replicas = arguments.number_or("replication-factor", -1);
-  if (!partitions.ok()) return partitions.status();
-  if (!replicas.ok()) return replicas.status();
-  topic.num_partitions = static_cast<int32_t>(*partitions);
-  topic.replication_factor = static_cast<int16_t>(*replicas);
+  ASSIGN_OR_RETURN(const int64_t partitions, arguments.number_or("partitions", -1));
+  ASSIGN_OR_RETURN(const int64_t replicas, arguments.number_or("replication-factor", -1));
+  topic.num_partitions = static_cast<int32_t>(partitions);
+  topic.replication_factor = static_cast<int16_t>(replicas);
   if (const auto text = arguments.value("replica-assignment")) {
-    auto assignment = parse_assignment(*text);
-    if (!assignment.ok()) return assignment.status();
-    for (size_t i = 0; i < assignment->size(); ++i) {
+    ASSIGN_OR_RETURN(auto assignment, parse_assignment(*text));
+    for (size_t i = 0; i < assignment.size(); ++i) {
       auto& out = topic.assignments.emplace_back();
       out.partition_index = static_cast<int32_t>(i);
-      out.broker_ids = std::move((*assignment)[i]);
+      out.broker_ids = std::move(assignment[i]);
     }
   }
   std::deque<std::pair<std::string, std::string>> settings;
   for (const std::string& word : arguments.values("config")) {
-    auto setting = split_setting(word);
-    if (!setting.ok()) return setting.status();
-    settings.push_back(*std::move(setting));
+    ASSIGN_OR_RETURN(auto setting, split_setting(word));
+    settings.push_back(std::move(setting));
     auto& config = topic.configs.emplace_back();
     config.name = settings.back().first;
     config.value = settings.back().second;
   }
-  const auto answer = cluster.pool().ask<kafka::CreateTopicsResponse>(request);
-  if (!answer.ok()) return answer.status();
-  for (const auto& created : answer->body.topics) {
+  ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::CreateTopicsResponse>(request));
+  for (const auto& created : answer.body.topics) {
     const auto error = static_cast<kafka::ErrorCode>(created.error_code);
     if (error == kafka::ErrorCode::kTopicAlreadyExists && arguments.has("if-not-exists")) continue;
     if (error != kafka::ErrorCode::kNone) return failed(created.error_code, created.error_message);
@@ -120,9 +114,8 @@ absl::Status create(WireCluster& cluster, const Arguments& arguments, Streams st
 // The names that --topic means; an error if there are none and --if-exists was not said.
 absl::StatusOr<std::vector<std::string>> meant(WireCluster& cluster, const Arguments& arguments,
                                                bool must_exist) {
-  auto names = topic_names(cluster, arguments);
-  if (!names.ok()) return names.status();
-  if (names->empty() && must_exist && arguments.has("topic") && !arguments.has("if-exists")) {
+  ASSIGN_OR_RETURN(auto names, topic_names(cluster, arguments));
+  if (names.empty() && must_exist && arguments.has("topic") && !arguments.has("if-exists")) {
     return absl::NotFoundError(
         absl::StrCat("Topic '", *arguments.value("topic"), "' does not exist as expected"));
   }
@@ -130,57 +123,59 @@ absl::StatusOr<std::vector<std::string>> meant(WireCluster& cluster, const Argum
 }
 
 absl::Status list_topics(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  const auto names = meant(cluster, arguments, /*must_exist=*/false);
-  if (!names.ok()) return names.status();
-  for (const std::string& name : *names) streams.out << name << '\n';
+  ASSIGN_OR_RETURN(const auto names, meant(cluster, arguments, /*must_exist=*/false));
+  for (const std::string& name : names) streams.out << name << '\n';
   return absl::OkStatus();
 }
 
 absl::Status alter_topics(WireCluster& cluster, const Arguments& arguments) {
-  const auto names = meant(cluster, arguments, /*must_exist=*/true);
-  if (!names.ok()) return names.status();
-  const auto count = arguments.number("partitions");
-  if (!count.ok()) return count.status();
-  const auto known = cluster.pool().metadata(*names);
-  if (!known.ok()) return known.status();
+  ASSIGN_OR_RETURN(const auto names, meant(cluster, arguments, /*must_exist=*/true));
+  ASSIGN_OR_RETURN(const auto count, arguments.number("partitions"));
+  ASSIGN_OR_RETURN(const auto known, cluster.pool().metadata(names));
   kafka::CreatePartitionsRequest request;
   request.timeout_ms = kTimeout;
-  for (const auto& present : known->body.topics) {
+  for (const auto& present : known.body.topics) {
     auto& topic = request.topics.emplace_back();
     topic.name = present.name.value_or("");
-    topic.count = static_cast<int32_t>(*count);
+    topic.count = static_cast<int32_t>(count);
     topic.assignments.reset();
     const auto text = arguments.value("replica-assignment");
     if (!text.has_value()) continue;
-    auto assignment = parse_assignment(*text);
-    if (!assignment.ok()) return assignment.status();
+    ASSIGN_OR_RETURN(auto assignment, parse_assignment(*text));
     topic.assignments.emplace();
     // Those of the partitions that exist already are named too, and left out here.
-    for (size_t i = present.partitions.size(); i < assignment->size(); ++i) {
-      topic.assignments->emplace_back().broker_ids = std::move((*assignment)[i]);
+    for (size_t i = present.partitions.size(); i < assignment.size(); ++i) {
+      topic.assignments->emplace_back().broker_ids = std::move(assignment[i]);
     }
   }
-  const auto answer = cluster.pool().ask<kafka::CreatePartitionsResponse>(request);
-  if (!answer.ok()) return answer.status();
-  for (const auto& topic : answer->body.results) {
+  ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::CreatePartitionsResponse>(request));
+  for (const auto& topic : answer.body.results) {
     if (topic.error_code != 0) return failed(topic.error_code, topic.error_message);
   }
   return absl::OkStatus();
 }
 
 absl::Status remove_topics(WireCluster& cluster, const Arguments& arguments) {
-  const auto names = meant(cluster, arguments, /*must_exist=*/true);
-  if (!names.ok()) return names.status();
-  if (names->empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto names, meant(cluster, arguments, /*must_exist=*/true));
+  if (names.empty()) return absl::OkStatus();
   kafka::DeleteTopicsRequest request;
   request.timeout_ms = kTimeout;
-  for (const std::string& name : *names) request.topics.emplace_back().name = name;
-  const auto answer = cluster.pool().ask<kafka::DeleteTopicsResponse>(request);
-  if (!answer.ok()) return answer.status();
-  for (const auto& topic : answer->body.responses) {
+  for (const std::string& name : names) request.topics.emplace_back().name = name;
+  ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::DeleteTopicsResponse>(request));
+  for (const auto& topic : answer.body.responses) {
     if (topic.error_code != 0) return failed(topic.error_code, topic.error_message);
   }
   return absl::OkStatus();
+}
+
+absl::Status run_topics(const Arguments& arguments, Streams streams) {
+  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
+  if (arguments.has("create")) return create(*cluster, arguments, streams);
+  if (arguments.has("list")) return list_topics(*cluster, arguments, streams);
+  if (arguments.has("alter")) return alter_topics(*cluster, arguments);
+  if (arguments.has("delete")) return remove_topics(*cluster, arguments);
+  ASSIGN_OR_RETURN(const auto names, meant(*cluster, arguments, !arguments.has("topic-id")));
+  return describe_topics(*cluster, arguments, names, streams);
 }
 
 // The first contradiction among the flags; empty: none.
@@ -217,41 +212,19 @@ std::string topic_flags_conflict(const Arguments& arguments) {
 }  // namespace
 
 int topics(const std::vector<std::string>& words, Streams streams) {
-  const std::vector<Flag> flags = topic_flags();
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kTopicsPurpose, streams)) return *code;
-  int actions = 0;
-  for (const char* action : {"create", "list", "describe", "alter", "delete"}) {
-    actions += arguments->has(action) ? 1 : 0;
+  Invocation call("Create, delete, describe or alter topics.", topic_flags(), streams);
+  if (const auto code = call.read(words)) return *code;
+  if (call.count({"create", "list", "describe", "alter", "delete"}) != 1) {
+    return call.misuse(
+        "Command must include exactly one action: --list, --describe, --create, --alter "
+        "or --delete");
   }
-  if (actions != 1) {
-    return misuse(streams,
-                  "Command must include exactly one action: --list, --describe, --create, --alter "
-                  "or --delete",
-                  kTopicsPurpose, flags);
+  if (!call.has("bootstrap-server")) return call.misuse("--bootstrap-server must be specified");
+  if (const std::string wrong = topic_flags_conflict(call); !wrong.empty()) {
+    return call.misuse(wrong);
   }
-  if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "--bootstrap-server must be specified", kTopicsPurpose, flags);
-  }
-  if (const std::string wrong = topic_flags_conflict(*arguments); !wrong.empty()) {
-    return misuse(streams, wrong, kTopicsPurpose, flags);
-  }
-  const auto cluster = find_cluster(*arguments);
-  absl::Status status = cluster.status();
-  if (status.ok()) {
-    if (arguments->has("create")) status = create(**cluster, *arguments, streams);
-    if (arguments->has("list")) status = list_topics(**cluster, *arguments, streams);
-    if (arguments->has("alter")) status = alter_topics(**cluster, *arguments);
-    if (arguments->has("delete")) status = remove_topics(**cluster, *arguments);
-    if (arguments->has("describe")) {
-      const auto names = meant(**cluster, *arguments, !arguments->has("topic-id"));
-      status =
-          names.ok() ? describe_topics(**cluster, *arguments, *names, streams) : names.status();
-    }
-  }
-  if (status.ok()) return 0;
-  streams.out << "Error while executing topic command : " << status.message() << '\n';
-  return 1;
+  return exit_code(run_topics(call, streams), streams.out,
+                   "Error while executing topic command : ");
 }
 
 }  // namespace barnabas::cli::kafka_tools

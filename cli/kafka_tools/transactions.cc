@@ -40,20 +40,6 @@ struct TransactionsCall {
   }
 };
 
-// The first row has the titles. Each cell is padded to its column's width and ends with a tab.
-void print_tabbed(std::ostream& out, const TextRows& rows) {
-  std::vector<size_t> widths(rows.front().size());
-  for (const auto& row : rows) {
-    for (size_t i = 0; i < row.size(); ++i) {
-      widths[i] = std::max(widths[i], escape_text(row[i]).size());
-    }
-  }
-  for (const auto& row : rows) {
-    for (size_t i = 0; i < row.size(); ++i) out << pad(row[i], widths[i]) << '\t';
-    out << '\n';
-  }
-}
-
 std::string dashed_name(const TopicPartition& partition) {
   return absl::StrCat(partition.topic, "-", partition.partition);
 }
@@ -192,9 +178,8 @@ absl::StatusOr<ProducerView> producer_to_abort(const TransactionsCall& call) {
 }
 
 absl::Status abort_transaction(const TransactionsCall& call) {
-  const auto producer = producer_to_abort(call);
-  if (!producer.ok()) return producer.status();
-  const auto problem = call.port.write_abort_marker(call.partition(), *producer);
+  ASSIGN_OR_RETURN(const auto producer, producer_to_abort(call));
+  const auto problem = call.port.write_abort_marker(call.partition(), producer);
   return problem.has_value() ? failed_to("abort transaction", *problem) : absl::OkStatus();
 }
 
@@ -272,17 +257,17 @@ int transactions(const std::vector<std::string>& words, Streams streams) {
   for (const auto& flag : kTransactionsFlags)
     flags.push_back({flag.name, Takes::kValue, flag.meaning});
   flags = with_common(std::move(flags));
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kTransactionsPurpose, streams, 1)) return *code;
-  const std::string name = arguments->rest().empty() ? "" : arguments->rest()[0];
+  Invocation call(kTransactionsPurpose, flags, streams);
+  if (const auto code = call.read(words, /*commands=*/1)) return *code;
+  const std::string name = call.command();
   const auto command = std::ranges::find(commands, name, &TransactionsCommand::name);
   const std::string mistake =
-      command == commands.end() ? "Give one of the commands" : flag_mistake(*command, *arguments);
-  if (!mistake.empty()) return misuse(streams, mistake, kTransactionsPurpose, flags);
-  const auto cluster = find_cluster(*arguments);
-  const absl::Status status =
-      cluster.ok() ? command->run({*arguments, (*cluster)->transactions(), streams.out})
-                   : cluster.status();
+      command == commands.end() ? "Give one of the commands" : flag_mistake(*command, call);
+  if (!mistake.empty()) return call.misuse(mistake);
+  const auto cluster = find_cluster(call);
+  const absl::Status status = cluster.ok()
+                                  ? command->run({call, (*cluster)->transactions(), streams.out})
+                                  : cluster.status();
   if (status.ok()) return 0;
   streams.err << escape_text(std::string(status.message())) << '\n';
   return 1;

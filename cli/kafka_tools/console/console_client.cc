@@ -54,14 +54,11 @@ std::string assignor(const std::string& value) {
 absl::StatusOr<Settings> client_settings(const Arguments& arguments, std::ostream& err) {
   Settings given;
   if (const auto file = arguments.value("command-config")) {
-    auto settings = read_settings(*file);
-    if (!settings.ok()) return settings.status();
-    given = *std::move(settings);
+    ASSIGN_OR_RETURN(given, read_settings(*file));
   }
   for (const std::string& word : arguments.values("command-property")) {
-    auto setting = split_setting(word);
-    if (!setting.ok()) return setting.status();
-    given.push_back(*std::move(setting));
+    ASSIGN_OR_RETURN(auto setting, split_setting(word));
+    given.push_back(std::move(setting));
   }
   // stream_of() reads the security settings, under the names that they were given.
   Settings others = given;
@@ -90,9 +87,8 @@ absl::StatusOr<std::map<std::string, std::string>> properties_of(const Arguments
                                                                  const std::string& file_flag) {
   std::map<std::string, std::string> out;
   if (const auto file = arguments.value(file_flag)) {
-    const auto settings = read_settings(*file);
-    if (!settings.ok()) return settings.status();
-    for (const auto& [key, value] : *settings) out[key] = value;
+    ASSIGN_OR_RETURN(const auto settings, read_settings(*file));
+    for (const auto& [key, value] : settings) out[key] = value;
   }
   for (const std::string& word : arguments.values(flag)) {
     // A value may be white space, or empty: key.separator=

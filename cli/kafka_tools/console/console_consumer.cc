@@ -18,8 +18,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kConsoleConsumerPurpose[] = "Consume records and print them.";
-
 std::vector<Flag> consumer_flags() {
   return with_common({
       {"topic", Takes::kValue, "Topic to consume"},
@@ -68,18 +66,14 @@ absl::StatusOr<int64_t> start_offset(const Arguments& arguments) {
 
 absl::Status begin(rd_kafka_t* handle, const Arguments& arguments) {
   rd_kafka_poll_set_consumer(handle);
-  const std::unique_ptr<rd_kafka_topic_partition_list_t,
-                        decltype(&rd_kafka_topic_partition_list_destroy)>
-      list(rd_kafka_topic_partition_list_new(1), rd_kafka_topic_partition_list_destroy);
+  const client::PartitionList list(rd_kafka_topic_partition_list_new(1));
   rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;
   if (arguments.has("partition")) {
-    const auto index = arguments.number("partition");
-    if (!index.ok()) return index.status();
-    const auto offset = start_offset(arguments);
-    if (!offset.ok()) return offset.status();
+    ASSIGN_OR_RETURN(const auto index, arguments.number("partition"));
+    ASSIGN_OR_RETURN(const auto offset, start_offset(arguments));
     rd_kafka_topic_partition_list_add(list.get(), arguments.value_or("topic", "").c_str(),
-                                      static_cast<int32_t>(*index))
-        ->offset = *offset;
+                                      static_cast<int32_t>(index))
+        ->offset = offset;
     error = rd_kafka_assign(handle, list.get());
   } else {
     // librdkafka searches for a pattern in the name, Kafka's client matches the whole of it.
@@ -135,13 +129,6 @@ absl::Status read_all(rd_kafka_t* handle, const Formatter& formatter, bool skip,
   return absl::OkStatus();
 }
 
-struct ListDestroy {
-  void operator()(rd_kafka_topic_partition_list_t* list) const {
-    rd_kafka_topic_partition_list_destroy(list);
-  }
-};
-using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t, ListDestroy>;
-
 // Kafka's consumer commits where it stands in every partition that it was given, also where it has
 // read nothing; librdkafka only behind what it has read. Does the rest, as well as it can in a
 // moment: a tool that has done its work must not fail over this.
@@ -149,9 +136,9 @@ void commit_where_nothing_was_read(rd_kafka_t* handle, bool from_beginning) {
   constexpr int kMoment = 2000;
   rd_kafka_topic_partition_list_t* given = nullptr;
   if (rd_kafka_assignment(handle, &given) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
-  const PartitionList assigned(given);
+  const client::PartitionList assigned(given);
   if (rd_kafka_position(handle, given) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
-  const PartitionList unread(rd_kafka_topic_partition_list_new(given->cnt));
+  const client::PartitionList unread(rd_kafka_topic_partition_list_new(given->cnt));
   for (int i = 0; i < given->cnt; ++i) {
     const rd_kafka_topic_partition_t& one = given->elems[i];
     if (one.offset < 0) {
@@ -162,7 +149,7 @@ void commit_where_nothing_was_read(rd_kafka_t* handle, bool from_beginning) {
       rd_kafka_committed(handle, unread.get(), kMoment) != RD_KAFKA_RESP_ERR_NO_ERROR) {
     return;
   }
-  const PartitionList commits(rd_kafka_topic_partition_list_new(unread->cnt));
+  const client::PartitionList commits(rd_kafka_topic_partition_list_new(unread->cnt));
   for (int i = 0; i < unread->cnt; ++i) {
     const rd_kafka_topic_partition_t& one = unread->elems[i];
     int64_t low = 0;
@@ -189,15 +176,11 @@ void leave_out_internal_topics(const Arguments& arguments, Settings& settings) {
 }
 
 absl::Status run_console_consumer(const Arguments& arguments, Streams streams) {
-  const auto formatter = formatter_of(arguments);
-  if (!formatter.ok()) return formatter.status();
-  const auto at_most = arguments.number_or("max-messages", -1);
-  if (!at_most.ok()) return at_most.status();
-  const auto timeout = arguments.number_or("timeout-ms", -1);
-  if (!timeout.ok()) return timeout.status();
-  const auto own = client_settings(arguments, streams.err);
-  if (!own.ok()) return own.status();
-  const std::string elsewhere = setting_of(*own, "group.id");
+  ASSIGN_OR_RETURN(const auto formatter, formatter_of(arguments));
+  ASSIGN_OR_RETURN(const auto at_most, arguments.number_or("max-messages", -1));
+  ASSIGN_OR_RETURN(const auto timeout, arguments.number_or("timeout-ms", -1));
+  ASSIGN_OR_RETURN(const auto own, client_settings(arguments, streams.err));
+  const std::string elsewhere = setting_of(own, "group.id");
   std::string group = arguments.value_or("group", elsewhere);
   if (!elsewhere.empty() && group != elsewhere) {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -217,7 +200,7 @@ absl::Status run_console_consumer(const Arguments& arguments, Streams streams) {
       {"isolation.level", "read_uncommitted"},
       {"client.id", "console-consumer"},
   };
-  settings.insert(settings.end(), own->begin(), own->end());
+  settings.insert(settings.end(), own.begin(), own.end());
   if (const auto level = arguments.value("isolation-level"))
     settings.emplace_back("isolation.level", *level);
   leave_out_internal_topics(arguments, settings);
@@ -232,8 +215,8 @@ absl::Status run_console_consumer(const Arguments& arguments, Streams streams) {
   absl::Status status = begin(handle, arguments);
   int64_t count = 0;
   if (status.ok()) {
-    status = read_all(handle, *formatter, arguments.has("skip-message-on-error"), *at_most,
-                      *timeout, count, streams);
+    status = read_all(handle, formatter, arguments.has("skip-message-on-error"), at_most, timeout,
+                      count, streams);
   }
   streams.out.flush();
   if (status.ok() && commits) commit_where_nothing_was_read(handle, from_beginning);
@@ -245,29 +228,21 @@ absl::Status run_console_consumer(const Arguments& arguments, Streams streams) {
 }  // namespace
 
 int console_consumer(const std::vector<std::string>& words, Streams streams) {
-  const std::vector<Flag> flags = consumer_flags();
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kConsoleConsumerPurpose, streams)) return *code;
-  if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required option(s) [bootstrap-server]", kConsoleConsumerPurpose,
-                  flags);
+  Invocation call("Consume records and print them.", consumer_flags(), streams);
+  if (const auto code = call.read(words)) return *code;
+  if (!call.has("bootstrap-server")) {
+    return call.misuse("Missing required option(s) [bootstrap-server]");
   }
-  if (arguments->has("topic") == arguments->has("include")) {
-    return misuse(streams, "Exactly one of --include/--topic is required.", kConsoleConsumerPurpose,
-                  flags);
+  if (call.has("topic") == call.has("include")) {
+    return call.misuse("Exactly one of --include/--topic is required.");
   }
-  if (arguments->has("offset") && !arguments->has("partition")) {
-    return misuse(streams, "The partition is required when offset is specified.",
-                  kConsoleConsumerPurpose, flags);
+  if (call.has("offset") && !call.has("partition")) {
+    return call.misuse("The partition is required when offset is specified.");
   }
-  if (arguments->has("offset") && arguments->has("from-beginning")) {
-    return misuse(streams, "Options from-beginning and offset cannot be specified together.",
-                  kConsoleConsumerPurpose, flags);
+  if (call.has("offset") && call.has("from-beginning")) {
+    return call.misuse("Options from-beginning and offset cannot be specified together.");
   }
-  const absl::Status status = run_console_consumer(*arguments, streams);
-  if (status.ok()) return 0;
-  streams.err << status.message() << '\n';
-  return 1;
+  return exit_code(run_console_consumer(call, streams), streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -16,8 +16,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kConsoleProducerPurpose[] = "Produce one record per line of stdin.";
-
 std::vector<Flag> producer_flags() {
   return with_common({
       {"broker-list", Takes::kValue, "", "bootstrap-server"},
@@ -156,31 +154,17 @@ rd_kafka_resp_err_t hand_over(rd_kafka_t* handle, const std::string& topic, cons
                           value.has_value() ? static_cast<ssize_t>(value->size()) : 0);
     }
   }
+  const auto data = [](const std::optional<std::string>& bytes) {
+    return bytes.has_value() ? const_cast<char*>(bytes->data()) : nullptr;
+  };
+  const auto size = [](const auto& bytes) { return bytes.has_value() ? bytes->size() : 0; };
   for (;;) {
-    rd_kafka_vu_t words[5] = {};
-    size_t count = 0;
-    words[count].vtype = RD_KAFKA_VTYPE_TOPIC;
-    words[count++].u.cstr = topic.c_str();
-    words[count].vtype = RD_KAFKA_VTYPE_MSGFLAGS;
-    words[count++].u.i = RD_KAFKA_MSG_F_COPY;
-    if (line.value.has_value()) {
-      words[count].vtype = RD_KAFKA_VTYPE_VALUE;
-      words[count].u.mem.ptr = const_cast<char*>(line.value->data());
-      words[count++].u.mem.size = line.value->size();
-    }
-    if (line.key.has_value()) {
-      words[count].vtype = RD_KAFKA_VTYPE_KEY;
-      words[count].u.mem.ptr = const_cast<char*>(line.key->data());
-      words[count++].u.mem.size = line.key->size();
-    }
-    if (headers != nullptr) {
-      words[count].vtype = RD_KAFKA_VTYPE_HEADERS;
-      words[count++].u.headers = headers;
-    }
-    rd_kafka_error_t* const error = rd_kafka_produceva(handle, words, count);
-    if (error == nullptr) return RD_KAFKA_RESP_ERR_NO_ERROR;
-    const rd_kafka_resp_err_t code = rd_kafka_error_code(error);
-    rd_kafka_error_destroy(error);
+    const rd_kafka_resp_err_t code = rd_kafka_producev(
+        handle, RD_KAFKA_V_TOPIC(topic.c_str()), RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY),
+        RD_KAFKA_V_VALUE(data(line.value), size(line.value)),
+        RD_KAFKA_V_KEY(data(line.key), size(line.key)), RD_KAFKA_V_HEADERS(headers),
+        RD_KAFKA_V_END);
+    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) return code;
     if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL) {
       if (headers != nullptr) rd_kafka_headers_destroy(headers);
       return code;
@@ -216,9 +200,8 @@ absl::Status run_console_producer(const Arguments& arguments, Streams streams) {
   const auto properties = properties_of(arguments, "reader-property", "reader-config");
   if (!properties.ok()) return properties.status();
   const Reader reader = make_reader(*properties);
-  auto settings = settings_of(arguments, streams.err);
-  if (!settings.ok()) return settings.status();
-  ASSIGN_OR_RETURN(const StreamOptions stream, stream_of(arguments, *std::move(settings)));
+  ASSIGN_OR_RETURN(auto settings, settings_of(arguments, streams.err));
+  ASSIGN_OR_RETURN(const StreamOptions stream, stream_of(arguments, std::move(settings)));
   Refusals refusals{streams.err, stream.topic};
   watch_interrupts();
   auto opened = open_kafka(RD_KAFKA_PRODUCER, stream, {}, &refusals, delivered);
@@ -264,19 +247,14 @@ absl::Status run_console_producer(const Arguments& arguments, Streams streams) {
 }  // namespace
 
 int console_producer(const std::vector<std::string>& words, Streams streams) {
-  const std::vector<Flag> flags = producer_flags();
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kConsoleProducerPurpose, streams)) return *code;
+  Invocation call("Produce one record per line of stdin.", producer_flags(), streams);
+  if (const auto code = call.read(words)) return *code;
   for (const char* needed : {"bootstrap-server", "topic"}) {
-    if (!arguments->has(needed)) {
-      return misuse(streams, absl::StrCat("Missing required option(s) [", needed, "]"),
-                    kConsoleProducerPurpose, flags);
+    if (!call.has(needed)) {
+      return call.misuse(absl::StrCat("Missing required option(s) [", needed, "]"));
     }
   }
-  const absl::Status status = run_console_producer(*arguments, streams);
-  if (status.ok()) return 0;
-  streams.err << status.message() << '\n';
-  return 1;
+  return exit_code(run_console_producer(call, streams), streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

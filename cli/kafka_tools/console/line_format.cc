@@ -38,9 +38,8 @@ absl::StatusOr<Formatter> make_formatter(const std::map<std::string, std::string
                                   std::pair("headers.deserializer", &out.header_deserializer)}) {
     const auto found = properties.find(key);
     if (found == properties.end()) continue;
-    const auto deserializer = find_deserializer(found->second);
-    if (!deserializer.ok()) return deserializer.status();
-    *into = *deserializer;
+    ASSIGN_OR_RETURN(const auto deserializer, find_deserializer(found->second));
+    *into = deserializer;
   }
   return out;
 }

@@ -9,6 +9,7 @@
 
 #include "cli/output/json_text.h"
 #include "common/bytes.h"
+#include "common/status.h"
 #include "kafka/messages/records_group.h"
 #include "kafka/messages/records_transaction.h"
 
@@ -90,7 +91,7 @@ Json data_of(const kafka::TransactionLogValue& value, int16_t) {
 template <class Message>
 absl::StatusOr<Json> part(const char* number, ByteReader& in, int16_t leading, int16_t version) {
   Message message;
-  if (absl::Status status = message.read(in, version); !status.ok()) return status;
+  RETURN_IF_ERROR(message.read(in, version));
   return Json{{number, leading}, {"data", data_of(message, version)}};
 }
 
@@ -102,15 +103,13 @@ absl::StatusOr<std::string> formatted(std::optional<std::string_view> key,
   const int16_t kind = of_key.read_int16();
   // Kind 0 is what offsets were before they had kind 1, with the same fields.
   if (kind != Key::kRecordId && !(kind == 0 && Key::kRecordId == 1)) return "";
-  const auto name = part<Key>("type", of_key, kind, 0);
-  if (!name.ok()) return name.status();
-  Json out{{"key", *name}, {"value", nullptr}};
+  ASSIGN_OR_RETURN(const auto name, part<Key>("type", of_key, kind, 0));
+  Json out{{"key", name}, {"value", nullptr}};
   if (!value.has_value()) return json_text(out);
   ByteReader of_value(*value);
   const int16_t version = of_value.read_int16();
-  const auto data = part<Value>("version", of_value, version, version);
-  if (!data.ok()) return data.status();
-  out["value"] = *data;
+  ASSIGN_OR_RETURN(const auto data, part<Value>("version", of_value, version, version));
+  out["value"] = data;
   return json_text(out);
 }
 

@@ -84,6 +84,10 @@ std::optional<std::string> Arguments::value(const std::string& flag) const {
   return found->second.back();
 }
 
+int64_t Arguments::count(std::initializer_list<const char*> flags) const {
+  return std::ranges::count_if(flags, [this](const char* flag) { return has(flag); });
+}
+
 std::string Arguments::value_or(const std::string& flag, std::string otherwise) const {
   return value(flag).value_or(std::move(otherwise));
 }

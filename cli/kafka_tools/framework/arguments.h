@@ -41,6 +41,9 @@ class Arguments {
   std::vector<std::string> values(const std::string& flag) const;
   // Neither flag nor value.
   const std::vector<std::string>& rest() const { return rest_; }
+  std::string command() const { return rest_.empty() ? "" : rest_[0]; }
+  // How many of these flags are given.
+  int64_t count(std::initializer_list<const char*> flags) const;
   // A whole number; an error names the flag.
   absl::StatusOr<int64_t> number(const std::string& flag) const;
   absl::StatusOr<int64_t> number_or(const std::string& flag, int64_t otherwise) const;

@@ -43,7 +43,7 @@ constexpr std::pair<int16_t, JavaException> kExceptions[] = {
 
 }  // namespace
 
-JavaException exception_of(int16_t code) {
+JavaException exception_of(int code) {
   for (const auto& [known, exception] : kExceptions) {
     if (known == code) return exception;
   }

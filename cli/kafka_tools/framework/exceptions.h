@@ -12,6 +12,6 @@ struct JavaException {
   std::string_view sentence;  // where the broker sent none; empty: none is known
 };
 
-JavaException exception_of(int16_t code);
+JavaException exception_of(int code);
 
 }  // namespace barnabas::cli::kafka_tools

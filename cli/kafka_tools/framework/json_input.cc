@@ -12,6 +12,7 @@
 #include "cli/framework/text_input.h"
 #include "cli/kafka_tools/framework/offsets_csv.h"
 #include "common/escape.h"
+#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -155,7 +156,7 @@ absl::Status in_json_file(const std::string& file, const absl::Status& status) {
 absl::StatusOr<std::vector<NamedPartition>> parse_partitions(const std::string& text,
                                                              bool with_offsets) {
   JsonDocument document{};
-  if (absl::Status status = parse_document(text, document); !status.ok()) return status;
+  RETURN_IF_ERROR(parse_document(text, document));
   const JsonValue& root = document.root;
   const auto wrong = [&](size_t at, const std::string& cause) {
     return json_error(
@@ -186,26 +187,24 @@ absl::StatusOr<std::vector<NamedPartition>> parse_partitions(const std::string& 
 
 absl::StatusOr<std::vector<NamedPartition>> read_partitions(const std::string& file,
                                                             bool with_offsets) {
-  const auto text = read_text_file(file);
-  if (!text.ok()) return text.status();
-  auto partitions = parse_partitions(*text, with_offsets);
+  ASSIGN_OR_RETURN(const auto text, read_text_file(file));
+  auto partitions = parse_partitions(text, with_offsets);
   if (partitions.ok()) return partitions;
   return in_json_file(file, partitions.status());
 }
 
 absl::StatusOr<std::map<TopicPartition, std::vector<int32_t>>> read_assignments(
     const std::string& file) {
-  const auto text = read_text_file(file);
-  if (!text.ok()) return text.status();
-  const auto partitions = parse_partitions(*text, /*with_offsets=*/false);
+  ASSIGN_OR_RETURN(const auto text, read_text_file(file));
+  const auto partitions = parse_partitions(text, /*with_offsets=*/false);
   if (!partitions.ok()) return in_json_file(file, partitions.status());
   JsonDocument document{};
-  if (absl::Status status = parse_document(*text, document); !status.ok()) return status;
+  RETURN_IF_ERROR(parse_document(text, document));
   std::map<TopicPartition, std::vector<int32_t>> out;
   for (size_t i = 0; i < partitions->size(); ++i) {
     auto replicas = parse_replicas(document.root["partitions"][i]);
     if (!replicas.ok()) {
-      return in_json_file(file, json_error(*text, document.entry_positions.at(i),
+      return in_json_file(file, json_error(text, document.entry_positions.at(i),
                                            std::string(replicas.status().message())));
     }
     out[(*partitions)[i].id] = *std::move(replicas);
@@ -214,10 +213,9 @@ absl::StatusOr<std::map<TopicPartition, std::vector<int32_t>>> read_assignments(
 }
 
 absl::StatusOr<std::set<std::string>> read_topic_names(const std::string& file) {
-  const auto text = read_text_file(file);
-  if (!text.ok()) return text.status();
+  ASSIGN_OR_RETURN(const auto text, read_text_file(file));
   JsonDocument document{};
-  if (absl::Status status = parse_document(*text, document); !status.ok()) {
+  if (absl::Status status = parse_document(text, document); !status.ok()) {
     return in_json_file(file, status);
   }
   absl::Status malformed = in_json_file(

@@ -35,9 +35,7 @@ absl::StatusOr<std::map<TopicPartition, int32_t>> leaders_of(
 
 absl::StatusOr<std::map<TopicPartition, OffsetAnswer>> list_offsets(
     WireCluster& cluster, const std::vector<TopicPartition>& partitions, int64_t when) {
-  std::map<TopicPartition, int64_t> wanted;
-  for (const TopicPartition& id : partitions) wanted[id] = when;
-  auto found = cluster.offsets(wanted);
+  auto found = cluster.offsets_at({partitions.begin(), partitions.end()}, when);
   if (!found.ok()) return status_of(found.problem());
   for (const TopicPartition& id : partitions) {
     const auto code = static_cast<int16_t>(found.value()[id].code);

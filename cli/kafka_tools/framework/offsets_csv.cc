@@ -10,6 +10,7 @@
 
 #include "cli/framework/text_input.h"
 #include "common/escape.h"
+#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -193,17 +194,16 @@ bool ends_in_numbers(const CsvRow& row) {
 }
 
 absl::StatusOr<ResetPlan> parse_with(std::string_view text, char delimiter) {
-  const auto rows = split_csv(text, delimiter);
-  if (!rows.ok()) return rows.status();
+  ASSIGN_OR_RETURN(const auto rows, split_csv(text, delimiter));
   // Lines above a header are titles.
-  auto row = std::find_if(rows->begin(), rows->end(), [](const CsvRow& each) {
+  auto row = std::find_if(rows.begin(), rows.end(), [](const CsvRow& each) {
     return ends_in_numbers(each) || header_columns(each).has_value();
   });
-  if (row == rows->end() || ends_in_numbers(*row)) row = rows->begin();
+  if (row == rows.end() || ends_in_numbers(*row)) row = rows.begin();
   ResetPlan plan;
   std::optional<CsvColumns> header;
   int numeric_topic_line = 0;
-  for (; row != rows->end(); ++row) {
+  for (; row != rows.end(); ++row) {
     if (const auto columns = header_columns(*row)) {
       header = columns;
       continue;
@@ -214,7 +214,7 @@ absl::StatusOr<ResetPlan> parse_with(std::string_view text, char delimiter) {
     if (!columns.ok()) return columns.status();
     // "#orders,0,5" is a comment; "#group,orders,0,5" has a valid group id.
     if (is_remark(*row) && columns->group != 0) continue;
-    if (absl::Status status = add_row(*row, *columns, plan); !status.ok()) return status;
+    RETURN_IF_ERROR(add_row(*row, *columns, plan));
     if (!header.has_value() && columns->group.has_value() &&
         parse_whole_number(row->fields[columns->topic].text).has_value()) {
       numeric_topic_line = row->line;
@@ -262,9 +262,8 @@ absl::StatusOr<ResetPlan> parse_reset_plan(std::string_view text) {
 }
 
 absl::StatusOr<ResetPlan> read_reset_plan(const std::string& file) {
-  const auto text = read_text_file(file);
-  if (!text.ok()) return text.status();
-  auto plan = parse_reset_plan(*text);
+  ASSIGN_OR_RETURN(const auto text, read_text_file(file));
+  auto plan = parse_reset_plan(text);
   if (plan.ok()) return plan;
   return absl::InvalidArgumentError(absl::StrCat(file, ", ", plan.status().message()));
 }

@@ -4,7 +4,6 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
-#include <absl/strings/str_split.h>
 #include <re2/re2.h>
 
 #include <algorithm>
@@ -30,41 +29,44 @@ std::vector<Flag> with_common(std::vector<Flag> flags) {
   return flags;
 }
 
-std::optional<int> settle(const absl::StatusOr<Arguments>& arguments,
-                          const std::vector<Flag>& flags, const std::string& purpose,
-                          Streams streams, size_t commands) {
-  if (!arguments.ok()) {
-    return misuse(streams, std::string(arguments.status().message()), purpose, flags);
-  }
-  if (arguments->has("help")) {
-    streams.err << help_text(purpose, flags);
+std::optional<int> Invocation::read(const std::vector<std::string>& words, size_t commands) {
+  auto parsed = parse(flags_, words);
+  if (!parsed.ok()) return misuse(std::string(parsed.status().message()));
+  Arguments::operator=(*std::move(parsed));
+  if (has("help")) {
+    streams_.err << help_text(purpose_, flags_);
     return 1;  // as Kafka's tools do
   }
-  if (arguments->has("version")) {
-    streams.out << "barnabas " << kVersion << '\n';
+  if (has("version")) {
+    streams_.out << "barnabas " << kVersion << '\n';
     return 0;
   }
-  if (arguments->rest().size() > commands) {
-    return misuse(streams, arguments->rest()[commands] + " is neither a flag nor a flag's value",
-                  purpose, flags);
-  }
-  return std::nullopt;
+  if (rest().size() <= commands) return std::nullopt;
+  return misuse(rest()[commands] + " is neither a flag nor a flag's value");
 }
 
-int misuse(Streams streams, const std::string& sentence, const std::string& purpose,
-           const std::vector<Flag>& flags) {
-  streams.err << sentence << '\n' << help_text(purpose, flags);
+int Invocation::misuse(const std::string& sentence) const {
+  streams_.err << sentence << '\n' << help_text(purpose_, flags_);
+  return 1;
+}
+
+int Invocation::missing(const char* flag) const {
+  return misuse(absl::StrCat("Missing required argument \"[", flag, "]\""));
+}
+
+int exit_code(const absl::Status& status, std::ostream& out, const char* prefix) {
+  if (status.ok()) return 0;
+  out << prefix << status.message() << '\n';
   return 1;
 }
 
 absl::StatusOr<Settings> read_settings(const std::string& file) {
-  const auto properties = load_client_settings(file);
-  if (!properties.ok()) return properties.status();
-  for (const ConfigFinding& warning : properties->warnings()) {
+  ASSIGN_OR_RETURN(const auto properties, load_client_settings(file));
+  for (const ConfigFinding& warning : properties.warnings()) {
     std::cerr << "Warning: " << warning.text << '\n';
   }
   Settings out;
-  for (const auto& [key, entry] : properties->entries()) out.emplace_back(key, entry.value);
+  for (const auto& [key, entry] : properties.entries()) out.emplace_back(key, entry.value);
   return out;
 }
 
@@ -101,7 +103,7 @@ absl::StatusOr<std::unique_ptr<WireCluster>> find_cluster(const Arguments& argum
   return cluster;
 }
 
-std::string sentence(int16_t code, std::optional<std::string_view> message) {
+std::string sentence(int code, std::optional<std::string_view> message) {
   if (message.has_value() && !message->empty()) return std::string(*message);
   const std::string_view known = exception_of(code).sentence;
   if (!known.empty()) return std::string(known);
@@ -109,17 +111,21 @@ std::string sentence(int16_t code, std::optional<std::string_view> message) {
                       code, ")");
 }
 
-std::string exception_class(int16_t code) {
+std::string exception_class(int code) {
   return absl::StrCat("org.apache.kafka.common.errors.", std::string(exception_of(code).name));
 }
 
-std::string exception(int16_t code, std::optional<std::string_view> message) {
+std::string exception(int code, std::optional<std::string_view> message) {
   return absl::StrCat(exception_class(code), ": ", sentence(code, message));
+}
+
+absl::Status error_status(int code, std::optional<std::string_view> message) {
+  return code == 0 ? absl::OkStatus() : absl::InternalError(exception(code, message));
 }
 
 absl::Status status_of(const client::Problem& problem) {
   if (problem.error_code == 0) return absl::UnavailableError(problem.came_back);
-  return absl::InternalError(exception(static_cast<int16_t>(problem.error_code), std::nullopt));
+  return absl::InternalError(exception(problem.error_code, std::nullopt));
 }
 
 namespace {
@@ -167,6 +173,19 @@ std::string pad(std::string_view text, size_t width) {
   std::string out = escape_text(text);
   if (out.size() < width) out.resize(width, ' ');
   return out;
+}
+
+void print_tabbed(std::ostream& out, const std::vector<std::vector<std::string>>& rows) {
+  std::vector<size_t> widths(rows.front().size());
+  for (const auto& row : rows) {
+    for (size_t i = 0; i < row.size(); ++i) {
+      widths[i] = std::max(widths[i], escape_text(row[i]).size());
+    }
+  }
+  for (const auto& row : rows) {
+    for (size_t i = 0; i < row.size(); ++i) out << pad(row[i], widths[i]) << '\t';
+    out << '\n';
+  }
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -17,6 +17,7 @@
 #include "cli/kafka_tools/framework/arguments.h"
 #include "cli/kafka_tools/framework/tools.h"
 #include "client/kafka_admin/wire_cluster.h"
+#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -30,15 +31,27 @@ using Settings = std::vector<std::pair<std::string, std::string>>;
 // The tool's own flags and the common ones.
 std::vector<Flag> with_common(std::vector<Flag> flags);
 
-// nullopt: go on. Else the exit code: --help and --version were answered, or the words are wrong.
-// `commands`: how many words there may be that belong to no flag.
-std::optional<int> settle(const absl::StatusOr<Arguments>& arguments,
-                          const std::vector<Flag>& flags, const std::string& purpose,
-                          Streams streams, size_t commands = 0);
+// The arguments of one run of a tool, and its usage errors.
+class Invocation : public Arguments {
+ public:
+  Invocation(const char* purpose, std::vector<Flag> flags, Streams streams)
+      : purpose_(purpose), flags_(std::move(flags)), streams_(streams) {}
 
-// Where a flag is missing or two contradict: the sentence, then the help, exit code 1.
-int misuse(Streams streams, const std::string& sentence, const std::string& purpose,
-           const std::vector<Flag>& flags);
+  // Returns an exit code after --help, --version or a usage error. Up to `commands` words may
+  // belong to no flag.
+  std::optional<int> read(const std::vector<std::string>& words, size_t commands = 0);
+  // These print the error and the help, and return the exit code.
+  int misuse(const std::string& sentence) const;
+  int missing(const char* flag) const;
+
+ private:
+  const char* purpose_;
+  std::vector<Flag> flags_;
+  Streams streams_;
+};
+
+// Prints the error, if there is one, and returns the exit code.
+int exit_code(const absl::Status& status, std::ostream& out, const char* prefix = "");
 
 // The cluster named by --bootstrap-server. Of --command-config, only the TLS and SASL settings
 // apply.
@@ -51,12 +64,14 @@ absl::StatusOr<Settings> read_settings(const std::string& file);
 absl::StatusOr<std::pair<std::string, std::string>> split_setting(std::string_view word);
 
 // What went wrong on the wire, as one sentence: the broker's own, else the meaning of the code.
-std::string sentence(int16_t code, std::optional<std::string_view> message);
+std::string sentence(int code, std::optional<std::string_view> message);
 // The Java class that Kafka's tools name for the code.
-std::string exception_class(int16_t code);
+std::string exception_class(int code);
 // Both, as its tools print an exception.
-std::string exception(int16_t code, std::optional<std::string_view> message);
+std::string exception(int code, std::optional<std::string_view> message);
 
+// That exception as a status, which is OK for code 0.
+absl::Status error_status(int code, std::optional<std::string_view> message);
 // A failure of the client, worded as Kafka's tools word it.
 absl::Status status_of(const client::Problem& problem);
 
@@ -72,6 +87,8 @@ class NamePattern {
 };
 
 std::string pad(std::string_view text, size_t width);  // with spaces on the right
+// The first row has the titles. Each cell is padded to its column's width and ends with a tab.
+void print_tabbed(std::ostream& out, const std::vector<std::vector<std::string>>& rows);
 inline bool is_internal_topic(std::string_view name) {
   return name == "__consumer_offsets" || name == "__transaction_state" ||
          name == "__share_group_state";

@@ -1,7 +1,6 @@
 // kafka-consumer-groups --describe: offsets and lag, members, or state.
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <array>
@@ -9,6 +8,7 @@
 
 #include "cli/kafka_tools/groups/consumer_groups.h"
 #include "cli/kafka_tools/groups/groups.h"
+#include "client/operations/groups.h"
 #include "common/escape.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -21,12 +21,8 @@ std::string epoch_text(const std::optional<int32_t>& epoch) {
   return epoch.has_value() ? absl::StrCat(*epoch) : "-";
 }
 
-std::string assignment_text(const std::map<std::string, std::vector<int32_t>>& assignment) {
-  std::vector<std::string> topics;
-  for (const auto& [topic, partitions] : assignment) {
-    topics.push_back(absl::StrCat(topic, ":", absl::StrJoin(partitions, ",")));
-  }
-  return topics.empty() ? "-" : absl::StrJoin(topics, ";");
+std::string assignment_text(const std::vector<TopicPartition>& partitions) {
+  return partitions_text(partitions, ";", "-");
 }
 
 struct OffsetRow {
@@ -78,18 +74,15 @@ absl::StatusOr<EndOffsets> end_offsets(WireCluster& cluster, const std::vector<G
   for (const Group& group : groups) {
     for (const auto& [id, known] : group.committed) read.insert(id);
     for (const GroupMember& member : group.members) {
-      for (const auto& [topic, partitions] : member.assignment) {
-        for (const int32_t index : partitions) read.insert({topic, index});
-      }
+      read.insert(member.assigned.begin(), member.assigned.end());
     }
   }
   if (read.empty()) return EndOffsets();
   std::vector<TopicPartition> ids(read.begin(), read.end());
-  const auto leaders = leaders_of(cluster, ids);
-  if (!leaders.ok()) return leaders.status();
+  ASSIGN_OR_RETURN(const auto leaders, leaders_of(cluster, ids));
   std::erase_if(ids, [&](const TopicPartition& id) {
-    const auto leader = leaders->find(id);
-    return leader == leaders->end() || leader->second < 0;
+    const auto leader = leaders.find(id);
+    return leader == leaders.end() || leader->second < 0;
   });
   return list_offsets(cluster, ids, kLatest);
 }
@@ -98,22 +91,16 @@ void describe_offsets(const Group& group, const EndOffsets& ends, bool verbose, 
   std::map<TopicPartition, OffsetRow> rows;
   for (const auto& [id, known] : group.committed) {
     OffsetRow& row = rows[id];
-    row.id = id;
     row.committed = known.offset;
     if (known.leader_epoch >= 0) row.epoch = known.leader_epoch;
   }
   for (const GroupMember& member : group.members) {
-    for (const auto& [topic, partitions] : member.assignment) {
-      for (const int32_t index : partitions) {
-        OffsetRow& row = rows[{topic, index}];
-        row.id = {topic, index};
-        row.member = &member;
-      }
-    }
+    for (const TopicPartition& id : member.assigned) rows[id].member = &member;
   }
   if (rows.empty()) return;
   std::vector<OffsetRow> out;
   for (auto& [id, row] : rows) {
+    row.id = id;
     if (const auto end = ends.find(id); end != ends.end()) row.end = end->second.offset;
     out.push_back(row);
   }
@@ -134,7 +121,7 @@ void describe_members(const Group& group, bool verbose, Streams streams) {
   size_t current = 20, target = 20;
   std::set<std::optional<bool>> protocols;
   for (const GroupMember& member : group.members) {
-    current = std::max(current, assignment_text(member.assignment).size());
+    current = std::max(current, assignment_text(member.assigned).size());
     target = std::max(target, assignment_text(member.target).size());
     protocols.insert(member.upgraded);
   }
@@ -154,12 +141,10 @@ void describe_members(const Group& group, bool verbose, Streams streams) {
   line({"GROUP", "CONSUMER-ID", "GROUP-INSTANCE-ID", "HOST", "CLIENT-ID", "#PARTITIONS",
         "CURRENT-EPOCH", "CURRENT-ASSIGNMENT", "TARGET-EPOCH", "TARGET-ASSIGNMENT", "UPGRADED"});
   for (const GroupMember& member : group.members) {
-    size_t count = 0;
-    for (const auto& [topic, partitions] : member.assignment) count += partitions.size();
     line({group.name, member.id, member.instance.value_or("-"), member.host, member.client_id,
-          absl::StrCat(count), epoch_text(member.epoch), assignment_text(member.assignment),
-          epoch_text(group.assignment_epoch), assignment_text(member.target),
-          member.upgraded == true ? "true" : "false"});
+          absl::StrCat(member.assigned.size()), epoch_text(member.epoch),
+          assignment_text(member.assigned), epoch_text(group.assignment_epoch),
+          assignment_text(member.target), member.upgraded == true ? "true" : "false"});
   }
 }
 
@@ -187,20 +172,18 @@ void describe_state(const Group& group, bool verbose, Streams streams) {
 }  // namespace
 
 absl::Status describe_groups(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  const auto names = meant_groups(cluster, arguments);
-  if (!names.ok()) return names.status();
+  ASSIGN_OR_RETURN(const auto names, meant_groups(cluster, arguments));
   const bool verbose = arguments.has("verbose");
   const bool offsets = !arguments.has("members") && !arguments.has("state");
-  return visit_groups(cluster, *names, offsets, [&](const std::vector<Group>& groups) {
-    const auto ends = offsets ? end_offsets(cluster, groups) : EndOffsets();
-    if (!ends.ok()) return ends.status();
+  return visit_groups(cluster, names, offsets, [&](const std::vector<Group>& groups) {
+    ASSIGN_OR_RETURN(const auto ends, offsets ? end_offsets(cluster, groups) : EndOffsets());
     for (const Group& group : groups) {
       if (!group.exists()) {
         return absl::NotFoundError(group.missing.empty() ? exception(69, std::nullopt)
                                                          : group.missing);
       }
       if (offsets) {
-        describe_offsets(group, *ends, verbose, streams);
+        describe_offsets(group, ends, verbose, streams);
       } else if (arguments.has("members")) {
         describe_members(group, verbose, streams);
       } else {

@@ -45,18 +45,12 @@ struct ResetInputs {
 absl::StatusOr<ResetInputs> reset_inputs(WireCluster& cluster, const Arguments& arguments) {
   ResetInputs inputs;
   if (const auto file = arguments.value("from-file")) {
-    auto plan = read_reset_plan(*file);
-    if (!plan.ok()) return plan.status();
-    inputs.file = *std::move(plan);
+    ASSIGN_OR_RETURN(inputs.file, read_reset_plan(*file));
   } else if (!arguments.has("all-topics")) {
-    auto meant = meant_partitions(cluster, arguments);
-    if (!meant.ok()) return meant.status();
-    inputs.named = *std::move(meant);
+    ASSIGN_OR_RETURN(inputs.named, meant_partitions(cluster, arguments));
   }
   if (arguments.has("to-datetime") || arguments.has("by-duration")) {
-    const auto when = reset_time_of(arguments);
-    if (!when.ok()) return when.status();
-    inputs.time = *when;
+    ASSIGN_OR_RETURN(inputs.time, reset_time_of(arguments));
   }
   return inputs;
 }
@@ -86,13 +80,10 @@ absl::StatusOr<Offsets> wanted_offsets(WireCluster& cluster, const Arguments& ar
     const auto end = inputs.last.find(id);
     if (end != inputs.last.end() && end->second.offset < committed.offset) inputs.last.erase(end);
   }
-  absl::Status status = look_up_offsets(cluster, ids, kEarliest, inputs.first);
-  if (status.ok()) status = look_up_offsets(cluster, ids, kLatest, inputs.last);
-  if (status.ok() && inputs.time.has_value()) {
-    status = look_up_offsets(cluster, ids, *inputs.time, inputs.at_time);
-  }
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(look_up_offsets(cluster, ids, kEarliest, inputs.first));
+  RETURN_IF_ERROR(look_up_offsets(cluster, ids, kLatest, inputs.last));
   if (inputs.time.has_value()) {
+    RETURN_IF_ERROR(look_up_offsets(cluster, ids, *inputs.time, inputs.at_time));
     for (const TopicPartition& id : ids) {
       const int64_t at = inputs.at_time.at(id).offset;
       wishes[id] = at >= 0 ? at : inputs.last.at(id).offset;
@@ -106,23 +97,20 @@ absl::StatusOr<Offsets> wanted_offsets(WireCluster& cluster, const Arguments& ar
     if (arguments.has("to-latest")) wishes[id] = inputs.last.at(id).offset;
     const auto present = group.committed.find(id);
     if (arguments.has("to-offset")) {
-      const auto offset = arguments.number("to-offset");
-      if (!offset.ok()) return offset.status();
-      wishes[id] = *offset;
+      ASSIGN_OR_RETURN(wishes[id], arguments.number("to-offset"));
     }
     if (arguments.has("to-current")) {
       wishes[id] =
           present != group.committed.end() ? present->second.offset : inputs.last.at(id).offset;
     }
     if (arguments.has("shift-by")) {
-      const auto by = arguments.number("shift-by");
-      if (!by.ok()) return by.status();
+      ASSIGN_OR_RETURN(const auto by, arguments.number("shift-by"));
       if (present == group.committed.end()) {
         return absl::FailedPreconditionError(
             absl::StrCat("Cannot shift offset for partition ", id.topic, "-", id.partition,
                          " since there is no current committed offset"));
       }
-      wishes[id] = present->second.offset + *by;
+      wishes[id] = present->second.offset + by;
     }
   }
   return within(wishes, inputs.first, inputs.last, streams);
@@ -172,9 +160,8 @@ absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluste
   for (const std::string& word : arguments.values("topic")) {
     const std::vector<std::string> parts = absl::StrSplit(word, absl::MaxSplits(':', 1));
     if (parts.size() < 2) {
-      const auto all = partitions_of(cluster, parts[0]);
-      if (!all.ok()) return all.status();
-      out.insert(out.end(), all->begin(), all->end());
+      ASSIGN_OR_RETURN(const auto all, partitions_of(cluster, parts[0]));
+      out.insert(out.end(), all.begin(), all.end());
       continue;
     }
     for (const absl::string_view piece : absl::StrSplit(parts[1], ',')) {
@@ -201,16 +188,13 @@ absl::StatusOr<int64_t> reset_time_of(const Arguments& arguments) {
     }
     return absl::ToUnixMillis(time);
   }
-  const auto duration = parse_iso_duration(arguments.value_or("by-duration", ""));
-  if (!duration.ok()) return duration.status();
-  return absl::ToUnixMillis(absl::Now()) - duration->count();
+  ASSIGN_OR_RETURN(const auto duration, parse_iso_duration(arguments.value_or("by-duration", "")));
+  return absl::ToUnixMillis(absl::Now()) - duration.count();
 }
 
 absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  const auto names = meant_groups(cluster, arguments);
-  if (!names.ok()) return names.status();
-  auto inputs = reset_inputs(cluster, arguments);
-  if (!inputs.ok()) return inputs.status();
+  ASSIGN_OR_RETURN(const auto names, meant_groups(cluster, arguments));
+  ASSIGN_OR_RETURN(auto inputs, reset_inputs(cluster, arguments));
   // With --export, stdout holds the CSV and nothing else.
   const Streams remarks{streams.in, arguments.has("export") ? streams.err : streams.out,
                         streams.err};
@@ -225,9 +209,7 @@ absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Str
                   << group.state << ".\n";
       return absl::OkStatus();
     }
-    auto wanted = wanted_offsets(cluster, arguments, group, *inputs, remarks);
-    if (!wanted.ok()) return wanted.status();
-    offsets = *std::move(wanted);
+    ASSIGN_OR_RETURN(offsets, wanted_offsets(cluster, arguments, group, inputs, remarks));
     if (offsets.empty() && arguments.has("from-file")) {
       remarks.out << "\nError: No reset plan for group " << escape_text(group.name) << " found\n";
       lacks_plan = true;
@@ -236,9 +218,9 @@ absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Str
     return commit_offsets(cluster, group, offsets);
   };
   absl::Status status =
-      visit_groups(cluster, *names, /*with_offsets=*/true, [&](const std::vector<Group>& groups) {
+      visit_groups(cluster, names, /*with_offsets=*/true, [&](const std::vector<Group>& groups) {
         for (const Group& group : groups) {
-          if (absl::Status done = reset(group); !done.ok()) return done;
+          RETURN_IF_ERROR(reset(group));
         }
         return absl::OkStatus();
       });
@@ -263,16 +245,15 @@ absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Str
 
 absl::Status delete_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   const std::string name = arguments.value_or("group", "");
-  const auto ids = meant_partitions(cluster, arguments);
-  if (!ids.ok()) return ids.status();
-  const auto codes = cluster.delete_offsets(name, {ids->begin(), ids->end()});
+  ASSIGN_OR_RETURN(const auto ids, meant_partitions(cluster, arguments));
+  const auto codes = cluster.delete_offsets(name, {ids.begin(), ids.end()});
   const auto whole = static_cast<int16_t>(codes.ok() ? 0 : codes.problem().error_code);
   if (!codes.ok() && whole == 0) return status_of(codes.problem());
   Errors errors;
   if (codes.ok()) {
     for (const auto& [id, code] : codes.value()) errors[id] = static_cast<int16_t>(code);
   } else {
-    for (const TopicPartition& id : *ids) errors[id] = whole;
+    for (const TopicPartition& id : ids) errors[id] = whole;
   }
   const bool clean =
       std::all_of(errors.begin(), errors.end(), [](const auto& each) { return each.second == 0; });

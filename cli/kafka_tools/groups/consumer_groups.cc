@@ -52,8 +52,7 @@ std::vector<Flag> group_flags() {
 }
 
 absl::Status list(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  const auto groups = list_groups(cluster);
-  if (!groups.ok()) return groups.status();
+  ASSIGN_OR_RETURN(const auto groups, list_groups(cluster));
   const bool states = arguments.has("state"), types = arguments.has("type");
   const auto wanted = [](const std::optional<std::string>& words, const std::string& value) {
     if (!words.has_value()) return true;
@@ -65,7 +64,8 @@ absl::Status list(WireCluster& cluster, const Arguments& arguments, Streams stre
     return false;
   };
   size_t width = 15;
-  for (const ListedGroup& group : *groups) width = std::max(width, escape_text(group.name).size());
+  for (const client::GroupListing& group : groups)
+    width = std::max(width, escape_text(group.id).size());
   const auto row = [&](const std::string& name, const std::string& type, const std::string& state) {
     streams.out << pad(name, width + 10);
     if (types) streams.out << ' ' << pad(type, 20);
@@ -73,26 +73,25 @@ absl::Status list(WireCluster& cluster, const Arguments& arguments, Streams stre
     streams.out << '\n';
   };
   if (states || types) row("GROUP", "TYPE", "STATE");
-  for (const ListedGroup& group : *groups) {
+  for (const client::GroupListing& group : groups) {
     if (!wanted(arguments.value("state"), group.state)) continue;
     if (!wanted(arguments.value("type"), group.type)) continue;
     if (states || types) {
-      row(group.name, group.type, group.state);
+      row(group.id, group.type, group.state);
     } else {
-      streams.out << escape_text(group.name) << '\n';
+      streams.out << escape_text(group.id) << '\n';
     }
   }
   return absl::OkStatus();
 }
 
 absl::Status remove(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  const auto names = meant_groups(cluster, arguments);
-  if (!names.ok()) return names.status();
+  ASSIGN_OR_RETURN(const auto names, meant_groups(cluster, arguments));
   std::vector<std::string> deleted;
   std::map<std::string, std::string> failed;
-  auto codes = cluster.delete_groups(*names);
+  auto codes = cluster.delete_groups(names);
   if (!codes.ok()) return status_of(codes.problem());
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     if (const auto code = static_cast<int16_t>(codes.value()[name]); code == 0) {
       deleted.push_back(absl::StrCat("'", escape_text(name), "'"));
     } else {
@@ -100,20 +99,7 @@ absl::Status remove(WireCluster& cluster, const Arguments& arguments, Streams st
       failed[name] = exception(code, std::nullopt);
     }
   }
-  if (failed.empty()) {
-    streams.out << "Deletion of requested consumer groups (" << absl::StrJoin(deleted, ", ")
-                << ") was successful.\n";
-    return absl::OkStatus();
-  }
-  streams.out << "\nError: Deletion of some consumer groups failed:\n";
-  for (const auto& [name, why] : failed) {
-    streams.out << "* Group '" << escape_text(name) << "' could not be deleted due to: " << why
-                << '\n';
-  }
-  if (!deleted.empty()) {
-    streams.out << "\nThese consumer groups were deleted successfully: "
-                << absl::StrJoin(deleted, ", ") << '\n';
-  }
+  print_deletions("consumer", deleted, failed, streams.out);
   return absl::OkStatus();
 }
 
@@ -169,12 +155,8 @@ std::string contradiction(const Arguments& arguments) {
   if (!arguments.has("topic") && !arguments.has("all-topics") && !arguments.has("from-file")) {
     return "One of the reset scopes should be defined: --all-topics, --topic, or --from-file";
   }
-  int targets = 0;
-  for (const char* target : {"to-earliest", "to-latest", "to-current", "to-offset", "shift-by",
-                             "to-datetime", "by-duration", "from-file"}) {
-    targets += arguments.has(target) ? 1 : 0;
-  }
-  if (targets != 1) {
+  if (arguments.count({"to-earliest", "to-latest", "to-current", "to-offset", "shift-by",
+                       "to-datetime", "by-duration", "from-file"}) != 1) {
     return "Option [reset-offsets] takes exactly one of: --to-earliest, --to-latest, --to-current, "
            "--to-offset, --shift-by, --to-datetime, --by-duration, --from-file";
   }
@@ -192,55 +174,57 @@ absl::StatusOr<std::vector<std::string>> meant_groups(WireCluster& cluster,
     }
     return out;
   }
-  const auto groups = list_groups(cluster);
-  if (!groups.ok()) return groups.status();
-  for (const ListedGroup& group : *groups) out.push_back(group.name);
+  ASSIGN_OR_RETURN(const auto groups, list_groups(cluster));
+  for (const client::GroupListing& group : groups) out.push_back(group.id);
   return out;
 }
 
+void print_deletions(const char* kind, const std::vector<std::string>& deleted,
+                     const std::map<std::string, std::string>& failed, std::ostream& out) {
+  const std::string names = absl::StrJoin(deleted, ", ");
+  if (failed.empty()) {
+    out << "Deletion of requested " << kind << " groups (" << names << ") was successful.\n";
+    return;
+  }
+  out << "\nError: Deletion of some " << kind << " groups failed:\n";
+  for (const auto& [name, why] : failed) {
+    out << "* Group '" << escape_text(name) << "' could not be deleted due to: " << escape_text(why)
+        << '\n';
+  }
+  if (deleted.empty()) return;
+  out << "\nThese " << kind << " groups were deleted successfully: " << names << '\n';
+}
+
 int consumer_groups(const std::vector<std::string>& words, Streams streams) {
-  const std::vector<Flag> flags = group_flags();
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kConsumerGroupsPurpose, streams)) return *code;
-  if (const auto pattern = arguments->value("validate-regex")) {
+  Invocation call(kConsumerGroupsPurpose, group_flags(), streams);
+  if (const auto code = call.read(words)) return *code;
+  if (const auto pattern = call.value("validate-regex")) {
     const RE2 compiled(*pattern, RE2::Quiet);
     streams.out << "The regular expression `" << *pattern << "` is "
                 << (compiled.ok() ? "valid" : "invalid: " + compiled.error()) << ".\n";
     return compiled.ok() ? 0 : 1;
   }
-  int actions = 0;
-  for (const char* action : {"list", "describe", "delete", "reset-offsets", "delete-offsets"}) {
-    actions += arguments->has(action) ? 1 : 0;
+  if (call.count({"list", "describe", "delete", "reset-offsets", "delete-offsets"}) != 1) {
+    return call.misuse(
+        "Command must include exactly one action: --list, --describe, --delete, "
+        "--reset-offsets, --delete-offsets");
   }
-  if (actions != 1) {
-    return misuse(streams,
-                  "Command must include exactly one action: --list, --describe, --delete, "
-                  "--reset-offsets, --delete-offsets",
-                  kConsumerGroupsPurpose, flags);
-  }
-  if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required argument \"[bootstrap-server]\"",
-                  kConsumerGroupsPurpose, flags);
-  }
-  if (const std::string wrong = contradiction(*arguments); !wrong.empty()) {
-    return misuse(streams, wrong, kConsumerGroupsPurpose, flags);
-  }
-  const auto patience = arguments->number_or("timeout", 5000);
-  if (!patience.ok()) {
-    return misuse(streams, std::string(patience.status().message()), kConsumerGroupsPurpose, flags);
-  }
-  const auto cluster = find_cluster(*arguments, std::chrono::milliseconds(*patience));
+  if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
+  if (const std::string wrong = contradiction(call); !wrong.empty()) return call.misuse(wrong);
+  const auto patience = call.number_or("timeout", 5000);
+  if (!patience.ok()) return call.misuse(std::string(patience.status().message()));
+  const auto cluster = find_cluster(call, std::chrono::milliseconds(*patience));
   absl::Status status = cluster.status();
   if (status.ok()) {
-    if (arguments->has("list")) status = list(**cluster, *arguments, streams);
-    if (arguments->has("describe")) status = describe_groups(**cluster, *arguments, streams);
-    if (arguments->has("delete")) status = remove(**cluster, *arguments, streams);
-    if (arguments->has("reset-offsets")) status = reset_offsets(**cluster, *arguments, streams);
-    if (arguments->has("delete-offsets")) status = delete_offsets(**cluster, *arguments, streams);
+    if (call.has("list")) status = list(**cluster, call, streams);
+    if (call.has("describe")) status = describe_groups(**cluster, call, streams);
+    if (call.has("delete")) status = remove(**cluster, call, streams);
+    if (call.has("reset-offsets")) status = reset_offsets(**cluster, call, streams);
+    if (call.has("delete-offsets")) status = delete_offsets(**cluster, call, streams);
   }
   if (status.ok()) return 0;
   if (!status.message().empty()) {
-    (arguments->has("export") ? streams.err : streams.out)
+    (call.has("export") ? streams.err : streams.out)
         << "\nError: Executing consumer group command failed due to " << status.message() << '\n';
   }
   // Kafka's own tool leaves with 0 here; scripts that look at the exit code want to know.

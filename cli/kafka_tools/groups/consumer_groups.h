@@ -6,6 +6,7 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,10 @@ absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluste
                                                              const Arguments& arguments);
 // --to-datetime or --by-duration, in milliseconds since 1970.
 absl::StatusOr<int64_t> reset_time_of(const Arguments& arguments);
+
+// `kind` is "consumer" or "share". The names in `deleted` are quoted; `failed` has the reasons.
+void print_deletions(const char* kind, const std::vector<std::string>& deleted,
+                     const std::map<std::string, std::string>& failed, std::ostream& out);
 
 absl::Status describe_groups(WireCluster& cluster, const Arguments& arguments, Streams streams);
 absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams);

@@ -12,10 +12,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-absl::Status failed(int code, std::optional<std::string_view> message) {
-  return absl::InternalError(exception(static_cast<int16_t>(code), message));
-}
-
 // No protocol at all: somebody has committed offsets, and nobody has joined.
 bool is_of_consumers(std::string_view protocol_type) {
   return protocol_type.empty() || protocol_type == "consumer";
@@ -30,16 +26,15 @@ std::string shown_type(std::string_view type) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<ListedGroup>> list_groups(WireCluster& cluster) {
+absl::StatusOr<std::vector<client::GroupListing>> list_groups(WireCluster& cluster) {
   const auto listed = cluster.list_groups();
   if (!listed.ok()) return status_of(listed.problem());
-  std::vector<ListedGroup> out;
+  std::vector<client::GroupListing> out;
   for (const client::GroupListing& group : listed.value()) {
     if (!is_of_consumers(group.protocol_type)) continue;
-    out.push_back({group.id, group.state, shown_type(group.type), group.protocol_type});
+    out.emplace_back(group).type = shown_type(group.type);
   }
-  std::sort(out.begin(), out.end(),
-            [](const ListedGroup& a, const ListedGroup& b) { return a.name < b.name; });
+  std::ranges::sort(out, {}, &client::GroupListing::id);
   return out;
 }
 
@@ -57,10 +52,10 @@ absl::StatusOr<Group> group_of(const client::GroupView& in, const std::string& n
   out.coordinator = in.coordinator;
   if (error == kafka::ErrorCode::kGroupIdNotFound) {
     out.state = "Dead";
-    out.missing = exception(static_cast<int16_t>(in.code), escape_text(in.message));
+    out.missing = exception(in.code, escape_text(in.message));
     return out;
   }
-  if (error != kafka::ErrorCode::kNone) return failed(in.code, in.message);
+  if (error != kafka::ErrorCode::kNone) return error_status(in.code, in.message);
   if (!is_of_consumers(in.protocol_type)) {
     return absl::InvalidArgumentError(absl::StrCat("java.lang.IllegalArgumentException: GroupId ",
                                                    escape_text(name), " is not a consumer group (",
@@ -70,18 +65,11 @@ absl::StatusOr<Group> group_of(const client::GroupView& in, const std::string& n
   out.assignor = in.assignor;
   out.epoch = in.group_epoch;
   out.assignment_epoch = in.assignment_epoch;
-  for (const client::GroupMember& member : in.members) {
-    out.members.push_back(
-        {escape_text(member.id), escape_text(member.client_id), member.host, {}, {}});
-    if (member.instance.has_value()) out.members.back().instance = escape_text(*member.instance);
-    for (const TopicPartition& id : member.assigned) {
-      out.members.back().assignment[id.topic].push_back(id.partition);
-    }
-    for (const TopicPartition& id : member.target) {
-      out.members.back().target[id.topic].push_back(id.partition);
-    }
-    out.members.back().epoch = member.epoch;
-    out.members.back().upgraded = member.upgraded;
+  out.members = in.members;
+  for (GroupMember& member : out.members) {
+    member.id = escape_text(member.id);
+    member.client_id = escape_text(member.client_id);
+    if (member.instance.has_value()) member.instance = escape_text(*member.instance);
   }
   return out;
 }
@@ -96,7 +84,7 @@ absl::Status add_committed(WireCluster& cluster, std::vector<Group>& groups) {
   for (Group& group : groups) {
     group.committed = std::move(offsets.value()[group.name]);
     for (const auto& [partition, committed] : group.committed) {
-      if (committed.code != 0) return failed(committed.code, std::nullopt);
+      if (committed.code != 0) return error_status(committed.code, std::nullopt);
     }
   }
   return absl::OkStatus();
@@ -133,7 +121,7 @@ absl::Status commit_offsets(WireCluster& cluster, const Group& group,
   const auto errors = cluster.commit(group.name, offsets);
   if (!errors.ok()) return status_of(errors.problem());
   for (const auto& [partition, error] : errors.value()) {
-    if (error != 0) return failed(error, std::nullopt);
+    if (error != 0) return error_status(error, std::nullopt);
   }
   return absl::OkStatus();
 }

@@ -18,25 +18,12 @@
 
 namespace barnabas::cli::kafka_tools {
 
-struct ListedGroup {
-  std::string name, state, type, protocol_type;
-};
-
-// The ids are escaped for printing.
-struct GroupMember {
-  std::string id, client_id, host;
-  std::optional<std::string> instance;
-  std::map<std::string, std::vector<int32_t>> assignment;  // of consumers
-  // Of a group that uses the consumer protocol.
-  std::map<std::string, std::vector<int32_t>> target = {};
-  std::optional<int32_t> epoch = {};
-  std::optional<bool> upgraded = {};
-};
+using client::GroupMember;
 
 struct Group {
   std::string name, state, assignor;
   client::Node coordinator;
-  std::vector<GroupMember> members;
+  std::vector<GroupMember> members;                     // their ids are escaped for printing
   std::map<TopicPartition, CommittedOffset> committed;  // only if asked for
   std::string missing;  // why there is no such group, in the broker's words
   std::optional<int32_t> epoch, assignment_epoch;  // of the consumer protocol
@@ -45,7 +32,7 @@ struct Group {
 
 // The consumer groups of every broker, without those of other kinds (Kafka Connect's workers, say).
 // A broker that cannot be asked is an error, as groups would be missing.
-absl::StatusOr<std::vector<ListedGroup>> list_groups(WireCluster& cluster);
+absl::StatusOr<std::vector<client::GroupListing>> list_groups(WireCluster& cluster);
 // Describes the groups in batches and calls `visit` with each batch, in the order of `names`. Stops
 // at the first error; a group of another kind is one.
 absl::Status visit_groups(WireCluster& cluster, const std::vector<std::string>& names,

@@ -52,10 +52,7 @@ int run_through_controllers(decltype(Tool::run) tool, std::vector<std::string> w
   const std::optional<std::string> controllers = take_flag(words, "--bootstrap-controller");
   if (!controllers.has_value()) return tool(words, streams);
   const absl::StatusOr<std::string> brokers = brokers_of(*controllers, words);
-  if (!brokers.ok()) {
-    streams.err << brokers.status().message() << '\n';
-    return 1;
-  }
+  if (!brokers.ok()) return exit_code(brokers.status(), streams.err);
   words.insert(words.begin(), "--bootstrap-server=" + *brokers);
   return tool(words, streams);
 }

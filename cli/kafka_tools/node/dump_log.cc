@@ -21,8 +21,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kDumpLogPurpose[] = "Print .log, .index, .timeindex and .txnindex files.";
-
 const char* timestamp_name(const kafka::BatchView& batch) {
   return batch.timestamp_type() == kafka::TimestampType::kCreateTime ? "CreateTime"
                                                                      : "LogAppendTime";
@@ -164,16 +162,14 @@ int dump_log(const std::vector<std::string>& words, Streams streams) {
       {"max-bytes", Takes::kValue, "Read at most this many bytes of each segment"},
       {"help", Takes::kNothing, "Show this help"},
       {"version", Takes::kNothing, "Show the version"}};
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kDumpLogPurpose, streams)) return *code;
+  Invocation call("Print .log, .index, .timeindex and .txnindex files.", flags, streams);
+  if (const auto code = call.read(words)) return *code;
   const std::vector<std::string> files =
-      absl::StrSplit(arguments->value_or("files", ""), ',', absl::SkipEmpty());
-  if (files.empty()) {
-    return misuse(streams, "Missing required argument \"[files]\"", kDumpLogPurpose, flags);
-  }
+      absl::StrSplit(call.value_or("files", ""), ',', absl::SkipEmpty());
+  if (files.empty()) return call.missing("files");
   int code = 0;
   for (const std::string& path : files) {
-    const absl::Status status = dump_file(path, *arguments, streams.out);
+    const absl::Status status = dump_file(path, call, streams.out);
     if (status.ok()) continue;
     streams.err << path << ": " << status.message() << '\n';
     code = 1;

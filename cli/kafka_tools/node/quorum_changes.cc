@@ -1,7 +1,5 @@
 // kafka-metadata-quorum add-controller and remove-controller.
 
-#include <absl/strings/str_cat.h>
-
 #include <algorithm>
 
 #include "cli/kafka_tools/framework/setting.h"
@@ -28,8 +26,7 @@ absl::Status change_voters(const Arguments& arguments, const Request& request) {
   if (arguments.has("dry-run")) return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto brokers, find_cluster(arguments));
   ASSIGN_OR_RETURN(const auto response, brokers->pool().template ask<Response>(request));
-  if (response.body.error_code == 0) return absl::OkStatus();
-  return absl::InternalError(exception(response.body.error_code, response.body.error_message));
+  return error_status(response.body.error_code, response.body.error_message);
 }
 
 absl::Status add_controller(const Arguments& arguments, Streams streams) {
@@ -99,17 +96,12 @@ int quorum_tool(const std::vector<std::string>& words, Streams streams) {
       {"d", Takes::kValue, "", "controller-directory-id"},
       {"dry-run", Takes::kNothing, "Only show the change"},
   });
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kQuorumChangePurpose, streams, 1)) return *code;
-  if (!arguments->has("bootstrap-server")) {
-    return misuse(streams, "Missing required argument \"[bootstrap-server]\"", kQuorumChangePurpose,
-                  flags);
-  }
+  Invocation call(kQuorumChangePurpose, flags, streams);
+  if (const auto code = call.read(words, /*commands=*/1)) return *code;
+  if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
   const absl::Status status =
-      adds ? add_controller(*arguments, streams) : remove_controller(*arguments, streams);
-  if (status.ok()) return 0;
-  streams.err << status.message() << '\n';
-  return 1;
+      adds ? add_controller(call, streams) : remove_controller(call, streams);
+  return exit_code(status, streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -1,6 +1,5 @@
 // kafka-server-start.
 
-#include <absl/strings/str_cat.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
@@ -98,17 +97,15 @@ int server_start(const std::vector<std::string>& words, Streams streams) {
       {"override", Takes::kValues, "Setting as key=value, which replaces the file's; repeatable"},
       {"help", Takes::kNothing, "Show this help"},
       {"version", Takes::kNothing, "Show the version"}};
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kServerStartPurpose, streams, 1)) return *code;
-  if (arguments->rest().empty() || arguments->rest()[0].empty()) {
-    return misuse(streams, "The properties file is missing", kServerStartPurpose, flags);
+  Invocation call(kServerStartPurpose, flags, streams);
+  if (const auto code = call.read(words, /*commands=*/1)) return *code;
+  if (call.rest().empty() || call.rest()[0].empty()) {
+    return call.misuse("The properties file is missing");
   }
-  server::Sources sources{.file = arguments->rest()[0], .environment = environment()};
-  for (const std::string& word : arguments->values("override")) {
+  server::Sources sources{.file = call.rest()[0], .environment = environment()};
+  for (const std::string& word : call.values("override")) {
     const auto setting = split_setting(word);
-    if (!setting.ok()) {
-      return misuse(streams, "--override takes key=value", kServerStartPurpose, flags);
-    }
+    if (!setting.ok()) return call.misuse("--override takes key=value");
     sources.overrides.push_back(*setting);
   }
   const auto failed = [&](const Problem& problem) {
@@ -117,7 +114,7 @@ int server_start(const std::vector<std::string>& words, Streams streams) {
   };
   server::ServerPlan plan = server::plan_server(server::read_node_settings(sources));
   if (const auto problem = server::check_plan(plan)) return failed(*problem);
-  if (arguments->has("daemon")) return run_as_daemon(std::move(plan), streams);
+  if (call.has("daemon")) return run_as_daemon(std::move(plan), streams);
   const Fd mark = mark_as_server(plan.layout.id, plan.layout.roles());
   server::run_server(std::move(plan), {.failed = failed});
   return 0;

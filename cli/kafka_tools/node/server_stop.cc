@@ -43,12 +43,12 @@ int server_stop(const std::vector<std::string>& words, Streams streams) {
       {"process-role", Takes::kValue, "Only servers with this role: broker or controller"},
       {"help", Takes::kNothing, "Show this help"},
       {"version", Takes::kNothing, "Show the version"}};
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kServerStopPurpose, streams)) return *code;
+  Invocation call(kServerStopPurpose, flags, streams);
+  if (const auto code = call.read(words)) return *code;
   std::vector<MarkedServer> servers = find_marked_servers();
   std::erase_if(servers, [&](const MarkedServer& server) {
-    if (const auto node = arguments->value("node-id")) return *node != server.node;
-    const auto role = arguments->value("process-role");
+    if (const auto node = call.value("node-id")) return *node != server.node;
+    const auto role = call.value("process-role");
     return role.has_value() && *role != server.roles &&
            !absl::StrContains("," + server.roles + ",", "," + *role + ",");
   });

@@ -20,8 +20,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kStoragePurpose[] = "Prepare a node's directories: random-uuid, format or info.";
-
 std::vector<Flag> storage_flags() {
   return {
       {"config", Takes::kValue, "The node's server.properties (-c)"},
@@ -164,24 +162,22 @@ absl::Status run_storage(const std::string& command, const Arguments& arguments,
 }  // namespace
 
 int storage_tool(const std::vector<std::string>& words, Streams streams) {
-  const std::vector<Flag> flags = storage_flags();
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kStoragePurpose, streams, 1)) return *code;
-  const std::string command = arguments->rest().empty() ? "" : arguments->rest()[0];
+  Invocation call("Prepare a node's directories: random-uuid, format or info.", storage_flags(),
+                  streams);
+  if (const auto code = call.read(words, /*commands=*/1)) return *code;
+  const std::string command = call.command();
   if (command == "random-uuid") {
     streams.out << Uuid::make(*system_random()).text() << '\n';
     return 0;
   }
   if (command != "format" && command != "info") {
-    return misuse(streams, "Give random-uuid, format or info", kStoragePurpose, flags);
+    return call.misuse("Give random-uuid, format or info");
   }
-  if (arguments->value_or("config", "").empty()) {
-    return misuse(streams, "argument --config/-c is required", kStoragePurpose, flags);
+  if (call.value_or("config", "").empty()) return call.misuse("argument --config/-c is required");
+  if (command == "format" && !call.has("cluster-id")) {
+    return call.misuse("argument --cluster-id/-t is required");
   }
-  if (command == "format" && !arguments->has("cluster-id")) {
-    return misuse(streams, "argument --cluster-id/-t is required", kStoragePurpose, flags);
-  }
-  const absl::Status status = run_storage(command, *arguments, streams);
+  const absl::Status status = run_storage(command, call, streams);
   if (!status.message().empty()) streams.err << status.message() << '\n';
   return status.ok() ? 0 : 1;
 }

@@ -17,7 +17,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kConsumerPerfPurpose[] = "Measure the throughput of a consumer.";
 constexpr char kDefaultDateFormat[] = "yyyy-MM-dd HH:mm:ss:SSS";
 constexpr int64_t kDefaultIdleMs = 10'000;
 constexpr int64_t kDefaultFetchBytes = 1 << 20;
@@ -170,19 +169,17 @@ absl::Status run_consumer_perf(const Arguments& arguments, Streams streams) {
 }  // namespace
 
 int consumer_perf_test(const std::vector<std::string>& words, Streams streams) {
-  const std::vector<Flag> flags = consumer_perf_flags();
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kConsumerPerfPurpose, streams)) return *code;
-  const char* mistake = nullptr;
-  if (!arguments->has("bootstrap-server")) {
-    mistake = "Missing required option(s) [bootstrap-server]";
-  } else if (arguments->has("topic") == arguments->has("include")) {
-    mistake = "Exactly one of the following arguments is required: [topic], [include]";
-  } else if (arguments->has("messages") == arguments->has("num-records")) {
-    mistake = "Exactly one of the following arguments is required: [messages], [num-records]";
+  Invocation call("Measure the throughput of a consumer.", consumer_perf_flags(), streams);
+  if (const auto code = call.read(words)) return *code;
+  if (!call.has("bootstrap-server")) {
+    return call.misuse("Missing required option(s) [bootstrap-server]");
   }
-  if (mistake != nullptr) return misuse(streams, mistake, kConsumerPerfPurpose, flags);
-  return perf_exit_code(run_consumer_perf(*arguments, streams), streams.err);
+  const std::string one_of = "Exactly one of the following arguments is required: ";
+  if (call.count({"topic", "include"}) != 1) return call.misuse(one_of + "[topic], [include]");
+  if (call.count({"messages", "num-records"}) != 1) {
+    return call.misuse(one_of + "[messages], [num-records]");
+  }
+  return perf_exit_code(run_consumer_perf(call, streams), streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

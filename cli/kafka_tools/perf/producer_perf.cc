@@ -20,7 +20,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kProducerPerfPurpose[] = "Measure the throughput and latency of a producer.";
 constexpr int64_t kDefaultTransactionMs = 3000;
 
 std::vector<Flag> producer_perf_flags() {
@@ -209,22 +208,18 @@ absl::Status run_producer_perf(const Arguments& arguments, Streams streams) {
 }  // namespace
 
 int producer_perf_test(const std::vector<std::string>& words, Streams streams) {
-  const std::vector<Flag> flags = producer_perf_flags();
-  const auto arguments = Arguments::parse(flags, repeat_property_flags(words));
-  if (const auto code = settle(arguments, flags, kProducerPerfPurpose, streams)) return *code;
+  Invocation call("Measure the throughput and latency of a producer.", producer_perf_flags(),
+                  streams);
+  if (const auto code = call.read(repeat_property_flags(words))) return *code;
   for (const char* needed : {"topic", "num-records", "throughput"}) {
-    if (arguments->has(needed)) continue;
-    return misuse(streams, absl::StrCat("argument --", needed, " is required"),
-                  kProducerPerfPurpose, flags);
+    if (call.has(needed)) continue;
+    return call.misuse(absl::StrCat("argument --", needed, " is required"));
   }
-  const auto sources = {"record-size", "payload-file", "payload-monotonic"};
-  if (std::ranges::count_if(sources, [&](const char* flag) { return arguments->has(flag); }) != 1) {
-    return misuse(
-        streams,
-        "Exactly one of --record-size, --payload-file and --payload-monotonic is required.",
-        kProducerPerfPurpose, flags);
+  if (call.count({"record-size", "payload-file", "payload-monotonic"}) != 1) {
+    return call.misuse(
+        "Exactly one of --record-size, --payload-file and --payload-monotonic is required.");
   }
-  return perf_exit_code(run_producer_perf(*arguments, streams), streams.err);
+  return perf_exit_code(run_producer_perf(call, streams), streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

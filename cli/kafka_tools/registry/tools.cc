@@ -1,7 +1,5 @@
 #include "cli/kafka_tools/framework/tools.h"
 
-#include <absl/strings/match.h>
-
 #include "cli/kafka_tools/node/node_tools.h"
 #include "cli/kafka_tools/perf/perf_tools.h"
 #include "cli/kafka_tools/registry/run_class.h"

@@ -15,7 +15,6 @@ namespace {
 
 using client::Acknowledgement;
 
-constexpr char kShareConsumerPurpose[] = "Consume records as a share group and print them.";
 constexpr char kConsoleShareGroup[] = "console-share-consumer";
 
 std::vector<Flag> share_consumer_flags() {
@@ -106,22 +105,15 @@ absl::Status run_share_consumer(const Arguments& arguments, Streams streams) {
 }  // namespace
 
 int console_share_consumer(const std::vector<std::string>& words, Streams streams) {
-  const std::vector<Flag> flags = share_consumer_flags();
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kShareConsumerPurpose, streams)) return *code;
-  const char* wrong = nullptr;
-  if (!arguments->has("topic")) {
-    wrong = "--topic is a required argument";
-  } else if (!arguments->has("bootstrap-server")) {
-    wrong = "Missing required argument \"[bootstrap-server]\"";
-  } else if (arguments->has("reject") && arguments->has("release")) {
-    wrong = "At most one of --reject and --release may be specified.";
+  Invocation call("Consume records as a share group and print them.", share_consumer_flags(),
+                  streams);
+  if (const auto code = call.read(words)) return *code;
+  if (!call.has("topic")) return call.misuse("--topic is a required argument");
+  if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
+  if (call.has("reject") && call.has("release")) {
+    return call.misuse("At most one of --reject and --release may be specified.");
   }
-  if (wrong != nullptr) return misuse(streams, wrong, kShareConsumerPurpose, flags);
-  const absl::Status status = run_share_consumer(*arguments, streams);
-  if (status.ok()) return 0;
-  streams.err << status.message() << '\n';
-  return 1;
+  return exit_code(run_share_consumer(call, streams), streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

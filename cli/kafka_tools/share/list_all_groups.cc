@@ -12,8 +12,6 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr char kAllGroupsPurpose[] = "List groups of all types.";
-
 std::vector<Flag> all_groups_flags() {
   return with_common({
       {"list", Takes::kNothing, "List the groups"},
@@ -48,9 +46,8 @@ bool is_listed(const Arguments& arguments, const std::string& type, const std::s
 }
 
 absl::Status print_all_groups(const Arguments& arguments, Streams streams) {
-  const auto cluster = find_cluster(arguments);
-  if (!cluster.ok()) return cluster.status();
-  const auto groups = (*cluster)->list_groups();
+  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
+  const auto groups = cluster->list_groups();
   if (!groups.ok()) return status_of(groups.problem());
   std::vector<std::array<std::string, 3>> rows;
   size_t width = 20;
@@ -74,16 +71,11 @@ absl::Status print_all_groups(const Arguments& arguments, Streams streams) {
 }  // namespace
 
 int list_all_groups(const std::vector<std::string>& words, Streams streams) {
-  const std::vector<Flag> flags = all_groups_flags();
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kAllGroupsPurpose, streams)) return *code;
-  if (const std::string wrong = all_groups_misuse(*arguments); !wrong.empty()) {
-    return misuse(streams, wrong, kAllGroupsPurpose, flags);
-  }
-  const absl::Status status = print_all_groups(*arguments, streams);
-  if (status.ok()) return 0;
-  streams.out << "Error while executing groups command : " << status.message() << '\n';
-  return 1;
+  Invocation call("List groups of all types.", all_groups_flags(), streams);
+  if (const auto code = call.read(words)) return *code;
+  if (const std::string wrong = all_groups_misuse(call); !wrong.empty()) return call.misuse(wrong);
+  return exit_code(print_all_groups(call, streams), streams.out,
+                   "Error while executing groups command : ");
 }
 
 }  // namespace barnabas::cli::kafka_tools

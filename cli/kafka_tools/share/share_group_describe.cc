@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cli/kafka_tools/share/share_group_actions.h"
+#include "client/operations/groups.h"
 #include "common/escape.h"
 #include "common/status.h"
 
@@ -66,14 +67,7 @@ void print_share_members(const ShareGroupView& group, bool verbose, Streams stre
   if (group.members.empty()) return;
   std::vector<std::vector<std::string>> rows;
   for (const client::ShareMemberView& member : group.members) {
-    std::string assignment;
-    const std::string* topic = nullptr;
-    for (const TopicPartition& each : member.assigned) {
-      const bool same = topic != nullptr && *topic == each.topic;
-      absl::StrAppend(&assignment, same ? "," : absl::StrCat(topic ? ";" : "", each.topic, ":"),
-                      each.partition);
-      topic = &each.topic;
-    }
+    const std::string assignment = partitions_text(member.assigned, ";", "");
     rows.push_back({group.id, member.id, member.host, member.client_id,
                     absl::StrCat(member.assigned.size()), absl::StrCat(member.epoch), assignment});
   }
@@ -95,7 +89,7 @@ void print_share_offsets(const std::string& group, const client::ShareOffsets& o
   for (const auto& [id, partition] : offsets) {
     if (partition.code != 0) {
       streams.err << "\nError: " << id.topic << '-' << id.partition << ": "
-                  << exception(static_cast<int16_t>(partition.code), partition.message) << '\n';
+                  << exception(partition.code, partition.message) << '\n';
       continue;
     }
     rows.push_back({group, id.topic, absl::StrCat(id.partition), number(partition.leader_epoch),
@@ -131,8 +125,7 @@ absl::Status describe_share_groups(WireCluster& cluster, const Arguments& argume
   const auto groups = admin.describe(names);
   if (!groups.ok()) return status_of(groups.problem());
   for (const ShareGroupView& group : groups.value()) {
-    if (group.code == 0) continue;
-    return absl::InternalError(exception(static_cast<int16_t>(group.code), group.message));
+    RETURN_IF_ERROR(error_status(group.code, group.message));
   }
   const bool verbose = arguments.has("verbose");
   if (arguments.has("members") || arguments.has("state")) {

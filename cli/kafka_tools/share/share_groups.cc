@@ -1,7 +1,6 @@
 // kafka-share-groups: lists, describes and deletes share groups, and resets their offsets.
 
 #include <absl/strings/ascii.h>
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
@@ -48,11 +47,6 @@ std::vector<Flag> share_group_flags() {
   });
 }
 
-int count_flags(const Arguments& arguments, std::initializer_list<const char*> names) {
-  return static_cast<int>(
-      std::ranges::count_if(names, [&](const char* name) { return arguments.has(name); }));
-}
-
 std::set<std::string> wanted_states(const Arguments& arguments) {
   std::set<std::string> states;
   const std::string text = arguments.value_or("state", "");
@@ -63,13 +57,12 @@ std::set<std::string> wanted_states(const Arguments& arguments) {
 }
 
 std::string share_groups_misuse(const Arguments& arguments) {
-  if (count_flags(arguments, {"list", "describe", "delete", "reset-offsets", "delete-offsets"}) !=
-      1) {
+  if (arguments.count({"list", "describe", "delete", "reset-offsets", "delete-offsets"}) != 1) {
     return "Command must include exactly one action: --list, --describe, --delete, "
            "--reset-offsets, --delete-offsets.";
   }
   if (!arguments.has("bootstrap-server")) return "Missing required argument \"[bootstrap-server]\"";
-  const int groups = count_flags(arguments, {"group", "all-groups"});
+  const int64_t groups = arguments.count({"group", "all-groups"});
   if (arguments.has("list")) {
     for (const std::string& state : wanted_states(arguments)) {
       if (state == "stable" || state == "dead" || state == "empty") continue;
@@ -82,7 +75,7 @@ std::string share_groups_misuse(const Arguments& arguments) {
     if (groups != 1) return "This action takes one of these options: [all-groups], [group]";
     if (arguments.has("topic")) return "This action does not take the option: [topic]";
     if (!arguments.value_or("state", "").empty()) return "Option [state] takes no value here";
-    return count_flags(arguments, {"members", "offsets", "state"}) > 1
+    return arguments.count({"members", "offsets", "state"}) > 1
                ? "Option [describe] takes at most one of these options: [members], [offsets], "
                  "[state]"
                : "";
@@ -95,13 +88,13 @@ std::string share_groups_misuse(const Arguments& arguments) {
                ? ""
                : "Option [delete-offsets] takes the following options: [group], [topic]";
   }
-  if (count_flags(arguments, {"dry-run", "execute"}) != 1) {
+  if (arguments.count({"dry-run", "execute"}) != 1) {
     return "Option [reset-offsets] takes the option: [execute] or [dry-run]";
   }
-  if (count_flags(arguments, {"topic", "all-topics"}) != 1) {
+  if (arguments.count({"topic", "all-topics"}) != 1) {
     return "Option [reset-offsets] takes one of these options: [all-topics], [topic]";
   }
-  return count_flags(arguments, {"to-earliest", "to-latest", "to-datetime"}) == 1
+  return arguments.count({"to-earliest", "to-latest", "to-datetime"}) == 1
              ? ""
              : "Option [reset-offsets] takes exactly one of: --to-earliest, --to-latest, "
                "--to-datetime";
@@ -151,24 +144,11 @@ absl::Status delete_share_groups(WireCluster& cluster, const Arguments& argument
     if (code == 0) {
       deleted.push_back(absl::StrCat("'", escape_text(name), "'"));
     } else {
-      failed[name] = exception(static_cast<int16_t>(code), std::nullopt);
+      failed[name] = exception(code, std::nullopt);
     }
   }
-  if (failed.empty()) {
-    streams.out << "Deletion of requested share groups (" << absl::StrJoin(deleted, ", ")
-                << ") was successful.\n";
-    return absl::OkStatus();
-  }
-  streams.out << "\nError: Deletion of some share groups failed:\n";
-  for (const auto& [name, why] : failed) {
-    streams.out << "* Group '" << escape_text(name)
-                << "' could not be deleted due to: " << escape_text(why) << '\n';
-  }
-  if (!deleted.empty()) {
-    streams.out << "\nThese share groups were deleted successfully: "
-                << absl::StrJoin(deleted, ", ") << '\n';
-  }
-  return said_already();
+  print_deletions("share", deleted, failed, streams.out);
+  return failed.empty() ? absl::OkStatus() : said_already();
 }
 
 absl::Status delete_share_offsets(WireCluster& cluster, const Arguments& arguments,
@@ -183,10 +163,9 @@ absl::Status delete_share_offsets(WireCluster& cluster, const Arguments& argumen
   bool failed = false;
   for (const auto& [topic, error] : errors.value()) {
     failed |= error.code != 0;
-    print_cells(streams.out, {width},
-                {topic, error.code == 0 ? "Successful"
-                                        : "Error: " + sentence(static_cast<int16_t>(error.code),
-                                                               error.message)});
+    print_cells(
+        streams.out, {width},
+        {topic, error.code == 0 ? "Successful" : "Error: " + sentence(error.code, error.message)});
   }
   streams.out << '\n';
   return failed ? said_already() : absl::OkStatus();
@@ -228,8 +207,7 @@ absl::Status reset_share_offsets(WireCluster& cluster, const Arguments& argument
     const auto errors = admin.reset(group, plan);
     if (!errors.ok()) return status_of(errors.problem());
     for (const auto& [id, error] : errors.value()) {
-      if (error.code == 0) continue;
-      return absl::InternalError(exception(static_cast<int16_t>(error.code), error.message));
+      RETURN_IF_ERROR(error_status(error.code, error.message));
     }
   }
   std::vector<size_t> widths = {std::max<size_t>(15, escape_text(group).size()), 15, 10};
@@ -258,21 +236,19 @@ absl::StatusOr<std::vector<std::string>> meant_share_groups(client::ShareAdmin& 
 }
 
 int share_groups(const std::vector<std::string>& words, Streams streams) {
-  const std::vector<Flag> flags = share_group_flags();
-  const auto arguments = Arguments::parse(flags, words);
-  if (const auto code = settle(arguments, flags, kShareGroupsPurpose, streams)) return *code;
-  const auto timeout = arguments->number_or("timeout", 30'000);
+  Invocation call(kShareGroupsPurpose, share_group_flags(), streams);
+  if (const auto code = call.read(words)) return *code;
+  const auto timeout = call.number_or("timeout", 30'000);
   const std::string wrong =
-      timeout.ok() ? share_groups_misuse(*arguments) : std::string(timeout.status().message());
-  if (!wrong.empty()) return misuse(streams, wrong, kShareGroupsPurpose, flags);
-  const auto action = arguments->has("list")            ? list_share_groups
-                      : arguments->has("describe")      ? describe_share_groups
-                      : arguments->has("delete")        ? delete_share_groups
-                      : arguments->has("reset-offsets") ? reset_share_offsets
-                                                        : delete_share_offsets;
-  const auto cluster = find_cluster(*arguments, std::chrono::milliseconds(*timeout));
-  const absl::Status status =
-      cluster.ok() ? action(**cluster, *arguments, streams) : cluster.status();
+      timeout.ok() ? share_groups_misuse(call) : std::string(timeout.status().message());
+  if (!wrong.empty()) return call.misuse(wrong);
+  const auto action = call.has("list")            ? list_share_groups
+                      : call.has("describe")      ? describe_share_groups
+                      : call.has("delete")        ? delete_share_groups
+                      : call.has("reset-offsets") ? reset_share_offsets
+                                                  : delete_share_offsets;
+  const auto cluster = find_cluster(call, std::chrono::milliseconds(*timeout));
+  const absl::Status status = cluster.ok() ? action(**cluster, call, streams) : cluster.status();
   if (status.ok()) return 0;
   if (!status.message().empty()) {
     streams.out << "\nError: Executing share group command failed due to " << status.message()
