@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include <cstdlib>
 #include <iostream>
 
 #include "cli/commands/table.h"
@@ -17,12 +16,6 @@
 
 namespace barnabas::cli {
 namespace {
-
-std::optional<std::string> environment(const std::string& name) {
-  const char* value = std::getenv(name.c_str());
-  if (value == nullptr || *value == '\0') return std::nullopt;
-  return value;
-}
 
 int run_kafka_tool(const kafka_tools::Tool& tool, const std::vector<std::string>& words) {
   EscapingStream out(std::cout);
@@ -62,7 +55,7 @@ int start(int argc, char** argv) {
   signal(SIGPIPE, SIG_IGN);
   if (const auto code = kafka_tool(argc, argv)) return *code;
   const int64_t now_ms = wall_ms();
-  Parsed parsed = parse(kCommands, {argv + 1, argv + argc}, environment, now_ms);
+  Parsed parsed = parse(kCommands, {argv + 1, argv + argc}, environment_variable, now_ms);
   if (parsed.line.has_value()) return run_verb(*parsed.line, now_ms);
   if (!parsed.problem.has_value()) {
     std::cout << parsed.help;

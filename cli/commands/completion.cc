@@ -57,24 +57,20 @@ std::vector<std::string> names_of(absl::Span<const metadata::ConfigKey> keys) {
 }
 
 std::vector<std::string> topics(AdminClient& client) {
-  proto::AdminRequest request;
-  request.mutable_describe_topics()->set_partitions(false);
   std::vector<std::string> out;
-  const auto answer = client.call(std::move(request), "complete");
+  const auto answer = client.describe_topics({}, /*partitions=*/false, "complete");
   if (!answer.ok()) return out;
-  for (const proto::TopicView& topic : answer.value().describe_topics().topics()) {
+  for (const proto::TopicView& topic : answer.value().topics()) {
     if (!topic.internal()) out.push_back(topic.name());
   }
   return out;
 }
 
 std::vector<std::string> nodes(AdminClient& client) {
-  proto::AdminRequest request;
-  request.mutable_describe_cluster();
   std::vector<std::string> out;
-  const auto answer = client.call(std::move(request), "complete");
+  const auto answer = client.describe_cluster("complete");
   if (!answer.ok()) return out;
-  for (const proto::BrokerView& broker : answer.value().describe_cluster().brokers()) {
+  for (const proto::BrokerView& broker : answer.value().brokers()) {
     out.push_back(std::to_string(broker.id()));
   }
   return out;
@@ -163,11 +159,6 @@ std::optional<std::string> candidate(const CompletionRequest& request, const std
 
 }  // namespace
 
-int completion(const Output& output, const std::string& shell) {
-  output.out << (shell == "zsh" ? kZsh : shell == "fish" ? kFish : kBash);
-  return 0;
-}
-
 int complete(AdminClient& client, ClusterPort& brokers, const Output& output,
              const CompletionRequest& request) {
   const Completion& wanted = request.wanted;
@@ -187,7 +178,10 @@ int complete(AdminClient& client, ClusterPort& brokers, const Output& output,
 void define_completion(Command& command) {
   auto& shell = command.store<std::string>();
   command.option("shell", shell, "Target shell").required().one_of({"bash", "zsh", "fish"});
-  command.run = [&](const Context& context) { return completion(context.output, shell); };
+  command.run = [&](const Context& context) {
+    context.output.out << (shell == "zsh" ? kZsh : shell == "fish" ? kFish : kBash);
+    return 0;
+  };
 }
 
 void define_complete(Command& command) {

@@ -24,8 +24,6 @@ struct CompletionRequest {
   Completion wanted;
 };
 
-// Prints the script for bash, zsh or fish.
-int completion(const Output& output, const std::string& shell);
 // Prints what may stand in the place of the unfinished word, a line each. Always exits with 0.
 int complete(AdminClient& client, ClusterPort& brokers, const Output& output,
              const CompletionRequest& request);

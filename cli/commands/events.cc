@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "cli/commands/table.h"
-#include "cli/output/duration.h"
 #include "cli/output/record_layout.h"
 #include "client/text/message_json.h"
 

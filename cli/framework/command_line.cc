@@ -4,6 +4,7 @@
 #include <absl/strings/str_replace.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "cli/framework/grammar.h"
 #include "client/text/words.h"
@@ -35,6 +36,12 @@ Problem unknown_word(const CLI::App* app, const std::string& word) {
 }
 
 }  // namespace
+
+std::optional<std::string> environment_variable(const std::string& name) {
+  const char* value = std::getenv(name.c_str());
+  if (value == nullptr || *value == '\0') return std::nullopt;
+  return value;
+}
 
 Parsed parse(CommandTable table, const std::vector<std::string>& words,
              const Environment& environment, int64_t now_ms) {

@@ -29,6 +29,8 @@ struct Parsed {
 };
 
 using Environment = std::function<std::optional<std::string>(const std::string& name)>;
+// This process's Environment. An empty variable counts as unset.
+std::optional<std::string> environment_variable(const std::string& name);
 
 // `words` without the program's name. BARNABAS_CONTROLLERS and BARNABAS_BROKERS stand in for
 // --controllers and --bootstrap. `now_ms` (since 1970) is what "@-5m" counts from.

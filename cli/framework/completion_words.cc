@@ -131,10 +131,7 @@ Completion completion_of(CommandTable table, const std::vector<std::string>& wor
   }
   std::sort(out.words.begin(), out.words.end());
   out.words.erase(std::unique(out.words.begin(), out.words.end()), out.words.end());
-  out.words.erase(
-      std::remove_if(out.words.begin(), out.words.end(),
-                     [&](const std::string& word) { return !word.starts_with(out.begun); }),
-      out.words.end());
+  std::erase_if(out.words, [&](const std::string& word) { return !word.starts_with(out.begun); });
   return out;
 }
 

@@ -5,7 +5,6 @@
 #include <absl/strings/str_split.h>
 
 #include "cli/framework/profiles.h"
-#include "cli/output/duration.h"
 #include "client/connection/addresses.h"
 #include "client/connection/security_settings.h"
 

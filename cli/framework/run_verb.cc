@@ -1,6 +1,7 @@
 #include "cli/framework/run_verb.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/time/clock.h>
 
 #include <algorithm>
 
@@ -79,11 +80,7 @@ std::string nearest_topic(AdminClient& client, const std::string& name) {
   return client::nearest(name, names);
 }
 
-int64_t wall_ms() {
-  return std::chrono::duration_cast<Milliseconds>(
-             std::chrono::system_clock::now().time_since_epoch())
-      .count();
-}
+int64_t wall_ms() { return absl::ToUnixMillis(absl::Now()); }
 
 int run_verb(const CommandLine& line, int64_t now_ms) {
   const Output output = terminal_output(line.common.format, line.common.quiet, line.common.headers);

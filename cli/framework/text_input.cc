@@ -11,6 +11,7 @@
 #include <string_view>
 #include <system_error>
 
+#include "common/status.h"
 #include "common/utf8.h"
 
 namespace barnabas::cli {
@@ -141,7 +142,7 @@ absl::StatusOr<std::string> decode_text(std::string bytes) {
   return text;
 }
 
-absl::StatusOr<std::string> read_text_file(const std::string& path) {
+absl::StatusOr<std::string> read_file_bytes(const std::string& path) {
   std::ifstream in(path, std::ios::binary);
   std::string bytes;
   std::array<char, 16384> block{};
@@ -157,6 +158,11 @@ absl::StatusOr<std::string> read_text_file(const std::string& path) {
     return absl::NotFoundError(
         absl::StrCat("cannot read ", path, ": ", std::generic_category().message(errno)));
   }
+  return bytes;
+}
+
+absl::StatusOr<std::string> read_text_file(const std::string& path) {
+  ASSIGN_OR_RETURN(std::string bytes, read_file_bytes(path));
   if (bytes.starts_with("PK\x03\x04")) {
     return absl::InvalidArgumentError(
         absl::StrCat(path, " is a workbook or a ZIP archive; save it as text"));

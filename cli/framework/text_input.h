@@ -55,7 +55,9 @@ class LineReader {
 
 // The text as UTF-8 in which each line ends with LF. Also detects UTF-16 without a byte-order mark.
 absl::StatusOr<std::string> decode_text(std::string bytes);
-// The same for a file. An error names the file.
+// At most kMaxTextFileBytes, unchanged. An error names the file.
+absl::StatusOr<std::string> read_file_bytes(const std::string& path);
+// decode_text() for a file. An error names the file.
 absl::StatusOr<std::string> read_text_file(const std::string& path);
 
 }  // namespace barnabas::cli

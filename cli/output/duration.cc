@@ -1,24 +1,14 @@
 #include "cli/output/duration.h"
 
 #include <absl/strings/str_cat.h>
-
-#include <cstdio>
+#include <absl/strings/str_format.h>
 
 namespace barnabas::cli {
-namespace {
-
-std::string one_decimal(double value, const char* unit) {
-  char out[40];
-  std::snprintf(out, sizeof out, "%.1f %s", value, unit);
-  return out;
-}
-
-}  // namespace
 
 std::string text_of(std::chrono::milliseconds duration) {
   const auto ms = duration.count();
   if (ms < 1000) return absl::StrCat(ms, " ms");
-  if (ms < 120'000) return one_decimal(static_cast<double>(ms) / 1000, "s");
+  if (ms < 120'000) return absl::StrFormat("%.1f s", static_cast<double>(ms) / 1000);
   if (ms < 7'200'000) return absl::StrCat(ms / 60'000, " min");
   return absl::StrCat(ms / 3'600'000, " h");
 }
@@ -29,7 +19,7 @@ std::string size_text(uint64_t bytes) {
   double value = static_cast<double>(bytes) / 1024;
   size_t unit = 0;
   while (value >= 1024 && unit < 4) value /= 1024, ++unit;
-  return one_decimal(value, kUnits[unit]);
+  return absl::StrFormat("%.1f %s", value, kUnits[unit]);
 }
 
 std::string number_text(int64_t number) { return number == -1 ? "-" : std::to_string(number); }

@@ -7,6 +7,7 @@
 #include <iostream>
 
 #include "cli/output/data_text.h"
+#include "cli/output/duration.h"
 #include "client/text/json.h"
 #include "common/escape.h"
 
@@ -41,6 +42,19 @@ void Output::print_data(const std::string& json, const char* list) const {
 
 void Output::print(const Table& table) const {
   out << table.render(wide() ? 0 : width, colour, headers);
+}
+
+int Output::succeed(const Json& json, const std::string& line) const {
+  if (data()) {
+    print_data(json);
+  } else if (!quiet) {
+    out << line << '\n';
+  }
+  return 0;
+}
+
+std::string Output::size(int64_t bytes) const {
+  return wide() ? std::to_string(bytes) : size_text(static_cast<uint64_t>(bytes));
 }
 
 void Output::note(const std::string& text) const {

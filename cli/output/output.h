@@ -41,6 +41,10 @@ struct Output {
   void print_data(const Json& data, const char* list = "") const;
   void print_data(const std::string& json, const char* list = "") const;  // JSON text
   void print(const Table& table) const;
+  // The outcome of a command: `json`, or else `line` unless --quiet is given. Returns exit code 0.
+  int succeed(const Json& json, const std::string& line) const;
+  // Exact if wide, else rounded.
+  std::string size(int64_t bytes) const;
   // Prints it where and how it belongs; returns its exit code.
   int fail(const Problem& problem) const;
   // A word of progress or advice; nothing under --quiet.

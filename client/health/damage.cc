@@ -6,7 +6,6 @@
 #include <map>
 #include <utility>
 
-#include "client/admin_grpc.h"
 #include "metadata/discarded_offsets.h"
 
 namespace barnabas::client {
@@ -44,21 +43,6 @@ std::vector<Advice> advise_damage(const proto::DescribeClusterAnswer& cluster) {
                      : absl::StrCat("check the disk of broker ", broker);
   }
   return out;
-}
-
-std::optional<proto::DescribeClusterAnswer> ask_controllers(ConnectionSettings settings,
-                                                            std::vector<std::string> endpoints,
-                                                            const std::string& cluster_id,
-                                                            std::chrono::milliseconds timeout) {
-  settings.controllers = std::move(endpoints);
-  proto::AdminRequest request;
-  request.mutable_describe_cluster();
-  const auto response =
-      connect_controllers(settings, timeout).call(std::move(request), "ask for damage");
-  if (!response.ok() || response.value().describe_cluster().cluster_id() != cluster_id) {
-    return std::nullopt;
-  }
-  return response.value().describe_cluster();
 }
 
 }  // namespace barnabas::client

@@ -9,7 +9,6 @@
 #include "cli/commands/records/streams.h"
 #include "cli/commands/table.h"
 #include "cli/framework/interrupts.h"
-#include "cli/output/duration.h"
 
 namespace barnabas::cli {
 namespace {

@@ -4,12 +4,11 @@
 #include <glog/logging.h>
 #include <re2/re2.h>
 
-#include <cerrno>
-#include <cstring>
-#include <fstream>
 #include <memory>
 
+#include "cli/framework/text_input.h"
 #include "common/random.h"
+#include "common/status.h"
 
 namespace barnabas::cli::bench {
 namespace {
@@ -76,20 +75,7 @@ absl::StatusOr<std::vector<std::string>> split_payloads(std::string_view text,
 
 absl::StatusOr<std::vector<std::string>> read_payloads(const std::string& path,
                                                        const std::string& delimiter) {
-  std::ifstream file(path, std::ios::binary);
-  std::string text;
-  std::vector<char> block(1 << 16);
-  while (file.good() && text.size() <= kMaxPayloadFileBytes) {
-    file.read(block.data(), static_cast<std::streamsize>(block.size()));
-    text.append(block.data(), static_cast<size_t>(file.gcount()));
-  }
-  if (text.size() > kMaxPayloadFileBytes) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(path, " is larger than ", kMaxPayloadFileBytes >> 20, " MiB"));
-  }
-  if (!file.eof()) {
-    return absl::NotFoundError(absl::StrCat("cannot read ", path, ": ", std::strerror(errno)));
-  }
+  ASSIGN_OR_RETURN(const std::string text, read_file_bytes(path));
   return split_payloads(text, delimiter);
 }
 

@@ -14,7 +14,6 @@
 namespace barnabas::cli::bench {
 
 inline constexpr int32_t kMaxPayloadBytes = 32'000'000;
-inline constexpr size_t kMaxPayloadFileBytes = size_t{256} << 20;
 
 // Returns the next value, which is valid until the next call.
 using Payloads = std::function<std::string_view(Stamp)>;

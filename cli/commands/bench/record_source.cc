@@ -55,10 +55,10 @@ std::optional<Problem> RecordSource::open() {
 
 std::optional<Problem> RecordSource::subscribe() {
   rd_kafka_poll_set_consumer(handle_.get());
-  rd_kafka_topic_partition_list_t* topics = rd_kafka_topic_partition_list_new(1);
-  rd_kafka_topic_partition_list_add(topics, options_.stream.topic.c_str(), RD_KAFKA_PARTITION_UA);
-  const rd_kafka_resp_err_t error = rd_kafka_subscribe(handle_.get(), topics);
-  rd_kafka_topic_partition_list_destroy(topics);
+  const client::PartitionList list(rd_kafka_topic_partition_list_new(1));
+  rd_kafka_topic_partition_list_add(list.get(), options_.stream.topic.c_str(),
+                                    RD_KAFKA_PARTITION_UA);
+  const rd_kafka_resp_err_t error = rd_kafka_subscribe(handle_.get(), list.get());
   if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return kafka_problem(error, tried_, options_.stream);
   subscribed_ = true;
   unassigned_since_ = system_clock().now();

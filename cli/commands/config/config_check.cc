@@ -2,7 +2,6 @@
 
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 
 #include <algorithm>
@@ -26,16 +25,6 @@ std::string role_of(const Properties& properties, const ConfigCheckOptions& opti
   const Properties::Entry* const roles = properties.find("process.roles");
   if (roles == nullptr || !absl::StrContains(roles->value, "controller")) return "broker";
   return absl::StrContains(roles->value, "broker") ? "server" : "controller";
-}
-
-// What nobody has to mend, but somebody may have overlooked.
-void add_hints(const std::string& text, const ConfigCheckOptions& options,
-               std::vector<ConfigFinding>& findings) {
-  if (!text.empty() && text.back() != '\n' && text.back() != '\r') {
-    findings.push_back(
-        {0, "", absl::StrCat(options.file, ": the last line has no end: is the file complete?"),
-         false});
-  }
 }
 
 const char* severity_of(const ConfigFinding& finding) {
@@ -70,7 +59,11 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
     const int cores = static_cast<int>(std::max(1U, std::thread::hardware_concurrency()));
     static_cast<void>(broker::check_config(properties, cores, findings));
   }
-  add_hints(decode_text(text), options, findings);
+  if (const std::string decoded = decode_text(text);
+      !decoded.empty() && decoded.back() != '\n' && decoded.back() != '\r') {
+    findings.push_back(
+        {0, "", options.file + ": the last line has no end: is the file complete?", false});
+  }
   std::stable_sort(findings.begin(), findings.end(),
                    [](const ConfigFinding& a, const ConfigFinding& b) {
                      return (a.line == 0 ? INT32_MAX : a.line) < (b.line == 0 ? INT32_MAX : b.line);
@@ -99,8 +92,8 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
   }
   if (!output.quiet) {
     output.out << options.file << ": as a " << role << "'s, "
-               << counted(static_cast<int64_t>(properties.entries().size()), "setting", "settings")
-               << ", " << counted(errors, "error", "errors") << ", "
+               << counted(std::ssize(properties.entries()), "setting", "settings") << ", "
+               << counted(errors, "error", "errors") << ", "
                << (warnings == 0 ? "" : counted(warnings, "warning", "warnings") + ", ")
                << counted(remarks - warnings, "remark", "remarks") << '\n';
   }

@@ -12,12 +12,4 @@ void target_options(Command& command, ConfigOptions& options, size_t min, size_t
       [&, min, max](const Input&) { return client::parse_targets(names, min, max, options); });
 }
 
-void keys_option(Command& command, ConfigOptions& options) {
-  command.option("keys", options.keys, "Config names (default: all)");
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    for (std::string& key : options.keys) key = client::full_key(key);
-    return std::nullopt;
-  });
-}
-
 }  // namespace barnabas::cli

@@ -8,7 +8,5 @@ namespace barnabas::cli {
 
 // Declares --topic, --node and --cluster, and requires between `min` and `max` of them.
 void target_options(Command& command, ConfigOptions& options, size_t min, size_t max);
-// Declares the positional list of config names.
-void keys_option(Command& command, ConfigOptions& options);
 
 }  // namespace barnabas::cli

@@ -76,6 +76,20 @@ int own_diff(const Output& output, const ConfigTarget& target, std::vector<Setti
   return 0;
 }
 
+void define_show(Command& command, decltype(config_get)* run) {
+  auto& options = command.store<ConfigOptions>();
+  command.watchable = true;
+  target_options(command, options, 1, 1);
+  command.option("keys", options.keys, "Config names (default: all)");
+  command.validate([&](const Input&) -> std::optional<Problem> {
+    for (std::string& key : options.keys) key = client::full_key(key);
+    return std::nullopt;
+  });
+  command.run = [&options, run](const Context& context) {
+    return run(context.client, context.brokers, context.output, options);
+  };
+}
+
 }  // namespace
 
 int config_get(AdminClient& client, ClusterPort& brokers, const Output& output,
@@ -129,25 +143,8 @@ int config_diff(AdminClient& client, ClusterPort& brokers, const Output& output,
   return 0;
 }
 
-void define_config_get(Command& command) {
-  auto& options = command.store<ConfigOptions>();
-  command.watchable = true;
-  target_options(command, options, 1, 1);
-  keys_option(command, options);
-  command.run = [&](const Context& context) {
-    return config_get(context.client, context.brokers, context.output, options);
-  };
-}
-
-void define_config_describe(Command& command) {
-  auto& options = command.store<ConfigOptions>();
-  command.watchable = true;
-  target_options(command, options, 1, 1);
-  keys_option(command, options);
-  command.run = [&](const Context& context) {
-    return config_describe(context.client, context.brokers, context.output, options);
-  };
-}
+void define_config_get(Command& command) { define_show(command, config_get); }
+void define_config_describe(Command& command) { define_show(command, config_describe); }
 
 void define_config_diff(Command& command) {
   auto& options = command.store<ConfigOptions>();

@@ -72,8 +72,6 @@ constexpr Alias kAliases[] = {
     {"UNKNOWNTOPICORPART", kafka::ErrorCode::kUnknownTopicOrPartition},
 };
 
-std::string string_of(std::string_view view) { return std::string(view); }
-
 // NotEnoughReplicasException, NOT_ENOUGH_REPLICAS and not-enough-replicas are one.
 std::string bare(const std::string& name) {
   std::string out;
@@ -90,7 +88,7 @@ const client::ErrorAdvice* advice_by_name(const std::string& name) {
   const std::string wanted = bare(name);
   if (wanted.empty()) return nullptr;
   for (const client::ErrorAdvice& advice : client::all_error_advice()) {
-    if (bare(string_of(kafka::error_name(advice.code))) == wanted) return &advice;
+    if (bare(std::string(kafka::error_name(advice.code))) == wanted) return &advice;
   }
   for (const Alias& alias : kAliases) {
     if (wanted == alias.name) return client::error_advice(static_cast<int>(alias.code));
@@ -104,7 +102,7 @@ void line(const Output& output, const char* title, const std::string& value) {
 
 int print_error(const Output& output, const client::ErrorAdvice& advice) {
   const std::string next = absl::StrReplaceAll(advice.next, {{"%s", "NAME"}});
-  const std::string name = string_of(kafka::error_name(advice.code));
+  const std::string name = std::string(kafka::error_name(advice.code));
   const bool retriable = kafka::is_retriable(advice.code);
   if (output.data()) {
     output.print_data(Json{{"error", name},
@@ -137,10 +135,10 @@ int print_exit(const Output& output, const ExitMeaning& exit) {
 // How to change it, as one would type it.
 std::string how(const ConfigKey& key, bool of_topic) {
   if (of_topic) {
-    return absl::StrCat("barnabas config set --topic NAME ", string_of(key.name), "=VALUE");
+    return absl::StrCat("barnabas config set --topic NAME ", std::string(key.name), "=VALUE");
   }
   if (metadata::find_group_key(key.name) != nullptr) {
-    return absl::StrCat("barnabas config set --group ID ", string_of(key.name), "=VALUE");
+    return absl::StrCat("barnabas config set --group ID ", std::string(key.name), "=VALUE");
   }
   switch (key.change) {
     case metadata::KeyChange::kFile:
@@ -149,13 +147,13 @@ std::string how(const ConfigKey& key, bool of_topic) {
                  : "in the broker's properties file, then restart it";
     case metadata::KeyChange::kBroker:
       if (metadata::find_static_broker_key(key.name) != nullptr) {
-        return absl::StrCat("barnabas config set --node ID ", string_of(key.name),
+        return absl::StrCat("barnabas config set --node ID ", std::string(key.name),
                             "=VALUE   (or in the broker's properties file, then restart it)");
       }
-      return absl::StrCat("barnabas config set --cluster ", string_of(key.name),
+      return absl::StrCat("barnabas config set --cluster ", std::string(key.name),
                           "=VALUE   (or --node ID)");
     default:
-      return absl::StrCat("barnabas config set --cluster ", string_of(key.name), "=VALUE");
+      return absl::StrCat("barnabas config set --cluster ", std::string(key.name), "=VALUE");
   }
 }
 
@@ -169,23 +167,23 @@ int print_key(const Output& output, const ConfigKey& key) {
                                          : "broker";
   if (output.data()) {
     output.print_data(
-        Json{{"key", string_of(key.name)},
+        Json{{"key", std::string(key.name)},
              {"of", of},
-             {"type", string_of(metadata::type_name(key.type))},
-             {"default", string_of(key.default_value)},
+             {"type", std::string(metadata::type_name(key.type))},
+             {"default", std::string(key.default_value)},
              {"allowed", metadata::allowed_values(key)},
-             {of_group ? "for_all_groups" : "for_all_topics", string_of(key.broker_key)},
+             {of_group ? "for_all_groups" : "for_all_topics", std::string(key.broker_key)},
              {"has_effect", key.has_effect},
              {"change", how(key, of_topic)},
-             {"documentation", string_of(key.documentation)}});
+             {"documentation", std::string(key.documentation)}});
     return 0;
   }
-  output.out << string_of(key.name) << "   (" << of << ")\n  " << string_of(key.documentation)
-             << '\n';
-  line(output, "type:     ", string_of(metadata::type_name(key.type)));
-  line(output, "default:  ", key.default_value.empty() ? "(empty)" : string_of(key.default_value));
+  output.out << key.name << "   (" << of << ")\n  " << key.documentation << '\n';
+  line(output, "type:     ", std::string(metadata::type_name(key.type)));
+  line(output,
+       "default:  ", key.default_value.empty() ? "(empty)" : std::string(key.default_value));
   line(output, "allowed:  ", metadata::allowed_values(key));
-  line(output, "for all:  ", string_of(key.broker_key));
+  line(output, "for all:  ", std::string(key.broker_key));
   line(output, "change:   ", how(key, of_topic));
   if (!key.has_effect) line(output, "note:     ", "accepted and kept, but it has no effect here");
   return 0;
@@ -194,7 +192,7 @@ int print_key(const Output& output, const ConfigKey& key) {
 std::vector<std::string> error_names() {
   std::vector<std::string> out;
   for (const client::ErrorAdvice& advice : client::all_error_advice()) {
-    out.push_back(string_of(kafka::error_name(advice.code)));
+    out.push_back(std::string(kafka::error_name(advice.code)));
   }
   return out;
 }
@@ -270,13 +268,13 @@ int config_list(const Output& output, const ConfigOptions& options) {
   if (output.data()) {
     std::vector<Json> keys;
     for (const Row& row : rows) {
-      keys.push_back(Json{{"key", string_of(row.key->name)},
+      keys.push_back(Json{{"key", std::string(row.key->name)},
                           {"of", row.of},
-                          {"type", string_of(metadata::type_name(row.key->type))},
-                          {"default", string_of(row.key->default_value)},
+                          {"type", std::string(metadata::type_name(row.key->type))},
+                          {"default", std::string(row.key->default_value)},
                           {"allowed", metadata::allowed_values(*row.key)},
                           {"has_effect", row.key->has_effect},
-                          {"documentation", string_of(row.key->documentation)}});
+                          {"documentation", std::string(row.key->documentation)}});
     }
     output.print_data(Json{{"keys", keys}}, "keys");
     return 0;
@@ -284,13 +282,13 @@ int config_list(const Output& output, const ConfigOptions& options) {
   Table table({{"key"}, {"of"}, {"type"}, {"default"}, {"allowed"}, {"note"}, {"meaning"}});
   for (const Row& row : rows) {
     if (output.quiet) {
-      output.out << string_of(row.key->name) << '\n';
+      output.out << std::string(row.key->name) << '\n';
       continue;
     }
-    table.add({string_of(row.key->name), row.of, string_of(metadata::type_name(row.key->type)),
-               string_of(row.key->default_value), metadata::allowed_values(*row.key),
+    table.add({std::string(row.key->name), row.of, std::string(metadata::type_name(row.key->type)),
+               std::string(row.key->default_value), metadata::allowed_values(*row.key),
                row.key->has_effect ? "" : "no effect",
-               output.wide() ? string_of(row.key->documentation) : ""});
+               output.wide() ? std::string(row.key->documentation) : ""});
   }
   if (!output.quiet) output.print(table);
   return 0;

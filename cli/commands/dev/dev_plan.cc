@@ -20,6 +20,7 @@
 #include "cli/output/output.h"
 #include "common/config/properties.h"
 #include "common/net/port_holder.h"
+#include "common/status.h"
 
 namespace barnabas::cli {
 namespace {
@@ -56,7 +57,7 @@ Result<uint16_t> choose_port(const char* flag, std::optional<int> asked, uint16_
                  absl::StrCat("barnabas dev ", flag, " ", next, "   (free now), or --any-port"));
 }
 
-Result<std::unique_ptr<FileLock>> lock_directory(const std::string& directory) {
+Result<Fd> lock_directory(const std::string& directory) {
   std::error_code error;
   fs::create_directories(directory, error);
   const std::string path = directory + "/dev.lock";
@@ -69,7 +70,7 @@ Result<std::unique_ptr<FileLock>> lock_directory(const std::string& directory) {
                                    : "this user may not write there",
                    "barnabas dev --dir DIRECTORY");
   }
-  auto lock = std::make_unique<FileLock>(fd);
+  Fd lock(fd);
   if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     char pid[32] = {};
     if (pread(fd, pid, sizeof pid - 1, 0) <= 0) std::strncpy(pid, "?", sizeof pid);
@@ -164,9 +165,8 @@ absl::Status make_configs(const DevOptions& options, DevPlan& plan) {
     // Kafka's own bargain: nobody on a laptop waits for a disk that nobody would miss.
     controller.set("acks.durability", "replicated");
     if (plan.secure) add_dev_security(plan, "controller-" + number, controller);
-    auto controller_config = controller::parse_config(controller);
-    if (!controller_config.ok()) return controller_config.status();
-    plan.controllers.push_back(*std::move(controller_config));
+    ASSIGN_OR_RETURN(auto controller_config, controller::parse_config(controller));
+    plan.controllers.push_back(std::move(controller_config));
 
     Properties broker;
     broker.set("node.id", number);
@@ -180,9 +180,8 @@ absl::Status make_configs(const DevOptions& options, DevPlan& plan) {
     broker.set("group.initial.rebalance.delay.ms", "0");
     if (plan.secure) add_dev_security(plan, "broker-" + number, broker);
     for (const auto& [key, value] : options.settings) broker.set(key, value);
-    auto broker_config = broker::parse_config(broker, /*cores=*/1);
-    if (!broker_config.ok()) return broker_config.status();
-    plan.brokers.push_back(*std::move(broker_config));
+    ASSIGN_OR_RETURN(auto broker_config, broker::parse_config(broker, /*cores=*/1));
+    plan.brokers.push_back(std::move(broker_config));
   }
   return absl::OkStatus();
 }

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -28,8 +27,8 @@ struct DevPlan {
   uint16_t controller_port = 0;
   std::vector<controller::ControllerConfig> controllers;
   std::vector<broker::BrokerConfig> brokers;
-  std::unique_ptr<FileLock> lock;  // of the directory
-  PortBlock reserved;              // with a command: the ports are of this block
+  Fd lock;             // of the directory
+  PortBlock reserved;  // with a command: the ports are of this block
 
   std::string bootstrap() const;         // "127.0.0.1:9092,..."
   std::string controllers_list() const;  // "127.0.0.1:9640,..."

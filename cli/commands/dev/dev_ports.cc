@@ -34,8 +34,6 @@ bool is_free(uint16_t port) {
 
 }  // namespace
 
-FileLock::~FileLock() { close(fd_); }
-
 uint16_t first_busy_port(uint16_t from, int count) {
   for (int i = 0; i < count; ++i) {
     if (!is_free(static_cast<uint16_t>(from + i))) return static_cast<uint16_t>(from + i);
@@ -63,7 +61,7 @@ PortBlock reserve_ports() {
     const int block = (start + i) % kBlocks;
     const std::string path = absl::StrCat(directory, "/", block);
     const int fd = open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    auto lock = std::make_unique<FileLock>(fd);
+    Fd lock(fd);
     if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0) continue;
     const auto first = static_cast<uint16_t>(kBlocksFrom + block * kBlockSize);
     if (first_busy_port(first, kBlockSize) == 0) return {first, std::move(lock)};

@@ -27,6 +27,7 @@
 #include "cli/commands/doctor/doctor_transactions.h"
 #include "cli/commands/quorum/quorum_verbs.h"
 #include "cli/commands/table.h"
+#include "cli/framework/run_verb.h"
 #include "client/admin_grpc.h"
 #include "client/connection/addresses.h"
 #include "client/connection/wire.h"
@@ -34,6 +35,8 @@
 #include "client/health/damage.h"
 #include "client/health/elections.h"
 #include "client/health/health.h"
+#include "client/kafka_admin/wire_cluster.h"
+#include "kafka/api_table.h"
 #include "metadata/feature_levels.h"
 #include "security/sasl/mechanism.h"
 
@@ -207,7 +210,7 @@ class Doctor {
     }
     report_.ok("metadata",
                absl::StrCat("Metadata: cluster ", view.cluster_id, ", ",
-                            counted(static_cast<int64_t>(view.nodes.size()), "node", "nodes"), ", ",
+                            counted(std::ssize(view.nodes), "node", "nodes"), ", ",
                             counted(static_cast<int64_t>(view.topics), "topic", "topics")));
     if (view.nodes.empty()) {
       report_.fail("metadata", "",
@@ -221,12 +224,7 @@ class Doctor {
     for (const Advice& advice : shadowed_.advice()) report_.warn("settings", advice);
     bool works = examine_work(broker, view);
     works &= examine_acls();
-    if (unreachable == 0 && !view.nodes.empty()) {
-      for (const Advice& advice : advise_transactions(broker, options_))
-        report_.warn("transactions", advice);
-      for (const Advice& advice : advise_groups(broker, options_)) report_.warn("groups", advice);
-      for (const Advice& advice : advise_shares(broker, options_)) report_.warn("shares", advice);
-    }
+    if (unreachable == 0 && !view.nodes.empty()) examine_coordinators(broker);
     const bool anonymous = options_.connection.protocol == SecurityProtocol::kPlaintext;
     for (const Advice& advice : advise_quotas(broker, anonymous, step_deadline()))
       report_.warn("quotas", advice);
@@ -234,8 +232,7 @@ class Doctor {
     const bool intact = examine_damage(view);
     if (unreachable > 0) {
       return end(code(ExitCode::kPartial),
-                 absl::StrCat(unreachable, " of ",
-                              counted(static_cast<int64_t>(view.nodes.size()), "node", "nodes"),
+                 absl::StrCat(unreachable, " of ", counted(std::ssize(view.nodes), "node", "nodes"),
                               " cannot be reached from here where they say they are"));
     }
     if (!works || view.nodes.empty()) {
@@ -290,8 +287,7 @@ class Doctor {
       }
       if (view.leaderless.size() > kShown) shown += ", ...";
       report_.fail("leaders", "",
-                   {absl::StrCat(counted(static_cast<int64_t>(view.leaderless.size()), "partition",
-                                         "partitions"),
+                   {absl::StrCat(counted(std::ssize(view.leaderless), "partition", "partitions"),
                                  " without a leader (LEADER_NOT_AVAILABLE 5): ", shown),
                     "the brokers that hold the newest records do not run",
                     "barnabas status names them; start them"});
@@ -324,6 +320,22 @@ class Doctor {
     return works;
   }
 
+  void examine_coordinators(const Connection& broker) {
+    ConnectionSettings settings = options_.connection;
+    settings.bootstrap = to_string(broker.peer());
+    const auto examine = [&](const char* step, kafka::ApiKey api, const auto& advise) {
+      if (!broker.apis().contains(static_cast<int16_t>(api))) return;
+      client::WireCluster cluster(settings, {.timeout = options_.timeout, .per_request = true});
+      for (const Advice& advice : advise(cluster)) report_.warn(step, advice);
+    };
+    examine("transactions", kafka::ApiKey::kDescribeProducers, [](ClusterPort& cluster) {
+      return advise_transactions(cluster.transactions(), wall_ms());
+    });
+    examine("groups", kafka::ApiKey::kConsumerGroupHeartbeat,
+            [](ClusterPort& cluster) { return advise_groups(cluster, wall_ms()); });
+    examine("shares", kafka::ApiKey::kDescribeShareGroupOffsets, advise_shares);
+  }
+
   bool examine_acls() {
     std::optional<client::StoredAcls> stored;
     if (!controllers_.empty()) {
@@ -342,17 +354,20 @@ class Doctor {
 
   bool examine_damage(const ClusterView& view) {
     if (controllers_.empty()) return true;
-    const auto cluster = client::ask_controllers(options_.connection, controllers_, view.cluster_id,
-                                                 options_.timeout);
-    if (!cluster.has_value()) {
+    ConnectionSettings settings = options_.connection;
+    settings.controllers = controllers_;
+    AdminClient admin = client::connect_controllers(settings, options_.timeout);
+    const auto described = admin.describe_cluster("ask for damage");
+    if (!described.ok() || described.value().cluster_id() != view.cluster_id) {
       report_.warn("damage",
                    {"damaged records were not looked for",
                     "the controllers cannot be reached from here; clients do not need them",
                     "run barnabas status where they can be reached"});
       return true;
     }
-    const auto level = cluster->features().find(metadata::kMetadataVersion);
-    if (level != cluster->features().end() && level->second < metadata::kNewestMetadataVersion) {
+    const proto::DescribeClusterAnswer& cluster = described.value();
+    const auto level = cluster.features().find(metadata::kMetadataVersion);
+    if (level != cluster.features().end() && level->second < metadata::kNewestMetadataVersion) {
       report_.warn("upgrade",
                    {absl::StrCat("metadata.version is ", level->second, "; this release has ",
                                  metadata::kNewestMetadataVersion),
@@ -360,21 +375,18 @@ class Doctor {
                     "shows only in the brokers' logs and metrics",
                     "barnabas upgrade status, then barnabas upgrade finalize"});
     }
-    for (const Advice& advice : advise_kept_replicas(*cluster)) report_.warn("recovery", advice);
-    for (const Advice& advice : client::advise_kept_tails(*cluster))
+    for (const Advice& advice : advise_kept_replicas(cluster)) report_.warn("recovery", advice);
+    for (const Advice& advice : client::advise_kept_tails(cluster))
       report_.warn("elections", advice);
-    const std::optional<Advice> waiting = client::advise_waiting_elections(*cluster);
+    const std::optional<Advice> waiting = client::advise_waiting_elections(cluster);
     if (waiting.has_value()) report_.fail("elections", "", *waiting);
-    const std::vector<Advice> damage = client::advise_damage(*cluster);
+    const std::vector<Advice> damage = client::advise_damage(cluster);
     for (const Advice& advice : damage) report_.fail("damage", "", advice);
-    examine_nodes_and_topics(*cluster);
+    examine_nodes_and_topics(admin, cluster);
     return damage.empty() && !waiting.has_value();
   }
 
-  void examine_nodes_and_topics(const proto::DescribeClusterAnswer& cluster) {
-    client::ConnectionSettings settings = options_.connection;
-    settings.controllers = controllers_;
-    AdminClient admin = client::connect_controllers(settings, options_.timeout);
+  void examine_nodes_and_topics(AdminClient& admin, const proto::DescribeClusterAnswer& cluster) {
     for (const Advice& advice : advise_moves(admin, cluster)) report_.warn("moves", advice);
     const auto quorum = client::describe_quorum(admin);
     std::vector<proto::DescribeQuorumAnswer> voters;

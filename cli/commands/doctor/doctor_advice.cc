@@ -151,19 +151,11 @@ Advice advise_unanswered(const Attempt& attempt, Reach how, const std::string& s
   return out;
 }
 
-namespace {
-
-bool begins(std::string_view text, std::string_view with) {
-  return text.substr(0, with.size()) == with;
-}
-
-}  // namespace
-
 std::string speaker_of(std::string_view bytes) {
-  if (begins(bytes, "HTTP/")) return "an HTTP server";
-  if (begins(bytes, "SSH-")) return "an SSH server";
-  if (begins(bytes, "220 ") || begins(bytes, "220-")) return "a mail or FTP server";
-  if (begins(bytes, "-ERR")) return "a Redis server";
+  if (bytes.starts_with("HTTP/")) return "an HTTP server";
+  if (bytes.starts_with("SSH-")) return "an SSH server";
+  if (bytes.starts_with("220 ") || bytes.starts_with("220-")) return "a mail or FTP server";
+  if (bytes.starts_with("-ERR")) return "a Redis server";
   if (bytes.size() >= 3 && (bytes[0] == 0x15 || bytes[0] == 0x16) && bytes[1] == 0x03) {
     return "a TLS listener";
   }

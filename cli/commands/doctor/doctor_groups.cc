@@ -6,12 +6,10 @@
 #include <optional>
 #include <string>
 
-#include "cli/framework/run_verb.h"
 #include "cli/output/duration.h"
 #include "cli/output/output.h"
 #include "client/kafka_admin/wire_cluster.h"
 #include "common/escape.h"
-#include "kafka/messages/consumer_group_heartbeat.h"
 
 namespace barnabas::cli {
 namespace {
@@ -99,14 +97,6 @@ std::vector<Advice> advise_groups(client::ClusterPort& cluster, int64_t now_ms) 
                    "only the first ones are shown", "barnabas group list --type consumer"});
   }
   return out;
-}
-
-std::vector<Advice> advise_groups(const client::Connection& broker, const DoctorOptions& options) {
-  if (!broker.apis().contains(kafka::ConsumerGroupHeartbeatRequest::kApiKey)) return {};
-  ConnectionSettings settings = options.connection;
-  settings.bootstrap = to_string(broker.peer());
-  client::WireCluster cluster(settings, {.timeout = options.timeout, .per_request = true});
-  return advise_groups(cluster, wall_ms());
 }
 
 }  // namespace barnabas::cli

@@ -19,7 +19,5 @@ inline constexpr size_t kMaxGroupsChecked = 500;
 inline constexpr size_t kMaxGroupsShown = 10;
 
 std::vector<Advice> advise_groups(client::ClusterPort& cluster, int64_t now_ms);
-// The same for the cluster of `broker`. Empty if it does not have the consumer protocol.
-std::vector<Advice> advise_groups(const client::Connection& broker, const DoctorOptions& options);
 
 }  // namespace barnabas::cli

@@ -27,7 +27,7 @@ Advice advise_lost_replicas(const ClusterView& view, const Endpoint& bootstrap) 
   const std::string scope = all ? "--all-topic-partitions"
                                 : absl::StrCat("--topic ", shell_quote(view.lost[0].first),
                                                " --partition ", view.lost[0].second);
-  return {absl::StrCat(counted(static_cast<int64_t>(view.lost.size()), "partition", "partitions"),
+  return {absl::StrCat(counted(std::ssize(view.lost), "partition", "partitions"),
                        " without a leader (LEADER_NOT_AVAILABLE 5): ", names),
           "their brokers run, but no replica is known to hold all committed records: a disk was "
           "replaced, is not mounted, or lost writes",

@@ -16,12 +16,9 @@ std::optional<Advice> ask_for_pending_recovery(const client::ConnectionSettings&
       settings.controllers == client::split_addresses(kDefaultControllers)) {
     return std::nullopt;
   }
-  proto::AdminRequest request;
-  request.mutable_describe_cluster();
-  const auto response = client::connect_controllers(settings, kLimit)
-                            .call(std::move(request), "describe the cluster");
-  return response.ok() ? client::advise_pending_recovery(response.value().describe_cluster())
-                       : std::nullopt;
+  const auto response =
+      client::connect_controllers(settings, kLimit).describe_cluster("describe the cluster");
+  return response.ok() ? client::advise_pending_recovery(response.value()) : std::nullopt;
 }
 
 std::vector<Advice> advise_kept_replicas(const proto::DescribeClusterAnswer& cluster) {

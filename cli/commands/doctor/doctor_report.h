@@ -24,7 +24,6 @@ class DoctorReport {
   // Prints what is left to print; `exit` is what the process is going to end with.
   void finish(int exit, const std::string& verdict) const;
 
-  size_t failures() const { return failures_; }
   size_t warnings() const { return warnings_; }
 
  private:

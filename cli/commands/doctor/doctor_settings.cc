@@ -49,18 +49,14 @@ const Synonym* file_line(const std::vector<Synonym>& synonyms, std::string_view 
 }  // namespace
 
 void ShadowedLines::ask(client::Connection& broker, int32_t node, client::Deadline deadline) {
-  using Request = kafka::DescribeConfigsRequest;
-  const auto version =
-      broker.version_of(Request::kApiKey, {Request::kMinVersion, Request::kMaxVersion});
-  if (!version.ok()) return;
   const std::string name = std::to_string(node);
-  Request request;
+  kafka::DescribeConfigsRequest request;
   request.include_synonyms = true;
   auto& resource = request.resources.emplace_back();
   resource.resource_type = static_cast<int8_t>(metadata::ResourceType::kBroker);
   resource.resource_name = name;
   resource.configuration_keys.reset();
-  const auto received = broker.call_as<kafka::DescribeConfigsResponse>(request, *version, deadline);
+  const auto received = broker.call<kafka::DescribeConfigsResponse>(request, deadline);
   if (!received.ok() || received->body.results.empty()) return;
   for (const auto& config : received->body.results[0].configs) {
     const Synonym* line = file_line(config.synonyms, config.name);

@@ -7,7 +7,6 @@
 
 #include "cli/output/output.h"
 #include "common/escape.h"
-#include "kafka/messages/describe_share_group_offsets.h"
 
 namespace barnabas::cli {
 
@@ -38,11 +37,7 @@ std::vector<Advice> advise_share_group(const std::string& group,
   return out;
 }
 
-std::vector<Advice> advise_shares(const client::Connection& broker, const DoctorOptions& options) {
-  if (!broker.apis().contains(kafka::DescribeShareGroupOffsetsRequest::kApiKey)) return {};
-  ConnectionSettings settings = options.connection;
-  settings.bootstrap = to_string(broker.peer());
-  client::WireCluster cluster(settings, {.timeout = options.timeout, .per_request = true});
+std::vector<Advice> advise_shares(client::WireCluster& cluster) {
   client::ShareAdmin admin(cluster);
   // Other steps report brokers and coordinators that do not respond.
   const auto groups = admin.list();

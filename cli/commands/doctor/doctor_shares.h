@@ -16,7 +16,7 @@ inline constexpr size_t kMaxShareAdviceShown = 10;
 
 std::vector<Advice> advise_share_group(const std::string& group,
                                        const client::ShareOffsets& offsets);
-// For every share group in the cluster of `broker`.
-std::vector<Advice> advise_shares(const client::Connection& broker, const DoctorOptions& options);
+// For every share group.
+std::vector<Advice> advise_shares(client::WireCluster& cluster);
 
 }  // namespace barnabas::cli

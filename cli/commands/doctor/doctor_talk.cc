@@ -56,7 +56,6 @@ Answered ask_metadata(Connection& broker, Deadline deadline, ClusterView& into) 
   const auto& response = received->body;
   if (response.error_code != 0) return {Reach::kOk, code_text(response.error_code)};
   into.cluster_id = std::string(response.cluster_id.value_or(""));
-  into.controller = response.controller_id;
   for (const auto& node : response.brokers) {
     into.nodes.push_back(
         {node.node_id, {std::string(node.host), static_cast<uint16_t>(node.port)}});
@@ -66,7 +65,6 @@ Answered ask_metadata(Connection& broker, Deadline deadline, ClusterView& into) 
   };
   into.topics = response.topics.size();
   for (const auto& topic : response.topics) {
-    into.partitions += topic.partitions.size();
     for (const auto& partition : topic.partitions) {
       if (partition.leader_id >= 0) continue;
       std::string name(topic.name.value_or("?"));

@@ -26,10 +26,8 @@ struct AdvertisedNode {
 
 struct ClusterView {
   std::string cluster_id;
-  int32_t controller = -1;
   std::vector<AdvertisedNode> nodes;
   size_t topics = 0;
-  size_t partitions = 0;
   // Partitions without a leader: those with a stopped broker ("topic-0"), and those whose brokers
   // all run.
   std::vector<std::string> leaderless;

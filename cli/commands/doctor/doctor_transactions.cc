@@ -5,12 +5,10 @@
 #include <algorithm>
 #include <map>
 
-#include "cli/framework/run_verb.h"
 #include "cli/output/duration.h"
 #include "cli/output/output.h"
 #include "client/kafka_admin/wire_cluster.h"
 #include "client/operations/transactions.h"
-#include "kafka/messages/describe_producers.h"
 
 namespace barnabas::cli {
 namespace {
@@ -78,15 +76,6 @@ std::vector<Advice> advise_transactions(client::TransactionPort& port, int64_t n
                    "only the first ones are shown", "barnabas txn find-hanging --all"});
   }
   return out;
-}
-
-std::vector<Advice> advise_transactions(const client::Connection& broker,
-                                        const DoctorOptions& options) {
-  if (!broker.apis().contains(kafka::DescribeProducersRequest::kApiKey)) return {};
-  ConnectionSettings settings = options.connection;
-  settings.bootstrap = to_string(broker.peer());
-  client::WireCluster cluster(settings, {.timeout = options.timeout, .per_request = true});
-  return advise_transactions(cluster.transactions(), wall_ms());
 }
 
 }  // namespace barnabas::cli

@@ -18,8 +18,5 @@ inline constexpr size_t kMaxBlockingShown = 10;
 
 // One piece of advice for each transaction that hangs, or has been open for kBlockingAge.
 std::vector<Advice> advise_transactions(client::TransactionPort& port, int64_t now_ms);
-// The same for the cluster of `broker`. Empty if it has no transactions.
-std::vector<Advice> advise_transactions(const client::Connection& broker,
-                                        const DoctorOptions& options);
 
 }  // namespace barnabas::cli

@@ -85,23 +85,6 @@ Json group_json(const client::GroupFacts& group) {
   return object;
 }
 
-const GroupMember* member_of(const client::GroupFacts& group, const std::string& id) {
-  for (const GroupMember& member : group.view.members) {
-    if (member.id == id) return &member;
-  }
-  return nullptr;
-}
-
-// "board:0,1 lane:3"
-std::string assigned_text(const std::vector<TopicPartition>& partitions) {
-  if (partitions.empty()) return "nothing";
-  std::map<std::string, std::vector<int32_t>> by_topic;
-  for (const TopicPartition& one : partitions) by_topic[one.topic].push_back(one.partition);
-  return absl::StrJoin(by_topic, " ", [](std::string* out, const auto& entry) {
-    absl::StrAppend(out, entry.first, ":", absl::StrJoin(entry.second, ","));
-  });
-}
-
 // A group that does not come to rest shows itself by the number, and its cause by the reason.
 void print_last_rebalance(const Output& output, const GroupView& view, int64_t now_ms) {
   const kafka::LastRebalance& last = *view.details.last_rebalance;
@@ -133,10 +116,11 @@ void print_members(const Output& output, const GroupView& view) {
     if (!member.subscribed_regex.empty()) subscribes.push_back("/" + member.subscribed_regex + "/");
     if (member.epoch.has_value()) {
       epoch = *member.epoch == kStaticLeaveEpoch ? "stopped" : absl::StrCat(*member.epoch);
-      if (member.target != member.assigned) target = assigned_text(member.target);
+      if (member.target != member.assigned) target = partitions_text(member.target, " ", "nothing");
     }
     table.add({member.id, member.instance.value_or(""), member.client_id, member.host,
-               migrating ? protocol_of(member) : "", epoch, assigned_text(member.assigned), target,
+               migrating ? protocol_of(member) : "", epoch,
+               partitions_text(member.assigned, " ", "nothing"), target,
                output.wide() ? absl::StrJoin(subscribes, " ") : ""});
   }
   output.print(table);
@@ -148,7 +132,7 @@ void print_group(const Output& output, const client::GroupFacts& group, int64_t 
              << output.painted(view.state, view.state == "Stable"  ? kGreen
                                            : view.state == "Empty" ? kYellow
                                                                    : kRed)
-             << "   " << counted(static_cast<int64_t>(view.members.size()), "member", "members");
+             << "   " << counted(std::ssize(view.members), "member", "members");
   if (view.group_epoch.has_value()) {
     output.out << "   consumer protocol   epoch " << *view.group_epoch;
   } else if (view.details.generation >= 0) {
@@ -179,14 +163,14 @@ void print_group(const Output& output, const client::GroupFacts& group, int64_t 
                  {"metadata"},
                  {"note"}});
     for (const client::PartitionLag& lag : group.partitions) {
-      const GroupMember* member = member_of(group, lag.member);
-      table.add({lag.partition.topic, absl::StrCat(lag.partition.partition),
-                 number_text(lag.committed), output.wide() ? number_text(lag.start) : "",
-                 number_text(lag.end), number_text(lag.lag),
-                 output.wide() && lag.lag_ms != client::kUnknown ? absl::StrCat(lag.lag_ms, " ms")
-                                                                 : age_text(lag.lag_ms),
-                 member == nullptr ? "" : member->client_id, output.wide() ? lag.member : "",
-                 output.wide() ? lag.metadata : "", lag.code == 0 ? "" : code_text(lag.code)});
+      const auto member = std::ranges::find(view.members, lag.member, &GroupMember::id);
+      table.add(
+          {lag.partition.topic, absl::StrCat(lag.partition.partition), number_text(lag.committed),
+           output.wide() ? number_text(lag.start) : "", number_text(lag.end), number_text(lag.lag),
+           output.wide() && lag.lag_ms != client::kUnknown ? absl::StrCat(lag.lag_ms, " ms")
+                                                           : age_text(lag.lag_ms),
+           member == view.members.end() ? "" : member->client_id, output.wide() ? lag.member : "",
+           output.wide() ? lag.metadata : "", lag.code == 0 ? "" : code_text(lag.code)});
     }
     output.print(table);
   }

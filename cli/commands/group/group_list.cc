@@ -1,5 +1,6 @@
 // barnabas group list.
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -12,16 +13,9 @@
 namespace barnabas::cli {
 namespace {
 
-bool same_word(const std::string& a, const std::string& b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](char x, char y) {
-    return std::tolower(static_cast<unsigned char>(x)) ==
-           std::tolower(static_cast<unsigned char>(y));
-  });
-}
-
 bool passes_filter(const std::vector<std::string>& words, const std::string& value) {
   return words.empty() || std::ranges::any_of(words, [&](const std::string& word) {
-           return same_word(word, value);
+           return absl::EqualsIgnoreCase(word, value);
          });
 }
 
@@ -34,8 +28,7 @@ int group_list(ClusterPort& brokers, const Output& output, const GroupListOption
   std::erase_if(groups, [&](const GroupListing& group) {
     return !passes_filter(options.states, group.state) || !passes_filter(options.types, group.type);
   });
-  std::sort(groups.begin(), groups.end(),
-            [](const GroupListing& a, const GroupListing& b) { return a.id < b.id; });
+  std::ranges::sort(groups, {}, &GroupListing::id);
   if (output.data()) {
     std::vector<Json> rows;
     for (const GroupListing& group : groups) {

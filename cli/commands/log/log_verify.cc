@@ -1,7 +1,5 @@
 // barnabas log verify.
 
-#include <absl/strings/str_cat.h>
-
 #include <algorithm>
 #include <iterator>
 

@@ -78,12 +78,10 @@ ReplicaComparison compare_isr(ClusterPort& brokers, const TopicPartition& where,
 }
 
 int verify_replicas(const Context& context, const VerifyOptions& options) {
-  proto::AdminRequest request;
-  request.mutable_describe_topics()->set_partitions(true);
-  for (const std::string& name : options.topics) request.mutable_describe_topics()->add_names(name);
-  const auto answer = context.client.call(std::move(request), "verify replicas");
+  const auto answer =
+      context.client.describe_topics(options.topics, /*partitions=*/true, "verify replicas");
   if (!answer.ok()) return context.output.fail(answer.problem());
-  const auto& topics = answer.value().describe_topics().topics();
+  const auto& topics = answer.value().topics();
   for (const proto::TopicView& topic : topics) {
     if (topic.error().code() == 0) continue;
     return context.output.fail(client::problem_of(topic.error().code(), topic.error().message(),

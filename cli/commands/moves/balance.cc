@@ -26,9 +26,6 @@ std::string before_and_after(const std::string& before, const std::string& after
 void print_plan(const Output& output, const proto::PlanBalanceAnswer& plan) {
   if (output.data()) return output.print_data(client::message_json(plan), "moves");
   if (output.quiet) return;
-  const auto size = [&](int64_t bytes) {
-    return output.wide() ? absl::StrCat(bytes) : size_text(static_cast<uint64_t>(bytes));
-  };
   Table brokers({{"broker", Align::kRight},
                  {"rack"},
                  {"replicas", Align::kRight},
@@ -41,7 +38,8 @@ void print_plan(const Output& output, const proto::PlanBalanceAnswer& plan) {
     brokers.add({absl::StrCat(broker.id()), broker.rack(),
                  before_and_after(absl::StrCat(before.replicas()), absl::StrCat(after.replicas())),
                  before_and_after(absl::StrCat(before.leaders()), absl::StrCat(after.leaders())),
-                 before_and_after(size(before.bytes()), size(after.bytes())), broker.excluded()});
+                 before_and_after(output.size(before.bytes()), output.size(after.bytes())),
+                 broker.excluded()});
   }
   output.print(brokers);
   if (plan.moves().empty()) {
@@ -65,12 +63,8 @@ int cancel_all_moves(const Context& context) {
   const auto cancelled = client::cancel_all_moves(move_requests(context));
   if (const int exit = report_refusals(context.output, cancelled); exit != 0) return exit;
   const auto count = static_cast<int64_t>(cancelled.value().moves.size());
-  if (context.output.data()) {
-    context.output.print_data(client::cancelled_json(cancelled.value()));
-  } else if (!context.output.quiet) {
-    context.output.out << "cancelled " << counted(count, "move", "moves") << '\n';
-  }
-  return 0;
+  return context.output.succeed(client::cancelled_json(cancelled.value()),
+                                "cancelled " + counted(count, "move", "moves"));
 }
 
 int balance(const Context& context, const BalanceOptions& options, const MoveOptions& moving) {

@@ -6,7 +6,6 @@
 #include "cli/commands/moves/move_options.h"
 #include "cli/commands/moves/move_progress.h"
 #include "cli/commands/table.h"
-#include "cli/output/duration.h"
 #include "client/operations/moves.h"
 #include "client/text/message_json.h"
 
@@ -14,13 +13,9 @@ namespace barnabas::cli {
 namespace {
 
 int report_moves(const Output& output, const std::string& topic, size_t count, const char* state) {
-  if (output.data()) {
-    output.print_data(client::moves_json(topic, count, state));
-  } else if (!output.quiet) {
-    output.out << topic << ": " << counted(static_cast<int64_t>(count), "partition", "partitions")
-               << ' ' << state << '\n';
-  }
-  return 0;
+  const std::string partitions = counted(static_cast<int64_t>(count), "partition", "partitions");
+  return output.succeed(client::moves_json(topic, count, state),
+                        absl::StrCat(topic, ": ", partitions, " ", state));
 }
 
 int partition_move(const Context& context, const client::PartitionMoveOptions& options,
@@ -49,9 +44,6 @@ int partition_moves(const Context& context) {
     output.print_data(client::message_json(list.value()), "moves");
     return 0;
   }
-  const auto size = [&](int64_t bytes) {
-    return output.wide() ? absl::StrCat(bytes) : size_text(static_cast<uint64_t>(bytes));
-  };
   Table table({{"partition"},
                {"from"},
                {"to"},
@@ -64,8 +56,9 @@ int partition_moves(const Context& context) {
     const std::string name = absl::StrCat(move.topic(), ":", move.partition());
     if (output.quiet) output.out << name << '\n';
     table.add({name, absl::StrJoin(move.from(), ","), absl::StrJoin(move.to(), ","),
-               move.queued() ? "queued" : "running", size(move.bytes()), size(move.bytes_left()),
-               move.throttle() == 0 ? "" : size(move.throttle()) + "/s", move.blocked()});
+               move.queued() ? "queued" : "running", output.size(move.bytes()),
+               output.size(move.bytes_left()),
+               move.throttle() == 0 ? "" : output.size(move.throttle()) + "/s", move.blocked()});
   }
   if (list.value().moves().empty()) {
     output.note("no partition is being moved");

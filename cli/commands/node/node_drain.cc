@@ -31,12 +31,10 @@ struct Look {
 };
 
 Result<Look> look(AdminClient& client, int32_t node, const std::string& tried) {
-  proto::AdminRequest request;
-  request.mutable_describe_cluster();
-  const auto answer = client.call(std::move(request), tried);
+  const auto answer = client.describe_cluster(tried);
   if (!answer.ok()) return answer.problem();
   Look found;
-  for (const proto::BrokerView& broker : answer.value().describe_cluster().brokers()) {
+  for (const proto::BrokerView& broker : answer.value().brokers()) {
     if (broker.id() == node) found.leaders = broker.leaders();
     if (broker.state() == "running" && !broker.draining()) found.able.insert(broker.id());
   }
@@ -70,12 +68,10 @@ std::string reason_of(const proto::PartitionView& partition, const Look& cluster
 
 Result<std::vector<Stuck>> what_stays(AdminClient& client, int32_t node, const Look& cluster,
                                       const std::string& tried) {
-  proto::AdminRequest request;
-  request.mutable_describe_topics()->set_partitions(true);
-  const auto answer = client.call(std::move(request), tried);
+  const auto answer = client.describe_topics({}, /*partitions=*/true, tried);
   if (!answer.ok()) return answer.problem();
   std::vector<Stuck> out;
-  for (const proto::TopicView& topic : answer.value().describe_topics().topics()) {
+  for (const proto::TopicView& topic : answer.value().topics()) {
     for (const proto::PartitionView& partition : topic.partitions()) {
       if (partition.leader() != node) continue;
       out.push_back({absl::StrCat(topic.name(), ":", partition.index()),
@@ -88,9 +84,7 @@ Result<std::vector<Stuck>> what_stays(AdminClient& client, int32_t node, const L
 // Where producers with acks=all would be refused if the node stopped.
 Result<std::vector<Stuck>> what_needs_it(AdminClient& client, int32_t node,
                                          const std::string& tried) {
-  proto::AdminRequest request;
-  request.mutable_describe_topics()->set_partitions(true);
-  const auto answer = client.call(std::move(request), tried);
+  const auto answer = client.describe_topics({}, /*partitions=*/true, tried);
   if (!answer.ok()) return answer.problem();
   std::string ignored;
   const auto common =
@@ -99,7 +93,7 @@ Result<std::vector<Stuck>> what_needs_it(AdminClient& client, int32_t node,
   metadata::ConfigMap defaults;
   for (const client::Setting& one : common.value()) defaults[one.key] = one.value;
   std::vector<Stuck> out;
-  for (const proto::TopicView& topic : answer.value().describe_topics().topics()) {
+  for (const proto::TopicView& topic : answer.value().topics()) {
     metadata::ConfigMap own;
     for (const proto::ConfigEntry& one : topic.configs()) own[one.key()] = one.value();
     const metadata::TopicSettings settings = metadata::topic_settings(own, defaults);
@@ -182,7 +176,7 @@ int end_needed(const Output& output, const NodeOptions& options, const std::vect
   return output.fail(
       {ExitCode::kPrecondition, absl::StrCat("make node ", options.node, " free to stop"),
        absl::StrCat("it leads nothing any more, but without it ",
-                    counted(static_cast<int64_t>(needs.size()), "partition has", "partitions have"),
+                    counted(std::ssize(needs), "partition has", "partitions have"),
                     " too few replicas in sync"),
        "other replicas are missing or behind, or there is none to spare; producers with acks=all "
        "are refused while it is stopped",

@@ -7,16 +7,15 @@
 #include "cli/commands/node/node_verbs.h"
 #include "cli/commands/table.h"
 #include "cli/output/duration.h"
+#include "client/find_brokers.h"
 #include "client/text/message_json.h"
 
 namespace barnabas::cli {
 
 int node_list(AdminClient& client, const Output& output) {
-  proto::AdminRequest request;
-  request.mutable_describe_cluster();
-  auto answer = client.call(std::move(request), "list nodes");
+  auto answer = client.describe_cluster("list nodes");
   if (!answer.ok()) return output.fail(answer.problem());
-  proto::DescribeClusterAnswer& cluster = *answer.value().mutable_describe_cluster();
+  proto::DescribeClusterAnswer& cluster = answer.value();
   std::sort(cluster.mutable_brokers()->begin(), cluster.mutable_brokers()->end(),
             [](const auto& a, const auto& b) { return a.id() < b.id(); });
   if (output.data()) {
@@ -44,9 +43,7 @@ int node_list(AdminClient& client, const Output& output) {
                {"note"}});
   for (const proto::BrokerView& broker : cluster.brokers()) {
     std::string address = broker.listeners().empty() ? "-" : broker.listeners(0);
-    if (const size_t scheme = address.find("://"); scheme != std::string::npos && !output.wide()) {
-      address.erase(0, scheme + 3);
-    }
+    if (!output.wide()) address = client::without_name(address);
     table.add(
         {absl::StrCat(broker.id()), broker.state(), address, broker.rack(), broker.software(),
          absl::StrCat(broker.leaders()), absl::StrCat(broker.replicas()),

@@ -155,20 +155,14 @@ class Replacing {
   }
 
   int end(const proto::DescribeQuorumAnswer& quorum) const {
-    if (output_.data()) {
-      output_.print_data(Json{{"id", id_},
-                              {"added", added_.empty() ? "" : directory_text(added_)},
-                              {"removed", removed_.empty() ? "" : directory_text(removed_)},
-                              {"leader", quorum.leader()},
-                              {"voters", voter_ids(quorum)}});
-    } else if (!output_.quiet) {
-      output_.out << "controller " << id_
-                  << (added_.empty() && removed_.empty()
-                          ? " votes and is heard from: nothing to replace"
-                          : " is replaced")
-                  << "; " << strength_text(quorum) << '\n';
-    }
-    return 0;
+    const bool changed = !added_.empty() || !removed_.empty();
+    const char* outcome = changed ? " is replaced" : " votes and is heard from: nothing to replace";
+    return output_.succeed({{"id", id_},
+                            {"added", added_.empty() ? "" : directory_text(added_)},
+                            {"removed", removed_.empty() ? "" : directory_text(removed_)},
+                            {"leader", quorum.leader()},
+                            {"voters", voter_ids(quorum)}},
+                           absl::StrCat("controller ", id_, outcome, "; ", strength_text(quorum)));
   }
 
   QuorumClient quorum_;

@@ -20,27 +20,20 @@ bool votes(const proto::DescribeQuorumAnswer& quorum, int32_t id, const std::str
   });
 }
 
-const proto::VoterView* newcomer(const proto::DescribeQuorumAnswer& quorum, int32_t id) {
-  for (const auto* members : {&quorum.learners(), &quorum.observers()}) {
-    for (const proto::VoterView& member : *members) {
-      if (member.id() == id) return &member;
-    }
-  }
-  return nullptr;
+bool has_newcomer(const proto::DescribeQuorumAnswer& quorum, int32_t id) {
+  const auto has_id = [id](const proto::VoterView& member) { return member.id() == id; };
+  return std::ranges::any_of(quorum.learners(), has_id) ||
+         std::ranges::any_of(quorum.observers(), has_id);
 }
 
 int end(const Output& output, int32_t id, const char* what, const std::string& sentence,
         const proto::DescribeQuorumAnswer& quorum) {
-  if (output.data()) {
-    output.print_data(Json{{"id", id},
-                           {"done", what},
-                           {"leader", quorum.leader()},
-                           {"voters", voter_ids(quorum)},
-                           {"configuration_index", quorum.configuration_index()}});
-  } else if (!output.quiet) {
-    output.out << sentence << "; " << strength_text(quorum) << '\n';
-  }
-  return 0;
+  return output.succeed({{"id", id},
+                         {"done", what},
+                         {"leader", quorum.leader()},
+                         {"voters", voter_ids(quorum)},
+                         {"configuration_index", quorum.configuration_index()}},
+                        sentence + "; " + strength_text(quorum));
 }
 
 // Why a removal is refused is in the sentence that came with it; what helps depends on the verb.
@@ -76,12 +69,11 @@ int quorum_add(AdminClient& client, const Output& output, const QuorumOptions& o
   const auto before = quorum.look(step.tried);
   if (!before.ok()) return output.fail(before.problem());
   if (votes(before.value(), options.id, "")) {
-    const bool came_back = newcomer(before.value(), options.id) != nullptr;
     Problem problem{ExitCode::kExists, step.tried,
                     absl::StrCat("controller ", options.id, " votes already"),
                     "it was added before, or is one of those that founded the cluster",
                     "barnabas quorum status"};
-    if (came_back) {
+    if (has_newcomer(before.value(), options.id)) {
       problem.cause = "it has come back with another directory, after its disk was wiped";
       problem.next = absl::StrCat("barnabas quorum replace ", options.id);
     }
@@ -178,13 +170,10 @@ int quorum_transfer(AdminClient& client, const Output& output, const QuorumOptio
     }
     to = after.value().leader();
   }
-  if (output.data()) {
-    output.print_data(Json{{"leader", *to}, {"before", leader}});
-  } else if (!output.quiet) {
-    output.out << "controller " << *to << (*to == leader ? " leads already\n" : " leads")
-               << (*to == leader ? "" : absl::StrCat("; before: controller ", leader, "\n"));
-  }
-  return 0;
+  const std::string change =
+      *to == leader ? " already" : absl::StrCat("; before: controller ", leader);
+  return output.succeed({{"leader", *to}, {"before", leader}},
+                        absl::StrCat("controller ", *to, " leads", change));
 }
 
 void define_quorum_add(Command& command) {

@@ -158,20 +158,18 @@ class Reader {
   }
 
   rd_kafka_resp_err_t ask_offsets(int64_t when, std::chrono::milliseconds timeout, Offsets& out) {
-    rd_kafka_topic_partition_list_t* list =
-        rd_kafka_topic_partition_list_new(static_cast<int>(partitions_.size()));
+    const client::PartitionList list(rd_kafka_topic_partition_list_new(1));
     for (const int32_t partition : partitions_) {
-      rd_kafka_topic_partition_list_add(list, options_.stream.topic.c_str(), partition)->offset =
-          when;
+      rd_kafka_topic_partition_list_add(list.get(), options_.stream.topic.c_str(), partition)
+          ->offset = when;
     }
     rd_kafka_resp_err_t error =
-        rd_kafka_offsets_for_times(handle_, list, static_cast<int>(timeout.count()));
+        rd_kafka_offsets_for_times(handle_, list.get(), static_cast<int>(timeout.count()));
     for (int i = 0; i < list->cnt; ++i) {
       const rd_kafka_topic_partition_t& one = list->elems[i];
       if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = one.err;
       out[one.partition] = one.offset;
     }
-    rd_kafka_topic_partition_list_destroy(list);
     return error;
   }
 

@@ -36,16 +36,11 @@ int ProducerTransaction::timeout_ms() const {
 std::optional<Problem> ProducerTransaction::begin() {
   // librdkafka retries a refused FindCoordinator until its timeout, and drops the broker's message.
   client::WireCluster cluster(stream_.connection, {.timeout = timeout_});
-  std::optional<Problem> refused;
-  const std::string tried = absl::StrCat("begin the transaction of ", id_);
-  auto unreachable = cluster.pool().ask_coordinators(
-      {id_}, tried, [](auto&, const auto&, const auto&) { return std::set<std::string>(); },
-      [&](const std::string&, int code, const std::string& message) {
-        refused = problem_of(code, message, tried, id_);
-      },
+  auto problem = cluster.pool().ask_coordinator(
+      id_, absl::StrCat("begin the transaction of ", id_),
+      [](client::Connection&) { return client::CoordinatorReply{}; },
       client::CoordinatorType::kTransaction);
-  if (refused.has_value()) return refused;
-  if (unreachable.has_value()) return unreachable;
+  if (problem.has_value()) return problem;
   rd_kafka_error_t* error = rd_kafka_init_transactions(handle_, timeout_ms());
   if (error == nullptr) error = rd_kafka_begin_transaction(handle_);
   if (error == nullptr) return std::nullopt;

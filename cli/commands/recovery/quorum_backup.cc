@@ -1,6 +1,5 @@
 // barnabas quorum backup.
 
-#include <absl/strings/str_cat.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -86,15 +85,10 @@ int quorum_backup(const Context& context, const std::string& path) {
                         "the directory is missing, read-only or full", "give another file name"});
   }
   if (to_stdout) return 0;
-  if (output.data()) {
-    Json summary = summary_json(*backup);
-    summary["file"] = path;
-    summary["bytes"] = bytes.value().size();
-    output.print_data(summary);
-  } else if (!output.quiet) {
-    output.out << "wrote " << escape_text(path) << ": " << summary_text(*backup) << '\n';
-  }
-  return 0;
+  Json summary = summary_json(*backup);
+  summary["file"] = path;
+  summary["bytes"] = bytes.value().size();
+  return output.succeed(summary, "wrote " + escape_text(path) + ": " + summary_text(*backup));
 }
 
 }  // namespace

@@ -6,7 +6,6 @@
 
 #include "cli/commands/table.h"
 #include "cli/framework/interrupts.h"
-#include "cli/output/duration.h"
 #include "cli/output/record_layout.h"
 #include "client/operations/share_groups.h"
 #include "client/share/share_consumer.h"

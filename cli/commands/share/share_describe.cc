@@ -1,10 +1,8 @@
 // barnabas share list, barnabas share describe.
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 
 #include <algorithm>
-#include <map>
 
 #include "cli/commands/table.h"
 #include "cli/output/duration.h"
@@ -51,19 +49,6 @@ Json summary_json(const ShareGroupView& group, const ShareTotals& totals) {
           {"dead_letters_pending", totals.dead_letters}};
 }
 
-// "jobs:0,1 mail:2"
-std::string assignment_text(const ShareMemberView& member) {
-  std::string text;
-  const std::string* topic = nullptr;
-  for (const TopicPartition& each : member.assigned) {
-    const bool same = topic != nullptr && *topic == each.topic;
-    absl::StrAppend(&text, same ? "," : absl::StrCat(topic ? " " : "", each.topic, ":"),
-                    each.partition);
-    topic = &each.topic;
-  }
-  return text.empty() ? "-" : text;
-}
-
 Json description_json(const ShareGroupView& group, const ShareOffsets& offsets,
                       const std::vector<ConfigValue>& settings) {
   std::vector<Json> members, partitions;
@@ -106,7 +91,8 @@ void print_description(const Output& output, const ShareGroupView& group,
   }
   Table members({{"member"}, {"client"}, {"host"}, {"partitions"}});
   for (const ShareMemberView& member : group.members) {
-    members.add({member.id, member.client_id, member.host, assignment_text(member)});
+    members.add(
+        {member.id, member.client_id, member.host, partitions_text(member.assigned, " ", "-")});
   }
   if (!group.members.empty()) {
     output.out << '\n';

@@ -8,7 +8,7 @@
 
 #include "cli/commands/table.h"
 #include "cli/commands/topic/topic_verbs.h"
-#include "cli/output/duration.h"
+#include "cli/output/tally.h"
 #include "client/operations/partition_logs.h"
 #include "client/operations/settings.h"
 #include "client/text/message_json.h"
@@ -44,8 +44,7 @@ std::string followers_text(const client::PartitionLog& log, int32_t leader) {
 std::string offset_text(int64_t offset) { return offset < 0 ? "" : absl::StrCat(offset); }
 
 std::string bytes_text(const Output& output, int64_t bytes) {
-  if (bytes < 0) return "";
-  return output.wide() ? absl::StrCat(bytes) : size_text(static_cast<uint64_t>(bytes));
+  return bytes < 0 ? "" : output.size(bytes);
 }
 
 void print_configs(const Output& output, const proto::TopicView& topic,
@@ -123,38 +122,29 @@ std::set<TopicPartition> led(const proto::DescribeTopicsAnswer& answer) {
 
 int topic_describe(AdminClient& client, ClusterPort* brokers, const Output& output,
                    const TopicDescribeOptions& options) {
-  proto::AdminRequest request;
-  request.mutable_describe_topics()->set_partitions(true);
-  for (const std::string& name : options.names) {
-    request.mutable_describe_topics()->add_names(name);
-  }
-  const auto answer = client.call(
-      std::move(request),
-      absl::StrCat("describe ", options.names.empty() ? std::string("all topics")
-                                                      : absl::StrJoin(options.names, ", ")));
+  const std::string names =
+      options.names.empty() ? "all topics" : absl::StrJoin(options.names, ", ");
+  const auto answer =
+      client.describe_topics(options.names, /*partitions=*/true, "describe " + names);
   if (!answer.ok()) return output.fail(answer.problem());
-  const auto& topics = answer.value().describe_topics().topics();
+  const auto& topics = answer.value().topics();
   client::PartitionLogs logs;
-  if (brokers != nullptr)
-    logs = client::look_at_logs(*brokers, led(answer.value().describe_topics()));
+  if (brokers != nullptr) logs = client::look_at_logs(*brokers, led(answer.value()));
   if (output.data()) {
-    Json json = client::message_json(answer.value().describe_topics());
+    Json json = client::message_json(answer.value());
     if (brokers != nullptr) json["logs"] = client::logs_json(logs);
     output.print_data(json, "topics");
   }
-  ExitCode first = ExitCode::kOk;
+  Tally tally(output);
   int shown = 0;
   for (const proto::TopicView& topic : topics) {
     if (topic.error().code() != 0) {
-      const Problem problem =
-          problem_of(topic.error().code(), topic.error().message(),
-                     absl::StrCat("describe topic ", topic.name()), topic.name());
-      output.fail(problem);
-      if (first == ExitCode::kOk) first = problem.exit;
+      tally.failed(problem_of(topic.error().code(), topic.error().message(),
+                              "describe topic " + topic.name(), topic.name()));
       continue;
     }
     if (!output.data()) {
-      if (shown > 0) output.out << '\n';
+      if (shown++ > 0) output.out << '\n';
       std::vector<Setting> configs;
       if (output.wide()) {
         std::string ignored;
@@ -164,13 +154,12 @@ int topic_describe(AdminClient& client, ClusterPort* brokers, const Output& outp
       }
       describe(output, topic, logs, configs);
     }
-    ++shown;
+    tally.done();
   }
   if (!logs.missing.empty() && !output.data()) {
     output.note(absl::StrCat("offsets or sizes are not shown: ", logs.missing));
   }
-  if (first == ExitCode::kOk) return 0;
-  return static_cast<int>(shown > 0 ? ExitCode::kPartial : first);
+  return tally.exit();
 }
 
 void define_topic_describe(Command& command) {

@@ -31,11 +31,9 @@ Result<proto::ElectLeadersRequest> election_request(AdminClient& client,
   for (const int32_t index : options.topic.partitions) topic.add_partitions(index);
   if (!options.topic.partitions.empty()) return request;
 
-  proto::AdminRequest describe;
-  describe.mutable_describe_topics()->add_names(topic.name());
-  const auto response = client.call(std::move(describe), tried);
+  const auto response = client.describe_topics({topic.name()}, /*partitions=*/false, tried);
   if (!response.ok()) return response.problem();
-  for (const proto::TopicView& view : response.value().describe_topics().topics()) {
+  for (const proto::TopicView& view : response.value().topics()) {
     if (view.error().code() != 0) {
       return problem_of(view.error().code(), view.error().message(), tried, topic.name());
     }

@@ -282,9 +282,7 @@ std::string topics_json(const std::vector<TopicSpec>& topics) {
     Json item{{"name", topic.name}};
     if (topic.partitions) item["partitions"] = *topic.partitions;
     if (topic.replication_factor) item["replication_factor"] = *topic.replication_factor;
-    Json configs = Json::object();
-    for (const auto& [key, value] : topic.configs) configs[key] = value;
-    item["configs"] = configs;
+    item["configs"] = topic.configs;
     items.push_back(item);
   }
   return json_text({{"topics", items}});

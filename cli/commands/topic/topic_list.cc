@@ -1,7 +1,6 @@
 // barnabas topic list.
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <string>
@@ -24,9 +23,7 @@ std::optional<Problem> hidden_topics(const Context& context) {
   if (!connection.sasl.mechanism.has_value() || connection.controllers_use_tls()) {
     return std::nullopt;
   }
-  proto::AdminRequest request;
-  request.mutable_describe_cluster();
-  const auto answer = context.client.call(std::move(request), "list topics");
+  const auto answer = context.client.describe_cluster("list topics");
   if (answer.ok() || answer.problem().exit != ExitCode::kUnauthorised) return std::nullopt;
   if (answer.problem().came_back.find(kAnonymousPrincipal) == std::string::npos)
     return std::nullopt;
@@ -38,11 +35,9 @@ std::optional<Problem> hidden_topics(const Context& context) {
 }
 
 int topic_list(AdminClient& client, const Output& output, const TopicListOptions& options) {
-  proto::AdminRequest request;
-  request.mutable_describe_topics()->set_partitions(false);
-  auto answer = client.call(std::move(request), "list topics");
+  auto answer = client.describe_topics({}, /*partitions=*/false, "list topics");
   if (!answer.ok()) return output.fail(answer.problem());
-  auto& topics = *answer.value().mutable_describe_topics()->mutable_topics();
+  auto& topics = *answer.value().mutable_topics();
   if (options.hidden.has_value()) {
     if (topics.empty()) return output.fail(*options.hidden);
     output.note(options.hidden->came_back);
@@ -55,7 +50,7 @@ int topic_list(AdminClient& client, const Output& output, const TopicListOptions
   std::sort(topics.begin(), topics.end(),
             [](const auto& a, const auto& b) { return a.name() < b.name(); });
   if (output.data()) {
-    output.print_data(client::message_json(answer.value().describe_topics()), "topics");
+    output.print_data(client::message_json(answer.value()), "topics");
     return 0;
   }
   if (output.quiet) {

@@ -18,12 +18,8 @@ void define_txn_abort(Command& command) {
     const Output& output = context.output;
     const auto result = client::abort_transaction(context.brokers.transactions(), options);
     if (!result.ok()) return output.fail(result.problem());
-    if (output.data()) {
-      output.print_data(client::abort_json(options, result.value()));
-    } else if (!output.quiet) {
-      output.out << escape_text(result.value().text) << '\n';
-    }
-    return 0;
+    return output.succeed(client::abort_json(options, result.value()),
+                          escape_text(result.value().text));
   };
 }
 

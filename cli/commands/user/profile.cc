@@ -3,7 +3,6 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <map>
 
@@ -20,13 +19,7 @@ namespace {
 
 using ProfileValues = std::map<std::string, std::string>;
 
-Profiles own_profiles() {
-  return Profiles([](const std::string& name) -> std::optional<std::string> {
-    const char* const value = std::getenv(name.c_str());
-    if (value == nullptr || *value == '\0') return std::nullopt;
-    return value;
-  });
-}
+Profiles own_profiles() { return Profiles(environment_variable); }
 
 int fail_profile(const Output& output, const std::string& tried, const absl::Status& status) {
   Problem problem{ExitCode::kFailed, tried, std::string(status.message()),
