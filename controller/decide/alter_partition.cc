@@ -131,19 +131,19 @@ class Proposals {
  private:
   void change(const TopicPartition& id, const PartitionImage& now,
               const proto::AlterPartition& asked, proto::AlteredPartition& answer) {
-    PartitionIntent wish;
-    wish.in_sync.emplace();
+    PartitionIntent intent;
+    intent.in_sync.emplace();
     for (const proto::InSyncMember& member : asked.in_sync()) {
-      wish.in_sync->push_back(BrokerId{member.broker()});
-      if (member.confirmed()) wish.confirmed.push_back(BrokerId{member.broker()});
+      intent.in_sync->push_back(BrokerId{member.broker()});
+      if (member.confirmed()) intent.confirmed.push_back(BrokerId{member.broker()});
     }
-    wish.recovered = asked.recovered();
-    wish.durable = asked.durable();
-    const auto standing = eligibility_in(image_);
+    intent.recovered = asked.recovered();
+    intent.durable = asked.durable();
+    const auto eligibility = eligibility_in(image_);
     const metadata::TopicSettings settings =
         metadata::topic_settings(image_, image_.topic(id.topic)->name);
-    const std::optional<proto::PartitionChange> change =
-        partition_change(id, now, rules_of(settings, now.replication_factor(), standing), wish);
+    const std::optional<proto::PartitionChange> change = partition_change(
+        id, now, rules_of(settings, now.replication_factor(), eligibility), intent);
     *answer.mutable_state() = metadata::partition_record(id, change ? changed(now, *change) : now);
     if (change) *out_.decision.add_records()->mutable_partition_change() = *change;
   }

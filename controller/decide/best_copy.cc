@@ -64,11 +64,11 @@ std::optional<PartitionIntent> BestCopyElections::outcome(const metadata::Image&
     return broker != nullptr && broker->epoch == copy.who.epoch && broker->may_lead() &&
            partition.is_unconfirmed(copy.who.broker);
   });
-  PartitionIntent wish;
+  PartitionIntent intent;
   if (usable.size() >= 2) {
     reached("controller: two logs are compared");
-    wish.confirmed = best_of(usable);
-    return wish;
+    intent.confirmed = best_of(usable);
+    return intent;
   }
   if (usable.empty() ||
       (requires_comparison(rules) && !planted("controller: a timer ends the wait for a log"))) {
@@ -80,8 +80,8 @@ std::optional<PartitionIntent> BestCopyElections::outcome(const metadata::Image&
     next_deadline_ = std::min(*election.deadline, next_deadline_.value_or(*election.deadline));
     return std::nullopt;
   }
-  wish.stop_waiting = true;
-  return wish;
+  intent.stop_waiting = true;
+  return intent;
 }
 
 proto::Decision BestCopyElections::decide(const metadata::Image& image, Instant now,
@@ -90,8 +90,8 @@ proto::Decision BestCopyElections::decide(const metadata::Image& image, Instant 
   const bool expired = next_deadline_.has_value() && now >= *next_deadline_;
   if (idle_at_ == image.index() && !expired) return decision;
   next_deadline_.reset();
-  const auto standing = eligibility_in(image);
-  PartitionSweep sweep(image, standing, limits.max_changes, decision);
+  const auto eligibility = eligibility_in(image);
+  PartitionSweep sweep(image, eligibility, limits.max_changes, decision);
   for (auto entry = elections_.begin(); entry != elections_.end();) {
     const metadata::TopicPartition id = entry->first;
     const metadata::PartitionImage* partition = image.partition(id);
@@ -99,9 +99,9 @@ proto::Decision BestCopyElections::decide(const metadata::Image& image, Instant 
       entry = elections_.erase(entry);
       continue;
     }
-    const std::optional<PartitionIntent> wish =
+    const std::optional<PartitionIntent> intent =
         outcome(image, *partition, sweep.rules(id), now, entry->second);
-    if (wish.has_value() && !sweep.add(id, *wish)) break;
+    if (intent.has_value() && !sweep.add(id, *intent)) break;
     ++entry;
   }
   idle_at_ = decision.records().empty() ? std::optional(image.index()) : std::nullopt;

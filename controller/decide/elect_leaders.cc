@@ -89,14 +89,14 @@ class Elections {
                     absl::StrCat("One request elects at most ", limits_.max_changes,
                                  " leaders. Ask again for the rest."));
     }
-    PartitionIntent wish;
-    wish.prefer = !unclean_;
-    wish.unclean = unclean_;
-    const auto standing = eligibility_in(image_);
+    PartitionIntent intent;
+    intent.prefer = !unclean_;
+    intent.unclean = unclean_;
+    const auto eligibility = eligibility_in(image_);
     const auto change = partition_change(
         id, now,
-        rules_of(metadata::topic_settings(image_, topic), now.replication_factor(), standing),
-        wish);
+        rules_of(metadata::topic_settings(image_, topic), now.replication_factor(), eligibility),
+        intent);
     const BrokerId leader = change ? changed(now, *change).leader : now.leader;
     if (leader == kNoBroker || (!unclean_ && leader != now.replicas.front())) {
       return refuse(topic, index, ErrorCode::kEligibleLeadersNotAvailable,

@@ -48,7 +48,7 @@ void sweep_partitions_of(const Image& image, const std::vector<const BrokerImage
       (partition.leader == kNoBroker || ids.contains(partition.leader) ? led : rest).push_back(at);
     });
   }
-  const auto standing = [&](BrokerId id) {
+  const auto eligibility = [&](BrokerId id) {
     BrokerEligibility out = eligibility_in(image)(id);
     if (ids.contains(id)) {
       out.may_lead = after.may_lead;
@@ -56,7 +56,7 @@ void sweep_partitions_of(const Image& image, const std::vector<const BrokerImage
     }
     return out;
   };
-  PartitionSweep sweep(image, standing, limits.max_changes, decision);
+  PartitionSweep sweep(image, eligibility, limits.max_changes, decision);
   for (std::vector<TopicPartition>* held : {&led, &rest}) {
     // Several of the brokers may hold the same partition.
     if (ids.size() > 1) {

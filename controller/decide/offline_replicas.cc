@@ -32,10 +32,10 @@ proto::Decision decide_offline_replicas(
   proto::Decision decision;
   const metadata::BrokerImage* broker = image.broker(who.broker);
   if (broker == nullptr || broker->epoch != who.epoch) return decision;
-  const auto standing = eligibility_in(image);
-  PartitionSweep sweep(image, standing, limits.max_changes, decision);
-  PartitionIntent wish;
-  wish.distrusted = who.broker;
+  const auto eligibility = eligibility_in(image);
+  PartitionSweep sweep(image, eligibility, limits.max_changes, decision);
+  PartitionIntent intent;
+  intent.distrusted = who.broker;
   std::set<TopicPartition> seen;
   for (const proto::OfflineReplica& replica : replicas) {
     const absl::StatusOr<Uuid> topic = Uuid::from_bytes(replica.topic_id());
@@ -45,8 +45,8 @@ proto::Decision decide_offline_replicas(
     if (now == nullptr || is_only_copy(*now, who.broker) || !counts(*now, who.broker)) continue;
     // An uncleanly elected leader cannot serve. Data loss was already accepted, so elect another
     // running replica uncleanly: a new request would choose the same broken one again.
-    wish.unclean = now->recovering && now->leader == who.broker;
-    if (seen.insert(id).second && !sweep.add(id, wish)) break;
+    intent.unclean = now->recovering && now->leader == who.broker;
+    if (seen.insert(id).second && !sweep.add(id, intent)) break;
   }
   return decision;
 }

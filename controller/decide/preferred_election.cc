@@ -11,8 +11,8 @@ bool prefers_another_leader(const metadata::Image& image, const PartitionImage& 
   const BrokerId preferred = partition.replicas.front();
   if (partition.leader == preferred || !partition.is_in_sync(preferred)) return false;
   if (partition.is_unconfirmed(preferred)) return false;
-  const BrokerEligibility standing = eligibility_in(image)(preferred);
-  return standing.may_lead && !standing.draining;
+  const BrokerEligibility eligibility = eligibility_in(image)(preferred);
+  return eligibility.may_lead && !eligibility.draining;
 }
 
 bool prefers_another_leader(const metadata::Image& image, const TopicPartition& id) {
@@ -24,12 +24,12 @@ proto::Decision decide_preferred_election(const metadata::Image& image,
                                           const std::set<TopicPartition>& candidates,
                                           const Limits& limits) {
   proto::Decision decision;
-  const auto standing = eligibility_in(image);
-  PartitionSweep sweep(image, standing, limits.max_preferred_elections, decision);
-  PartitionIntent wish;
-  wish.prefer = true;
+  const auto eligibility = eligibility_in(image);
+  PartitionSweep sweep(image, eligibility, limits.max_preferred_elections, decision);
+  PartitionIntent intent;
+  intent.prefer = true;
   for (const TopicPartition& id : candidates) {
-    if (prefers_another_leader(image, id) && !sweep.add(id, wish)) break;
+    if (prefers_another_leader(image, id) && !sweep.add(id, intent)) break;
   }
   return decision;
 }

@@ -75,34 +75,34 @@ class Trust {
     }
   }
 
-  PartitionIntent wish(const PartitionImage& partition, BrokerId broker) const {
-    PartitionIntent wish;
+  PartitionIntent intent(const PartitionImage& partition, BrokerId broker) const {
+    PartitionIntent intent;
     const Uuid& entry = directory_entry(partition, broker);
     // An entry can be an outdated marker. The replica is then where the broker last registered.
     const bool there = absl::c_linear_search(directories_, entry) ||
                        (remembers_ && before_->directories == directories_);
-    if (planted("controller: trusts a wiped directory")) return wish;
+    if (planted("controller: trusts a wiped directory")) return intent;
     if (!there || before_ == nullptr || !is_intact(partition, before_->served)) {
       reached("controller: what a broker came back with is not trusted");
-      wish.distrusted = broker;
+      intent.distrusted = broker;
     }
     const bool counted =
         partition.is_in_sync(broker) || absl::c_linear_search(partition.eligible, broker);
-    if (counted && !wish.distrusted && !command_.clean_stop()) {
-      wish.unconfirmed = unconfirmed(partition, broker);
+    if (counted && !intent.distrusted && !command_.clean_stop()) {
+      intent.unconfirmed = unconfirmed(partition, broker);
     }
-    if (there) return wish;
+    if (there) return intent;
     if (remembers_ && counted) {
       const Uuid& held =
           absl::c_linear_search(before_->directories, entry) ? entry : before_->directories.front();
-      wish.absent = AbsentReplica{held, before_->served};
+      intent.absent = AbsentReplica{held, before_->served};
     } else if (remembers_ && partition.leader == kNoBroker &&
                !absl::c_linear_search(partition.last_known_eligible, broker) &&
                !absl::c_linear_search(before_->directories, entry)) {
-      return wish;  // keeps the marker of an earlier directory
+      return intent;  // keeps the marker of an earlier directory
     }
-    wish.new_directory = directories_.front();
-    return wish;
+    intent.new_directory = directories_.front();
+    return intent;
   }
 
   // S30. The only replica of a partition has no log to be compared with.
@@ -159,16 +159,16 @@ Failure check_history(const Image& image, const proto::Register& command) {
 proto::Decision take_back_replicas(const Image& image, const Trust& trust, BrokerId id,
                                    const Limits& limits) {
   proto::Decision decision;
-  const auto standing = eligibility_in(image);
-  PartitionSweep sweep(image, standing, limits.max_changes, decision);
+  const auto eligibility = eligibility_in(image);
+  PartitionSweep sweep(image, eligibility, limits.max_changes, decision);
   for (const TopicPartition& partition : image.partitions_of(id)) {
-    PartitionIntent wish;
+    PartitionIntent intent;
     const PartitionImage& state = *image.partition(partition);
-    wish.returned = trust.returned(state, id);
-    if (!wish.returned) continue;
+    intent.returned = trust.returned(state, id);
+    if (!intent.returned) continue;
     // Also after a clean stop: the replica may have been unconfirmed when its directory vanished.
-    wish.unconfirmed = trust.unconfirmed(state, id);
-    if (!sweep.add(partition, wish)) break;
+    intent.unconfirmed = trust.unconfirmed(state, id);
+    if (!sweep.add(partition, intent)) break;
   }
   return decision;
 }
@@ -235,16 +235,16 @@ Registration decide_registration(const Image& image, const proto::Register& comm
     if (!out.again) out.known = before->epoch;
     return out;
   }
-  const auto standing = [&](BrokerId broker) {
+  const auto eligibility = [&](BrokerId broker) {
     const bool keeps = planted("controller: a new incarnation keeps its leaderships");
     return broker == id ? BrokerEligibility{.may_lead = keeps, .may_be_in_sync = true}
                         : eligibility_in(image)(broker);
   };
-  PartitionSweep sweep(image, standing, limits.max_changes, out.decision);
+  PartitionSweep sweep(image, eligibility, limits.max_changes, out.decision);
   for (const TopicPartition& partition : image.partitions_of(id)) {
     const PartitionImage& state = *image.partition(partition);
     if (trust.returned(state, id)) out.again = true;
-    if (!sweep.add(partition, trust.wish(state, id))) break;
+    if (!sweep.add(partition, trust.intent(state, id))) break;
   }
   if (!sweep.complete()) {
     // Too many changes for one decision. Commit those that fit: they are valid with or without the

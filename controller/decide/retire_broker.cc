@@ -47,12 +47,12 @@ DecidedOrRefused<proto::DrainBrokerAnswer> decide_drain_broker(
     change->set_draining(drain);
   }
   if (drain) {
-    const auto standing = [&](BrokerId other) {
+    const auto eligibility = [&](BrokerId other) {
       BrokerEligibility of = eligibility_in(image)(other);
       if (other == id) of.draining = true;
       return of;
     };
-    PartitionSweep sweep(image, standing, limits.max_changes, out.decision);
+    PartitionSweep sweep(image, eligibility, limits.max_changes, out.decision);
     for (const TopicPartition& held : image.partitions_of(id)) {
       if (image.partition(held)->leader == id && !sweep.add(held, {})) break;
     }

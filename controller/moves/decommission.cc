@@ -93,14 +93,14 @@ void update_moves(const Image& image, const std::set<BrokerId>& brokers,
       if (!absl::c_linear_search(state.final_replicas(), broker)) moves.insert(id);
     });
   }
-  const auto standing = eligibility_in(image);
-  PartitionSweep sweep(image, standing, limits.max_changes, decision);
+  const auto eligibility = eligibility_in(image);
+  PartitionSweep sweep(image, eligibility, limits.max_changes, decision);
   for (const TopicPartition& id : moves) {
     const PartitionImage& state = *image.partition(id);
-    const PartitionIntent wish =
-        request.cancel() ? cancel_wish(image, state)
-                         : move_wish(image, state.target, request.throttle(), /*queue=*/true);
-    if (!sweep.add(id, wish)) break;
+    const PartitionIntent intent =
+        request.cancel() ? cancel_intent(image, state)
+                         : move_intent(image, state.target, request.throttle(), /*queue=*/true);
+    if (!sweep.add(id, intent)) break;
   }
 }
 
@@ -159,8 +159,8 @@ proto::Decision decide_evacuation(const Image& image, const StorageUsage& usage,
   const std::set<BrokerId> leaving = decommissioning_brokers(image);
   if (check_sizes_known(image, usage, leaving).failed()) return decision;
   const ClusterLayout cluster = cluster_layout(image, usage, leaving, Purpose::kEvacuation);
-  const auto standing = eligibility_in(image);
-  PartitionSweep sweep(image, standing, max_moves, decision);
+  const auto eligibility = eligibility_in(image);
+  PartitionSweep sweep(image, eligibility, max_moves, decision);
   for (const plan::Move& move : plan::plan_evacuation(cluster.layout).moves) {
     const TopicPartition& id = cluster.ids[move.partition];
     const PartitionImage& state = *image.partition(id);
@@ -172,7 +172,7 @@ proto::Decision decide_evacuation(const Image& image, const StorageUsage& usage,
       continue;
     }
     const int64_t throttle = evacuation_throttle(image, state);
-    if (!sweep.add(id, move_wish(image, target, throttle, /*queue=*/true))) break;
+    if (!sweep.add(id, move_intent(image, target, throttle, /*queue=*/true))) break;
   }
   return decision;
 }

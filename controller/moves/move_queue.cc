@@ -50,8 +50,8 @@ proto::Decision decide_move_starts(const Image& image, const StorageUsage& usage
                                    const absl::btree_set<TopicPartition>& moves,
                                    int64_t max_per_broker, const Limits& limits) {
   proto::Decision decision;
-  const auto standing = eligibility_in(image);
-  PartitionSweep sweep(image, standing, limits.max_changes, decision);
+  const auto eligibility = eligibility_in(image);
+  PartitionSweep sweep(image, eligibility, limits.max_changes, decision);
   std::map<BrokerId, Incoming> incoming = running_copies(image, usage, moves);
   const auto is_gone = [&](BrokerId id) {
     const BrokerImage* broker = image.broker(id);
@@ -62,7 +62,7 @@ proto::Decision decide_move_starts(const Image& image, const StorageUsage& usage
     if (partition == nullptr || !partition->has_move() || partition->is_moving()) continue;
     const std::vector<BrokerId> added = new_replicas(*partition);
     if (absl::c_any_of(added, is_gone)) {
-      if (!sweep.add(id, cancel_wish(image, *partition))) break;
+      if (!sweep.add(id, cancel_intent(image, *partition))) break;
       continue;
     }
     const auto has_slot = [&](BrokerId replica) {
@@ -77,7 +77,7 @@ proto::Decision decide_move_starts(const Image& image, const StorageUsage& usage
     if (!usage.disk(partition->leader).sizes_complete && !is_gone(partition->leader)) continue;
     if (!absl::c_all_of(added, has_room)) continue;
     const PartitionIntent start =
-        move_wish(image, partition->target, partition->move_throttle, /*queue=*/false);
+        move_intent(image, partition->target, partition->move_throttle, /*queue=*/false);
     if (!sweep.add(id, start)) break;
     for (const BrokerId replica : added) {
       ++incoming[replica].replicas;
@@ -98,12 +98,12 @@ proto::Decision decide_continuous_balance(const Image& image, const StorageUsage
   }
   const ClusterLayout cluster = cluster_layout(image, usage, {}, Purpose::kBalance);
   if (cluster.moves_in_progress > 0) return decision;
-  const auto standing = eligibility_in(image);
-  PartitionSweep sweep(image, standing, limits.max_changes, decision);
+  const auto eligibility = eligibility_in(image);
+  PartitionSweep sweep(image, eligibility, limits.max_changes, decision);
   for (const plan::Move& move : plan::plan_balance(cluster.layout, kContinuousIgnoredBytes).moves) {
-    const PartitionIntent wish =
-        move_wish(image, {move.replicas.begin(), move.replicas.end()}, throttle, /*queue=*/true);
-    if (!sweep.add(cluster.ids[move.partition], wish)) break;
+    const PartitionIntent intent =
+        move_intent(image, {move.replicas.begin(), move.replicas.end()}, throttle, /*queue=*/true);
+    if (!sweep.add(cluster.ids[move.partition], intent)) break;
   }
   return decision;
 }

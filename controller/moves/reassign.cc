@@ -61,14 +61,14 @@ class Reassignments {
       if (!partition->has_move()) {
         return {ErrorCode::kNoReassignmentInProgress, "The partition is not being moved."};
       }
-      sweep_.add(id, cancel_wish(image_, *partition));
+      sweep_.add(id, cancel_intent(image_, *partition));
       return {};
     }
     std::vector<BrokerId> target = metadata::brokers_of(asked.replicas());
     if (Failure failure = check(*partition, asked, target); failure.failed()) return failure;
     const int64_t throttle =
         request_.has_throttle() ? request_.throttle() : partition->move_throttle;
-    sweep_.add(id, move_wish(image_, std::move(target), throttle, request_.queue()));
+    sweep_.add(id, move_intent(image_, std::move(target), throttle, request_.queue()));
     return {};
   }
 
@@ -109,11 +109,11 @@ Failure check_throttle(int64_t throttle) {
           absl::StrCat("The throttle is in bytes per second and cannot be ", throttle, ".")};
 }
 
-PartitionIntent move_wish(const Image& image, std::vector<BrokerId> target, int64_t throttle,
-                          bool queue) {
-  PartitionIntent wish;
-  wish.prefer = queue;
-  MoveRequest& move = wish.move.emplace();
+PartitionIntent move_intent(const Image& image, std::vector<BrokerId> target, int64_t throttle,
+                            bool queue) {
+  PartitionIntent intent;
+  intent.prefer = queue;
+  MoveRequest& move = intent.move.emplace();
   for (const BrokerId id : target) {
     const BrokerImage* broker = image.broker(id);
     move.directories.push_back(broker == nullptr ? Uuid() : broker->directories.front());
@@ -121,11 +121,11 @@ PartitionIntent move_wish(const Image& image, std::vector<BrokerId> target, int6
   move.target = std::move(target);
   move.throttle = throttle;
   move.queue = queue;
-  return wish;
+  return intent;
 }
 
-PartitionIntent cancel_wish(const Image& image, const PartitionImage& partition) {
-  return move_wish(image, partition.original_replicas(), /*throttle=*/0, /*queue=*/false);
+PartitionIntent cancel_intent(const Image& image, const PartitionImage& partition) {
+  return move_intent(image, partition.original_replicas(), /*throttle=*/0, /*queue=*/false);
 }
 
 DecidedOrRefused<proto::AlterReassignmentsAnswer> decide_alter_reassignments(
@@ -139,8 +139,8 @@ DecidedOrRefused<proto::AlterReassignmentsAnswer> decide_alter_reassignments(
                                 " partitions, not ", request.partitions_size(), ".")};
   }
   if (out.failure.failed()) return out;
-  const auto standing = eligibility_in(image);
-  PartitionSweep sweep(image, standing, limits.max_changes, out.decision);
+  const auto eligibility = eligibility_in(image);
+  PartitionSweep sweep(image, eligibility, limits.max_changes, out.decision);
   Reassignments reassignments(image, request, sweep);
   for (const proto::Reassignment& asked : request.partitions()) {
     const Failure failure = reassignments.decide(asked);

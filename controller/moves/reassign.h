@@ -18,10 +18,10 @@ Failure check_throttle(int64_t throttle);
 
 // The brokers of `target` that are not replicas yet must be registered. With `queue`, a change of
 // the preferred leader alone also elects it.
-PartitionIntent move_wish(const metadata::Image& image, std::vector<BrokerId> target,
-                          int64_t throttle, bool queue);
-PartitionIntent cancel_wish(const metadata::Image& image,
-                            const metadata::PartitionImage& partition);
+PartitionIntent move_intent(const metadata::Image& image, std::vector<BrokerId> target,
+                            int64_t throttle, bool queue);
+PartitionIntent cancel_intent(const metadata::Image& image,
+                              const metadata::PartitionImage& partition);
 
 DecidedOrRefused<proto::AlterReassignmentsAnswer> decide_alter_reassignments(
     const metadata::Image& image, const proto::AlterReassignmentsRequest& request,

@@ -21,17 +21,17 @@ bool contains(const Brokers& list, BrokerId broker) {
 
 class Builder {
  public:
-  Builder(const PartitionImage& now, const PartitionRules& rules, const PartitionIntent& wish)
-      : now_(now), rules_(rules), wish_(wish), next_(now) {}
+  Builder(const PartitionImage& now, const PartitionRules& rules, const PartitionIntent& intent)
+      : now_(now), rules_(rules), intent_(intent), next_(now) {}
 
   PartitionImage build() {
     place();
     trust();
-    if (wish_.move) set_move_target(next_, *wish_.move);
+    if (intent_.move) set_move_target(next_, *intent_.move);
     next_.in_sync = in_preference([&](BrokerId broker) {
-      return contains(wish_.in_sync ? *wish_.in_sync : now_.in_sync, broker) && stays(broker);
+      return contains(intent_.in_sync ? *intent_.in_sync : now_.in_sync, broker) && stays(broker);
     });
-    if (wish_.recovered) next_.recovering = false;
+    if (intent_.recovered) next_.recovering = false;
     update_unconfirmed();
     elect();
     keep_eligible();
@@ -49,14 +49,14 @@ class Builder {
 
  private:
   bool stays(BrokerId broker) const {
-    return broker != wish_.distrusted && rules_.standing(broker).may_be_in_sync;
+    return broker != intent_.distrusted && rules_.eligibility(broker).may_be_in_sync;
   }
   bool runs(BrokerId broker) const {
-    return broker != wish_.distrusted && rules_.standing(broker).may_lead;
+    return broker != intent_.distrusted && rules_.eligibility(broker).may_lead;
   }
   bool may_lead(BrokerId broker) const { return runs(broker) && !next_.is_unconfirmed(broker); }
   bool may_lead_and_not_draining(BrokerId broker) const {
-    return may_lead(broker) && !rules_.standing(broker).draining;
+    return may_lead(broker) && !rules_.eligibility(broker).draining;
   }
 
   template <class Predicate>
@@ -77,8 +77,8 @@ class Builder {
   }
 
   void place() {
-    if (!wish_.new_directory) return;
-    set_directory(*wish_.distrusted, *wish_.new_directory);
+    if (!intent_.new_directory) return;
+    set_directory(*intent_.distrusted, *intent_.new_directory);
   }
 
   void set_directory(BrokerId broker, const Uuid& directory) {
@@ -88,15 +88,15 @@ class Builder {
   }
 
   void remember_absent() {
-    if (!wish_.absent || next_.leader != kNoBroker) return;
-    set_directory(*wish_.distrusted, absence_marker(*wish_.absent, next_.leader_epoch));
+    if (!intent_.absent || next_.leader != kNoBroker) return;
+    set_directory(*intent_.distrusted, absence_marker(*intent_.absent, next_.leader_epoch));
   }
 
   // The broker is still fenced. It is elected, as any eligible replica is, when it is unfenced.
   void take_back() {
-    if (!wish_.returned) return;
-    const BrokerId back = wish_.returned->broker;
-    set_directory(back, wish_.returned->directory);
+    if (!intent_.returned) return;
+    const BrokerId back = intent_.returned->broker;
+    set_directory(back, intent_.returned->directory);
     // An ISR member has no absence marker, but its directory id can look like one.
     if (next_.leader != kNoBroker || next_.is_in_sync(back) ||
         static_cast<int32_t>(next_.in_sync.size()) >= rules_.min_in_sync) {
@@ -106,7 +106,7 @@ class Builder {
       return in_preference(
           [&](BrokerId broker) { return broker == back || contains(set, broker); });
     };
-    if (wish_.returned->intact) {
+    if (intent_.returned->intact) {
       next_.eligible = with_it(next_.eligible);
       next_.last_known_eligible.clear();
     } else if (next_.in_sync.empty() && next_.eligible.empty()) {
@@ -132,7 +132,7 @@ class Builder {
     next_.durability_wanted = rules_.durability_wanted;
     if (rules_.durability_wanted == Durability::kReplicated) {
       next_.durability = Durability::kReplicated;
-    } else if (wish_.durable && asked_before && now_.durability == Durability::kReplicated) {
+    } else if (intent_.durable && asked_before && now_.durability == Durability::kReplicated) {
       next_.durability = Durability::kDurable;
       became_durable_ = true;
     }
@@ -141,25 +141,25 @@ class Builder {
   // A replica that joins the ISR has caught up (S14), which confirms it.
   void update_unconfirmed() {
     std::erase_if(next_.unconfirmed, [&](BrokerId broker) {
-      return contains(wish_.confirmed, broker) || broker == wish_.distrusted ||
+      return contains(intent_.confirmed, broker) || broker == intent_.distrusted ||
              (contains(next_.in_sync, broker) && !contains(now_.in_sync, broker));
     });
-    if (wish_.unconfirmed) next_.unconfirmed.push_back(*wish_.unconfirmed);
+    if (intent_.unconfirmed) next_.unconfirmed.push_back(*intent_.unconfirmed);
   }
 
   // The ISR and the ELR.
   Brokers members() const {
     return in_preference([&](BrokerId broker) {
-      return broker != wish_.distrusted &&
+      return broker != intent_.distrusted &&
              (contains(now_.in_sync, broker) || contains(now_.eligible, broker));
     });
   }
 
-  // Ends the wait for a second log if there can be none, or if the wish says so. Runs only when no
-  // confirmed member can lead. Returns false if the wait continues.
+  // Ends the wait for a second log if there can be none, or if the intent says so. Runs only when
+  // no confirmed member can lead. Returns false if the wait continues.
   bool accept_uncompared(BrokerId member) {
     const bool alone = members().size() == 1;
-    if (!alone && !wish_.stop_waiting && !wish_.unclean) return false;
+    if (!alone && !intent_.stop_waiting && !intent_.unclean) return false;
     std::erase(next_.unconfirmed, member);
     // With min ISR 2 a member is alone only after the other one has lost its copy. The guarantee
     // assumes at most one damaged broker, so this copy counts as intact.
@@ -171,7 +171,7 @@ class Builder {
     if (!accept_uncompared(member)) {
       reached("controller: an election waits for a second log");
       next_.leader = kNoBroker;
-    } else if (wish_.unclean) {
+    } else if (intent_.unclean) {
       lead_uncleanly(member);
     } else {
       lead_with_in_sync(member);
@@ -205,7 +205,7 @@ class Builder {
     const auto serves = [&](BrokerId broker) {
       return contains(next_.in_sync, broker) && may_lead_and_not_draining(broker);
     };
-    if (wish_.prefer && serves(preferred)) {
+    if (intent_.prefer && serves(preferred)) {
       next_.leader = preferred;
     } else if (serves(now_.leader)) {
       next_.leader = now_.leader;
@@ -217,7 +217,7 @@ class Builder {
       lead_with_in_sync(heir);
     } else if (const BrokerId restarted = first_unconfirmed_that_runs(); restarted != kNoBroker) {
       elect_unconfirmed(restarted);
-    } else if (!next_.in_sync.empty() && !wish_.unclean) {
+    } else if (!next_.in_sync.empty() && !intent_.unclean) {
       reached("controller: nobody may lead for now");
       const bool outside = planted("controller: elects outside the in-sync set");
       next_.leader = outside ? first_that_may_lead(next_.replicas) : kNoBroker;
@@ -235,7 +235,7 @@ class Builder {
                          return contains(now_.last_known_eligible, id);
                        });
     BrokerId heir = kNoBroker;
-    const bool allowed = rules_.unclean_election || wish_.unclean;
+    const bool allowed = rules_.unclean_election || intent_.unclean;
     if (alone || allowed) heir = first_that_may_lead(now_.last_known_eligible);
     if (heir == kNoBroker && allowed) heir = first_that_may_lead(next_.replicas);
     next_.leader = heir;
@@ -249,7 +249,7 @@ class Builder {
     // The leader confirms durable mode only for the ISR. Without a leader the high watermark cannot
     // advance, so the ELR stays valid under a new min ISR (decision 0004).
     const bool doubtful =
-        became_durable_ || (wish_.min_in_sync_changed && next_.leader != kNoBroker &&
+        became_durable_ || (intent_.min_in_sync_changed && next_.leader != kNoBroker &&
                             !planted("controller: keeps the eligible when min in sync changes"));
     if (unclean_ || enough || doubtful) {
       next_.eligible.clear();
@@ -258,7 +258,7 @@ class Builder {
     }
     next_.eligible = in_preference([&](BrokerId broker) {
       return (contains(now_.eligible, broker) || contains(now_.in_sync, broker)) &&
-             !contains(next_.in_sync, broker) && broker != wish_.distrusted;
+             !contains(next_.in_sync, broker) && broker != intent_.distrusted;
     });
     if (!next_.in_sync.empty() || !next_.eligible.empty()) {
       next_.last_known_eligible.clear();
@@ -272,31 +272,31 @@ class Builder {
       // The ISR members were waiting to be unfenced, and crashed again first.
       next_.last_known_eligible = now_.in_sync;
     }
-    if (wish_.new_directory) std::erase(next_.last_known_eligible, *wish_.distrusted);
+    if (intent_.new_directory) std::erase(next_.last_known_eligible, *intent_.distrusted);
   }
 
   const PartitionImage& now_;
   const PartitionRules& rules_;
-  const PartitionIntent& wish_;
+  const PartitionIntent& intent_;
   PartitionImage next_;
   bool unclean_ = false;
   bool became_durable_ = false;
   bool uncompared_ = false;
 };
 
-// True if the wish is empty, or only distrusts a broker that is not in the ISR.
-bool is_noop_for(const PartitionImage& now, const PartitionIntent& wish) {
+// True if the intent is empty, or only distrusts a broker that is not in the ISR.
+bool is_noop_for(const PartitionImage& now, const PartitionIntent& intent) {
   PartitionIntent nothing;
-  nothing.distrusted = wish.distrusted;
-  return wish == nothing && (!wish.distrusted || !contains(now.in_sync, *wish.distrusted));
+  nothing.distrusted = intent.distrusted;
+  return intent == nothing && (!intent.distrusted || !contains(now.in_sync, *intent.distrusted));
 }
 
 }  // namespace
 
 PartitionRules rules_of(const metadata::TopicSettings& settings, size_t replicas,
-                        EligibilityLookup standing) {
+                        EligibilityLookup eligibility) {
   return {metadata::effective_min_in_sync(settings, replicas), settings.unclean_leader_election,
-          settings.durability, standing, settings.min_in_sync_replicas};
+          settings.durability, eligibility, settings.min_in_sync_replicas};
 }
 
 // Builder changes nothing if the leader may lead and is not draining, the ELR is empty, and the ISR
@@ -313,9 +313,9 @@ bool is_settled(const PartitionImage& now, const PartitionRules& rules) {
   for (auto replica = now.replicas.begin();
        replica != now.replicas.end() && member != now.in_sync.end(); ++replica) {
     if (*replica != *member) continue;
-    const BrokerEligibility standing = rules.standing(*member);
-    if (!standing.may_be_in_sync) return false;
-    if (*member == now.leader) led = standing.may_lead && !standing.draining;
+    const BrokerEligibility eligibility = rules.eligibility(*member);
+    if (!eligibility.may_be_in_sync) return false;
+    if (*member == now.leader) led = eligibility.may_lead && !eligibility.draining;
     ++member;
   }
   return led && member == now.in_sync.end();
@@ -324,11 +324,11 @@ bool is_settled(const PartitionImage& now, const PartitionRules& rules) {
 std::optional<proto::PartitionChange> partition_change(const metadata::TopicPartition& id,
                                                        const PartitionImage& now,
                                                        const PartitionRules& rules,
-                                                       const PartitionIntent& wish) {
-  if (is_noop_for(now, wish) && is_settled(now, rules)) return std::nullopt;
-  const PartitionImage next = Builder(now, rules, wish).build();
+                                                       const PartitionIntent& intent) {
+  if (is_noop_for(now, intent) && is_settled(now, rules)) return std::nullopt;
+  const PartitionImage next = Builder(now, rules, intent).build();
   if (next == now) return std::nullopt;
-  check_partition_change(id, now, next, rules, wish);
+  check_partition_change(id, now, next, rules, intent);
   proto::PartitionChange change;
   change.set_topic_id(id.topic.view().data(), id.topic.view().size());
   change.set_index(id.index.value());

@@ -43,11 +43,11 @@ struct PartitionRules {
   int32_t min_in_sync = 1;  // capped at the number of replicas
   bool unclean_election = false;
   metadata::Durability durability_wanted = metadata::Durability::kDurable;
-  EligibilityLookup standing;
+  EligibilityLookup eligibility;
   int32_t min_in_sync_setting = 1;  // not capped: a move can change the number of replicas
 };
 PartitionRules rules_of(const metadata::TopicSettings& settings, size_t replicas,
-                        EligibilityLookup standing);
+                        EligibilityLookup eligibility);
 
 // True if the wait for a second log has no time limit. Otherwise the topic prefers availability.
 inline bool requires_comparison(const PartitionRules& rules) {
@@ -88,9 +88,9 @@ struct PartitionIntent {
 std::optional<proto::PartitionChange> partition_change(const metadata::TopicPartition& id,
                                                        const metadata::PartitionImage& now,
                                                        const PartitionRules& rules,
-                                                       const PartitionIntent& wish);
+                                                       const PartitionIntent& intent);
 
-// A fast check that covers most partitions. True: an empty wish would change nothing. False is
+// A fast check that covers most partitions. True: an empty intent would change nothing. False is
 // inconclusive.
 bool is_settled(const metadata::PartitionImage& now, const PartitionRules& rules);
 

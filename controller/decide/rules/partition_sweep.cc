@@ -13,14 +13,14 @@ void PartitionSweep::look_at(const Uuid& topic) {
 PartitionRules PartitionSweep::rules(const TopicPartition& id) {
   look_at(id.topic);
   const metadata::PartitionImage& now = topic_->partitions[static_cast<size_t>(id.index.value())];
-  return rules_of(settings_, now.replication_factor(), standing_);
+  return rules_of(settings_, now.replication_factor(), eligibility_);
 }
 
-bool PartitionSweep::add(const TopicPartition& id, const PartitionIntent& wish) {
+bool PartitionSweep::add(const TopicPartition& id, const PartitionIntent& intent) {
   look_at(id.topic);
   const metadata::PartitionImage& now = topic_->partitions[static_cast<size_t>(id.index.value())];
-  std::optional<proto::PartitionChange> change =
-      partition_change(id, now, rules_of(settings_, now.replication_factor(), standing_), wish);
+  std::optional<proto::PartitionChange> change = partition_change(
+      id, now, rules_of(settings_, now.replication_factor(), eligibility_), intent);
   if (!change) return true;
   if (room_ == 0) {
     complete_ = false;
@@ -52,8 +52,8 @@ bool Repair::walk(const metadata::Image& image, PartitionSweep& sweep) {
 
 proto::Decision Repair::next(const metadata::Image& image, const Limits& limits) {
   proto::Decision decision;
-  const auto standing = eligibility_in(image);
-  PartitionSweep sweep(image, standing, limits.max_changes, decision);
+  const auto eligibility = eligibility_in(image);
+  PartitionSweep sweep(image, eligibility, limits.max_changes, decision);
   while (at_.pass != Pass::kIdle && walk(image, sweep)) {
     at_ = {at_.pass == Pass::kLeaders ? Pass::kEverything : Pass::kIdle, {}, 0};
     // The passes must not share a decision: both could change one partition from the same image.

@@ -16,13 +16,13 @@ namespace barnabas::controller {
 class PartitionSweep {
  public:
   // All references must outlive the sweep.
-  PartitionSweep(const metadata::Image& image, EligibilityLookup standing, size_t max_changes,
+  PartitionSweep(const metadata::Image& image, EligibilityLookup eligibility, size_t max_changes,
                  proto::Decision& decision)
-      : image_(image), standing_(standing), room_(max_changes), decision_(decision) {}
+      : image_(image), eligibility_(eligibility), room_(max_changes), decision_(decision) {}
 
-  // Adds the change that the wish asks for, if there is one. Returns false if it does not fit; it
+  // Adds the change that the intent asks for, if there is one. Returns false if it does not fit; it
   // is then left to Repair.
-  bool add(const metadata::TopicPartition& id, const PartitionIntent& wish);
+  bool add(const metadata::TopicPartition& id, const PartitionIntent& intent);
 
   PartitionRules rules(const metadata::TopicPartition& id);
   bool complete() const { return complete_; }
@@ -31,7 +31,7 @@ class PartitionSweep {
   void look_at(const Uuid& topic);
 
   const metadata::Image& image_;
-  EligibilityLookup standing_;
+  EligibilityLookup eligibility_;
   size_t room_;
   proto::Decision& decision_;
   // Cached from the previous partition, because a sweep mostly goes topic by topic.
@@ -44,7 +44,7 @@ inline BrokerEligibility eligibility_of(const metadata::BrokerImage& broker) {
   return {broker.may_lead(), broker.may_be_in_sync(), broker.draining};
 }
 
-// The brokers' standings as the image has them, without the changes of a pending decision.
+// The brokers' eligibility as the image has it, without the changes of a pending decision.
 inline auto eligibility_in(const metadata::Image& image) {
   return [&image](BrokerId id) {
     const metadata::BrokerImage* broker = image.broker(id);

@@ -264,22 +264,23 @@ class ConfigChangeEffects {
     const Resource own{ResourceType::kTopic, name};
     const TopicSettings was = metadata::topic_settings(current(image_, own), defaults_before_);
     const TopicSettings is = metadata::topic_settings(after(own), defaults_after_);
-    PartitionIntent wish;
-    wish.min_in_sync_changed = was.min_in_sync_replicas != is.min_in_sync_replicas;
-    if (!wish.min_in_sync_changed && was.durability == is.durability &&
+    PartitionIntent intent;
+    intent.min_in_sync_changed = was.min_in_sync_replicas != is.min_in_sync_replicas;
+    if (!intent.min_in_sync_changed && was.durability == is.durability &&
         was.unclean_leader_election == is.unclean_leader_election) {
       return;
     }
-    const auto standing = eligibility_in(image_);
+    const auto eligibility = eligibility_in(image_);
     const metadata::TopicImage& topic = *image_.topic(id);
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
       const metadata::PartitionImage& now = topic.partitions[i];
-      const auto change = partition_change({id, PartitionIndex{static_cast<int32_t>(i)}}, now,
-                                           rules_of(is, now.replication_factor(), standing), wish);
+      const auto change =
+          partition_change({id, PartitionIndex{static_cast<int32_t>(i)}}, now,
+                           rules_of(is, now.replication_factor(), eligibility), intent);
       if (!change) continue;
       if (room_ == 0) {
         // S19: the ELRs must be cleared in the same decision that changes min ISR.
-        (wish.min_in_sync_changed ? overflow_ : unfinished_) = true;
+        (intent.min_in_sync_changed ? overflow_ : unfinished_) = true;
         return;
       }
       --room_;
