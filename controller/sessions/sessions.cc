@@ -157,7 +157,7 @@ void Sessions::receive(Session& session, const Buffer& frame) {
     return session.close();
   }
   const bool opening = message.has_register_() || message.has_attach();
-  if (opening == (session.who || session.waiting)) {
+  if (session.waiting || opening == session.who.has_value()) {
     LOG(WARNING) << session.link->peer() << " sent a message out of order";
     return session.close();
   }

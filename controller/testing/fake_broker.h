@@ -64,6 +64,8 @@ class FakeBroker final : private LinkSink {
   void alter(proto::AlterPartitions request,
              std::function<void(const proto::AlterPartitionsAnswer&)> answered);
   void allocate(std::function<void(const proto::AllocateProducerIdsAnswer&)> answered);
+  // Sent at once, even before the registration is complete.
+  void send(const proto::BrokerMessage& message);
 
  private:
   struct Question {
@@ -76,7 +78,6 @@ class FakeBroker final : private LinkSink {
   void opened() override;
   void frame(Buffer bytes) override;
   void closed(Close why) override;
-  void send(const proto::BrokerMessage& message);
   void join(const proto::Registered& registered);
   void learn(const google::protobuf::RepeatedPtrField<std::string>& endpoints);
   bool is_awaited(const metadata::TopicPartition& id) const;
