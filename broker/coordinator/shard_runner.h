@@ -402,7 +402,7 @@ void ShardRunner<Machine>::appended(AppendId id, kafka::ErrorCode error, const s
   LOG_EVERY_N(WARNING, 20) << "what was decided about " << kSubject << " could not be written to "
                            << name() << ": " << kafka::error_name(error)
                            << (message.empty() ? "" : ", ") << message << "; the " << kSubject
-                           << " are read anew from what is committed";
+                           << " are read again from what is committed";
   shard_.append_failed(id, error, consequences);
 }
 

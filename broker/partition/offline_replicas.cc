@@ -85,7 +85,7 @@ void OfflineReplicas::find_lost(const metadata::Image& image) {
     LOG(ERROR) << directory_.path_of(lost)
                << " is gone, and held committed records; usual cause: a file system that was "
                   "repaired, or files that were removed by hand. This replica is offline until "
-                  "another one leads, and is then copied anew from there";
+                  "another one leads, and is then copied again from there";
     proposer_.out_of_service(id, lost.name + " is gone");
   }
 }
@@ -150,8 +150,8 @@ void OfflineReplicas::handle_damaged(const TopicPartition& id,
     });
     return;
   }
-  reached("broker: a damaged replica is copied anew");
-  LOG(INFO) << damaged->second.name << " is damaged: it is set aside and copied anew from "
+  reached("broker: a damaged replica is copied again");
+  LOG(INFO) << damaged->second.name << " is damaged: it is set aside and copied again from "
             << state.leader;
   lifecycle_.retire({.directory = damaged->second, .stray = true});
   unopened_.damaged.erase(damaged);

@@ -114,7 +114,7 @@ absl::StatusOr<UnopenedReplicas> ReplicaFiles::recover(bool clean, RecoveryProgr
     if (!opened.ok()) {
       LOG(ERROR) << path << " cannot be opened: " << opened.status().message()
                  << ". This replica is offline; the others of its partition go on. If one of them"
-                 << " leads, this one is set aside and copied anew from there.";
+                 << " leads, this one is set aside and copied again from there.";
       unopened.damaged[id] = directory;
       environment_.proposer.out_of_service(id, std::string(opened.status().message()));
       continue;

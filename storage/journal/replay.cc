@@ -45,7 +45,7 @@ absl::Status damaged(const ReadFile& file) {
   return absl::DataLossError(absl::StrCat(
       file.path, " is damaged at byte ", file.end,
       ": what follows was acknowledged, and what is missing nobody knows; usual cause: a failing "
-      "device. Empty this broker's directory to have its replicas copied anew from others; or, "
+      "device. Empty this broker's directory to have its replicas copied again from others; or, "
       "where there are none, remove this file to go on without what only it held"));
 }
 

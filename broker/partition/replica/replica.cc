@@ -143,7 +143,7 @@ PartitionView Replica::view() const {
 void Replica::fence(const std::string& trouble, Outcome& outcome) {
   LOG(ERROR) << context_ << " is taken out of service on this broker: " << trouble
              << ". Its other replicas go on; see the lines above for the cause, then restart the"
-             << " broker. If another replica leads by then, what is damaged here is copied anew";
+             << " broker. If another replica leads by then, what is damaged here is copied again";
   core_.fence(trouble, outcome.effects);
   // A disk failure stops the whole broker but does not affect data that was already synced, so the
   // next incarnation is trusted as after any crash.

@@ -251,7 +251,7 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
       return AfterFetch::kWait;
     }
     if (absl::Status status = begin_with(data.records, outcome); !status.ok()) {
-      replica_.log_failed(status, "starting anew", outcome);
+      replica_.log_failed(status, "starting again", outcome);
       return AfterFetch::kWait;
     }
     CHECK(core_.role() == Role::kFollowing) << "only a follower copies batches";
@@ -315,11 +315,11 @@ AfterFetch FollowerSync::discard(Offset leader_start, const char* why, Outcome& 
 }
 
 AfterFetch FollowerSync::discard_now(Offset leader_start, const char* why, Outcome& outcome) {
-  LOG(INFO) << replica_.context() << ": starting anew at " << leader_start
+  LOG(INFO) << replica_.context() << ": starting again at " << leader_start
             << ", the leader's log start; this log held " << log().start() << " to " << log().end()
             << ", and " << why;
   if (absl::Status status = start_anew(leader_start, outcome); !status.ok()) {
-    replica_.log_failed(status, "starting anew", outcome);
+    replica_.log_failed(status, "starting again", outcome);
     return AfterFetch::kWait;
   }
   return AfterFetch::kGoOn;

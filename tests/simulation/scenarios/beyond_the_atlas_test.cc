@@ -38,7 +38,7 @@ TEST(BeyondTheAtlas, WhatIsServedIsTrue) {
   EXPECT_GT(refusals, total.runs);
   EXPECT_GT(total.voter_damages, 0U);
   for (const char* branch :
-       {"partition: a read found damage", "broker: a damaged replica is copied anew",
+       {"partition: a read found damage", "broker: a damaged replica is copied again",
         "scrub: damage was located", "scrub: a gap was repaired from a peer",
         "storage: recovery passed a gap"}) {
     EXPECT_EQ(reached_branches().count(branch), 1U) << branch;
