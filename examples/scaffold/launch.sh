@@ -7,7 +7,7 @@
 set -euo pipefail
 if [[ -n ${BARNABAS_BIN:-} ]]; then BARNABAS_BIN=$(realpath "$BARNABAS_BIN"); fi
 cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.."
-cache=${XDG_CACHE_HOME:-$HOME/.cache}
+source tests/client_setup.sh
 name=$1
 shift
 
@@ -25,13 +25,8 @@ for need; do
 done
 
 if ! python3 -c 'import ensurepip' 2>/dev/null; then deploy/install_deps.sh --only=python; fi
-python=$cache/barnabas-examples/python
-if ! cmp -s examples/requirements.txt "$python/requirements.txt"; then
-  echo "Installing Python packages into $python"
-  python3 -m venv --clear "$python"
-  "$python/bin/pip" install --quiet --disable-pip-version-check -r examples/requirements.txt
-  cp examples/requirements.txt "$python"
-fi
+examples_env=$cache/barnabas-examples/python
+install_python_env "$examples_env" examples/requirements.txt
 
 if [[ -z ${BARNABAS_BIN:-} ]]; then
   echo "Building Barnabas. The first build takes several minutes."
@@ -49,4 +44,4 @@ for binary in barnabas barnabas-broker barnabas-controller; do
 done
 
 export BARNABAS_BIN PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1
-exec "$python/bin/python" -m "examples.$name.demo"
+exec "$examples_env/bin/python" -m "examples.$name.demo"

@@ -7,7 +7,8 @@
 # Installs what is missing. Exits 0 when clean, 1 on a violation, and 2 when it could not run.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-cache=${XDG_CACHE_HOME:-~/.cache}
+# shellcheck source=tests/client_setup.sh
+source "$root/tests/client_setup.sh"
 
 cannot_run() {
   echo "COULD NOT RUN: $1"
@@ -15,24 +16,16 @@ cannot_run() {
 }
 trap 'cannot_run interrupted' INT TERM
 
-python=${BARNABAS_PYTHON:-$cache/barnabas-python/bin/python}
-if ! "$python" -c 'import confluent_kafka' 2>/dev/null; then
-  [[ -z ${BARNABAS_PYTHON:-} ]] || cannot_run "BARNABAS_PYTHON names no Python with confluent-kafka"
-  echo "installing the Python clients into $cache/barnabas-python"
-  python3 -c 'import ensurepip' 2>/dev/null || "$root/deploy/install_deps.sh" --no-lint ||
-    cannot_run "deploy/install_deps.sh failed"
-  python3 -m venv "$cache/barnabas-python" || cannot_run "python3 -m venv failed"
-  "$python" -m pip install --quiet --disable-pip-version-check -r "$root/tests/requirements.txt" ||
-    cannot_run "pip could not install the Python clients"
-  cp "$root/tests/requirements.txt" "$cache/barnabas-python"
+if [[ -z ${BARNABAS_PYTHON:-} ]] && ! python3 -c 'import ensurepip' 2>/dev/null; then
+  "$root/deploy/install_deps.sh" --no-lint || cannot_run "deploy/install_deps.sh failed"
 fi
+require_python_clients cannot_run
 
 # Without a JDK and Maven, the Java workload is reported as skipped.
 if [[ -z ${BARNABAS_CLIENTS:-} ]]; then
-  export BARNABAS_CLIENTS=$cache/barnabas-clients
+  export BARNABAS_CLIENTS=$clients
   if [[ ! -e $BARNABAS_CLIENTS/java/Member.class ]] && command -v javac >/dev/null && command -v mvn >/dev/null; then
-    # Files with a wrong hash must not be run.
-    "$root/tests/clients/install.sh" "$BARNABAS_CLIENTS" || rm -rf "$BARNABAS_CLIENTS"
+    install_other_clients || true
   fi
 fi
 

@@ -7,7 +7,8 @@
 # BARNABAS_PYTHON names a Python with ruff and mypy; tests/run.sh installs one.
 set -euo pipefail
 here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
-python=${BARNABAS_PYTHON:-${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-python/bin/python}
+# shellcheck source=tests/client_setup.sh
+source "$here/../../tests/client_setup.sh"
 cd "${1:-$here/../..}"
 
 shell=() scripts=() typed=()

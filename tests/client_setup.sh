@@ -1,0 +1,36 @@
+# shellcheck shell=bash
+# Locates and installs the clients that the tests and examples use. Source this file.
+
+tests_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+cache=${XDG_CACHE_HOME:-~/.cache}
+python_env=$cache/barnabas-python
+python=${BARNABAS_PYTHON:-$python_env/bin/python}
+clients=$cache/barnabas-clients
+
+# install_python_env DIRECTORY REQUIREMENTS: replaces the virtual environment, unless it has these requirements.
+install_python_env() {
+  if cmp -s "$2" "$1/requirements.txt"; then return; fi
+  echo "Installing Python packages into $1"
+  python3 -m venv --clear "$1" &&
+    "$1/bin/pip" install --quiet --disable-pip-version-check -r "$2" &&
+    cp "$2" "$1/requirements.txt"
+}
+
+# require_python_clients FAIL: ensures that $python has the clients, or calls FAIL with the reason.
+require_python_clients() {
+  if "$python" -c 'import confluent_kafka' 2>/dev/null; then return; fi
+  if [[ -n ${BARNABAS_PYTHON:-} ]]; then
+    "$1" "BARNABAS_PYTHON names no Python with confluent-kafka"
+  else
+    rm -f "$python_env/requirements.txt" # A damaged environment must not count as installed.
+    install_python_env "$python_env" "$tests_dir/requirements.txt" ||
+      "$1" "could not install the Python clients; if venv is missing, run deploy/install_deps.sh"
+  fi
+}
+
+# Installs the Java, Go and JavaScript clients into $clients.
+install_other_clients() {
+  if "$tests_dir/clients/install.sh" "$clients"; then return; fi
+  rm -rf "$clients" # Files with a wrong hash must not be run.
+  return 1
+}
