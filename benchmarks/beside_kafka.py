@@ -14,10 +14,12 @@ import os
 import subprocess
 import sys
 import time
+from pathlib import Path
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from bench import Bench, ClusterError, main, processes  # noqa: E402
+from apache_kafka import Server, write_properties  # noqa: E402
 
 VERSION = "4.3.1"
 JARS = os.path.expanduser(f"~/.cache/barnabas-kafka/{VERSION}")
@@ -60,15 +62,6 @@ def run(command):
         raise ClusterError(f"run {' '.join(command[:1] + command[-3:])}", ran.stdout + ran.stderr)
 
 
-class Node:
-    def __init__(self, process):
-        self.process = process
-        self.pid = process.pid
-
-    def alive(self):
-        return self.process.poll() is None
-
-
 class Kafka:
     """As much of a Cluster as Bench uses."""
 
@@ -83,32 +76,30 @@ class Kafka:
             controller = i < 3
             name, port = ("CONTROLLER", controller_port + i) if controller else (
                 "PLAINTEXT", kafka_port + i - 3)
-            files.append(os.path.join(directory, f"{i}.properties"))
-            with open(files[-1], "w", encoding="utf-8") as file:
-                file.write(f"""process.roles={"controller" if controller else "broker"}
-node.id={100 + i if controller else i}
-listeners={name}://127.0.0.1:{port}
-controller.listener.names=CONTROLLER
-controller.quorum.voters={voters}
-listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
-log.dirs={os.path.join(directory, str(i))}
-min.insync.replicas=2
-log.retention.check.interval.ms=1000
-""")
-                more = more_settings("controller" if controller else "broker", i % 3 + 1, port)
-                file.writelines(f"{key}={value}\n" for key, value in more.items())
+            role = "controller" if controller else "broker"
+            files.append(write_properties(Path(directory, f"{i}.properties"), {
+                "process.roles": role,
+                "node.id": 100 + i if controller else i,
+                "listeners": f"{name}://127.0.0.1:{port}",
+                "controller.listener.names": "CONTROLLER",
+                "controller.quorum.voters": voters,
+                "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
+                "log.dirs": os.path.join(directory, str(i)),
+                "min.insync.replicas": 2,
+                "log.retention.check.interval.ms": 1000,
+                **more_settings(role, i % 3 + 1, port),
+            }))
         for file in files:
-            run(["java", "-cp", f"{JARS}/*", "kafka.tools.StorageTool", "format", "-t",
-                 "kQ3sD1l0QDmKcC0b1a2c3w", "-c", file])
-        for file in files:
-            with open(file + ".out", "w", encoding="utf-8") as out:
-                self.nodes.append(Node(subprocess.Popen(
-                    ["java", *JVM, "-cp", f"{JARS}/*", "kafka.Kafka", file], stdout=out, stderr=out)))
+            node = Server(["java", *JVM, "-cp", f"{JARS}/*"], Path(f"{file}.out"),
+                          lambda reason: ClusterError("start Apache Kafka", reason))
+            node.format(file)
+            self.nodes.append(node)
+        for node, file in zip(self.nodes, files):
+            node.start(file)
 
     @staticmethod
     def kill(node):
-        node.process.kill()
-        node.process.wait()
+        node.kill()
 
 
 class BesideKafka(Bench):

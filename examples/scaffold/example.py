@@ -85,6 +85,8 @@ class Example:
         self.source = Path(sys.argv[0]).parent
         self.directory = Path(tempfile.mkdtemp(prefix=f"barnabas-{self.source.name}-"))
         self.cleanup = ExitStack()
+        # wait() calls these. Each raises Failed if its server has exited.
+        self.health_checks: list[Callable[[], None]] = []
         # The user's settings must not send a command to another cluster, or through a proxy.
         self.environment = {key: value for key, value in os.environ.items()
                             if not key.startswith(("BARNABAS_", "KAFKA_", "PG"))}
@@ -110,6 +112,8 @@ class Example:
             for process in self._processes:
                 if process.must_run and process.child.poll() is not None:
                     process.fail()
+            for health_check in self.health_checks:
+                health_check()
             if time.monotonic() > deadline:
                 raise Failed(f"waited {PATIENCE_SECONDS} s until {what}")
             time.sleep(0.2)

@@ -11,8 +11,9 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
+from deploy.cluster.apache_kafka import QUICK_START, Server
 from deploy.cluster.ports import accepts
-from examples.scaffold.example import ROOT, Example, Failed, Process, Word
+from examples.scaffold.example import PATIENCE_SECONDS, ROOT, Example, Failed, Process, Word
 
 BINARIES = Path(os.environ["BARNABAS_BIN"])
 
@@ -83,18 +84,25 @@ class ApacheKafka(Cluster):
         port = example.free_ports(2)
         super().__init__(example, range(port, port + 1))
         properties = example.render(template, PORT=port, CONTROLLER_PORT=port + 1, DATA=example.directory / "kafka")
-        java(example, "kafka.tools.StorageTool", "format", "-t", "YmFybmFiYXMtZXhhbXBsZQ", "-c", properties).finish()
-        server = java(example, "kafka.Kafka", properties)
-        example.wait("Apache Kafka has started", lambda: "Kafka Server started" in server.err.read_text())
+        server = Server(java_command(example), example.directory / "kafka.log", Failed, cwd=example.directory,
+                        env=example.environment, start_new_session=True)
+        example.cleanup.callback(server.kill)
+        server.format(properties)
+        server.start(properties)
+        server.wait_until_started(PATIENCE_SECONDS)
+        example.health_checks.append(server.check_alive)
         print(f"Apache Kafka runs at {self.bootstrap}")
 
 
+def java_command(example: Example) -> list[str]:
+    return ["java", *QUICK_START, "-XX:-UsePerfData", "-Xmx512m", f"-Djava.io.tmpdir={example.directory}",
+            "-cp", f"{os.environ['BARNABAS_KAFKA']}/*"]
+
+
 def java(example: Example, main: Word, *arguments: Word) -> Process:
-    """Starts a class or a source file with Apache Kafka's jars. The flags favour a quick start."""
+    """Starts a class or a source file with Apache Kafka's jars."""
     return example.start(str(main).removesuffix(".java").replace("/", ".").split(".")[-1],
-                         "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx512m",
-                         f"-Djava.io.tmpdir={example.directory}", "-cp", f"{os.environ['BARNABAS_KAFKA']}/*",
-                         main, *arguments)
+                         *java_command(example), main, *arguments)
 
 
 def connect_worker(example: Example, port: int, *properties: Path) -> Process:

@@ -2,7 +2,7 @@
 //
 //   java KafkaNodes CLUSTER_ID PROPERTIES_FILE...
 //
-// Prints `started` when every node serves.
+// Prints `All nodes started` when every node serves.
 
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +28,6 @@ public final class KafkaNodes {
     starts.forEach(Thread::start);
     for (Thread start : starts) start.join();
     Thread.setDefaultUncaughtExceptionHandler(null);
-    System.out.println("started");
+    System.out.println("All nodes started");
   }
 }

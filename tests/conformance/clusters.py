@@ -12,6 +12,7 @@ import fetch
 import harness
 import layouts
 import wire
+from apache_kafka import CLUSTER_ID, Server, write_properties
 from cluster import Cluster
 from confluent_kafka import Consumer, Producer, TopicPartition, admin
 from model import HERE, CannotRun
@@ -76,13 +77,11 @@ class Kafka:
             if broker == 1:
                 settings["process.roles"] += ",controller"
                 settings["listeners"] += f",CONTROLLER://127.0.0.1:{CONTROLLER_PORT}"
-            file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-        self.output = folder / "kafka.log"
-        with self.output.open("w") as output:
-            self.process = subprocess.Popen(
-                [*fetch.JAVA, "-Xms1g", "-Xmx3g", f"-Djava.io.tmpdir={folder}", "-cp", kafka_class_path(), "KafkaNodes",
-                 "Y29uZm9ybWFuY2UtdGVzdA", *files], stdout=output, stderr=output, start_new_session=True)
-        harness.wait_until("Apache Kafka has started", self.started, 300, every=0.2)
+            write_properties(file, settings)
+        java = [*fetch.JAVA, "-Xms1g", "-Xmx3g", f"-Djava.io.tmpdir={folder}", "-cp", kafka_class_path()]
+        self.server = Server(java, folder / "kafka.log", start_new_session=True)
+        self.server.start(CLUSTER_ID, *files, main="KafkaNodes")
+        self.server.wait_until_started(300, "All nodes started")
 
     @staticmethod
     def own_settings(layout):
@@ -101,13 +100,8 @@ class Kafka:
                f"{_LOGIN_MODULES}.scram.ScramLoginModule required;" for bits in (256, 512)},
         }
 
-    def started(self):
-        if self.dead():
-            raise harness.Ended(f"Apache Kafka exited: {self.output.read_text()[-3000:]}")
-        return "started" in self.output.read_text().splitlines()
-
     def dead(self):
-        return [] if self.process.poll() is None else ["Apache Kafka"]
+        return [] if self.server.alive() else ["Apache Kafka"]
 
 
 class Barnabas(Cluster):

@@ -6,23 +6,23 @@ BARNABAS_SEEDS=FIRST-LAST chooses the seeds. Each seed is one topic; the restart
 import os
 import unittest
 
-import apache_kafka
 import harness
+from kafka_node import JARS, KafkaNode
 from scenario import Scenario
 
 FIRST, _, LAST = os.environ.get("BARNABAS_SEEDS", "1-24").partition("-")
 STEPS = 120
 
 
-@unittest.skipUnless(apache_kafka.JARS, "tests/run.sh --full=long fetches Apache Kafka and sets BARNABAS_KAFKA")
+@unittest.skipUnless(JARS, "tests/run.sh --full=long fetches Apache Kafka and sets BARNABAS_KAFKA")
 class Differential(harness.ClusterTest):
     controllers, brokers = 1, 1
     settings = {"log.retention.check.interval.ms": 200, "log.cleaner.backoff.ms": 200,
                 "producer.id.expiration.ms": 2**31 - 1}
 
     def setUp(self):
-        self.kafka = apache_kafka.ApacheKafka(self.settings)
-        self.addCleanup(self.kafka.kill)
+        self.kafka = KafkaNode(self.settings)
+        self.addCleanup(self.kafka.server.kill)
         self.kafka.start()
         self.broker = self.cluster.node("broker", 1)
         directories = (self.kafka.data, os.path.join(self.cluster.directory, self.broker.name))
@@ -40,7 +40,7 @@ class Differential(harness.ClusterTest):
 
     def restart(self, kill):
         # Apache Kafka is stopped cleanly: a kill loses log start offsets that it has not checkpointed.
-        self.kafka.stop()
+        self.kafka.server.stop()
         if kill:
             self.cluster.kill(self.broker)
         else:
