@@ -4,11 +4,14 @@
 #include <fcntl.h>
 #include <glog/logging.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <system_error>
@@ -22,6 +25,15 @@ namespace barnabas {
 namespace {
 
 namespace fs = std::filesystem;
+
+// systemd names the journal's socket by device and inode. A process with another stderr may have
+// inherited the variable.
+bool stderr_is_journal() {
+  const char* const named = std::getenv("JOURNAL_STREAM");
+  struct stat status{};
+  return named != nullptr && ::fstat(STDERR_FILENO, &status) == 0 &&
+         named == absl::StrCat(status.st_dev, ":", status.st_ino);
+}
 
 // glog's own rotation neither counts files nor names them in one series, so the file is ours. Each
 // line is written at once: the last ones are what is wanted of a process that was killed.
@@ -53,6 +65,10 @@ class LogFile final : public google::base::Logger {
     // glog prints fatal entries to stderr itself.
     if (copy_to_stderr_ && !line.starts_with('F')) {
       static_cast<void>(std::fwrite(line.data(), 1, line.size(), stderr));
+    } else if (has_journal_ && (line.starts_with('W') || line.starts_with('E'))) {
+      // The prefix is the syslog priority. A stalled journal must not stop the daemon.
+      const std::string marked = (line.starts_with('W') ? "<4>" : "<3>") + line;
+      ::send(STDERR_FILENO, marked.data(), marked.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
     }
     if (fd_ >= 0 && size_ >= options_.max_file_bytes && open_next().ok()) delete_old_logs(options_);
     size_t at = 0;
@@ -103,6 +119,7 @@ class LogFile final : public google::base::Logger {
     return absl::UnavailableError(absl::StrCat("no free name for a log in ", options_.directory));
   }
 
+  const bool has_journal_ = stderr_is_journal();
   Mutex mutex_;
   LoggingOptions options_ GUARDED_BY(mutex_);
   int fd_ GUARDED_BY(mutex_) = -1;
