@@ -15,6 +15,7 @@
 #include "common/config/providers.h"
 #include "common/net/event_loop.h"
 #include "common/process/cpu_limit.h"
+#include "common/process/flags.h"
 #include "common/process/logging.h"
 #include "common/process/process.h"
 #include "common/process/service_manager.h"
@@ -89,7 +90,6 @@ const char* malloc_conf = "background_thread:true,max_background_threads:1";
 int main(int argc, char** argv) {
   barnabas::occupy_standard_files();
   barnabas::block_stop_signals();
-  gflags::SetUsageMessage("Runs a broker. Usage: barnabas-broker --config=FILE");
-  gflags::ParseCommandLineFlags(&argc, &argv, /*remove_flags=*/true);
+  barnabas::parse_daemon_flags("broker", argc, argv);
   return barnabas::broker::run(FLAGS_config);
 }

@@ -68,6 +68,16 @@ Parsed parse(CommandTable table, const std::vector<std::string>& words,
     const CLI::App* parent = app->get_parent();
     parsed.help = app->help(parent == nullptr ? "" : path_of(parent));
     return parsed;
+  } catch (const CLI::CallForVersion& version) {
+    // A subcommand that has not run must not exit with 0.
+    if (grammar.app().get_subcommands().empty()) {
+      parsed.help = absl::StrCat(version.what(), "\n");
+    } else {
+      parsed.problem =
+          usage_problem("--version cannot be used with a subcommand",
+                        "it only shows the version of this program", "barnabas --version");
+    }
+    return parsed;
   } catch (const CLI::ParseError& error) {
     const auto [app, word] = grammar.first_unknown(words);
     parsed.problem = !word.empty()

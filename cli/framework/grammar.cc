@@ -7,6 +7,7 @@
 #include "cli/framework/profiles.h"
 #include "client/connection/addresses.h"
 #include "client/connection/security_settings.h"
+#include "common/version.h"
 
 namespace barnabas::cli {
 namespace {
@@ -80,6 +81,7 @@ std::string path_of(const CLI::App* app) {
 Grammar::Grammar(CommandTable table, CommandLine& line) : table_(table), line_(line) {
   app_.require_subcommand(1);
   app_.set_help_flag("-h,--help", "Show this help");
+  app_.set_version_flag("--version", absl::StrCat("barnabas ", kVersion), "Show the version");
   app_.footer(kExitCodes);
   app_.option_defaults()->always_capture_default(false);
   Command common;

@@ -12,6 +12,7 @@
 #include "common/config/properties.h"
 #include "common/config/providers.h"
 #include "common/net/event_loop.h"
+#include "common/process/flags.h"
 #include "common/process/logging.h"
 #include "common/process/process.h"
 #include "common/process/service_manager.h"
@@ -89,7 +90,6 @@ int run(const std::string& file) {
 int main(int argc, char** argv) {
   barnabas::occupy_standard_files();
   barnabas::block_stop_signals();
-  gflags::SetUsageMessage("Runs a controller. Usage: barnabas-controller --config=FILE");
-  gflags::ParseCommandLineFlags(&argc, &argv, /*remove_flags=*/true);
+  barnabas::parse_daemon_flags("controller", argc, argv);
   return barnabas::controller::run(FLAGS_config);
 }

@@ -97,16 +97,13 @@ def tool_page(tool: Path) -> tuple[str, list[str]]:
 
 
 def daemon_page(daemon: Path) -> tuple[str, list[str]]:
-    """The summary and the body. gflags lists flags by source file; those of main.cc are the daemon's own."""
-    first, *files = execute(daemon, "--help").stdout.split("  Flags from ")
-    summary, _, usage = first.partition(": ")[2].partition(" Usage: ")
-    own = " ".join(" ".join(text.split()) for text in files if text.partition(":")[0].endswith("main.cc"))
-    flags = [(f"--{name}", text) for name, text in re.findall(r" -(\w+) \((.*?)\) type: ", own)]
-    if not usage or not flags:
+    """The summary and the body."""
+    parsed = parse_command_help(run(daemon, "--help"))
+    if not parsed.usage or not arguments(parsed):
         raise PackageError(f"{daemon.name} --help has an unknown format")
     role = daemon.name.removeprefix("barnabas-")
-    return summary, [
-        ".SH SYNOPSIS", escape(usage), ".SH OPTIONS", *term_list([*flags, ("--help", "Also list the logging flags.")]),
+    return parsed.summary, [
+        ".SH SYNOPSIS", escape(parsed.usage), ".SH OPTIONS", *term_list(arguments(parsed)),
         ".SH ENVIRONMENT", *term_list([("KAFKA_*", "Override the file: KAFKA_NODE_ID sets node.id.")]),
         ".SH FILES", *term_list([
             (f"/etc/barnabas/{role}.properties",
