@@ -58,7 +58,7 @@ Problem AdminClient::unreachable(const std::string& tried) const {
           absl::StrCat("no controller accepts a connection at ", absl::StrJoin(endpoints_, ", ")),
           "the cluster is not running, its controllers listen elsewhere (usually on port 9640), or "
           "this is a broker's port",
-          "--controllers HOST:PORT,... (or BARNABAS_CONTROLLERS); deploy/cluster.sh status"};
+          "--controllers HOST:PORT,... (or BARNABAS_CONTROLLERS); barnabas doctor BROKER:PORT"};
 }
 
 Problem AdminClient::timed_out(const std::string& tried, const std::string& last, bool reached,

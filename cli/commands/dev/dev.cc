@@ -19,6 +19,7 @@
 #include "cli/commands/dev/dev_security.h"
 #include "cli/commands/dev/dev_signals.h"
 #include "cli/commands/table.h"
+#include "cli/framework/command_line.h"
 #include "cli/output/json_text.h"
 #include "common/clock.h"
 #include "common/escape.h"
@@ -76,6 +77,12 @@ class DevRun {
     if (plan_.secure) variables = dev_client_variables(plan_);
     variables.emplace_back("BARNABAS_BROKERS", plan_.bootstrap());
     variables.emplace_back("BARNABAS_CONTROLLERS", plan_.controllers_list());
+    // An unpacked archive is not on PATH. Its directory comes last, so that it hides no program.
+    std::error_code error;
+    const std::filesystem::path self = std::filesystem::read_symlink("/proc/self/exe", error);
+    if (const auto path = environment_variable("PATH"); path.has_value() && !error) {
+      variables.emplace_back("PATH", *path + ":" + self.parent_path().string());
+    }
     command_ = std::make_unique<DevCommand>(loop_, *options_.command, variables, [this](int code) {
       code_ = code;
       stop();
