@@ -2,6 +2,7 @@
 
 import dataclasses
 import os
+import re
 import shutil
 import time
 from collections.abc import Iterable
@@ -17,6 +18,8 @@ DOCUMENTS = ["README.md", "CONTRIBUTING.md", "LICENSE", "docs/**/*.md", "docs/**
              "proto/admin*.proto"]
 # Patterns in deploy/.
 OPERATIONS = ["config/**/*", "grafana/*", "prometheus/*", "rolling_restart.py"]
+# Patterns in examples/.
+MIGRATION = ["migration/migrate.py", "migration/cluster.py", "migration/worker.properties"]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -54,6 +57,14 @@ def link(directory: Path, names: Iterable[str], target: str) -> None:
         (directory / name).symlink_to(target)
 
 
+def drop_dead_links(page: Path) -> None:
+    """Keeps only the text of each link to a file that is not packaged, such as a source file."""
+    def replace(match: re.Match[str]) -> str:
+        return match[0] if (page.parent / match[2]).exists() else match[1]
+
+    write(page, re.sub(r"\[([^][]+)\]\(([\w./-]+)(?:#[\w-]*)?\)", replace, page.read_text(encoding="utf-8")))
+
+
 def source_timestamp() -> int:
     """SOURCE_DATE_EPOCH, or the time of the last commit, or the present."""
     text = os.environ.get("SOURCE_DATE_EPOCH", "")
@@ -79,5 +90,8 @@ def stage(binaries: dict[str, Path], tree: Path) -> Contents:
         write(share / path_in_share, run(barnabas, "completion", shell, "--command-config", "/dev/null"))
     man_pages.write_all(tree / "bin", tools, version, share / "man")
     install_matches(ROOT, DOCUMENTS, share / "doc" / "barnabas")
+    for page in (share / "doc").rglob("*.md"):
+        drop_dead_links(page)
+    install_matches(ROOT / "examples", MIGRATION, share / "barnabas")
     install_matches(ROOT / "deploy", OPERATIONS, share / "barnabas")
     return Contents(tree, version, source_timestamp(), tools, binaries)

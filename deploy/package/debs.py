@@ -1,6 +1,9 @@
 """The Debian packages barnabas and barnabas-dbgsym."""
 
+import email.utils
+import gzip
 import hashlib
+import os
 import re
 import shutil
 from pathlib import Path
@@ -10,7 +13,8 @@ from contents import Contents, install, install_matches, link, write
 from programs import BINARIES, ROOT, PackageError, run
 
 SCRIPTS = Path(__file__).resolve().parent / "debian"
-MAINTAINER = "Barnabas maintainers <root@localhost>"
+# The project has no mailbox, so the default is in a reserved domain.
+MAINTAINER = f"Barnabas maintainers <{email.utils.parseaddr(os.environ.get('DEBEMAIL', ''))[1] or 'none@example.org'}>"
 DESCRIPTION = """\
 event-streaming cluster that speaks the Kafka protocol
  The broker, the controller, the barnabas command and replacements for Apache
@@ -47,6 +51,12 @@ def assemble(contents: Contents, tree: Path, fields: dict[str, str], compression
     return package
 
 
+def changelog(contents: Contents) -> bytes:
+    return gzip.compress((f"barnabas ({contents.version}) bookworm; urgency=medium\n\n"
+                          "  * See the Git history for changes, and docs/guide/operations.md to upgrade.\n\n"
+                          f" -- {MAINTAINER}  {email.utils.formatdate(contents.timestamp)}\n").encode(), mtime=0)
+
+
 def build(contents: Contents, work: Path, fast: bool) -> Path:
     tree = work / "barnabas"
     shutil.copytree(contents.tree, tree / "usr", symlinks=True)
@@ -58,11 +68,13 @@ def build(contents: Contents, work: Path, fast: bool) -> Path:
     install_matches(ROOT / "deploy/systemd", ["*.properties"], tree / "usr/share/barnabas/defaults")
     install_matches(SCRIPTS, ["postinst", "prerm", "postrm"], tree / "DEBIAN")
     install(SCRIPTS / "copyright", tree / "usr/share/doc/barnabas/copyright")
+    (tree / "usr/share/doc/barnabas/changelog.gz").write_bytes(changelog(contents))
+    install(SCRIPTS / "lintian-overrides", tree / "usr/share/lintian/overrides/barnabas")
     # Not in /usr/share/doc, which container images leave out.
     libraries.write_licences(libraries.EMBEDDED, tree / "usr/share/barnabas/licenses")
     needed = library_packages([contents.tree / "bin" / name for name in BINARIES], work)
     fields = {"Section": "net", "Depends": f"{needed}, passwd", "Recommends": "ca-certificates, libcurl4",
-              "Description": DESCRIPTION}
+              "Suggests": "python3", "Description": DESCRIPTION}
     return assemble(contents, tree, fields, FAST_COMPRESSION if fast else ["-Zxz"])
 
 

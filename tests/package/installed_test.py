@@ -113,6 +113,10 @@ class Installed:
         self.assertIn("kept\n", root.run(f"{SERVICES} barnabas consume notes -o start -e", user="barnabas"))
         self.assertIn("read back 20000", root.run("kill_leader.sh /var/lib/barnabas/six again", user="barnabas"))
 
+    def test_lintian_finds_no_error(self):
+        subprocess.run(["lintian", "--allow-root", "--fail-on", "error", self.package("barnabas_*.deb")], check=True,
+                       timeout=600)
+
     def assert_debug_symbols_match(self, root):
         for name in BINARIES:
             notes = subprocess.check_output(["readelf", "--notes", root.path / "usr/bin" / name], text=True)
@@ -159,7 +163,8 @@ class FromBinaries(Installed, unittest.TestCase):
     def setUpClass(cls):
         place = temporary_directory(cls)
         listing = subprocess.check_output(["git", "ls-files", "-co", "--exclude-standard", "deploy", "docs", "proto",
-                                           "README.md", "CONTRIBUTING.md", "LICENSE"], cwd=harness.ROOT, text=True)
+                                           "examples/migration", "README.md", "CONTRIBUTING.md", "LICENSE"],
+                                          cwd=harness.ROOT, text=True)
         subprocess.run(["cp", "--parents", *listing.splitlines(), place], cwd=harness.ROOT, check=True)
         binaries = Path(harness.binaries())
         for name in BINARIES:

@@ -5,6 +5,7 @@ import gzip
 import os
 import re
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -43,6 +44,46 @@ class Archive(unittest.TestCase):
         (self.place / "kafka-topics").symlink_to(self.bin / "kafka-topics.sh")
         self.assertRegex(run(self.place / "kafka-topics", "--version").stdout, r"\Abarnabas \d")
         self.assertTrue((self.top / "config" / "server.properties").is_file())
+
+    def test_each_program_has_a_version_and_a_short_help(self):
+        version = run(self.bin / "barnabas", "version").stdout.split()[-1]
+        for name in BINARIES:
+            self.assertEqual(run(self.bin / name, "--version", check=True).stdout, f"{name} {version}\n")
+        for name in BINARIES[1:]:
+            self.assertLess(len(run(self.bin / name, "--help", check=True).stdout.splitlines()), 15)
+            self.assertIn("-minloglevel", run(self.bin / name, "--helpfull").stdout)
+        # A script that passes the flag to a command must not take the version for success.
+        self.assertEqual(run(self.bin / "barnabas", "upgrade", "finalize", "--version").returncode, 2)
+
+    def test_dev_runs_a_command_that_names_barnabas(self):
+        ran = run(self.bin / "barnabas", "dev", "--any-port", "--exec", "command -v barnabas",
+                  env={"PATH": "/nonexistent", "TMPDIR": str(self.place)}, cwd=self.place)
+        self.assertEqual(ran.stdout, f"{self.bin}/barnabas\n", ran.stderr)
+
+    def test_links_lead_only_to_packaged_files(self):
+        page = self.top / "share/doc/barnabas/README.md"
+        targets = re.findall(r"\]\(([^)#]+)", page.read_text())
+        self.assertIn("LICENSE", targets)
+        self.assertEqual([target for target in targets if not (page.parent / target).exists()], [])
+
+    def test_the_migration_script_runs(self):
+        ran = run(sys.executable, "-B", self.top / "share/barnabas/migration/migrate.py", "--help")
+        self.assertIn("finish", ran.stdout, ran.stderr)
+
+    def test_the_journal_gets_warnings_with_their_priority(self):
+        journal, stderr = socket.socketpair()
+        journal.settimeout(60)
+        identity = os.fstat(stderr.fileno())
+        settings = self.place / "twice.properties"
+        settings.write_text(f"node.id=2\nnode.id=1\nlog.dirs={self.place}/journal\n"
+                            f"controller.quorum.voters=1@127.0.0.1:{harness.free_ports(1)}\n")
+        environment = {"JOURNAL_STREAM": f"{identity.st_dev}:{identity.st_ino}"}
+        with journal, stderr, subprocess.Popen([self.bin / "barnabas-controller", f"--config={settings}"],
+                                               env=environment, stderr=stderr) as controller:
+            try:
+                self.assertRegex(journal.recv(4096).decode(), r"\A<4>W.*'node.id' is set twice")
+            finally:
+                controller.kill()
 
     def test_all_users_can_read_everything_and_only_the_owner_can_write(self):
         modes = {path.stat().st_mode & 0o7777 for path in self.top.rglob("*")}

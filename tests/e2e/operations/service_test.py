@@ -193,7 +193,7 @@ class Units(unittest.TestCase):
 
     @unittest.skipUnless(shutil.which("systemd-analyze"), "systemd's own checker is not installed")
     def test_systemd_finds_nothing_to_say_about_the_units(self):
-        for role in ("broker", "controller"):
+        for role in ("broker", "controller", "console"):
             name = f"barnabas-{role}.service"
             with open(os.path.join(SYSTEMD, name), encoding="utf-8") as file:
                 text = file.read().replace("/usr/bin/", self.binaries + "/")
