@@ -34,10 +34,10 @@ inline ReplicaLookup seek(const metadata::TopicImage* topic, int32_t index) {
 }
 
 // Call without the image's lock. Sets `replica`, or NOT_LEADER_OR_FOLLOWER if it is not here.
-inline void find_replica(Services& services, ReplicaLookup& sought) {
-  if (sought.error != kafka::ErrorCode::kNone) return;
-  sought.replica = services.partitions.find(sought.id);
-  if (sought.replica == nullptr) sought.error = kafka::ErrorCode::kNotLeaderOrFollower;
+inline void find_replica(Services& services, ReplicaLookup& lookup) {
+  if (lookup.error != kafka::ErrorCode::kNone) return;
+  lookup.replica = services.partitions.find(lookup.id);
+  if (lookup.replica == nullptr) lookup.error = kafka::ErrorCode::kNotLeaderOrFollower;
 }
 
 // Identifies the sending broker, if it is registered with the claimed epoch. A request from an

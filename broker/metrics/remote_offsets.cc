@@ -185,10 +185,10 @@ RemoteOffsets::Ranges RemoteOffsets::look(const std::vector<group::OffsetFacts>&
   session.with_image([&](const metadata::Image& image) {
     size_t count = 0;
     for (const auto& [place, offsets] : places) {
-      const api::ReplicaLookup sought = api::seek(image.topic_by_name(place.first), place.second);
-      if (sought.error != kafka::ErrorCode::kNone) continue;
-      const metadata::BrokerImage* const leader = image.broker(sought.leader.leader);
-      if (leader == nullptr || image.partition(sought.id)->has_replica(self_)) continue;
+      const api::ReplicaLookup lookup = api::seek(image.topic_by_name(place.first), place.second);
+      if (lookup.error != kafka::ErrorCode::kNone) continue;
+      const metadata::BrokerImage* const leader = image.broker(lookup.leader.leader);
+      if (leader == nullptr || image.partition(lookup.id)->has_replica(self_)) continue;
       const std::optional<Endpoint> at = partition::endpoint_of(*leader, listener_);
       if (!at.has_value()) continue;
       if (++count > kMaxPartitions) return;

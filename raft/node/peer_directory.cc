@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kIntroducedLimit = 64;
 constexpr Duration kIntroducedFor = std::chrono::seconds(5);
 // Limits the peers that are dialled only because a message to them could not be sent.
-constexpr size_t kSoughtLimit = 16;
+constexpr size_t kMaxUnreachable = 16;
 
 }  // namespace
 
@@ -59,7 +59,7 @@ bool PeerDirectory::conflicts_with_voter(const VoterId& node, const Introduction
 }
 
 bool PeerDirectory::seek(ControllerId unreachable) {
-  return sought_.size() < kSoughtLimit && sought_.insert(unreachable).second;
+  return unreachable_.size() < kMaxUnreachable && unreachable_.insert(unreachable).second;
 }
 
 void PeerDirectory::configuration_changed(const std::string& cluster_id) {
@@ -68,7 +68,7 @@ void PeerDirectory::configuration_changed(const std::string& cluster_id) {
     told_voters_of_ = now.index;
     LOG(INFO) << "cluster " << cluster_id << ": " << describe(now.configuration) << ", says entry "
               << now.index;
-    sought_.clear();
+    unreachable_.clear();
     recalled_.clear();
   }
   for (const auto& [voter, endpoint] : driver_.core().also_needed().voters) {
@@ -129,7 +129,7 @@ std::map<ControllerId, Endpoint> PeerDirectory::peers_to_reach() const {
       for (const auto& [voter, endpoint] : before.voters) add(voter.id);
     }
     for (const auto& [fed, progress] : driver_.core().progress()) add(fed.id);
-    for (const ControllerId sought : sought_) add(sought);
+    for (const ControllerId peer : unreachable_) add(peer);
     for (const auto& [id, endpoint] : recalled_) add(id);
   }
   if (!driver_.is_voter()) {

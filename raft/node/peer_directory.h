@@ -60,7 +60,7 @@ class PeerDirectory {
   };
   std::map<ControllerId, Introduced> introduced_;
   // Peers to dial even if they are not in the configuration. Cleared when it changes.
-  std::set<ControllerId> sought_;
+  std::set<ControllerId> unreachable_;
   std::map<ControllerId, Endpoint> recalled_;  // likewise, but named by conditional votes (S6)
   ConfigurationAt heard_configuration_;        // the newest configuration that a peer has sent
   LogIndex told_voters_of_;                    // the last configuration reported with LOG(INFO)

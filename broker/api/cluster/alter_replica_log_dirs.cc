@@ -30,9 +30,9 @@ void handle_alter_replica_log_dirs(Services& services, Request request, Responde
         auto& result = response.results.emplace_back();
         result.topic_name = topic.name;
         for (const int32_t index : topic.partitions) {
-          const ReplicaLookup sought = seek(image.topic_by_name(topic.name), index);
-          const bool is_replica = sought.error == kafka::ErrorCode::kNone &&
-                                  image.partition(sought.id)->has_replica(services.options.self);
+          const ReplicaLookup lookup = seek(image.topic_by_name(topic.name), index);
+          const bool is_replica = lookup.error == kafka::ErrorCode::kNone &&
+                                  image.partition(lookup.id)->has_replica(services.options.self);
           auto& out = result.partitions.emplace_back();
           out.partition_index = index;
           if (!is_replica) out.error_code = code(kafka::ErrorCode::kReplicaNotAvailable);

@@ -36,12 +36,12 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
         responder_(std::move(responder)) {}
 
   void run(const DeleteRecordsRequest& message) {
-    std::vector<std::vector<ReplicaLookup>> sought(message.topics.size());
+    std::vector<std::vector<ReplicaLookup>> lookups(message.topics.size());
     services_.session.with_image([&](const metadata::Image& image) {
       for (size_t t = 0; t < message.topics.size(); ++t) {
         const metadata::TopicImage* topic = image.topic_by_name(message.topics[t].name);
         for (const auto& asked : message.topics[t].partitions) {
-          sought[t].push_back(seek(topic, asked.partition_index));
+          lookups[t].push_back(seek(topic, asked.partition_index));
         }
       }
     });
@@ -55,10 +55,10 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
       response_.topics[t].partitions.resize(topic.partitions.size());
       for (size_t p = 0; p < topic.partitions.size(); ++p) {
         response_.topics[t].partitions[p].partition_index = topic.partitions[p].partition_index;
-        if (is_internal_topic(topic.name)) sought[t][p].error = ErrorCode::kInvalidTopicException;
-        find_replica(services_, sought[t][p]);
+        if (is_internal_topic(topic.name)) lookups[t][p].error = ErrorCode::kInvalidTopicException;
+        find_replica(services_, lookups[t][p]);
         ++pending_;
-        ask(t, p, sought[t][p], Offset{topic.partitions[p].offset}, received_ + timeout);
+        ask(t, p, lookups[t][p], Offset{topic.partitions[p].offset}, received_ + timeout);
       }
     }
     if (--pending_ == 0) finish();

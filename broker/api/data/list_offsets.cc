@@ -127,12 +127,12 @@ struct OffsetsLookup {
 };
 
 void OffsetsLookup::run(Services& services) {
-  std::vector<std::vector<ReplicaLookup>> sought(message.topics.size());
+  std::vector<std::vector<ReplicaLookup>> lookups(message.topics.size());
   services.session.with_image([&](const metadata::Image& image) {
     for (size_t t = 0; t < message.topics.size(); ++t) {
       const metadata::TopicImage* topic = image.topic_by_name(message.topics[t].name);
       for (const auto& asked : message.topics[t].partitions) {
-        sought[t].push_back(seek(topic, asked.partition_index));
+        lookups[t].push_back(seek(topic, asked.partition_index));
       }
     }
   });
@@ -142,11 +142,11 @@ void OffsetsLookup::run(Services& services) {
     topic.name = message.topics[t].name;
     for (size_t p = 0; p < message.topics[t].partitions.size(); ++p) {
       const auto& asked = message.topics[t].partitions[p];
-      find_replica(services, sought[t][p]);
+      find_replica(services, lookups[t][p]);
       if (twice.contains({topic.name, asked.partition_index})) {
-        sought[t][p].error = ErrorCode::kInvalidRequest;
+        lookups[t][p].error = ErrorCode::kInvalidRequest;
       }
-      const ListOffsetsAnswer answer = ask(sought[t][p], message, asked, request.version);
+      const ListOffsetsAnswer answer = ask(lookups[t][p], message, asked, request.version);
       auto& out = topic.partitions.emplace_back();
       out.partition_index = asked.partition_index;
       out.error_code = code(answer.error);

@@ -14,12 +14,12 @@ namespace barnabas::api {
 void handle_offset_for_leader_epoch(Services& services, Request request, Responder responder) {
   kafka::OffsetForLeaderEpochRequest message;
   if (!decode(request, message, responder)) return;
-  std::vector<std::vector<ReplicaLookup>> sought(message.topics.size());
+  std::vector<std::vector<ReplicaLookup>> lookups(message.topics.size());
   services.session.with_image([&](const metadata::Image& image) {
     for (size_t t = 0; t < message.topics.size(); ++t) {
       const metadata::TopicImage* topic = image.topic_by_name(message.topics[t].topic);
       for (const auto& asked : message.topics[t].partitions) {
-        sought[t].push_back(seek(topic, asked.partition));
+        lookups[t].push_back(seek(topic, asked.partition));
       }
     }
   });
@@ -29,7 +29,7 @@ void handle_offset_for_leader_epoch(Services& services, Request request, Respond
     topic.topic = message.topics[t].topic;
     for (size_t p = 0; p < message.topics[t].partitions.size(); ++p) {
       const auto& asked = message.topics[t].partitions[p];
-      ReplicaLookup& at = sought[t][p];
+      ReplicaLookup& at = lookups[t][p];
       find_replica(services, at);
       partition::EpochEndAnswer answer;
       answer.error = at.error;

@@ -188,7 +188,7 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
 }
 
 std::vector<std::vector<ReplicaLookup>> ProduceCall::look_up(ProduceRequest& message) {
-  std::vector<std::vector<ReplicaLookup>> sought(message.topic_data.size());
+  std::vector<std::vector<ReplicaLookup>> lookups(message.topic_data.size());
   services_.session.with_image([&](const metadata::Image& image) {
     transactions_finalized_ = message.transactional_id.has_value() &&
                               metadata::is_finalized(image, metadata::Level::kTransactions);
@@ -197,10 +197,10 @@ std::vector<std::vector<ReplicaLookup>> ProduceCall::look_up(ProduceRequest& mes
       const metadata::TopicImage* known =
           by_id() ? image.topic(topic.topic_id) : image.topic_by_name(topic.name);
       topic.name = texts_.emplace_back(known != nullptr ? known->name : topic.name);
-      sought[t].reserve(topic.partition_data.size());
+      lookups[t].reserve(topic.partition_data.size());
       for (const auto& data : topic.partition_data) {
-        sought[t].push_back(seek(known, data.index));
-        if (by_id() && known == nullptr) sought[t].back().error = ErrorCode::kUnknownTopicId;
+        lookups[t].push_back(seek(known, data.index));
+        if (by_id() && known == nullptr) lookups[t].back().error = ErrorCode::kUnknownTopicId;
       }
     }
   });
@@ -215,12 +215,12 @@ std::vector<std::vector<ReplicaLookup>> ProduceCall::look_up(ProduceRequest& mes
       response_.responses[t].partition_responses[p].index = topic.partition_data[p].index;
     }
   }
-  return sought;
+  return lookups;
 }
 
 void ProduceCall::run(const Request& request, ProduceRequest& message) {
   acks_ = message.acks;
-  std::vector<std::vector<ReplicaLookup>> sought = look_up(message);
+  std::vector<std::vector<ReplicaLookup>> lookups = look_up(message);
   const Duration timeout =
       std::clamp<Duration>(std::chrono::milliseconds(message.timeout_ms), Duration::zero(),
                            services_.options.request_timeout_max);
@@ -242,7 +242,7 @@ void ProduceCall::run(const Request& request, ProduceRequest& message) {
       refusal.error = denied;
       if (denied == ErrorCode::kNone)
         refusal = check(request, message, message.topic_data[t], data);
-      ReplicaLookup& at = sought[t][p];
+      ReplicaLookup& at = lookups[t][p];
       if (refusal.error == ErrorCode::kNone) {
         find_replica(services_, at);
         refusal.error = at.error;

@@ -318,14 +318,14 @@ AfterFetch FollowerSync::discard_now(Offset leader_start, const char* why, Outco
   LOG(INFO) << replica_.context() << ": starting again at " << leader_start
             << ", the leader's log start; this log held " << log().start() << " to " << log().end()
             << ", and " << why;
-  if (absl::Status status = start_anew(leader_start, outcome); !status.ok()) {
+  if (absl::Status status = restart_log_at(leader_start, outcome); !status.ok()) {
     replica_.log_failed(status, "starting again", outcome);
     return AfterFetch::kWait;
   }
   return AfterFetch::kGoOn;
 }
 
-absl::Status FollowerSync::start_anew(Offset at, Outcome& outcome) {
+absl::Status FollowerSync::restart_log_at(Offset at, Outcome& outcome) {
   // A crash may leave the old log with the lower start. Its snapshots lack the transactions there.
   if (at < log().start()) RETURN_IF_ERROR(log().snapshots().drop_all());
   RETURN_IF_ERROR(recovery_point_.lower_for_restart(at));
@@ -347,7 +347,7 @@ absl::Status FollowerSync::begin_with(std::string_view records, Outcome& outcome
     return absl::OkStatus();
   }
   reached("partition: a log begins in the middle of a batch");
-  return start_anew(first->base_offset(), outcome);
+  return restart_log_at(first->base_offset(), outcome);
 }
 
 // ---- Reports ----

@@ -77,7 +77,7 @@ class FollowerSync {
   AfterFetch out_of_range(const FetchPosition& asked, Offset leader_start, Outcome& outcome);
   AfterFetch discard(Offset leader_start, const char* why, Outcome& outcome);
   AfterFetch discard_now(Offset leader_start, const char* why, Outcome& outcome);
-  absl::Status start_anew(Offset at, Outcome& outcome);
+  absl::Status restart_log_at(Offset at, Outcome& outcome);
   absl::Status begin_with(std::string_view records, Outcome& outcome);
 
   Replica& replica_;
