@@ -17,13 +17,12 @@ bool ColdLoads::load(const ColdBytes& cold) {
   const auto covers = [&](const Range& range) {
     return range.file.lock() == cold.file && range.at <= cold.at && cold.at < range.at + range.size;
   };
-  if (loaded_.size() + opened_.size() == kMaxLoads) return false;
   if (cold.file != nullptr) {
-    if (std::ranges::any_of(loaded_, covers)) return false;
+    if (loaded_.size() == kMaxLoads || std::ranges::any_of(loaded_, covers)) return false;
     loaded_.push_back({cold.file, cold.at, cold.size});
   } else {
-    if (std::ranges::count(opened_, cold.path) > 0) return false;
-    opened_.push_back(cold.path);
+    if (!opened_.insert(cold.path).second) return false;
+    loaded_.clear();
   }
   cold.fetch();
   return true;

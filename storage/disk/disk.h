@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -70,7 +71,7 @@ struct ColdBytes {
 // Decides whether a read that missed the page cache is worth another attempt without waiting.
 class ColdLoads {
  public:
-  // For one read. The first timestamp search after a reboot takes six loads for each segment.
+  // Since the read last reached a new file: a timestamp search may cross any number of segments.
   static constexpr size_t kMaxLoads = 4096;
 
   // Loads `cold` and waits for the disk. False, without loading: kMaxLoads is reached, or these
@@ -84,7 +85,7 @@ class ColdLoads {
     size_t size;
   };
   std::vector<Range> loaded_;
-  std::vector<std::string> opened_;
+  std::set<std::string> opened_;
 };
 
 // Avoids waiting for the disk under a lock. `read(cold)` takes the lock, and returns early on a

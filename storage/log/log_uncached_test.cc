@@ -133,5 +133,15 @@ TEST_F(UncachedLog, EndlessMissesEndInOneBlockingAttempt) {
   EXPECT_EQ(attempts_, ColdLoads::kMaxLoads + 2);
 }
 
+TEST_F(UncachedLog, ASearchThroughVeryManyFilesNeverWaitsUnderTheLock) {
+  const FilePtr segment = disk_.open(file(0), OpenMode::kRead).value();
+  EXPECT_FALSE(attempt([&](ColdBytes* cold) {
+    if (cold == nullptr || attempts_ > 3 * ColdLoads::kMaxLoads) return cold == nullptr;
+    *cold = attempts_ % 2 == 0 ? ColdBytes{segment, attempts_, 1}
+                               : ColdBytes{nullptr, 0, 0, &disk_, "/" + std::to_string(attempts_)};
+    return false;
+  }));
+}
+
 }  // namespace
 }  // namespace barnabas::storage
