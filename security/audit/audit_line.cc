@@ -1,7 +1,8 @@
 #include "security/audit/audit_line.h"
 
-#include <absl/strings/str_format.h>
 #include <absl/time/time.h>
+
+#include <nlohmann/json.hpp>
 
 #include "common/escape.h"
 #include "common/utf8.h"
@@ -21,19 +22,13 @@ std::string_view name_of(AuditKind kind) {
 }
 
 std::string audit_string(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : readable_utf8(cut_utf8(text, kMaxAuditTextBytes))) {
-    if (static_cast<unsigned char>(c) < ' ') {
-      absl::StrAppendFormat(&out, "\\u%04x", static_cast<int>(c));
-      continue;
-    }
-    if (c == '"' || c == '\\') out += '\\';
-    out += c;
-  }
-  out += text.size() > kMaxAuditTextBytes ? "...\"" : "\"";
-  return escape_json_controls(out);
+  const nlohmann::json cut = readable_utf8(cut_utf8(text, kMaxAuditTextBytes)) +
+                             (text.size() > kMaxAuditTextBytes ? "..." : "");
+  return escape_json_controls(cut.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
 }
 
+// Appends text instead of building a tree: a request arrives as JSON, already cut to a size in
+// bytes.
 std::string audit_line(WallTime time, std::string_view node, std::string_view event,
                        const AuditSource& source, std::initializer_list<AuditField> fields) {
   std::string out = "{\"time\":\"";
