@@ -13,6 +13,7 @@ namespace {
 // Then the loop serves its other connections and timers, so that a client that sends a long body
 // quickly delays neither a health probe nor its own deadline.
 constexpr int kReadsPerTurn = 16;
+constexpr Duration kDrainLimit = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -79,6 +80,7 @@ void Connection::read() {
     if (got < 0 && errno == EINTR) continue;
     if (got < 0 && errno == EAGAIN) return;
     if (got <= 0) return close();
+    if (has_unread_body_) continue;
     input_.append(bytes, static_cast<size_t>(got));
     parse();
   }
@@ -130,6 +132,7 @@ void Connection::dispatch() {
 void Connection::refuse(const Response& response) {
   keep_alive_ = false;
   head_ = false;
+  has_unread_body_ = response.status == 411 || response.status == 413;
   send(response);
 }
 
@@ -187,6 +190,7 @@ bool Connection::flush() {
 
 void Connection::write() {
   if (!flush()) return;
+  if (has_unread_body_) return drain();
   if (!keep_alive_) return close();
   // From the loop, so that a client that pipelines cannot make this call itself without end.
   state_ = State::kAnswering;
@@ -196,6 +200,16 @@ void Connection::write() {
       self->next();
     }
   });
+}
+
+// Closing with unread input resets the connection, and a client that is still sending its body
+// would never see the refusal. So the body is read and dropped, without decrypting it.
+void Connection::drain() {
+  if (tls_ != nullptr) std::exchange(tls_, nullptr)->shut_down();
+  ::shutdown(socket_.get(), SHUT_WR);
+  state_ = State::kReading;
+  limit(kDrainLimit, [this] { close(); });
+  read_later();
 }
 
 void Connection::limit(Duration time, absl::AnyInvocable<void()> then) {
@@ -210,7 +224,6 @@ void Connection::close() {
   loop_.cancel(std::exchange(timer_, 0));
   if (watch_ != nullptr) loop_.unwatch(std::exchange(watch_, nullptr));
   if (tls_ != nullptr) tls_->shut_down();
-  // What was sent is to arrive although the peer may have sent more than was read.
   ::shutdown(socket_.get(), SHUT_WR);
   socket_.reset();
   loop_.post([self = shared_from_this()] { self->gone_(self.get()); });

@@ -44,6 +44,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
   void send(const Response& response);
   bool flush();  // true: all output is written
   void write();
+  void drain();
   void next();
   void limit(Duration time, absl::AnyInvocable<void()> then);
 
@@ -70,6 +71,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
   bool read_posted_ = false;
   bool keep_alive_ = false;
   bool head_ = false;
+  bool has_unread_body_ = false;  // of a refused request
 };
 
 }  // namespace barnabas::http

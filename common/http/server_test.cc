@@ -127,6 +127,14 @@ TEST_F(HttpServer, AChunkedBodyFollowsContinueAndTheConnectionStaysOpen) {
   EXPECT_THAT(both, EndsWith("<hello>HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n"));
 }
 
+TEST_F(HttpServer, AClientThatSendsAnOversizedBodySeesTheRefusal) {
+  start({.max_body_bytes = 5});
+  Client one = client();
+  EXPECT_TRUE(one.send("POST / HTTP/1.1\r\nContent-Length: 12000000\r\n\r\n" +
+                       std::string(12'000'000, 'x')));
+  EXPECT_THAT(one.receive(), StartsWith("HTTP/1.1 413 "));
+}
+
 TEST_F(HttpServer, ABodyThatIsTooLongIsRefusedWithoutContinue) {
   start({.max_body_bytes = 5});
   EXPECT_THAT(client().ask("POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 6\r\n\r\n"),

@@ -21,9 +21,8 @@ class Client {
     const SocketAddress address = *numeric_address(to);
     EXPECT_EQ(::connect(socket_.get(), address.get(), address.size), 0);
   }
-  void send(const std::string& bytes) {
-    [[maybe_unused]] const ssize_t sent =
-        ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+  bool send(const std::string& bytes) {
+    return ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL) == std::ssize(bytes);
   }
   // All that comes until the server closes, or until `enough` is there.
   std::string receive(const std::string& enough = "") {
