@@ -21,7 +21,10 @@ Result<ShareGroupView> ShareContext::describe(const std::string& group, const st
   if (!views.ok()) return views.problem();
   ShareGroupView& view = views.value().front();
   if (view.code == 0) return std::move(view);
-  return share_problem(problem_of(view.code, view.message, tried, group), group);
+  // The broker does not name the topic that it denies.
+  const bool by_topic = view.code == static_cast<int>(kafka::ErrorCode::kTopicAuthorizationFailed);
+  return share_problem(problem_of(view.code, view.message, tried, by_topic ? "TOPIC" : group),
+                       group);
 }
 
 Result<ShareOffsets> ShareContext::offsets(const std::string& group) {
