@@ -130,8 +130,8 @@ TEST_F(HttpServer, AChunkedBodyFollowsContinueAndTheConnectionStaysOpen) {
 TEST_F(HttpServer, AClientThatSendsAnOversizedBodySeesTheRefusal) {
   start({.max_body_bytes = 5});
   Client one = client();
-  EXPECT_TRUE(one.send("POST / HTTP/1.1\r\nContent-Length: 12000000\r\n\r\n" +
-                       std::string(12'000'000, 'x')));
+  EXPECT_TRUE(
+      one.send("POST / HTTP/1.1\r\nContent-Length: 8000000\r\n\r\n" + std::string(8'000'000, 'x')));
   EXPECT_THAT(one.receive(), StartsWith("HTTP/1.1 413 "));
 }
 
