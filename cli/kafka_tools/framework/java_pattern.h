@@ -1,0 +1,34 @@
+// Regular expressions in the syntax of java.util.regex, translated for PCRE2.
+
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+struct pcre2_real_code_8;
+
+namespace barnabas::cli::kafka_tools {
+
+inline constexpr size_t kMaxPatternBytes = 128 << 10;
+inline constexpr int kMaxPatternClassDepth = 32;
+inline constexpr uint32_t kMaxPatternSteps = 10'000'000;  // for one text
+
+// Copies are cheap, and threads may share one.
+class JavaPattern {
+ public:
+  // The error is "PATTERN is an invalid regex: REASON".
+  static absl::StatusOr<JavaPattern> compile(std::string_view pattern);
+
+  // Whether the whole text matches. After kMaxPatternSteps, warns on stderr and returns false.
+  bool matches(std::string_view text) const;
+
+ private:
+  JavaPattern() = default;
+
+  std::shared_ptr<pcre2_real_code_8> code_;
+};
+
+}  // namespace barnabas::cli::kafka_tools
