@@ -27,8 +27,7 @@ ErrorCode check_producer(const Metadata& metadata, Producer producer) {
 
 // The result of a version 2 EndTxn that carries the epoch from before the last bump.
 Result repeated_end(const Metadata& metadata, bool commit) {
-  if (metadata.state == State::kEmpty || metadata.current().epoch == kFinalEpoch ||
-      (commit && metadata.forced_abort)) {
+  if (metadata.state == State::kEmpty || metadata.current().epoch == kFinalEpoch) {
     return {.error = ErrorCode::kProducerFenced};
   }
   if (commit != metadata.commits()) return {.error = ErrorCode::kInvalidTxnState};
