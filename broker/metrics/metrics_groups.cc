@@ -106,7 +106,8 @@ void GroupCollector::collect(const group::CoordinatorFacts& groups,
   int shown = 0;
   std::map<std::string, Lag> of_group;  // those that have series
   for (const group::GroupFacts& group : groups.groups) {
-    if (!matches(query.group, group.group) || static_cast<size_t>(shown++) >= kMaxGroups) continue;
+    if (!matches_any(query.groups, group.group) || static_cast<size_t>(shown++) >= kMaxGroups)
+      continue;
     of_group[group.group];
     into.gauge("barnabas_group_state", "The state of a group; always 1", 1,
                {{"group", group.group}, {"state", group::name_of(group.state)}});
@@ -124,7 +125,7 @@ void GroupCollector::collect(const group::CoordinatorFacts& groups,
     const Labels labels = {{"consumergroup", committed.group},
                            {"topic", committed.topic},
                            {"partition", std::to_string(committed.partition)}};
-    const bool wanted = query.full && matches(query.topic, committed.topic);
+    const bool wanted = query.full && matches_any(query.topics, committed.topic);
     if (wanted) {
       into.gauge("kafka_consumergroup_current_offset", "Committed offset", committed.offset,
                  labels);
@@ -167,7 +168,7 @@ void GroupCollector::collect(const group::CoordinatorFacts& groups,
   }
   if (query.full) {
     for (const auto& [place, lag] : of_topic) {
-      if (!lag.is_known || !matches(query.topic, place.second)) continue;
+      if (!lag.is_known || !matches_any(query.topics, place.second)) continue;
       into.gauge("kafka_consumergroup_lag_sum", "Records of a topic that a group has not consumed",
                  *lag.records, {{"consumergroup", place.first}, {"topic", place.second}});
     }

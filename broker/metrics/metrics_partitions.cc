@@ -103,6 +103,11 @@ void show_partition(const PartitionFacts& partition, BrokerId self, Exposition& 
 
 }  // namespace
 
+bool matches_any(const std::vector<std::string>& asked, const std::string& name) {
+  return asked.empty() ||
+         std::ranges::any_of(asked, [&](const std::string& one) { return matches(one, name); });
+}
+
 bool matches(const std::string& asked, const std::string& name) {
   if (asked.empty()) return true;
   if (asked.back() != '*') return asked == name;
@@ -170,10 +175,10 @@ void PartitionCollector::collect(const std::vector<PartitionFacts>& partitions, 
                "ISR expansions, counted by the leader", all.in_sync_expands);
   if (!query.full) return;
   for (const auto& [topic, traffic] : traffic_.topics()) {
-    if (matches(query.topic, topic)) show_traffic(traffic, {{"topic", topic}}, into);
+    if (matches_any(query.topics, topic)) show_traffic(traffic, {{"topic", topic}}, into);
   }
   for (const PartitionFacts& partition : partitions) {
-    if (!matches(query.topic, partition.topic)) continue;
+    if (!matches_any(query.topics, partition.topic)) continue;
     if (partition.leader == self && partition.partitions_of_topic > 0) {
       into.gauge("kafka_topic_partitions", "Partitions of a topic", partition.partitions_of_topic,
                  {{"topic", partition.topic}});

@@ -45,5 +45,7 @@ class PartitionCollector {
 
 // "board" matches only that name, "bo*" matches by prefix, and "" matches every name.
 bool matches(const std::string& asked, const std::string& name);
+// An empty list matches every name.
+bool matches_any(const std::vector<std::string>& asked, const std::string& name);
 
 }  // namespace barnabas::broker

@@ -171,7 +171,7 @@ TEST_F(CollectorTest, WhatTheLeaderAloneShowsMayBeAddedUpOverBrokers) {
   port_.register_broker(2, 6, "127.0.0.1", 9093);
   port_.add_topic("mine", 2, {1, 2}, 1);
   port_.add_topic("theirs", 1, {2, 1}, 2);
-  const std::string text = partitions({true, "", ""});
+  const std::string text = partitions({.full = true});
   EXPECT_THAT(text, HasSubstr("kafka_topic_partitions{topic=\"mine\"} 2\n"));
   EXPECT_THAT(text, HasSubstr("kafka_topic_partition_leader{topic=\"mine\",partition=\"1\"} 1\n"));
   EXPECT_THAT(text, HasSubstr("kafka_topic_partition_leader_is_preferred{topic=\"mine\","
@@ -190,7 +190,7 @@ TEST_F(CollectorTest, LagIsTheDistanceToTheHighWatermarkInRecordsAndInTime) {
   group::CoordinatorFacts facts;
   facts.groups = {{"landlady", group::GroupState::kStable, 2}};
   facts.offsets = {{"landlady", "board", 0, 10}};
-  const std::string text = groups(facts, {true, "", ""});
+  const std::string text = groups(facts, {.full = true});
   EXPECT_THAT(text, HasSubstr("barnabas_group_lag_records{group=\"landlady\"} 10\n"));
   EXPECT_THAT(text, HasSubstr("barnabas_group_lag_seconds{group=\"landlady\"} 7"));
   EXPECT_THAT(text, HasSubstr("barnabas_group_state{group=\"landlady\",state=\"Stable\"} 1\n"));
@@ -217,7 +217,7 @@ TEST_F(CollectorTest, LagIsNotToldWhereAnEndIsNotKnownOrNothingIsCommitted) {
   facts.groups = {{"landlady", group::GroupState::kStable, 2},
                   {"new", group::GroupState::kStable, 1}};
   facts.offsets = {{"landlady", "board", 0, 4}, {"landlady", "elsewhere", 3, 4}};
-  const std::string text = groups(facts, {true, "", ""});
+  const std::string text = groups(facts, {.full = true});
   EXPECT_THAT(text, Not(HasSubstr("barnabas_group_lag_records")));
   EXPECT_THAT(text, Not(HasSubstr("barnabas_group_lag_seconds")));
   EXPECT_THAT(text, Not(HasSubstr("topic=\"elsewhere\"} ")));
@@ -236,13 +236,13 @@ TEST_F(CollectorTest, LagCountsPartitionsThatAreElsewhereEvenWhileTheirAgeIsNotK
   facts.groups = {{"landlady", group::GroupState::kStable, 2}};
   facts.offsets = {{"landlady", "board", 0, 4}, {"landlady", "elsewhere", 3, 4}};
   RemoteOffsets::Ranges remote = {{{"elsewhere", 3}, {Offset{5}, Offset{12}}}};
-  std::string text = groups(facts, {true, "", ""}, Duration::zero(), remote);
+  std::string text = groups(facts, {.full = true}, Duration::zero(), remote);
   EXPECT_THAT(text, HasSubstr("barnabas_group_lag_records{group=\"landlady\"} 13\n"));
   EXPECT_THAT(text, HasSubstr("kafka_consumergroup_lag{consumergroup=\"landlady\","
                               "topic=\"elsewhere\",partition=\"3\"} 7\n"));
   EXPECT_THAT(text, Not(HasSubstr("barnabas_group_lag_seconds")));
   facts.offsets[1].offset = 12;
-  text = groups(facts, {true, "", ""}, Duration::zero(), remote);
+  text = groups(facts, {.full = true}, Duration::zero(), remote);
   EXPECT_THAT(text, HasSubstr("barnabas_group_lag_records{group=\"landlady\"} 6\n"));
   EXPECT_THAT(text, HasSubstr("barnabas_group_lag_seconds"));
 }
@@ -342,7 +342,7 @@ TEST_F(CollectorTest, GroupsBeyondTheBoundHaveNoSeriesOfTheirOwnButAreCounted) {
   }
   EXPECT_EQ(series, GroupCollector::kMaxGroups);
   EXPECT_THAT(text, HasSubstr("barnabas_groups{state=\"Empty\"} 1050\n"));
-  EXPECT_THAT(groups(facts, {false, "", "g1049"}), HasSubstr("{group=\"g1049\",state="));
+  EXPECT_THAT(groups(facts, {.groups = {"g1049", "g1"}}), HasSubstr("{group=\"g1049\",state="));
 }
 
 }  // namespace

@@ -142,11 +142,9 @@ class ServedPort final : public OperationsPort {
     if (auto refusal = refuse_metrics(request)) return respond(*std::move(refusal));
     MetricsQuery query;
     query.full = full;
-    if (const auto topic = request.query.find("topic"); topic != request.query.end()) {
-      query.topic = topic->second;
-    }
-    if (const auto group = request.query.find("group"); group != request.query.end()) {
-      query.group = group->second;
+    for (const auto& [name, value] : request.parameters) {
+      if (name == "topic") query.topics.push_back(value);
+      if (name == "group") query.groups.push_back(value);
     }
     metrics(std::move(query), std::move(respond));
   }

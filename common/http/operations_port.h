@@ -45,8 +45,8 @@ namespace barnabas::http {
 
 struct MetricsQuery {
   bool full = false;
-  std::string topic;  // only this one's series; empty: all
-  std::string group;
+  std::vector<std::string> topics = {};  // only series that match one of these; empty: all
+  std::vector<std::string> groups = {};
 };
 
 // A daemon, as it lets itself be looked at.

@@ -37,7 +37,9 @@ class Process final : public Observed {
   }
   void collect(const MetricsQuery& query, Exposition& into) override {
     into.gauge("looks", "Looks.", looks);
-    if (query.full) into.gauge("of_topic", "Of one topic.", 1, {{"topic", query.topic}});
+    for (const std::string& topic : query.topics) {
+      if (query.full) into.gauge("of_topic", "Of one topic.", 1, {{"topic", topic}});
+    }
   }
   Health ready() override {
     Health health;
@@ -121,6 +123,8 @@ TEST_F(OperationsPortTest, MetricsAreTheDaemonsTheLoopsAndTheProcesss) {
 }
 
 TEST_F(OperationsPortTest, FullMetricsMayBeAskedForOneTopic) {
+  EXPECT_THAT(ask("/metrics/full?topic=a&topic=b"),
+              HasSubstr("of_topic{topic=\"a\"} 1\nof_topic{topic=\"b\"} 1"));
   EXPECT_THAT(ask("/metrics/full?topic=board"), HasSubstr("of_topic{topic=\"board\"} 1"));
 }
 

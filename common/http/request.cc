@@ -49,8 +49,10 @@ Request parse_target(std::string_view target) {
     const std::string_view pair = rest.substr(0, end);
     const size_t equals = pair.find('=');
     if (!pair.empty()) {
-      out.query[decoded(pair.substr(0, equals), true)] =
-          equals == std::string_view::npos ? "" : decoded(pair.substr(equals + 1), true);
+      const auto& [name, value] = out.parameters.emplace_back(
+          decoded(pair.substr(0, equals), true),
+          equals == std::string_view::npos ? "" : decoded(pair.substr(equals + 1), true));
+      out.query[name] = value;
     }
     if (end == std::string_view::npos) break;
     rest.remove_prefix(end + 1);

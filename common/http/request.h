@@ -14,7 +14,7 @@ namespace barnabas::http {
 
 struct Request {
   std::string path;  // decoded, so "%2F" looks like a separator: route by `segments`
-  std::map<std::string, std::string> query;
+  std::map<std::string, std::string> query;  // the last value of each parameter
   Caller caller = {};
   std::string method = "GET";  // as sent: methods are case-sensitive
   bool is_post = false;
@@ -24,6 +24,7 @@ struct Request {
   // By name in lower case. The values of a repeated header are joined with ", ".
   std::map<std::string, std::string> headers = {};
   std::string body = {};
+  std::vector<std::pair<std::string, std::string>> parameters = {};  // all of the query, in order
 
   // Empty if it is absent.
   std::string header(const std::string& name) const;
