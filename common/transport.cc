@@ -37,7 +37,8 @@ absl::StatusOr<Endpoint> parse_endpoint(std::string_view text) {
 }
 
 bool is_loopback_address(std::string_view host) {
-  return host == "localhost" || host == "::1" || host.starts_with("127.");
+  return host == "localhost" || host == "::1" ||
+         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == host.npos);
 }
 
 absl::StatusOr<std::unique_ptr<Listening>> Transport::listen_as(const std::string& /*name*/,
