@@ -217,7 +217,7 @@ TEST_F(GuardedController, AListingAndItsPageTokenShowOnlyDescribableTopics) {
   add({alice(Op::kRead, Resource::kTopic),
        alice(Op::kAll, Resource::kTopic, acl::Effect::kAllow, "d")});
   const auto first = ask_as("alice", parsed("describe_topics {page_size: 1}")).describe_topics();
-  EXPECT_EQ(first.next_page_token(), "board");
+  EXPECT_EQ(first.next_page_token(), "board!");
   EXPECT_EQ(first.topics(0).configs_size(), 0);
   const auto second =
       ask_as("alice", parsed("describe_topics {page_token: 'board'}")).describe_topics();

@@ -98,7 +98,10 @@ void describe_topic(const Image& image, const TopicImage& topic, bool partitions
   }
 }
 
-// A page token is the name of the last topic of the previous page.
+// A page token is the name of the last topic of the previous page, and this character. It sorts
+// before those of topic names, so an older controller continues at the same topic.
+constexpr char kPageTokenEnd = '!';
+
 void list_topics(const Image& image, const proto::DescribeTopicsRequest& request,
                  const std::function<bool(std::string_view)>& visible,
                  proto::DescribeTopicsAnswer& page) {
@@ -109,7 +112,7 @@ void list_topics(const Image& image, const proto::DescribeTopicsRequest& request
     if (visible && !visible(next->first)) continue;
     if (request.page_size() > 0 &&
         (page.topics_size() == request.page_size() || partitions >= kPartitionsPerPage)) {
-      return page.set_next_page_token(page.topics().rbegin()->name());
+      return page.set_next_page_token(page.topics().rbegin()->name() + kPageTokenEnd);
     }
     proto::TopicView* view = page.add_topics();
     describe_topic(image, *image.topic(next->second), request.partitions(), view);
@@ -128,6 +131,15 @@ std::string shown(const metadata::ListenerAddress& listener, const BrokerImage& 
 }
 
 }  // namespace
+
+bool is_topics_page_token(const Image& image, const std::string& token,
+                          const std::function<bool(std::string_view)>& visible) {
+  if (token.ends_with(kPageTokenEnd)) {
+    return !check_topic_name(token.substr(0, token.size() - 1)).failed();
+  }
+  // An older controller issues the bare name.
+  return token.empty() || (image.topic_by_name(token) != nullptr && (!visible || visible(token)));
+}
 
 proto::DescribeTopicsAnswer describe_topics(const Image& image,
                                             const proto::DescribeTopicsRequest& request,

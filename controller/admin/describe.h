@@ -34,4 +34,8 @@ proto::DescribeQuorumAnswer describe_quorum(
     const raft::Status& status, ControllerId self,
     absl::FunctionRef<std::string(ControllerId)> endpoint_of);
 
+// Whether describe_topics() can have issued `token`, or it is empty.
+bool is_topics_page_token(const metadata::Image& image, const std::string& token,
+                          const std::function<bool(std::string_view)>& visible);
+
 }  // namespace barnabas::controller

@@ -1,6 +1,11 @@
 #include "controller/admin/operations.h"
 
+#include <absl/strings/str_cat.h>
 #include <glog/logging.h>
+
+#include <functional>
+#include <map>
+#include <string_view>
 
 #include "controller/admin/describe.h"
 #include "controller/decide/elect_leaders.h"
@@ -11,6 +16,24 @@
 #include "controller/decide/topics/delete_topics.h"
 
 namespace barnabas::controller {
+namespace {
+
+// Each mention of a name gets a whole description, so a small request could fill the memory.
+constexpr int kMaxMentions = 8;
+
+template <class Entries, class NameOf>
+bool refuse_repeats(const Entries& entries, NameOf name_of, proto::AdminAnswer& answer) {
+  std::map<std::string_view, int> mentions;
+  for (const auto& entry : entries) {
+    if (++mentions[name_of(entry)] <= kMaxMentions) continue;
+    set_error(answer.mutable_error(), ErrorCode::kInvalidRequest,
+              absl::StrCat("A request may have the same name at most ", kMaxMentions, " times."));
+    return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 const Operation* find_operation(const proto::AdminRequest& request) {
   for (const Operation& operation : kOperations) {
@@ -77,8 +100,13 @@ proto::Decision handle_drain_broker(const ChangeContext& context,
 
 void handle_describe_topics(const QueryContext& context, const proto::AdminRequest& request,
                             proto::AdminAnswer& answer) {
-  *answer.mutable_describe_topics() =
-      describe_topics(context.image, request.describe_topics(), context.visible_topics);
+  const proto::DescribeTopicsRequest& asked = request.describe_topics();
+  if (refuse_repeats(asked.names(), std::identity(), answer)) return;
+  if (!is_topics_page_token(context.image, asked.page_token(), context.visible_topics)) {
+    return set_error(answer.mutable_error(), ErrorCode::kInvalidRequest,
+                     "page_token was not issued by this cluster.");
+  }
+  *answer.mutable_describe_topics() = describe_topics(context.image, asked, context.visible_topics);
 }
 
 void handle_describe_cluster(const QueryContext& context, const proto::AdminRequest& /*request*/,
@@ -90,6 +118,8 @@ void handle_describe_cluster(const QueryContext& context, const proto::AdminRequ
 
 void handle_describe_configs(const QueryContext& context, const proto::AdminRequest& request,
                              proto::AdminAnswer& answer) {
+  const auto name_of = std::mem_fn(&proto::ConfigResource::name);
+  if (refuse_repeats(request.describe_configs().resources(), name_of, answer)) return;
   *answer.mutable_describe_configs() = describe_configs(context.image, request.describe_configs());
 }
 

@@ -101,6 +101,13 @@ absl::StatusOr<proto::AdminRequest> request_of_rpc(const std::string& method,
     return absl::InvalidArgumentError(
         absl::StrCat("the request is no ", target->GetDescriptor()->name()));
   }
+  if (method != kCallMethod && request.has_create_topics()) {
+    // An absent field reads as 0. `Call` still refuses that, since the CLI passes on a typed 0.
+    for (proto::NewTopic& topic : *request.mutable_create_topics()->mutable_topics()) {
+      if (topic.partitions() == 0) topic.set_partitions(-1);
+      if (topic.replication_factor() == 0) topic.set_replication_factor(-1);
+    }
+  }
   return request;
 }
 

@@ -84,6 +84,20 @@ class GrpcApi(harness.ClusterTest):
         self.assertEqual((redirect.code(), dict(redirect.trailing_metadata())["barnabas-leader"]),
                          (grpc.StatusCode.UNAVAILABLE, f"127.0.0.1:{self.active.port}"))
 
+    def test_a_name_is_enough_to_create_a_topic(self):
+        self.stub.CreateTopics(admin.CreateTopicsRequest(topics=[{"name": "defaults"}]))
+        topic = self.stub.DescribeTopics(admin.DescribeTopicsRequest(names=["defaults"])).topics[0]
+        self.assertEqual((topic.partition_count, topic.replication_factor), (1, 1))
+
+    def test_made_up_tokens_and_many_copies_of_a_name_are_refused(self):
+        requests = [(self.stub.DescribeTopics, admin.DescribeTopicsRequest(names=["a"] * 9)),
+                    (self.stub.DescribeConfigs, admin.DescribeConfigsRequest(resources=[{"type": 4}] * 9))]
+        for token in ("garbage", "!", "a b!"):
+            requests += [(self.stub.DescribeTopics, admin.DescribeTopicsRequest(page_token=token)),
+                         (self.stub.ListEvents, admin.ListEventsRequest(page_token=token))]
+        for rpc, request in requests:
+            self.assertEqual(self.failure(rpc, request).code(), grpc.StatusCode.INVALID_ARGUMENT, request)
+
     def test_pages_list_each_topic_once_while_topics_are_deleted(self):
         self.stub.CreateTopics(creation(*(f"page-{n}" for n in range(5))))
         expected = [topic.name for topic in self.stub.DescribeTopics(admin.DescribeTopicsRequest()).topics]
