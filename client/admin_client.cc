@@ -27,14 +27,14 @@ std::string text_of(const Controller::Reply& reply) {
   }
 }
 
-// Who ceases to be active does not know what has become of a request; who is active next does, by
-// its client and sequence (S3). Of the voters' changes a timeout is the last word.
-bool next_one_knows(const proto::AdminRequest& request) {
-  return !request.has_add_voter() && !request.has_remove_voter() &&
-         !request.has_transfer_leadership();
-}
-
 }  // namespace
+
+// The next active controller recognizes a request by its client and sequence (S3). For a change of
+// the quorum, a timeout is final.
+bool is_outcome_unknown(const proto::AdminRequest& request, const proto::AdminAnswer& answer) {
+  return answer.error().code() == kTimedOut && !request.has_add_voter() &&
+         !request.has_remove_voter() && !request.has_transfer_leadership();
+}
 
 AdminClient::AdminClient(std::vector<std::string> endpoints, Dial dial, Patience patience,
                          std::string client, Milliseconds timeout)
@@ -43,6 +43,11 @@ AdminClient::AdminClient(std::vector<std::string> endpoints, Dial dial, Patience
       patience_(std::move(patience)),
       client_(std::move(client)),
       timeout_(timeout) {}
+
+Relay* AdminClient::relay() {
+  if (choose_relay_ && !std::exchange(has_chosen_, true)) relay_ = choose_relay_(*this);
+  return relay_.get();
+}
 
 Controller& AdminClient::at(const std::string& endpoint) {
   std::unique_ptr<Controller>& controller = dialled_[endpoint];
@@ -54,11 +59,14 @@ Problem AdminClient::unreachable(const std::string& tried) const {
   for (const std::string& endpoint : endpoints_) {
     if (auto problem = diagnose_ ? diagnose_(endpoint, tried) : std::nullopt) return *problem;
   }
-  return {ExitCode::kUnreachable, tried,
-          absl::StrCat("no controller accepts a connection at ", absl::StrJoin(endpoints_, ", ")),
-          "the cluster is not running, its controllers listen elsewhere (usually on port 9640), or "
-          "this is a broker's port",
-          "--controllers HOST:PORT,... (or BARNABAS_CONTROLLERS); barnabas doctor BROKER:PORT"};
+  return {
+      ExitCode::kUnreachable, tried,
+      absl::StrCat("no controller accepts a connection at ", absl::StrJoin(endpoints_, ", ")),
+      "the cluster is not running, its controllers listen elsewhere (usually on port 9640), or "
+      "this is a broker's port",
+      has_guessed_endpoints()
+          ? "--bootstrap BROKER:PORT (or BARNABAS_BROKERS), or --controllers HOST:PORT,..."
+          : "--controllers HOST:PORT,... (or BARNABAS_CONTROLLERS); barnabas doctor BROKER:PORT"};
 }
 
 Problem AdminClient::timed_out(const std::string& tried, const std::string& last, bool reached,
@@ -78,8 +86,10 @@ Problem AdminClient::timed_out(const std::string& tried, const std::string& last
 Result<proto::AdminAnswer> AdminClient::call(proto::AdminRequest request, const std::string& tried,
                                              Milliseconds limit) {
   if (limit == Milliseconds::zero()) limit = timeout_;
+  Relay* const brokers = relay();
   request.set_client(client_);
   request.set_sequence(++sequence_);
+  if (brokers != nullptr) return brokers->call(request, tried, limit);
   const Milliseconds start = patience_.now();
   const Milliseconds deadline = start + limit;
   std::set<std::string> refused;
@@ -105,7 +115,7 @@ Result<proto::AdminAnswer> AdminClient::call(proto::AdminRequest request, const 
     if (reply.outcome == Controller::Outcome::kAnswered) {
       refused.clear();
       const int code = reply.answer.error().code();
-      const bool unknown = code == kTimedOut && next_one_knows(request);
+      const bool unknown = is_outcome_unknown(request, reply.answer);
       reached |= unknown;
       if (code != kNotControllerCode && !unknown) {
         active_ = endpoint;
@@ -160,6 +170,8 @@ Result<proto::DescribeTopicsAnswer> AdminClient::describe_topics(
 Result<proto::AdminAnswer> AdminClient::call_any(proto::AdminRequest request,
                                                  const std::string& tried,
                                                  const std::string& endpoint) {
+  const Relay* const brokers = relay();
+  if (brokers != nullptr && endpoint.empty()) return call(std::move(request), tried);
   const std::vector<std::string> asked =
       endpoint.empty() ? endpoints_ : std::vector<std::string>{endpoint};
   std::string last;
@@ -169,6 +181,11 @@ Result<proto::AdminAnswer> AdminClient::call_any(proto::AdminRequest request,
     const Controller::Reply reply = at(one).call(request, std::min(timeout_, kQuickLook));
     if (reply.outcome == Controller::Outcome::kAnswered) {
       const auto& error = reply.answer.error();
+      // From this machine, a voter's address may lead to another cluster.
+      if (brokers != nullptr &&
+          reply.answer.describe_quorum().cluster_id() != brokers->cluster_id()) {
+        continue;
+      }
       if (error.code() == 0) return reply.answer;
       if (exit_of(error.code()) == ExitCode::kUnauthorised) {
         denial = problem_of(error.code(), error.message(), tried, "");

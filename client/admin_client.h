@@ -42,6 +42,21 @@ class Controller {
   virtual Reply call(const proto::AdminRequest& request, Milliseconds patience) = 0;
 };
 
+// A way to the active controller through the brokers.
+class Relay {
+ public:
+  virtual ~Relay() = default;
+  // Retries until `limit`.
+  virtual Result<proto::AdminAnswer> call(const proto::AdminRequest& request,
+                                          const std::string& tried, Milliseconds limit) = 0;
+  virtual const std::string& bootstrap() const = 0;
+  // Empty until a broker has responded.
+  virtual const std::string& cluster_id() const = 0;
+};
+
+// Whether the request must be repeated to learn its outcome.
+bool is_outcome_unknown(const proto::AdminRequest& request, const proto::AdminAnswer& answer);
+
 // The time and the waiting, so that tests need neither.
 struct Patience {
   std::function<Milliseconds()> now;
@@ -76,6 +91,14 @@ class AdminClient {
       std::function<std::optional<Problem>(const std::string& endpoint, const std::string& tried)>;
   void diagnose_with(Diagnose diagnose) { diagnose_ = std::move(diagnose); }
 
+  // For endpoints that are only a guess. `choose` runs before the first request, and may use this
+  // client. If it returns a relay, that takes all requests that name no endpoint.
+  using ChooseRelay = std::function<std::unique_ptr<Relay>(AdminClient& direct)>;
+  void choose_relay_with(ChooseRelay choose) { choose_relay_ = std::move(choose); }
+  bool has_guessed_endpoints() const { return choose_relay_ != nullptr; }
+  // nullptr if requests go straight to the controllers.
+  Relay* relay();
+
   const std::vector<std::string>& endpoints() const { return endpoints_; }
 
  private:
@@ -87,6 +110,9 @@ class AdminClient {
   std::vector<std::string> endpoints_;
   Dial dial_;
   Diagnose diagnose_;
+  ChooseRelay choose_relay_;
+  bool has_chosen_ = false;
+  std::unique_ptr<Relay> relay_;
   Patience patience_;
   std::string client_;
   Milliseconds timeout_;

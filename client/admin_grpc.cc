@@ -5,6 +5,7 @@
 #include <chrono>
 #include <thread>
 
+#include "client/broker_relay.h"
 #include "client/connection/tls_client.h"
 #include "common/grpc/grpc_tls.h"
 #include "common/net/grpc_target.h"
@@ -124,6 +125,11 @@ AdminClient connect_controllers(const ConnectionSettings& settings, Milliseconds
   client.diagnose_with([settings](const std::string& endpoint, const std::string& tried) {
     return diagnose_controller_tls(settings, endpoint, tried);
   });
+  if (settings.controllers_are_guessed) {
+    client.choose_relay_with([settings, timeout](AdminClient& direct) {
+      return choose_relay(settings, direct, timeout);
+    });
+  }
   return client;
 }
 

@@ -2,6 +2,9 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "client/connection/connection_settings.h"
+#include "kafka/errors.h"
+
 namespace barnabas::client {
 
 std::string without_name(const std::string& listener) {
@@ -15,8 +18,16 @@ std::string address_of(const proto::BrokerView& broker) {
 
 Result<std::string> find_brokers(AdminClient& client) {
   const std::string tried = "ask the controllers where the brokers are";
+  if (const Relay* relay = client.relay()) return relay->bootstrap();
   const auto answer = client.describe_cluster(tried);
-  if (!answer.ok()) return answer.problem();
+  if (!answer.ok()) {
+    Problem problem = answer.problem();
+    if (problem.error_code == static_cast<int>(kafka::ErrorCode::kClusterAuthorizationFailed)) {
+      if (client.has_guessed_endpoints()) return std::string(kDefaultBootstrap);
+      problem.next = "--bootstrap BROKER:PORT, which needs no ACL on the cluster";
+    }
+    return problem;
+  }
   std::string found;
   for (const proto::BrokerView& broker : answer.value().brokers()) {
     if (broker.state() != "running" || broker.listeners().empty()) continue;

@@ -94,11 +94,12 @@ Grammar::Grammar(CommandTable table, CommandLine& line) : table_(table), line_(l
   common.option("-q,--quiet", line_.common.quiet, "Print data only");
   common.option("--timeout", raw_.timeout,
                 "Time limit, such as 500ms or 2m (default: 10s for most subcommands)");
-  common.option(
-      "--controllers", raw_.controllers,
-      "Controllers as HOST:PORT,... (default: BARNABAS_CONTROLLERS, or local ports 9640-9642)");
+  common.option("--controllers", raw_.controllers,
+                "Controllers as HOST:PORT,... (default: BARNABAS_CONTROLLERS, local ports "
+                "9640-9642, or through a broker)");
   common.option("--bootstrap", raw_.bootstrap,
-                "Brokers as HOST:PORT,... (default: BARNABAS_BROKERS, or ask the controllers)");
+                "Brokers as HOST:PORT,... (default: BARNABAS_BROKERS, ask the controllers, or "
+                "localhost:9092)");
   common.option("--command-config", raw_.command_config,
                 "File with client properties, for TLS and SASL (default: BARNABAS_CONFIG)");
   common
@@ -245,6 +246,7 @@ std::optional<Problem> Grammar::finish_common(const Environment& environment) {
   }
   if (auto problem = read_client_settings(environment)) return problem;
   if (raw_.controllers.empty()) {
+    line_.common.connection.controllers_are_guessed = !environment("BARNABAS_CONTROLLERS");
     raw_.controllers = environment("BARNABAS_CONTROLLERS").value_or(kDefaultControllers);
   }
   line_.common.connection.controllers = client::split_addresses(raw_.controllers);

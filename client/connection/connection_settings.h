@@ -16,6 +16,8 @@
 
 namespace barnabas::client {
 
+inline constexpr char kDefaultBootstrap[] = "localhost:9092";
+
 struct ConnectionSettings {
   std::string bootstrap = {};                 // brokers, as "HOST:PORT,..."
   std::vector<std::string> controllers = {};  // HOST:PORT each
@@ -25,6 +27,8 @@ struct ConnectionSettings {
   // controller.security.protocol, for clusters whose controllers differ from their brokers.
   std::optional<SecurityProtocol> controller_protocol = {};
   TlsSettings tls = {};  // filled by apply_tls_setting()
+  // The user did not name `controllers`, so a broker may relay admin requests (broker_relay.h).
+  bool controllers_are_guessed = false;
 
   bool controllers_use_tls() const { return uses_tls(controller_protocol.value_or(protocol)); }
 };

@@ -1,6 +1,9 @@
 #include "client/health/conditions.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <set>
 
 #include "common/metrics/conditions.h"
 
@@ -24,6 +27,21 @@ std::vector<proto::DescribeQuorumAnswer> ask_each_voter(AdminClient& client,
     }
   }
   return out;
+}
+
+std::optional<Advice> advise_unasked_voters(AdminClient& client,
+                                            const std::vector<proto::DescribeQuorumAnswer>& asked) {
+  if (client.relay() == nullptr || asked.empty()) return std::nullopt;
+  std::set<int32_t> missing;
+  for (const proto::VoterView& voter : asked.front().voters()) {
+    if (is_heard(voter)) missing.insert(voter.id());
+  }
+  for (const proto::DescribeQuorumAnswer& one : asked) missing.erase(one.answered_by());
+  if (missing.empty()) return std::nullopt;
+  return Advice{absl::StrCat("the conditions of standby controllers were not checked: ",
+                             absl::StrJoin(missing, ", ")),
+                "a broker relays requests only to the active controller",
+                "run barnabas status where the controllers can be reached"};
 }
 
 std::vector<ConditionAdvice> advise_conditions(

@@ -19,6 +19,9 @@ struct ConditionAdvice {
 // `quorum`, and what the other voters that its leader hears from say of themselves.
 std::vector<proto::DescribeQuorumAnswer> ask_each_voter(AdminClient& client,
                                                         const proto::DescribeQuorumAnswer& quorum);
+// Set if `client` goes through a broker, and ask_each_voter() did not reach every running voter.
+std::optional<Advice> advise_unasked_voters(AdminClient& client,
+                                            const std::vector<proto::DescribeQuorumAnswer>& asked);
 // Whether the leader has heard from this voter just now.
 bool is_heard(const proto::VoterView& voter);
 

@@ -175,7 +175,11 @@ Result<ClusterStatus> cluster_status(AdminClient& client) {
   proto::DescribeClusterAnswer& cluster = status.cluster.emplace(answer.value());
   std::sort(cluster.mutable_brokers()->begin(), cluster.mutable_brokers()->end(),
             [](const auto& a, const auto& b) { return a.id() < b.id(); });
-  status.health = judge(cluster, &quorum.value(), ask_each_voter(client, quorum.value()));
+  const auto voters = ask_each_voter(client, quorum.value());
+  status.health = judge(cluster, &quorum.value(), voters);
+  if (const auto unasked = advise_unasked_voters(client, voters)) {
+    status.health.warnings.push_back(unasked->met);
+  }
   return status;
 }
 

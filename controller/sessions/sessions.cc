@@ -363,15 +363,17 @@ void Sessions::forward_admin(Session& session, const proto::ForwardedAdmin& comm
     request.set_principal(
         acl::forwarded_name({.node = session.who ? session.who->broker.value() : -1}));
   }
-  admin_.call(std::move(request), [this, id = session.id,
-                                   adds_voter = command.request().has_add_voter(),
+  // The voter was not added, or the leadership did not move.
+  const bool timeout_is_final = request.has_add_voter() || request.has_transfer_leadership();
+  admin_.call(std::move(request), [this, id = session.id, timeout_is_final,
                                    correlation = command.correlation()](proto::AdminAnswer answer) {
     Session* found = find(id);
     if (found == nullptr) return;
     // An unknown outcome gets no response (P32): the broker retries at the next active controller,
-    // with the same client and sequence. An AddVoter timeout is a known outcome: it was not added.
+    // with the same client and sequence.
     const auto code = static_cast<ErrorCode>(answer.error().code());
-    if ((code == ErrorCode::kRequestTimedOut && !adds_voter) || code == ErrorCode::kNotController) {
+    if ((code == ErrorCode::kRequestTimedOut && !timeout_is_final) ||
+        code == ErrorCode::kNotController) {
       return redirect(*found);
     }
     fit_answer(answer);

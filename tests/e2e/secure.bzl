@@ -15,6 +15,7 @@ SECURED_IN_CI = [
 # Paths under tests/, by their beginning.
 NOT_SECURED = [
     # They set up their own security.
+    "e2e/cli/one_address_test.py",
     "e2e/console/console_pages_test.py",
     "e2e/limits/",
     "e2e/security/",

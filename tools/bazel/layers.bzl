@@ -125,6 +125,9 @@ _USERS = {
     "proto": ["raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "kafka": ["controller/rpc", "broker", "client", "cli", "console"],
     "controller/recovery": ["cli"],
+    # A broker parses and authorizes the admin requests that it relays.
+    "controller/access": ["broker/api/cluster"],
+    "controller/rpc": ["broker/api/cluster"],
     "controller/plan": ["client/operations", "cli"],
     "kafka/records": ["storage", "raft"],
     "storage": ["raft", "metadata", "controller", "broker", "cli"],

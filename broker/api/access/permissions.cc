@@ -94,6 +94,7 @@ constexpr ApiPermissions kRows[] = {
     {WHOLE(AlterUserScramCredentials), {cluster(kAlter)}},
     {WHOLE(DescribeQuorum), {cluster(kDescribe)}},
     {WHOLE(UpdateFeatures), {cluster(kAlter)}},
+    // A relayed admin request needs the permission in controller/access/permissions.h.
     {ApiKey::kDescribeCluster, kOpen},
     {BY_TOPIC(DescribeProducers), {topic(kRead)}},
     {WHOLE(UnregisterBroker), {cluster(kAlter)}},

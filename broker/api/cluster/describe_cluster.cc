@@ -8,7 +8,9 @@
 
 #include "broker/api/access_of.h"
 #include "broker/api/addresses.h"
+#include "broker/api/cluster/admin_relay.h"
 #include "broker/api/table.h"
+#include "kafka/extensions/admin_relay.h"
 
 namespace barnabas::api {
 namespace {
@@ -22,6 +24,12 @@ void handle_describe_cluster(Services& services, Request request, Responder resp
   kafka::DescribeClusterRequest message;
   if (!decode(request, message, responder)) return;
   kafka::DescribeClusterResponse response;
+  if (const auto relayed = kafka::relayed_bytes(message.unknown_tags)) {
+    if (!relayed->empty()) {
+      return relay_admin_request(services, request, *relayed, std::move(responder));
+    }
+    response.unknown_tags.add({kafka::kAdminRelayTag, {}});
+  }
   if (message.endpoint_type == kControllers) {
     return responder.send_error<kafka::DescribeClusterResponse>(
         kafka::ErrorCode::kMismatchedEndpointType,

@@ -7,9 +7,11 @@
 
 #include "broker/testing/batches.h"
 #include "broker/testing/group_port.h"
+#include "kafka/extensions/admin_relay.h"
 #include "kafka/messages/create_acls.h"
 #include "kafka/messages/create_topics.h"
 #include "kafka/messages/delete_topics.h"
+#include "kafka/messages/describe_cluster.h"
 #include "kafka/messages/describe_groups.h"
 #include "kafka/messages/describe_topic_partitions.h"
 #include "kafka/messages/fetch.h"
@@ -217,6 +219,47 @@ TEST_F(AccessTest, CreateTopicsForwardsTheAllowedOnesAndHidesTheirConfigs) {
   EXPECT_EQ(errors_of(response.body.topics), (Errors{{"mine", 0}, {"secret", 29}}));
   EXPECT_EQ(response.body.topics.at(0).topic_config_error_code, 29);
   EXPECT_TRUE(response.body.topics.at(0).configs->empty());
+}
+
+TEST_F(AccessTest, ARelayedRequestRunsAsTheConnectionsPrincipalAndKeepsItsSequence) {
+  allow(Op::kCreate, "mine");
+  proto::AdminRequest operation;
+  operation.set_principal("Node:1");
+  operation.set_sequence(7);
+  for (const char* name : {"secret", "mine"}) {
+    operation.mutable_create_topics()->add_topics()->set_name(name);
+  }
+  const std::string bytes = operation.SerializeAsString();
+  kafka::DescribeClusterRequest request;
+  request.unknown_tags.add({kafka::kAdminRelayTag, bytes});
+  send(*client, request, 0);
+  ASSERT_TRUE(port.until([&] { return !port.session.admin_requests.empty(); }));
+  const proto::AdminRequest& forwarded = port.session.admin_requests[0].first;
+  EXPECT_EQ(forwarded.principal(), "User:ANONYMOUS");
+  EXPECT_EQ(forwarded.sequence(), 7U);
+  ASSERT_EQ(forwarded.create_topics().topics_size(), 1);
+  EXPECT_EQ(forwarded.create_topics().topics(0).name(), "mine");
+}
+
+TEST_F(AccessTest, WhatTheBrokerCannotAuthorizeIsNotRelayed) {
+  allow(Op::kDelete, "board");
+  const auto error_of = [&](const std::string& bytes) {
+    kafka::DescribeClusterRequest request;
+    request.unknown_tags.add({kafka::kAdminRelayTag, bytes});
+    const auto response = call<kafka::DescribeClusterResponse>(request, 0);
+    proto::AdminAnswer relayed;
+    relayed.ParseFromString(
+        std::string(kafka::relayed_bytes(response.body.unknown_tags).value_or("")));
+    return relayed.error().code();
+  };
+  EXPECT_EQ(error_of("\xff"), 42);
+  proto::AdminRequest operation;
+  proto::TopicName& topic = *operation.mutable_delete_topics()->add_topics();
+  topic.set_name("board");
+  EXPECT_EQ(error_of(operation.SerializeAsString() + "\x48\x01"), 42);  // an unknown field
+  topic.set_id("an unknown topic");
+  EXPECT_EQ(error_of(operation.SerializeAsString()), 100);
+  EXPECT_TRUE(port.session.admin_requests.empty());
 }
 
 TEST_F(AccessTest, DeleteTopicsTellsThatATopicIsMissingOnlyWithDescribe) {

@@ -336,14 +336,20 @@ class Doctor {
     examine("shares", kafka::ApiKey::kDescribeShareGroupOffsets, advise_shares);
   }
 
+  // Through the broker, if the addresses that it named cannot be reached from here.
+  AdminClient admin_client(std::chrono::milliseconds timeout) const {
+    ConnectionSettings settings = options_.connection;
+    settings.bootstrap = to_string(given_);
+    settings.controllers = controllers_;
+    settings.controllers_are_guessed = true;
+    return client::connect_controllers(settings, timeout);
+  }
+
   bool examine_acls() {
     std::optional<client::StoredAcls> stored;
     if (!controllers_.empty()) {
-      ConnectionSettings settings = options_.connection;
-      settings.controllers = controllers_;
       // examine_damage() reports controllers that cannot be reached.
-      AdminClient client =
-          client::connect_controllers(settings, std::min(options_.timeout, kAclsLimit));
+      AdminClient client = admin_client(std::min(options_.timeout, kAclsLimit));
       if (auto read = client::read_acls(client, {}); read.ok()) stored = std::move(read.value());
     }
     const AclFindings findings = advise_acls(access_, stored.has_value() ? &*stored : nullptr);
@@ -354,9 +360,7 @@ class Doctor {
 
   bool examine_damage(const ClusterView& view) {
     if (controllers_.empty()) return true;
-    ConnectionSettings settings = options_.connection;
-    settings.controllers = controllers_;
-    AdminClient admin = client::connect_controllers(settings, options_.timeout);
+    AdminClient admin = admin_client(options_.timeout);
     const auto described = admin.describe_cluster("ask for damage");
     if (!described.ok() || described.value().cluster_id() != view.cluster_id) {
       report_.warn("damage",
@@ -391,6 +395,9 @@ class Doctor {
     const auto quorum = client::describe_quorum(admin);
     std::vector<proto::DescribeQuorumAnswer> voters;
     if (quorum.ok()) voters = client::ask_each_voter(admin, quorum.value());
+    if (const auto unasked = client::advise_unasked_voters(admin, voters)) {
+      report_.warn("conditions", *unasked);
+    }
     for (const client::ConditionAdvice& one : client::advise_conditions(cluster, voters)) {
       if (!one.has_own_check) report_.warn("conditions", one.advice);
     }
@@ -423,7 +430,8 @@ void define_doctor(Command& command) {
     options.connection = input.common.connection;
     options.connection.client_id = "barnabas-doctor";
     if (!address.empty()) options.connection.bootstrap = client::normalize_addresses(address);
-    if (options.connection.bootstrap.empty()) options.connection.bootstrap = "localhost:9092";
+    if (options.connection.bootstrap.empty())
+      options.connection.bootstrap = client::kDefaultBootstrap;
     if (input.common.timeout_given) options.timeout = input.common.timeout;
     return std::nullopt;
   });

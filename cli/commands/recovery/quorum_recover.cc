@@ -118,6 +118,7 @@ std::optional<Problem> check_controllers_stopped(const Context& context,
                                                  const controller::ControllerConfig& config) {
   client::ConnectionSettings settings = context.common.connection;
   settings.controllers.clear();
+  settings.controllers_are_guessed = false;
   for (const auto& [id, endpoint] : config.voters) {
     settings.controllers.push_back(to_string(endpoint));
   }

@@ -20,7 +20,8 @@ std::string id_text(const std::string& bytes) {
 
 std::optional<Problem> hidden_topics(const Context& context) {
   const client::ConnectionSettings& connection = context.common.connection;
-  if (!connection.sasl.mechanism.has_value() || connection.controllers_use_tls()) {
+  if (!connection.sasl.mechanism.has_value() || connection.controllers_use_tls() ||
+      context.client.relay() != nullptr) {
     return std::nullopt;
   }
   const auto answer = context.client.describe_cluster("list topics");
@@ -31,7 +32,7 @@ std::optional<Problem> hidden_topics(const Context& context) {
       ExitCode::kUnauthorised, "list topics",
       "the controllers show only the topics that User:ANONYMOUS may describe",
       "a controller takes a login only over TLS, or with PLAIN on a SASL_PLAINTEXT listener",
-      "kafka-topics.sh --list, which asks the brokers; or use TLS on the controllers"};
+      "--bootstrap BROKER:PORT in place of --controllers; or use TLS on the controllers"};
 }
 
 int topic_list(AdminClient& client, const Output& output, const TopicListOptions& options) {

@@ -49,7 +49,8 @@ void print_upgrade(const Output& output, const proto::UpgradeAnswer& state) {
 }
 
 // The active controller checks only its own links, and has none of this kind if it takes no logins.
-std::optional<Problem> find_node_without_login(client::AdminClient& client, int32_t level) {
+std::optional<Problem> find_node_without_login(const Context& context, int32_t level) {
+  AdminClient& client = context.client;
   constexpr auto kLoginLevel = static_cast<int32_t>(metadata::Level::kVerifiedData);
   proto::AdminRequest request;
   request.mutable_describe_upgrade();
@@ -61,7 +62,11 @@ std::optional<Problem> find_node_without_login(client::AdminClient& client, int3
   const auto quorum = client.call(request, "finalize the upgrade");
   if (!quorum.ok()) return quorum.problem();
   const ConditionType& type = type_of(Condition::kNodeWithoutLogin);
-  for (const auto& voter : client::ask_each_voter(client, quorum.value().describe_quorum())) {
+  const auto voters = client::ask_each_voter(client, quorum.value().describe_quorum());
+  if (const auto unasked = client::advise_unasked_voters(client, voters)) {
+    context.output.err << "warning: " << unasked->met << '\n';
+  }
+  for (const auto& voter : voters) {
     for (const proto::NodeCondition& condition : voter.conditions()) {
       if (condition.name() != type.name) continue;
       return Problem{ExitCode::kPrecondition, "finalize the upgrade",
@@ -101,7 +106,7 @@ void define_upgrade_finalize(Command& command) {
   command.option("--dry-run", dry_run, "Check that the level can be finalized, and change nothing");
   command.run = [&](const Context& context) {
     const Output& output = context.output;
-    if (const auto problem = find_node_without_login(context.client, level.value_or(INT32_MAX))) {
+    if (const auto problem = find_node_without_login(context, level.value_or(INT32_MAX))) {
       return fail_upgrade(output, *problem);
     }
     proto::AdminRequest request;
