@@ -1,10 +1,17 @@
 #include "broker/api/config_views.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/numbers.h>
+
+#include <algorithm>
+#include <charconv>
+#include <map>
 #include <string>
 #include <utility>
 
 #include "common/config/foreign_keys.h"
 #include "metadata/default_layers.h"
+#include "metadata/throttle_rates.h"
 
 namespace barnabas::api {
 namespace {
@@ -21,10 +28,38 @@ void add_if_set(const ConfigMap* values, std::string_view name, ConfigSource sou
   if (found != values->end()) view.synonyms.push_back({name, found->second, source});
 }
 
+// Kafka parses a value and prints it again: "+05" is "5", and a ratio of "1" is "1.0".
+std::string printed_value(const ConfigView& view, const std::string& text) {
+  using enum broker::KafkaType;
+  if (view.type == kBoolean) return absl::AsciiStrToLower(text);
+  if (view.type == kList && view.key != nullptr) return metadata::normalized_value(*view.key, text);
+  int64_t number = 0;
+  const bool is_integer = view.type == kShort || view.type == kInt || view.type == kLong;
+  if (is_integer && absl::SimpleAtoi(text, &number)) return std::to_string(number);
+  double ratio = 0;
+  if (view.type != kDouble || !view.name.ends_with(".ratio") || !absl::SimpleAtod(text, &ratio)) {
+    return text;
+  }
+  char digits[32];  // the longest double has 24 characters
+  const std::string shortest(digits, std::to_chars(digits, std::end(digits), ratio).ptr);
+  return shortest.size() == 1 ? shortest + ".0" : shortest;
+}
+
 void settle(ConfigView& view) {
   if (view.synonyms.empty()) return;
-  view.value = view.synonyms[0].value;
-  view.source = view.synonyms[0].source;
+  ConfigSynonym& first = view.synonyms[0];
+  view.source = first.source;
+  view.value =
+      view.source == ConfigSource::kDefault ? first.value : printed_value(view, first.value);
+  if (view.source == ConfigSource::kTopic || view.source == ConfigSource::kGroup) {
+    first.value = *view.value;
+  }
+}
+
+void add_kafka_default(std::string_view name, ConfigView& view) {
+  const broker::KafkaKey* const key = broker::find_kafka_key(name);
+  if (key == nullptr || !key->default_value.has_value()) return;
+  view.synonyms.push_back({name, std::string(*key->default_value), ConfigSource::kDefault});
 }
 
 // The layers below a topic's own settings.
@@ -36,10 +71,47 @@ class Defaults {
         all_(image.configs(ResourceType::kBroker, "")),
         files_(metadata::file_defaults(image.all_configs(), options.topic_defaults)) {}
 
+  // As in Kafka, the synonyms of `name` start at its own first value. So log.retention.ms has none
+  // if only log.retention.hours is set.
   void add(std::string_view name, std::string_view built_in, ConfigView& view) const {
+    const size_t first = view.synonyms.size();
+    add_values(name, view);
+    if (std::ranges::count(kOtherUnits, name, &OtherUnit::into) == 0) {
+      if (metadata::is_throttle_rate(name)) return;
+      return view.synonyms.push_back({name, std::string(built_in), ConfigSource::kDefault});
+    }
+    // Behind a dynamic value the converted one stays: `barnabas doctor` finds shadowed lines by it.
+    if (view.synonyms.size() == first + 1 && is_converted(name)) view.synonyms.pop_back();
+    if (view.synonyms.size() > first) add_other_units(name, view);
+  }
+
+  void add_other_units(std::string_view name, ConfigView& view) const {
+    for (const OtherUnit& unit : kOtherUnits) {
+      if (unit.into == name) add_if_set(&options_.file, unit.key, ConfigSource::kFile, view);
+    }
+    for (const OtherUnit& unit : kOtherUnits) {
+      if (unit.into == name) add_kafka_default(unit.key, view);
+    }
+  }
+
+  // Whether this broker's file sets `name` only in another unit.
+  bool is_converted(std::string_view name) const {
+    const auto is_set = [&](const OtherUnit& unit) {
+      return unit.into == name && options_.file.contains(std::string(unit.key));
+    };
+    return std::ranges::any_of(kOtherUnits, is_set) && !options_.file.contains(std::string(name)) &&
+           options_.topic_defaults.contains(std::string(name));
+  }
+
+ private:
+  void add_values(std::string_view name, ConfigView& view) const {
     add_if_set(own_, name, ConfigSource::kBroker, view);
     add_if_set(all_, name, ConfigSource::kBrokerDefault, view);
     add_if_set(&files_, name, ConfigSource::kFile, view);
+    // The topic defaults lack the keys without effect.
+    if (!files_.contains(std::string(name)) && !view.key->has_effect) {
+      add_if_set(&options_.file, name, ConfigSource::kFile, view);
+    }
     // For a shared key, the effective value may come from another broker's file.
     const auto line = options_.topic_defaults.find(std::string(name));
     const auto winner = files_.find(std::string(name));
@@ -47,13 +119,8 @@ class Defaults {
         (winner == files_.end() || winner->second != line->second)) {
       view.synonyms.push_back({name, line->second, ConfigSource::kFile});
     }
-    for (const OtherUnit& unit : kOtherUnits) {
-      if (unit.into == name) add_if_set(&options_.file, unit.key, ConfigSource::kFile, view);
-    }
-    view.synonyms.push_back({name, std::string(built_in), ConfigSource::kDefault});
   }
 
- private:
   const Options& options_;
   const ConfigMap* own_;
   const ConfigMap* all_;
@@ -67,21 +134,32 @@ bool is_hidden_from_mirrors(const ConfigSynonym& synonym) {
          (synonym.name == "acks.durability" || synonym.name == "produce.validation");
 }
 
-// Rows for log.retention.hours and the like, which only a file can set.
-const std::vector<ConfigKey>& other_unit_keys() {
-  static const std::vector<ConfigKey> kKeys = [] {
-    std::vector<ConfigKey> out;
-    for (const OtherUnit& unit : kOtherUnits) {
-      out.push_back({.name = unit.key,
-                     .type = unit.factor == 1 ? metadata::KeyType::kLong : metadata::KeyType::kInt,
-                     .default_value = "",
-                     .documentation = metadata::find_broker_key(unit.into)->documentation,
-                     .broker_key = "",
-                     .change = metadata::KeyChange::kFile});
-    }
-    return out;
-  }();
-  return kKeys;
+ConfigView other_unit_view(const OtherUnit& unit, const Defaults& defaults) {
+  ConfigView view(unit.key, broker::find_kafka_key(unit.key)->type);
+  view.key = metadata::find_broker_key(unit.into);
+  defaults.add_other_units(unit.into, view);
+  view.synonyms.erase(view.synonyms.begin(),
+                      std::ranges::find(view.synonyms, unit.key, &ConfigSynonym::name));
+  settle(view);
+  return view;
+}
+
+// Kafka's file always has these keys, and ours may imply them.
+std::optional<std::string> implied_line(std::string_view name, const Options& options) {
+  if (name == "process.roles") return "broker";
+  if (name == "node.id" || name == "broker.id") return std::to_string(options.self.value());
+  return std::nullopt;
+}
+
+void add_file_key_default(const ConfigKey& key, const Options& options, ConfigView& view) {
+  const auto chosen = options.chosen.find(std::string(key.name));
+  if (chosen != options.chosen.end() && view.synonyms.empty()) {
+    view.synonyms.push_back({key.name, chosen->second, ConfigSource::kDefault});
+  } else if (key.default_value.empty()) {
+    add_kafka_default(key.name, view);
+  } else if (key.name != "node.id" && key.name != "advertised.listeners") {  // none in Kafka
+    view.synonyms.push_back({key.name, std::string(key.default_value), ConfigSource::kDefault});
+  }
 }
 
 ConfigView file_view(const ConfigKey& key, const Image& image, const Options& options) {
@@ -92,14 +170,40 @@ ConfigView file_view(const ConfigKey& key, const Image& image, const Options& op
     add_if_set(image.configs(ResourceType::kBroker, self), key.name, ConfigSource::kBroker, view);
   }
   add_if_set(&options.file, key.name, ConfigSource::kFile, view);
-  const auto chosen = options.chosen.find(std::string(key.name));
-  if (chosen != options.chosen.end()) {
-    view.synonyms.push_back({key.name, chosen->second, ConfigSource::kDefault});
-  } else if (!key.default_value.empty()) {
-    view.synonyms.push_back({key.name, std::string(key.default_value), ConfigSource::kDefault});
+  if (auto line = implied_line(key.name, options); line.has_value() && view.synonyms.empty()) {
+    view.synonyms.push_back({key.name, *std::move(line), ConfigSource::kFile});
   }
+  add_file_key_default(key, options, view);
   settle(view);
   return view;
+}
+
+// Adds Kafka's other keys, and the file's lines that have a listener's prefix or an unknown key.
+void add_foreign_views(const Options& options, std::vector<ConfigView>& views) {
+  std::map<std::string_view, size_t> index;
+  for (size_t i = 0; i < views.size(); ++i) index[views[i].name] = i;
+  for (const broker::KafkaKey& key : broker::kafka_keys()) {
+    if (const auto [known, is_new] = index.emplace(key.name, views.size()); !is_new) {
+      views[known->second].type = key.type;
+      continue;
+    }
+    ConfigView& view = views.emplace_back(key.name, key.type);
+    add_if_set(&options.file, key.name, ConfigSource::kFile, view);
+    add_kafka_default(key.name, view);
+    settle(view);
+  }
+  for (const auto& [name, value] : options.file) {
+    if (index.contains(name)) continue;
+    const auto base = index.find(broker::unprefixed_key(name));
+    ConfigView view =
+        base == index.end() ? ConfigView(name, broker::KafkaType::kUnknown) : views[base->second];
+    view.name = name;
+    view.value = value;
+    view.source = ConfigSource::kFile;
+    view.read_only = true;
+    view.synonyms.insert(view.synonyms.begin(), {name, value, ConfigSource::kFile});
+    views.push_back(std::move(view));
+  }
 }
 
 }  // namespace
@@ -112,6 +216,9 @@ std::vector<ConfigView> topic_configs(const Image& image, std::string_view topic
   for (const ConfigKey& key : metadata::topic_keys()) {
     ConfigView& view = out.emplace_back(key);
     view.value = key.default_value;
+    if (defaults.is_converted(key.broker_key)) {
+      view.value = options.topic_defaults.at(std::string(key.broker_key));
+    }
     add_if_set(own, key.name, ConfigSource::kTopic, view);
     if (!key.broker_key.empty()) defaults.add(key.broker_key, key.default_value, view);
     for (ConfigSynonym& synonym : view.synonyms) {
@@ -129,9 +236,8 @@ std::vector<ConfigView> group_configs(const Image& image, std::string_view group
   std::vector<ConfigView> out;
   for (const ConfigKey& key : metadata::group_keys()) {
     ConfigView& view = out.emplace_back(key);
-    view.value = key.default_value;
     add_if_set(own, key.name, ConfigSource::kGroup, view);
-    if (!key.broker_key.empty()) defaults.add(key.broker_key, key.default_value, view);
+    defaults.add(key.broker_key.empty() ? key.name : key.broker_key, key.default_value, view);
     settle(view);
   }
   return out;
@@ -144,13 +250,13 @@ std::vector<ConfigView> broker_configs(const Image& image, const Options& option
     ConfigView& view = out.emplace_back(key);
     defaults.add(key.name, key.default_value, view);
     settle(view);
+    if (metadata::is_throttle_rate(key.name) && !view.value.has_value()) out.pop_back();
   }
-  for (const ConfigKey& key : metadata::static_broker_keys()) {
-    out.push_back(file_view(key, image, options));
+  for (const auto& keys : {metadata::static_broker_keys(), metadata::controller_keys()}) {
+    for (const ConfigKey& key : keys) out.push_back(file_view(key, image, options));
   }
-  for (const ConfigKey& key : other_unit_keys()) {
-    if (options.file.contains(std::string(key.name))) out.push_back(file_view(key, image, options));
-  }
+  for (const OtherUnit& unit : kOtherUnits) out.push_back(other_unit_view(unit, defaults));
+  add_foreign_views(options, out);
   return out;
 }
 
@@ -163,7 +269,8 @@ std::vector<ConfigView> cluster_configs(const Image& image) {
     if (key == nullptr) continue;  // a key from a newer release
     ConfigView& view = out.emplace_back(*key);
     view.synonyms.push_back({key->name, value, ConfigSource::kBrokerDefault});
-    settle(view);
+    view.value = value;
+    view.source = ConfigSource::kBrokerDefault;
   }
   return out;
 }

@@ -9,7 +9,7 @@
 //
 // metadata/default_layers.h says how the files of several nodes combine.
 //
-// Names are borrowed from static tables.
+// Names are borrowed from static tables and from the options.
 
 #pragma once
 
@@ -20,6 +20,7 @@
 
 #include "broker/api/config_resources.h"
 #include "broker/api/services.h"
+#include "broker/config/kafka_keys.h"
 #include "metadata/config_keys.h"
 #include "metadata/image.h"
 
@@ -32,9 +33,21 @@ struct ConfigSynonym {
 };
 
 struct ConfigView {
-  explicit ConfigView(const metadata::ConfigKey& of) : key(&of) {}
+  explicit ConfigView(const metadata::ConfigKey& of)
+      : key(&of),
+        name(of.name),
+        type(broker::KafkaType{static_cast<int8_t>(metadata::kafka_type(of.type))}) {}
+  ConfigView(std::string_view foreign_name, broker::KafkaType foreign_type)
+      : name(foreign_name), type(foreign_type), read_only(true) {}
 
-  const metadata::ConfigKey* key;
+  // The value of an unknown key may be a secret.
+  bool is_sensitive() const {
+    return type == broker::KafkaType::kPassword || type == broker::KafkaType::kUnknown;
+  }
+
+  const metadata::ConfigKey* key = nullptr;  // null only for a broker key that our tables lack
+  std::string_view name;
+  broker::KafkaType type;
   std::optional<std::string> value;  // nullopt: not set, and there is no default
   ConfigSource source = ConfigSource::kDefault;
   bool read_only = false;

@@ -97,7 +97,7 @@ TEST_F(Configs, ATopicsKeyIsShownWithWhatHoldsAndEverythingBehindIt) {
                             {"retention.ms", "3000", 1},
                             {"log.retention.ms", "2000", 2},
                             {"log.retention.ms", "1000", 3},
-                            {"log.retention.ms", "604800000", 5}}));
+                            {"log.retention.hours", "168", 5}}));
   }
 }
 
@@ -149,7 +149,7 @@ TEST_F(Configs, AShadowedFileLineIsASynonymUnderItsOwnName) {
   EXPECT_EQ(synonyms, (decltype(synonyms){{"log.retention.ms", "1000", 3},
                                           {"log.retention.ms", "7200000", 4},
                                           {"log.retention.hours", "2", 4},
-                                          {"log.retention.ms", "604800000", 5}}));
+                                          {"log.retention.hours", "168", 5}}));
   EXPECT_EQ(find(got.body, "log.retention.hours").value, "2");
 }
 
@@ -197,11 +197,43 @@ TEST_F(Configs, WhatClientsAreToldOfTheBrokerIsShownWithWhatStandsInItsFile) {
   const Config config = find(got.body, "advertised.listeners");
   EXPECT_EQ(config.value, "PLAINTEXT://set.lan:9093");
   EXPECT_EQ(config.config_source, 2);
-  ASSERT_EQ(config.synonyms.size(), 3u);
+  ASSERT_EQ(config.synonyms.size(), 2u);
   EXPECT_EQ(config.synonyms[1].value, "PLAINTEXT://file.lan:9092");
   EXPECT_EQ(config.synonyms[1].source, 4);
-  EXPECT_EQ(config.synonyms[2].value, "auto");
-  EXPECT_EQ(config.synonyms[2].source, 5);
+}
+
+TEST_F(Configs, AThrottleIsListedOnlyWhileItIsSet) {
+  const auto message = describe(kBroker, "1", {"leader.replication.throttled.rate"});
+  EXPECT_TRUE(call<DescribeConfigsResponse>(message, 4).body.results.at(0).configs.empty());
+  configure(ResourceType::kBroker, "1", "leader.replication.throttled.rate", "5");
+  const auto got = call<DescribeConfigsResponse>(message, 4);
+  EXPECT_EQ(find(got.body, "leader.replication.throttled.rate").synonyms.size(), 1u);
+}
+
+TEST_F(Configs, HoursInTheFileReachTopicsAndLeaveTheBrokersMillisecondsUnset) {
+  port.add_topic("board");
+  port.options().topic_defaults = {{"log.retention.ms", "7200000"}};
+  port.options().file = {{"log.retention.hours", "2"}};
+  const auto node = call<DescribeConfigsResponse>(describe(kBroker, "1"), 4);
+  EXPECT_EQ(find(node.body, "log.retention.ms").value, std::nullopt);
+  EXPECT_EQ(find(node.body, "log.roll.hours").value, "168");
+  EXPECT_EQ(find(node.body, "process.roles").value, "broker");
+  const auto topic = call<DescribeConfigsResponse>(describe(kTopic, "board"), 4);
+  EXPECT_EQ(find(topic.body, "retention.ms").value, "7200000");
+}
+
+TEST_F(Configs, PrefixedPasswordsAndUnknownKeysAreListedWithoutValues) {
+  port.options().file = {{"listener.name.a.plain.sasl.jaas.config", "hunter2"},
+                         {"listener.name.a.ssl.keystore.key", "hunter2"},
+                         {"delegation.token.secret.key", "hunter2"},
+                         {"plugin.login", "hunter2"}};
+  const auto got = call<DescribeConfigsResponse>(describe(kBroker, "1"), 4);
+  for (const auto& [key, value] : port.options().file) {
+    const Config config = find(got.body, key);
+    EXPECT_TRUE(config.is_sensitive) << key;
+    EXPECT_EQ(config.value, std::nullopt) << key;
+    EXPECT_EQ(config.synonyms.at(0).value, std::nullopt) << key;
+  }
 }
 
 TEST_F(Configs, EveryKeyOfAFileThatHasAnEffectIsDescribed) {

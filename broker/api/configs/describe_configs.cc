@@ -135,17 +135,16 @@ class Description {
     }
     for (ConfigView& view : views) {
       const auto& keys = asked.configuration_keys;
-      const bool is_asked_for =
-          !keys.has_value() || keys->empty() ||
-          std::find(keys->begin(), keys->end(), view.key->name) != keys->end();
+      const bool is_asked_for = !keys.has_value() || keys->empty() ||
+                                std::find(keys->begin(), keys->end(), view.name) != keys->end();
       if (is_asked_for) add_view(views_.emplace_back(std::move(view)), out);
     }
   }
 
   void add_view(const ConfigView& view, Result& result) {
     auto& out = result.configs.emplace_back();
-    const bool secret = view.key->type == metadata::KeyType::kPassword;
-    out.name = view.key->name;
+    const bool secret = view.is_sensitive();
+    out.name = view.name;
     out.is_sensitive = secret;
     if (view.value.has_value() && !secret) {
       out.value = *view.value;
@@ -154,9 +153,9 @@ class Description {
     }
     out.read_only = view.read_only;
     out.config_source = static_cast<int8_t>(view.source);
-    out.config_type = static_cast<int8_t>(metadata::kafka_type(view.key->type));
+    out.config_type = static_cast<int8_t>(view.type);
     out.documentation.reset();
-    if (message_.include_documentation) out.documentation = documentation(*view.key);
+    if (message_.include_documentation) out.documentation = documentation(view);
     if (!message_.include_synonyms) return;
     for (const ConfigSynonym& synonym : view.synonyms) {
       auto& to = out.synonyms.emplace_back();
@@ -167,7 +166,9 @@ class Description {
     }
   }
 
-  std::string_view documentation(const metadata::ConfigKey& key) {
+  std::string_view documentation(const ConfigView& view) {
+    if (view.key == nullptr) return "Listed for Kafka's tools; Barnabas has no such setting.";
+    const metadata::ConfigKey& key = *view.key;
     if (key.has_effect) return key.documentation;
     return texts_.emplace_back(
         absl::StrCat(absl_view(key.documentation), " Accepted and kept; it has no effect here."));

@@ -100,7 +100,7 @@ class Confluent(AdminTest):
         self.assertEqual(told["retention.ms"].source, TOPIC)
         self.assertEqual([(s.name, s.value, s.source) for s in
                           told["retention.ms"].synonyms.values()][-1],
-                         ("log.retention.ms", "604800000", DEFAULT))
+                         ("retention.ms", "1000000", TOPIC))
         self.assertEqual(told["cleanup.policy"].value, "delete,compact")
         self.assertTrue(told["segment.bytes"].is_default)
         self.assertIsNone(self.change(

@@ -193,7 +193,7 @@ class Advertised(harness.ClusterTest):
         told = self.described()
         self.assertEqual((told.value, told.source, told.is_read_only),
                          (f"PLAINTEXT://{self.told}", 2, False))
-        self.assertEqual([(one.value, one.source) for one in told.synonyms.values()][-1], ("auto", 5))
+        self.assertEqual([(one.value, one.source) for one in told.synonyms.values()], [(told.value, 2)])
         for wrong in (f"OUTSIDE://{self.told}", "PLAINTEXT://0.0.0.0:9092", "PLAINTEXT://x:0",
                       "PLAINTEXT://x:99999", "nonsense", "auto",
                       f"PLAINTEXT://{self.told},PLAINTEXT://{self.told}"):
