@@ -13,6 +13,7 @@
 #include "broker/config/listener_settings.h"
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"
+#include "common/config/shell_paths.h"
 #include "metadata/config_keys.h"
 #include "metadata/file_reader.h"
 #include "security/sasl/server_config.h"
@@ -249,13 +250,9 @@ void check_topic_defaults(ConfigReader& reader, const BrokerConfig& out) {
   }
   if (reader.has("message.max.bytes") &&
       static_cast<size_t>(settings.max_message_bytes) > out.request_max_bytes) {
-    constexpr char kWhy[] = "no request would be large enough for such a record";
-    if (reader.has("socket.request.max.bytes")) {
-      reader.contradict("message.max.bytes", "socket.request.max.bytes", kWhy);
-    } else {
-      reader.fail("message.max.bytes",
-                  absl::StrCat(kWhy, ": socket.request.max.bytes is ", out.request_max_bytes));
-    }
+    reader.warn("message.max.bytes",
+                absl::StrCat("no request can carry such a record: socket.request.max.bytes is ",
+                             out.request_max_bytes, "; raise that too"));
   }
 }
 
@@ -267,6 +264,7 @@ BrokerConfig check_config(const Properties& properties, int cores,
   ConfigReader reader(properties);
   check_keys(properties, reader, out);
   read_identity(reader, out);
+  warn_about_shell_paths(reader);
   read_listener_settings(reader, out);
   read_controllers(reader, out);
   read_limits(reader, cores, out);

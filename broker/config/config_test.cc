@@ -59,6 +59,19 @@ TEST(BrokerConfig, TheDefaultsThatAreShownAreThoseThatHold) {
   EXPECT_GT(compared, 30);
 }
 
+TEST(BrokerConfig, TheBoundsThatAreShownAreInRange) {
+  for (const metadata::ConfigKey& key : metadata::static_broker_keys()) {
+    const bool is_number =
+        key.type == metadata::KeyType::kInt || key.type == metadata::KeyType::kLong;
+    if (!is_number || key.name.ends_with(".id")) continue;
+    for (const int64_t bound : {key.min, key.max}) {
+      const auto config = with(std::string(key.name) + "=" + std::to_string(bound) + "\n");
+      EXPECT_EQ(config.status().message().find("must lie between"), std::string::npos)
+          << config.status();
+    }
+  }
+}
+
 TEST(BrokerConfig, ReadsTheKeysOfAnOrdinaryServerProperties) {
   const auto config = parse(
       "process.roles=broker\n"

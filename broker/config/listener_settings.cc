@@ -76,7 +76,7 @@ void read_listeners(ConfigReader& reader, BrokerConfig& out) {
   out.allow_insecure_listener = reader.boolean("allow.insecure.listener", false);
   const std::vector<std::string> of_controllers = reader.list("controller.listener.names");
   std::set<std::string> names;
-  std::set<uint16_t> ports;
+  std::set<std::pair<uint16_t, bool>> ports;  // an IPv4 and an IPv6 address may share a port
   for (const std::string& text : texts) {
     const auto parsed = parse_listener(text);
     if (!parsed.has_value()) {
@@ -99,7 +99,8 @@ void read_listeners(ConfigReader& reader, BrokerConfig& out) {
                                      "clients. Leave it to the file of barnabas-controller"));
       continue;
     }
-    if (listener.bind.port != 0 && !ports.insert(listener.bind.port).second) {
+    const bool is_ipv6 = host.find(':') != std::string::npos && host != "::";
+    if (listener.bind.port != 0 && !ports.emplace(listener.bind.port, is_ipv6).second) {
       reader.fail("listeners", absl::StrCat("the port ", listener.bind.port, " is there twice"));
     }
     const auto protocol = protocols.find(listener.name);

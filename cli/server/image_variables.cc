@@ -12,8 +12,10 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/server/format_arguments.h"
 #include "cli/server/jaas_file.h"
 #include "common/config/listener_keys.h"
+#include "common/config/service_variables.h"
 #include "common/config/text_file.h"
 #include "security/sasl/jaas.h"
 #include "security/sasl/login_config.h"
@@ -60,24 +62,6 @@ std::string bitnami_key(const std::string& name) {
                                       {"name.sasl.plaintext.", "name.sasl_plaintext."}});
 }
 
-// Whether the protocol of a listener contains `word`: SSL or SASL. A map may name protocols that no
-// listener uses.
-bool any_listener_uses(const NodeSettings& settings, const char* word) {
-  const auto items = [&](const std::string& key) -> std::vector<std::string> {
-    return absl::StrSplit(absl::AsciiStrToUpper(settings.text(key)), absl::ByAnyChar(", "),
-                          absl::SkipEmpty());
-  };
-  for (const char* key : {"listeners", "advertised.listeners", "controller.listener.names"}) {
-    for (const std::string& listener : items(key)) {
-      const std::string name = listener.substr(0, listener.find(':'));
-      const std::string protocol =
-          absl::AsciiStrToUpper(listener_protocol(settings.text(kProtocolMapKey), name));
-      if (absl::StrContains(protocol, word)) return true;
-    }
-  }
-  return false;
-}
-
 // A listener at which the settings let this node log in.
 struct LoginPlace {
   std::string listener;
@@ -117,7 +101,7 @@ std::string read_named_file(NodeSettings& settings, const std::string& variable,
 }  // namespace
 
 ImageVariables::ImageVariables(const Sources& sources) : sources_(sources) {
-  for (const std::string& variable : sources.environment) {
+  for (const std::string& variable : without_service_variables(sources.environment)) {
     const size_t sign = variable.find('=');
     if (sign != std::string::npos) variables_[variable.substr(0, sign)] = variable.substr(sign + 1);
   }
@@ -151,6 +135,7 @@ void ImageVariables::add_default(NodeSettings& settings, const std::string& key,
 }
 
 void ImageVariables::add_defaults(NodeSettings& settings) const {
+  add_format_arguments(get(kFormatArgumentsVariable), settings);
   // Beside a complete file, these are more likely left over from a shell session.
   const Properties::Entry* const roles = settings.properties.find("process.roles");
   if (sources_.file.empty() || (roles != nullptr && roles->origin == "environment")) {
@@ -162,12 +147,12 @@ void ImageVariables::add_defaults(NodeSettings& settings) const {
   if (plaintext == "yes" || plaintext == "true" || plaintext == "1") {
     settings.set_default("allow.insecure.listener", "true", "ALLOW_PLAINTEXT_LISTENER");
   }
-  if (any_listener_uses(settings, "SSL")) {
+  if (any_listener_uses(settings.properties, "SSL")) {
     add_secret_files(settings);
     add_bitnami_tls(settings);
   }
   add_bitnami_users(settings);
-  if (!any_listener_uses(settings, "SASL")) return;
+  if (!any_listener_uses(settings.properties, "SASL")) return;
   add_jaas_file(settings);
   add_bitnami_logins(settings);
 }
@@ -240,7 +225,7 @@ void ImageVariables::add_bitnami_users(NodeSettings& settings) const {
     settings.users.emplace_back(names[i], passwords[i]);
     plain.options["user_" + names[i]] = passwords[i];
   }
-  if (names.empty() || !any_listener_uses(settings, "SASL")) return;
+  if (names.empty() || !any_listener_uses(settings.properties, "SASL")) return;
   settings.set_default("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
   settings.set_default("sasl.jaas.config", sasl::format_jaas(plain), "KAFKA_CLIENT_USERS");
 }

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "broker/config/config_keys.h"
+#include "cli/server/kafka_rules.h"
 #include "cli/server/quorum.h"
 #include "common/config/listener_keys.h"
 #include "common/limits/memory_config.h"
@@ -40,36 +41,14 @@ bool is_login_key(const std::string& key) {
          (key.ends_with("sasl.jaas.config") && key.find(".gssapi.") == std::string::npos);
 }
 
-// Messages still quote the line that the user wrote.
-void rewrite(Properties& properties, const std::string& key, const std::string& value) {
-  const Properties::Entry* const written = properties.find(key);
-  Properties::Entry entry =
-      written != nullptr ? *written : Properties::Entry{"", 0, key + "=" + value, "default"};
-  entry.value = value;
-  properties.put(key, std::move(entry));
-}
-
-// Applies Kafka's rules: an unknown key is only a warning, and listener names ignore case.
+// The settings in the form that the daemons take.
 Properties normalized(ConfigReader& reader, const NodeLayout& layout) {
   Properties out = reader.properties();
   for (const char* key : {kClusterIdKey, kInitialControllersKey, kControllerMetricsKey}) {
     out.erase(key);
   }
-  for (const auto& [key, entry] : reader.properties().entries()) {
-    if (out.find(key) == nullptr || is_security_key(key) ||
-        broker::kind_of(key) != broker::KeyKind::kUnknown) {
-      continue;
-    }
-    const auto near = nearest_match(key, broker::all_key_names());
-    reader.warn(key, near.has_value()
-                         ? absl::StrCat("ignored: there is no such key; is ", *near, " meant?")
-                         : "ignored: there is no such key");
-    out.erase(key);
-  }
-  for (const char* key : {"listener.security.protocol.map", "controller.listener.names",
-                          "inter.broker.listener.name"}) {
-    if (reader.has(key)) rewrite(out, key, absl::AsciiStrToUpper(reader.text(key, "")));
-  }
+  adapt_values(reader, out);
+  drop_unused_keys(reader, out);
   if (reader.text("broker.id", "") == "-1") out.erase("broker.id");
   rewrite(out, "node.id", std::to_string(layout.id));
   return out;
@@ -187,24 +166,45 @@ Properties controller_properties(const Properties& all, ConfigReader& reader,
   return out;
 }
 
-void plan_bootstrap(ConfigReader& reader, const Pairs& users, ServerPlan& plan) {
+void apply_quorum_start(QuorumStart start, ServerPlan& plan) {
+  const NodeLayout& layout = plan.layout;
+  if (!layout.static_voters.empty() || !layout.initial_controllers.empty()) return;
+  plan.bootstrap.joins = start == QuorumStart::kJoin;
+  if (start == QuorumStart::kStandalone) {
+    plan.bootstrap.voters[ControllerId{layout.id}] = controller_address(layout, {});
+  }
+}
+
+void plan_bootstrap(ConfigReader& reader, const NodeSettings& settings, ServerPlan& plan) {
   storage::PosixDisk disk(nullptr);
   const auto stored = controller::read_bootstrap(disk, plan.layout.controller_directory);
   if (!stored.ok()) return reader.fail_whole(std::string(stored.status().message()));
   plan.bootstrap = *stored;
-  plan.bootstrap.voters = choose_voters(plan.layout, *stored);
+  if (*stored == controller::Bootstrap()) apply_quorum_start(settings.quorum_start, plan);
+  plan.bootstrap.voters = choose_voters(plan.layout, plan.bootstrap);
   if (plan.bootstrap.voters.empty() && plan.layout.bootstrap_servers.empty()) {
     reader.fail_whole(absl::StrCat("this controller joins a running quorum, so it needs ",
                                    kBootstrapServersKey, "=HOST:PORT,..."));
   }
   if (stored->cluster_id.empty()) plan.bootstrap.cluster_id = plan.layout.cluster_id;
   if (*stored != controller::Bootstrap()) return;
-  for (const auto& [name, password] : users) {
+  for (const auto& [name, password] : settings.users) {
     for (const ScramHash hash : sasl::kScramHashes) {
       plan.bootstrap.users[name][hash] =
           sasl::make_credential(hash, password, sasl::kMinIterations);
     }
   }
+}
+
+// DescribeConfigs shows the lines of the whole node, with the adapted values.
+void describe_node_lines(const ConfigReader& written, const Properties& adapted, ServerPlan& plan) {
+  metadata::ConfigMap& file = plan.broker->file;
+  const ConfigReader used(adapted);
+  file.erase("advertised.listeners");
+  for (const auto& [key, entry] : written.properties().entries()) {
+    if (key != "broker.id") file[key] = used.text(key, written.text(key, ""));
+  }
+  file["process.roles"] = plan.layout.roles();
 }
 
 void plan_roles(ConfigReader& reader, ServerPlan& plan) {
@@ -213,7 +213,7 @@ void plan_roles(ConfigReader& reader, ServerPlan& plan) {
   if (plan.layout.is_broker) {
     of_broker = broker_properties(all, plan);
     plan.broker = broker::check_config(of_broker, usable_cores(), plan.findings);
-    plan.broker->file["process.roles"] = plan.layout.roles();
+    describe_node_lines(reader, all, plan);
   }
   if (!plan.layout.is_controller) return;
   std::vector<ConfigFinding> findings;
@@ -252,7 +252,7 @@ ServerPlan plan_server(NodeSettings settings) {
   ConfigReader reader(settings.properties);
   plan.layout = read_layout(reader);
   plan.has_layout = !has_errors(reader.findings());
-  if (plan.has_layout && plan.layout.is_controller) plan_bootstrap(reader, settings.users, plan);
+  if (plan.has_layout && plan.layout.is_controller) plan_bootstrap(reader, settings, plan);
   if (!has_errors(reader.findings())) plan_roles(reader, plan);
   plan.findings.insert(plan.findings.begin(), reader.findings().begin(), reader.findings().end());
   std::set<std::string> seen;

@@ -6,6 +6,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <random>
 
 #include "broker/config/config_keys.h"
 #include "cli/server/directories.h"
@@ -253,6 +254,104 @@ TEST_F(ServerPlans, BitnamisCertificatesRequireClientCertificatesByDefault) {
   EXPECT_EQ(plan.broker->listeners[0].tls.client_auth, ClientAuth::kRequired);
   EXPECT_EQ(plan.broker->listeners[1].tls.client_auth, ClientAuth::kNone);
   EXPECT_FALSE(plan.controller->tls.has_value());
+}
+
+TEST_F(ServerPlans, ClampsWhatKafkaAcceptsWithAWarning) {
+  const ServerPlan plan =
+      of_file(std::string(kCombined) +
+                  "offsets.topic.segment.bytes=1\nnum.network.threads=128\n"
+                  "log.retention.hours=-5\ncontroller.quorum.election.timeout.ms=100\n",
+              {"KAFKA_METADATA_LOG_MAX_RECORD_BYTES_BETWEEN_SNAPSHOTS=4096"});
+  ASSERT_EQ(errors(plan), "");
+  EXPECT_EQ(plan.broker->offsets_segment_bytes, 1 << 20);
+  EXPECT_EQ(plan.broker->file.at("num.network.threads"), "64");
+  EXPECT_EQ(plan.broker->topic_defaults.at("log.retention.ms"), "-1");
+  EXPECT_EQ(plan.controller->election_timeout_min, std::chrono::milliseconds(400));
+  EXPECT_EQ(plan.controller->snapshot_after_bytes, 65536U);
+  EXPECT_EQ(plan.broker->warnings.size(), 5U);
+  EXPECT_THAT(everything(plan), HasSubstr(":7: num.network.threads: 128 is too high"));
+}
+
+TEST_F(ServerPlans, TakesKafkasSpellingsAndClassNames) {
+  const ServerPlan plan = of_file(
+      std::string(kCombined) +
+      "group.consumer.migration.policy=UPGRADE\n"
+      "listener.security.protocol.map=PLAINTEXT : PLAINTEXT, CONTROLLER: PLAINTEXT\n"
+      "group.consumer.assignors=org.apache.kafka.coordinator.group.assignor.RangeAssignor\n");
+  ASSERT_EQ(everything(plan), "");
+  EXPECT_EQ(plan.broker->topic_defaults.at("group.consumer.migration.policy"), "upgrade");
+  EXPECT_EQ(plan.broker->topic_defaults.at("group.consumer.assignors"), "range");
+}
+
+TEST_F(ServerPlans, ALineThatCannotApplyGetsOneWarning) {
+  for (const char* line :
+       {"ssl.endpoint.identification.algorithm=", "message.max.bytes=209715200",
+        "listener.name.plaintext.max.connections=9", "sasl.kerberos.service.name=kafka",
+        "sasl.mechanism=PLAIN", "replica.selector.class=a.B", "audit.log.file=$HOME/audit"}) {
+    const ServerPlan plan = of_file(std::string(kCombined) + line + "\n");
+    ASSERT_EQ(errors(plan), "");
+    EXPECT_THAT(plan.broker->warnings, testing::ElementsAre(HasSubstr(":6: "))) << line;
+  }
+  const ServerPlan plan = of_file(kCombined, {"KAFKA_LOG_DIRS=~/kafka"});
+  EXPECT_THAT(plan.broker->warnings, testing::ElementsAre(HasSubstr("~ is not expanded")));
+}
+
+TEST_F(ServerPlans, NeverAdaptsALineAtTheCostOfDataOrSecurity) {
+  const std::string secured =
+      std::string(kCombined) + "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT\n";
+  ASSERT_EQ(errors(of_file(secured)), "");
+  for (const char* line :
+       {"offsets.retention.minutes=-1", "min.insync.replicas=0", "default.replication.factor=-1",
+        "log.cleaner.delete.retention.ms=-1", "producer.id.expiration.ms=-1",
+        "authorizer.class.name=a.B", "authorizer.class=a.B", "principal.builder.class=a.B",
+        "sasl.oauthbearer.jwt.validator.class=a.B", "sasl.enabled.mechanism=PLAIN",
+        "listener.name.plaintext.sals.jaas.config=x", "sasl.kerberos.service.name=kafka"}) {
+    EXPECT_THAT(errors(of_file(secured + line + "\n")), HasSubstr(":7: ")) << line;
+  }
+}
+
+TEST_F(ServerPlans, KubernetesServiceVariablesAreNotSettings) {
+  std::vector<std::string> variables = {"KAFKA_BROKER_RACK=A_SERVICE_PORT=1"};
+  for (const char* service : {"KAFKA", "KAFKA_SSL", "KAFKA_SASL_0", "KAFKA_CFG"}) {
+    for (const char* rest :
+         {"_SERVICE_HOST=10.0.0.1", "_SERVICE_PORT=9092", "_SERVICE_PORT_TCP_CLIENT=9092",
+          "_PORT=tcp://10.0.0.1:9092", "_PORT_9092_TCP=tcp://10.0.0.1:9092",
+          "_PORT_9092_TCP_ADDR=10.0.0.1", "_PORT_53_UDP_PROTO=udp"}) {
+      variables.push_back(std::string(service) + rest);
+    }
+  }
+  const ServerPlan plan = of_variables(variables);
+  ASSERT_EQ(everything(plan), "");
+  EXPECT_EQ(plan.broker->rack, "A_SERVICE_PORT=1");
+}
+
+TEST_F(ServerPlans, FormatArgumentsChooseTheQuorumOfANewDirectory) {
+  const auto with = [&](const std::string& flags, const std::string& server = "127.0.0.1:9094") {
+    return of_file(kCombined + ("controller.quorum.bootstrap.servers=" + server + "\n"),
+                   {"STORAGE_FORMAT_ARGS=" + flags});
+  };
+  EXPECT_EQ(voters(with("-g --initial-controllers '1@127.0.0.1:9093, 2@b:1'")),
+            "1@127.0.0.1:9093,2@b:1");
+  EXPECT_EQ(voters(with("--standalone --feature a=1")), "1@127.0.0.1:9093");
+  EXPECT_EQ(voters(with("-N", "127.0.0.1:9093")), "");
+  EXPECT_EQ(with("--cluster-id=abc").bootstrap.cluster_id, "abc");
+  for (const char* wrong : {"-s -N", "-I", "--standalone=false", "--alone", "-t 'a", "-I 1"}) {
+    EXPECT_THAT(errors(with(wrong)), HasSubstr("STORAGE_FORMAT_ARGS: ")) << wrong;
+  }
+  ASSERT_TRUE(format_directory({data() + kMetadataSubdirectory, true}, 1, {.joins = true}).ok());
+  EXPECT_EQ(voters(with("--standalone")), "");
+}
+
+TEST_F(ServerPlans, RandomFormatArgumentsNeverShowAPassword) {
+  const char* const pieces[] = {" ",  " ",  "'",  "\"",      "=",   "-S",
+                                "-s", "-N", "-f", "hunter2", "\xff"};
+  std::mt19937 random(1);
+  for (int round = 0; round < 300; ++round) {
+    std::string variable = "STORAGE_FORMAT_ARGS=";
+    for (auto left = random() % 8; left > 0; --left)
+      variable += pieces[random() % std::size(pieces)];
+    EXPECT_THAT(everything(of_variables({variable})), Not(HasSubstr("hunter2"))) << variable;
+  }
 }
 
 TEST_F(ServerPlans, NoMessageShowsAPassword) {

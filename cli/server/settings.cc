@@ -1,12 +1,15 @@
 #include "cli/server/settings.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "cli/server/image_variables.h"
+#include "common/config/listener_keys.h"
 #include "common/config/providers.h"
 
 namespace barnabas::cli::server {
@@ -66,6 +69,27 @@ void NodeSettings::set_default(const std::string& key, const std::string& value,
   if (has(key)) return;
   properties.put(key,
                  {value, 0, absl::StrCat(key, "=", is_secret(key) ? "[hidden]" : value), origin});
+}
+
+void rewrite(Properties& properties, const std::string& key, const std::string& value) {
+  const Properties::Entry* const written = properties.find(key);
+  Properties::Entry entry =
+      written != nullptr ? *written : Properties::Entry{"", 0, key + "=" + value, "default"};
+  entry.value = value;
+  properties.put(key, std::move(entry));
+}
+
+bool any_listener_uses(const Properties& properties, const char* word) {
+  const ConfigReader reader(properties);
+  const auto uses = [&](const std::string& listener) {
+    const std::string protocol =
+        listener_protocol(reader.text(kProtocolMapKey, ""), listener.substr(0, listener.find(':')));
+    return absl::StrContains(absl::AsciiStrToUpper(protocol), word);
+  };
+  for (const char* key : {"listeners", "advertised.listeners", "controller.listener.names"}) {
+    if (std::ranges::any_of(reader.list(key), uses)) return true;
+  }
+  return reader.list("controller.listener.names").empty() && uses("CONTROLLER");
 }
 
 NodeSettings read_node_settings(const Sources& sources) {

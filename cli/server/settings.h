@@ -25,10 +25,14 @@ struct Sources {
   std::string root = {};                      // for tests: precedes the images' fixed paths
 };
 
+// How a controller with a new directory and no configured voters gets its quorum. See quorum.h.
+enum class QuorumStart { kByBootstrapServers, kStandalone, kJoin };
+
 struct NodeSettings {
   Properties properties;
   Pairs users = {};  // names and passwords, created with a new cluster
   std::vector<ConfigFinding> findings = {};
+  QuorumStart quorum_start = QuorumStart::kByBootstrapServers;
 
   bool has(const std::string& key) const { return properties.find(key) != nullptr; }
   std::string text(const std::string& key) const;
@@ -38,5 +42,12 @@ struct NodeSettings {
 };
 
 NodeSettings read_node_settings(const Sources& sources);
+
+// Sets a value. Messages still quote the line that the user wrote.
+void rewrite(Properties& properties, const std::string& key, const std::string& value);
+
+// Whether the protocol of a listener contains `word`: SSL or SASL. A map may name protocols that no
+// listener uses.
+bool any_listener_uses(const Properties& properties, const char* word);
 
 }  // namespace barnabas::cli::server

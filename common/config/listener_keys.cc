@@ -35,8 +35,9 @@ std::vector<ProtocolMapping> parse_protocol_map(std::string_view map) {
     mapping.text = std::string(absl::StripAsciiWhitespace(entry));
     const size_t colon = mapping.text.find(':');
     if (colon == std::string::npos) continue;
-    mapping.listener = mapping.text.substr(0, colon);
-    mapping.protocol = mapping.text.substr(colon + 1);
+    mapping.listener = std::string(absl::StripAsciiWhitespace(mapping.text.substr(0, colon)));
+    mapping.protocol = std::string(absl::StripAsciiWhitespace(mapping.text.substr(colon + 1)));
+    mapping.text = mapping.listener + ":" + mapping.protocol;
     mapping.well_formed = colon > 0 && !absl::StrContains(mapping.protocol, ':');
   }
   return out;

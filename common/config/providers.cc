@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "common/config/config_reader.h"
+#include "common/config/service_variables.h"
 #include "common/status.h"
 
 namespace barnabas {
@@ -168,7 +169,7 @@ absl::StatusOr<Properties> load_settings(const std::string& path,
   if (!path.empty()) {
     ASSIGN_OR_RETURN(properties, Properties::read_file(path));
   }
-  remarks = properties.take_environment(environment);
+  remarks = properties.take_environment(without_service_variables(environment));
   std::vector<ConfigFinding> errors;
   resolve_providers(properties, errors);
   RETURN_IF_ERROR(first_errors(errors));

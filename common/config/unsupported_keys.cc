@@ -56,6 +56,7 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"eligible.leader.replicas.enable", "has no effect: eligible leader replicas are always on"},
     {"errors.deadletterqueue.auto.create.topics.enable",
      "has no effect: create dead letter topics with `barnabas topic create`"},
+    {"follower.fetch.last.tiered.offset.enable", kNoTiering},
     {"group.consumer.*", kNotTunable},
     {"group.coordinator.append.*", kNotTunable},
     {"group.coordinator.new.enable", kAllGroupProtocols},
@@ -66,6 +67,7 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"initial.broker.registration.timeout.ms",
      "has no effect: a broker waits until the controllers respond"},
     {"inter.broker.protocol.version", "has no effect: see `barnabas upgrade status`"},
+    {"internal.metadata.*", kNotTunable},
     {"kafka.metrics.reporters", kNoReporters},
     {"leader.imbalance.check.interval.seconds",
      "has no effect: set leader.rebalance.delay.ms on the controllers instead"},
@@ -123,6 +125,7 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"transaction.partition.verification.enable", "has no effect: partitions are always verified"},
     {"transaction.state.log.load.buffer.size", kNotTunable},
     {"transaction.two.phase.commit.enable", "has no effect: two-phase commit is not supported"},
+    {"unclean.leader.election.interval.ms", kNotTunable},
     {"unstable.api.versions.enable", "has no effect: there are no unstable APIs"},
     {"unstable.feature.versions.enable", "has no effect: there are no unstable features"},
 };

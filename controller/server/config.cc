@@ -11,6 +11,7 @@
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"
 #include "common/config/listener_keys.h"
+#include "common/config/shell_paths.h"
 #include "metadata/config_keys.h"
 #include "metadata/file_reader.h"
 #include "security/sasl/login_config.h"
@@ -275,6 +276,7 @@ ControllerConfig check_config(const Properties& properties, std::vector<ConfigFi
   read_identity(reader, config);
   read_voters(reader, config);
   read_directory(reader, config);
+  warn_about_shell_paths(reader);
   config.authorizer = read_authorizer_config(reader);
   read_tls(reader, config);
   read_listener(reader, config);

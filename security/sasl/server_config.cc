@@ -218,6 +218,9 @@ class ServerReader {
       return fail(key, kNoKerberos);
     }
     if (base.starts_with("delegation.token.")) return fail(key, kNoDelegationTokens);
+    if (base == "sasl.oauthbearer.jwt.validator.class") {
+      return fail(key, "Java classes cannot be loaded. Remove the line to use the built-in check");
+    }
     for (const IgnoredKey& ignored : kIgnoredKeys) {
       if (base.starts_with(ignored.prefix)) return reader_.warn(key, ignored.why);
     }

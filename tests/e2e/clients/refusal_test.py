@@ -54,10 +54,10 @@ class Refusals(harness.ClusterTest):
     def test_a_contradiction_is_refused_with_both_lines(self):
         broker, _ = self.nodes()
         self.assert_refused(
-            self.run_daemon(broker, {**self.spare(), "message.max.bytes": 5_000_000,
-                                     "socket.request.max.bytes": 1_000_000}),
-            "message.max.bytes=5000000 contradicts ", "socket.request.max.bytes=1000000: ",
-            "no request would be large enough for such a record; change one of the two")
+            self.run_daemon(broker, {**self.spare(), "group.min.session.timeout.ms": 5000,
+                                     "group.max.session.timeout.ms": 1000}),
+            "group.min.session.timeout.ms=5000 contradicts ", "group.max.session.timeout.ms=1000: ",
+            "the least session timeout is longer than the longest; change one of the two")
 
     def test_a_bad_value_is_refused(self):
         broker, controller = self.nodes()
