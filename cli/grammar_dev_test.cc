@@ -78,7 +78,7 @@ TEST(ConfigCheckWords, AFileIsNeededAndARoleIsOneOfTwo) {
                 .line->command->stored<ConfigCheckOptions>()
                 .role,
             "controller");
-  EXPECT_TRUE(parse_local({"config", "check"}).problem.has_value());
+  EXPECT_FALSE(parse_local({"config", "check"}).problem.has_value());
   EXPECT_TRUE(parse_local({"config", "check", "f", "--role", "king"}).problem.has_value());
 }
 

@@ -5,26 +5,81 @@
 #include <absl/strings/strip.h>
 
 #include <algorithm>
-#include <thread>
 #include <vector>
 
 #include "broker/config/config.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
-#include "cli/server/plan.h"
+#include "cli/server/run_server.h"
 #include "common/config/properties.h"
 #include "common/config/providers.h"
+#include "common/config/service_variables.h"
 #include "common/config/text_file.h"
+#include "common/process/cpu_limit.h"
+#include "common/process/process.h"
 #include "controller/server/config.h"
 
 namespace barnabas::cli {
 namespace {
 
+struct CheckedSettings {
+  std::string role;
+  size_t settings = 0;
+  std::vector<ConfigFinding> findings = {};
+};
+
+CheckedSettings check_as_server(const ConfigCheckOptions& options) {
+  server::NodeSettings settings =
+      server::read_node_settings({options.file, options.overrides, environment()});
+  CheckedSettings out{"server"};
+  for (const auto& [key, entry] : settings.properties.entries()) {
+    if (entry.origin != "default") ++out.settings;
+  }
+  const server::ServerPlan plan = server::plan_server(std::move(settings));
+  out.findings = plan.findings;
+  if (!first_errors(plan.findings).ok()) return out;
+  if (const auto problem = server::check_plan(plan))
+    out.findings.push_back({0, "", problem->came_back});
+  return out;
+}
+
 std::string role_of(const Properties& properties, const ConfigCheckOptions& options) {
   if (!options.role.empty()) return options.role;
+  // Only `barnabas start` takes --override and Bitnami's KAFKA_CFG_* variables.
+  const bool has_bitnami_key = std::ranges::any_of(
+      properties.entries(), [](const auto& entry) { return entry.first.starts_with("cfg."); });
+  if (options.file.empty() || !options.overrides.empty() || has_bitnami_key) return "server";
   const Properties::Entry* const roles = properties.find("process.roles");
   if (roles == nullptr || !absl::StrContains(roles->value, "controller")) return "broker";
   return absl::StrContains(roles->value, "broker") ? "server" : "controller";
+}
+
+CheckedSettings check_settings(const std::string& text, const std::string& source,
+                               const ConfigCheckOptions& options) {
+  std::vector<ConfigFinding> findings;
+  Properties properties = Properties::parse_all(text, source, findings);
+  for (std::string& remark :
+       properties.take_environment(without_service_variables(environment()))) {
+    findings.push_back({0, "", std::move(remark), false});
+  }
+  for (const auto& [key, value] : options.overrides) properties.set(key, value);
+  resolve_providers(properties, findings);
+  const std::string role = role_of(properties, options);
+  if (role == "server") return check_as_server(options);
+  if (role == "controller") {
+    static_cast<void>(controller::check_config(properties, findings));
+  } else {
+    static_cast<void>(broker::check_config(properties, usable_cores(), findings));
+  }
+  if (options.role.empty() && !first_errors(findings).ok() &&
+      first_errors(check_as_server(options).findings).ok()) {
+    findings.push_back(
+        {0, "",
+         absl::StrCat("these errors stop barnabas-", role,
+                      ", but not barnabas start. To check for that, add --role server"),
+         false});
+  }
+  return {role, properties.entries().size(), std::move(findings)};
 }
 
 const char* severity_of(const ConfigFinding& finding) {
@@ -42,23 +97,14 @@ Json as_json(const ConfigFinding& finding) {
 }  // namespace
 
 int config_check(const Output& output, const ConfigCheckOptions& options) {
-  std::vector<ConfigFinding> findings;
-  const std::string text = read_whole_file(options.file, findings);
-  if (!findings.empty()) {
-    return output.fail({ExitCode::kNotFound, absl::StrCat("check ", options.file), findings[0].text,
+  std::vector<ConfigFinding> unread;
+  const std::string text = options.file.empty() ? "" : read_whole_file(options.file, unread);
+  if (!unread.empty()) {
+    return output.fail({ExitCode::kNotFound, absl::StrCat("check ", options.file), unread[0].text,
                         "it is elsewhere, or this user may not read it", "ls -l " + options.file});
   }
-  Properties properties = Properties::parse_all(text, options.file, findings);
-  resolve_providers(properties, findings);
-  const std::string role = role_of(properties, options);
-  if (role == "server") {
-    findings = server::plan_server(server::read_node_settings({.file = options.file})).findings;
-  } else if (role == "controller") {
-    static_cast<void>(controller::check_config(properties, findings));
-  } else {
-    const int cores = static_cast<int>(std::max(1U, std::thread::hardware_concurrency()));
-    static_cast<void>(broker::check_config(properties, cores, findings));
-  }
+  const std::string source = options.file.empty() ? "the environment" : options.file;
+  auto [role, settings, findings] = check_settings(text, source, options);
   if (const std::string decoded = decode_text(text);
       !decoded.empty() && decoded.back() != '\n' && decoded.back() != '\r') {
     findings.push_back(
@@ -79,7 +125,7 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
     output.print_data(Json{{"file", options.file},
                            {"role", role},
                            {"ok", errors == 0},
-                           {"settings", properties.entries().size()},
+                           {"settings", settings},
                            {"errors", errors},
                            {"remarks", remarks},
                            {"findings", list}},
@@ -91,8 +137,8 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
                << finding.text << '\n';
   }
   if (!output.quiet) {
-    output.out << options.file << ": as a " << role << "'s, "
-               << counted(std::ssize(properties.entries()), "setting", "settings") << ", "
+    output.out << source << ": as a " << role << "'s, "
+               << counted(static_cast<int64_t>(settings), "setting", "settings") << ", "
                << counted(errors, "error", "errors") << ", "
                << (warnings == 0 ? "" : counted(warnings, "warning", "warnings") + ", ")
                << counted(remarks - warnings, "remark", "remarks") << '\n';
@@ -102,11 +148,14 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
 
 void define_config_check(Command& command) {
   auto& options = command.store<ConfigCheckOptions>();
-  command.option("file", options.file, "Properties file, such as server.properties").required();
+  command.option("file", options.file,
+                 "Properties file, such as server.properties (default: only KAFKA_* variables)");
+  command.pairs("--override", "--override", options.overrides,
+                "Setting as key=value, as for barnabas start; repeatable");
   command
       .option("--role", options.role,
               "Check the file for this daemon, or as a server for barnabas start (default: by "
-              "process.roles, or broker)")
+              "process.roles, or broker; server with --override or without a file)")
       .one_of({"broker", "controller", "server"});
   command.run_local = [&](const Output& output) { return config_check(output, options); };
 }

@@ -1,6 +1,5 @@
-// `barnabas config check FILE`: everything that is wrong with a daemon's settings file, before the
-// daemon is started with it. The daemons' own code reads it, so that what passes here is taken
-// there.
+// `barnabas config check [FILE]`: reports every problem of a node's settings before it starts. It
+// reads the file and the environment with the code of the daemons or of `barnabas start`.
 
 #pragma once
 
@@ -9,8 +8,9 @@
 namespace barnabas::cli {
 
 struct ConfigCheckOptions {
-  std::string file;
-  std::string role;  // broker, controller; empty: what process.roles says, else broker
+  std::string file;  // empty: only the environment
+  std::string role;  // broker, controller or server; empty: by process.roles
+  std::vector<std::pair<std::string, std::string>> overrides = {};
 };
 
 // 0: the daemon would take it; 1: it would refuse; 3: there is no such file.

@@ -153,6 +153,24 @@ class Storage(ServerTest):
             node.wait_for()
         self.assertEqual((self.members(), self.cluster_id("127.0.0.1:9092")), ([1, 2], "chosen"))
 
+    def test_format_arguments_in_the_environment_found_the_quorum(self):
+        flags = {"STORAGE_FORMAT_ARGS": "-t chosen --initial-controllers 1@127.0.0.1:9191,2@127.0.0.1:9192"}
+        files = [self.write(f"{number}.properties", combined(
+            number, controller_quorum_bootstrap_servers="127.0.0.1:9191,127.0.0.1:9192")) for number in (1, 2)]
+        for node in [self.start(file, environment=flags) for file in files]:
+            node.wait_for()
+        self.assertEqual((self.members(), self.cluster_id("127.0.0.1:9092")), ([1, 2], "chosen"))
+
+    def test_config_check_reads_variables_overrides_and_directories_as_start_does(self):
+        wrong = {"KAFKA_LOG_DIRS": "data-1", "KAFKA_CFG_NUM_PARTITIONS": "many"}
+        self.assertIn("KAFKA_CFG_NUM_PARTITIONS=many", self.run_program("config", "check", code=1, environment=wrong))
+        self.run_program("config", "check", "--override", "num.partitions=2", environment=wrong)
+        self.assertFalse(os.path.exists(self.path("data-1")))
+        file = self.write("1.properties", combined(1))
+        self.format(file)
+        self.assertIn("belongs to node 1",
+                      self.run_program("config", "check", file, code=1, environment={"KAFKA_NODE_ID": "2"}))
+
     def test_a_standalone_controller_is_joined_and_then_replaced(self):
         first, second = (self.write(f"{number}.properties", combined(
             number, controller_quorum_bootstrap_servers="127.0.0.1:9191,127.0.0.1:9192")) for number in (1, 2))
