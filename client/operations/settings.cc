@@ -92,6 +92,8 @@ std::vector<Setting> of_brokers(const Values& own, const Values& cluster, const 
 
 // As DescribeConfigs numbers them.
 const char* source_name(int8_t source) {
+  constexpr int8_t kGroupSource = 8;
+  if (source == kGroupSource) return "group";
   constexpr const char* kNames[] = {"topic", "node", "cluster", "file"};
   return source >= 1 && source <= std::ssize(kNames) ? kNames[source - 1] : "default";
 }
@@ -137,6 +139,22 @@ std::vector<std::string> all_keys() {
   return out;
 }
 
+std::vector<Setting> settings_from_broker(const ConfigTarget& target,
+                                          const std::vector<ConfigValue>& values) {
+  std::vector<Setting> out;
+  for (const ConfigValue& value : values) {
+    const ConfigKey* about =
+        target.kind == ConfigTarget::Kind::kTopic   ? metadata::find_topic_key(value.key)
+        : target.kind == ConfigTarget::Kind::kGroup ? metadata::find_group_key(value.key)
+                                                    : metadata::find_broker_key(value.key);
+    if (about == nullptr) about = metadata::find_static_broker_key(value.key);
+    out.push_back({value.key, value.sensitive ? "(hidden)" : value.value.value_or(""),
+                   source_name(value.source), about});
+  }
+  std::ranges::sort(out, {}, &Setting::key);
+  return out;
+}
+
 Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* brokers,
                                          const ConfigTarget& target, std::string& note) {
   const std::string tried = absl::StrCat("read the settings of ", name_of(target));
@@ -154,17 +172,7 @@ Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* broke
   }
   if (brokers != nullptr) {
     auto told = brokers->node_config(std::atoi(target.name.c_str()));
-    if (told.ok()) {
-      std::vector<Setting> out;
-      for (const ConfigValue& value : told.value()) {
-        const ConfigKey* about = metadata::find_broker_key(value.key);
-        if (about == nullptr) about = metadata::find_static_broker_key(value.key);
-        out.push_back({value.key, value.sensitive ? "(hidden)" : value.value.value_or(""),
-                       source_name(value.source), about});
-      }
-      std::ranges::sort(out, {}, &Setting::key);
-      return out;
-    }
+    if (told.ok()) return settings_from_broker(target, told.value());
     note = absl::StrCat("what stands in the file of ", name_of(target),
                         " is not shown: ", told.problem().came_back);
   }

@@ -39,6 +39,9 @@ std::string name_of(const ConfigTarget& target);
 // controllers know is shown, and `note` says so.
 Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* brokers,
                                          const ConfigTarget& target, std::string& note);
+// Converts a broker's response to DescribeConfigs.
+std::vector<Setting> settings_from_broker(const ConfigTarget& target,
+                                          const std::vector<ConfigValue>& values);
 // What would hold for `target` if nothing were set for it itself.
 Result<std::vector<Setting>> settings_below(AdminClient& client, const ConfigTarget& target);
 // Only those of `keys`, in their order; all of them where none is named. A key that does not exist

@@ -172,7 +172,8 @@ std::optional<Problem> Redrive::take(StoredRecord record) {
 }
 
 std::optional<Problem> Redrive::drain(const TopicPartition& partition, int64_t from, int64_t end) {
-  while (from < end && taken_ < options_.max_records) {
+  while (from < end && taken_ < options_.max_records &&
+         std::chrono::steady_clock::now() < options_.until) {
     auto batches = read(partition, from, kLargeFetchBytes);
     if (!batches.ok()) return batches.problem();
     if (batches.value().next_offset <= from) {
@@ -202,6 +203,7 @@ std::optional<Problem> Redrive::drain(const TopicPartition& partition, int64_t f
       return problem_of(code, "", absl::StrCat("commit the progress as group ", group), group);
     }
   }
+  report_.unfinished |= from < end;
   return std::nullopt;
 }
 

@@ -38,7 +38,8 @@ struct RedriveOptions {
   bool from_start = false;        // ignores the committed progress
   int64_t max_records = INT64_MAX;
   bool execute = false;
-  int64_t timestamp_ms = 0;  // of the new records
+  int64_t timestamp_ms = 0;          // of the new records
+  Deadline until = Deadline::max();  // no further fetch of dead letters starts after it
 };
 
 struct RedriveReport {
@@ -47,6 +48,7 @@ struct RedriveReport {
   int64_t duplicates = 0;  // further dead letters of a record that this run has sent
   int64_t missing = 0;     // not copied, and no longer in the origin
   int64_t unknown_origin = 0;
+  bool unfinished = false;              // it reached `max_records` or `until` before the end
   std::optional<Problem> problem = {};  // why it stopped early
 };
 

@@ -9,12 +9,10 @@
 #include "cli/commands/table.h"
 #include "cli/output/duration.h"
 #include "cli/output/json_text.h"
-#include "client/operations/move_requests.h"
+#include "client/operations/nodes.h"
 
 namespace barnabas::cli {
 namespace {
-
-constexpr int kNoPlaceForReplicasCode = 39;
 
 struct DecommissionOptions {
   std::vector<std::string> words;
@@ -66,25 +64,14 @@ int decommission(const Context& context, const DecommissionOptions& options,
   const std::string ids = absl::StrJoin(options.brokers, " ");
   const std::string tried =
       absl::StrCat(moving.cancel ? "cancel the decommission of node " : "decommission node ", ids);
-  proto::AdminRequest request;
-  proto::DecommissionBrokersRequest& asked = *request.mutable_decommission_brokers();
+  proto::DecommissionBrokersRequest asked;
   asked.mutable_brokers()->Add(options.brokers.begin(), options.brokers.end());
   asked.set_cancel(moving.cancel);
   asked.set_validate_only(options.dry_run);
   if (moving.throttle.has_value()) asked.set_throttle(*moving.throttle);
-  const auto response = move_requests(context).call_when_ready(request, tried);
-  if (!response.ok()) {
-    Problem problem = response.problem();
-    if (problem.error_code == kNoPlaceForReplicasCode) {
-      problem.exit = ExitCode::kPrecondition;
-      problem.cause = "each replica needs a leader to copy from, and a running broker with room";
-      problem.next =
-          "start or add brokers, or lower the replication factor: barnabas partition move TOPIC "
-          "--replication-factor N";
-    }
-    return output.fail(problem);
-  }
-  const proto::DecommissionBrokersAnswer& answer = response.value().decommission_brokers();
+  const auto response = client::decommission_brokers(move_requests(context), asked, tried);
+  if (!response.ok()) return output.fail(response.problem());
+  const proto::DecommissionBrokersAnswer& answer = response.value();
   const auto report = [&](const char* state, const char* text) {
     return report_decommission(output, options.brokers, answer, state, text);
   };

@@ -10,6 +10,7 @@
 #include "cli/commands/table.h"
 #include "cli/output/duration.h"
 #include "cli/output/json_text.h"
+#include "client/operations/nodes.h"
 #include "client/operations/settings.h"
 
 namespace barnabas::cli {
@@ -184,22 +185,12 @@ int end_needed(const Output& output, const NodeOptions& options, const std::vect
                     options.node)});
 }
 
-Result<int32_t> ask(AdminClient& client, const NodeOptions& options, bool undo,
-                    const std::string& tried) {
-  proto::AdminRequest request;
-  request.mutable_drain_broker()->set_broker(options.node);
-  request.mutable_drain_broker()->set_undo(undo);
-  const auto answer = client.call(std::move(request), tried);
-  if (!answer.ok()) return answer.problem();
-  return answer.value().drain_broker().still_leading();
-}
-
 }  // namespace
 
 int node_drain(AdminClient& client, const Output& output, const NodeOptions& options,
                const Patience& patience, Milliseconds timeout) {
   const std::string tried = absl::StrCat("drain node ", options.node);
-  auto asked = ask(client, options, false, tried);
+  auto asked = client::drain_broker(client, options.node, /*undo=*/false, tried);
   if (!asked.ok()) return output.fail(asked.problem());
   const Milliseconds start = patience.now();
   Milliseconds moved = start;
@@ -241,7 +232,7 @@ int node_drain(AdminClient& client, const Output& output, const NodeOptions& opt
 
 int node_undrain(AdminClient& client, const Output& output, const NodeOptions& options) {
   const std::string tried = absl::StrCat("undrain node ", options.node);
-  auto asked = ask(client, options, true, tried);
+  auto asked = client::drain_broker(client, options.node, /*undo=*/true, tried);
   if (!asked.ok()) return output.fail(asked.problem());
   if (output.data()) {
     print_json(output, options.node, false, asked.value(), {});

@@ -1,10 +1,9 @@
 // barnabas quota list, barnabas quota set, barnabas quota delete.
 
-#include <absl/strings/numbers.h>
-#include <absl/strings/str_cat.h>
 #include <absl/strings/str_format.h>
 
 #include "cli/commands/table.h"
+#include "client/operations/quotas.h"
 #include "client/text/message_json.h"
 #include "metadata/client_quotas.h"
 
@@ -27,12 +26,6 @@ constexpr EntityFlags kEntityFlags[] = {
      "Each address without a quota of its own"},
 };
 
-Problem quota_misuse(std::string what) {
-  return {ExitCode::kUsage, "change a quota", std::move(what),
-          "a quota is a key and a number for a user, a client id or an IP address",
-          "barnabas quota set --user alice producer_byte_rate=1048576"};
-}
-
 // Declares the flags that name an entity. The result holds it once the command runs.
 proto::EntityQuotas& entity_options(Command& command) {
   auto& change = command.store<proto::EntityQuotas>();
@@ -49,23 +42,14 @@ proto::EntityQuotas& entity_options(Command& command) {
       return std::nullopt;
     });
   }
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (!change.entity().empty()) return std::nullopt;
-    return quota_misuse("give --user, --client, --ip or one of their --default forms");
-  });
+  command.validate(
+      [&](const Input&) -> std::optional<Problem> { return client::check_quota_entity(change); });
   return change;
 }
 
 int alter_quota(const Context& context, const proto::EntityQuotas& change, const char* done) {
-  proto::AdminRequest request;
-  *request.mutable_alter_quotas()->add_entities() = change;
-  const auto answer = context.client.call(std::move(request), "change a quota");
-  if (!answer.ok()) return context.output.fail(answer.problem());
-  for (const proto::AlteredQuotas& altered : answer.value().alter_quotas().entities()) {
-    if (altered.error().code() != 0) {
-      return context.output.fail(quota_misuse(altered.error().message()));
-    }
-  }
+  if (auto problem = client::change_quotas(context.client, change))
+    return context.output.fail(*problem);
   if (context.output.data()) {
     context.output.print_data(client::message_json(change), "values");
   } else if (!context.output.quiet) {
@@ -95,14 +79,12 @@ void print_quotas(const Output& output, const proto::DescribeQuotasAnswer& quota
 void define_quota_list(Command& command) {
   command.watchable = true;
   command.run = [](const Context& context) {
-    proto::AdminRequest request;
-    request.mutable_describe_quotas();
-    const auto answer = context.client.call(std::move(request), "list quotas");
+    const auto answer = client::describe_quotas(context.client);
     if (!answer.ok()) return context.output.fail(answer.problem());
     if (context.output.data()) {
-      context.output.print_data(client::message_json(answer.value().describe_quotas()), "entities");
+      context.output.print_data(client::message_json(answer.value()), "entities");
     } else {
-      print_quotas(context.output, answer.value().describe_quotas());
+      print_quotas(context.output, answer.value());
     }
     return 0;
   };
@@ -115,17 +97,7 @@ void define_quota_set(Command& command) {
                 "KEY=NUMBER: producer_byte_rate, consumer_byte_rate, request_percentage, "
                 "controller_mutation_rate or connection_creation_rate");
   command.validate([&](const Input&) -> std::optional<Problem> {
-    if (limits.empty()) return quota_misuse("give at least one KEY=NUMBER");
-    for (const auto& [key, text] : limits) {
-      double value = 0;
-      if (!absl::SimpleAtod(text, &value)) {
-        return quota_misuse(absl::StrCat(key, ": '", text, "' is not a number"));
-      }
-      proto::QuotaValue& quota = *change.add_values();
-      quota.set_key(key);
-      quota.set_value(value);
-    }
-    return std::nullopt;
+    return client::add_quota_limits(limits, change);
   });
   command.run = [&](const Context& context) { return alter_quota(context, change, "quota set"); };
 }
@@ -135,12 +107,7 @@ void define_quota_delete(Command& command) {
   auto& keys = command.store<std::vector<std::string>>();
   command.option("keys", keys, "The quotas to delete (default: all of this entity)");
   command.run = [&](const Context& context) {
-    for (const std::string& key : keys) change.add_values()->set_key(key);
-    const bool by_address = change.entity(0).type() == metadata::kQuotaIp;
-    for (size_t kind = 0; keys.empty() && kind < metadata::kQuotaKeys.size(); ++kind) {
-      if ((kind == metadata::kConnectionQuota) != by_address) continue;
-      change.add_values()->set_key(std::string(metadata::kQuotaKeys[kind]));
-    }
+    client::add_quota_removals(keys, change);
     return alter_quota(context, change, "quota deleted");
   };
 }

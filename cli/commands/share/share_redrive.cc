@@ -4,54 +4,17 @@
 
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
-#include "client/operations/share_groups.h"
-#include "client/share/redrive.h"
+#include "client/operations/dead_letters.h"
 #include "common/escape.h"
 #include "metadata/group_settings.h"
 
 namespace barnabas::cli {
 namespace {
 
-// Fills in the dead letter topic, unless it is given, and the group's topics.
-std::optional<Problem> complete_redrive_options(client::ShareContext& shares,
-                                                client::RedriveOptions& options) {
-  const std::string tried = absl::StrCat("redrive the dead letters of share group ", options.group);
-  if (options.dead_letter_topic.empty()) {
-    const auto settings = shares.admin.settings(options.group);
-    if (!settings.ok()) return settings.problem();
-    for (const ConfigValue& setting : settings.value()) {
-      if (setting.key == metadata::kDeadLetterTopicKey) {
-        options.dead_letter_topic = setting.value.value_or("");
-      }
-    }
-  }
-  if (options.dead_letter_topic.empty()) {
-    return Problem{ExitCode::kNotFound, tried, "the group has no dead letter topic",
-                   absl::StrCat(metadata::kDeadLetterTopicKey, " is not set for it"),
-                   "name the topic with --from"};
-  }
-  const auto offsets = shares.offsets(options.group);
-  if (!offsets.ok()) return offsets.problem();
-  for (const auto& [id, partition] : offsets.value()) options.allowed_origins.insert(id.topic);
-  return std::nullopt;
-}
-
 void print_redrive(const Output& output, const client::RedriveOptions& options,
                    const client::RedriveReport& report) {
   if (output.data()) {
-    std::vector<Json> rows;
-    for (const auto& [topic, records] : report.redriven) {
-      rows.push_back(Json{{"topic", topic}, {"records", records}});
-    }
-    output.print_data(Json{{"group", options.group},
-                           {"dead_letter_topic", options.dead_letter_topic},
-                           {"executed", options.execute},
-                           {"redriven", rows},
-                           {"duplicates", report.duplicates},
-                           {"unrelated", report.unrelated},
-                           {"missing", report.missing},
-                           {"unknown_origin", report.unknown_origin}},
-                      "redriven");
+    output.print_data(client::redrive_json(options, report), "redriven");
     return;
   }
   if (output.quiet) return;
@@ -72,7 +35,8 @@ int share_redrive(const Context& context, client::RedriveOptions options) {
   const Output& output = context.output;
   client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
   options.timestamp_ms = context.now_ms;
-  if (const auto problem = complete_redrive_options(shares, options)) return output.fail(*problem);
+  if (const auto problem = client::complete_redrive_options(shares, options))
+    return output.fail(*problem);
   client::RedriveReport report = client::redrive(shares.cluster, options);
   if (!report.problem.has_value() && report.missing + report.unknown_origin > 0) {
     report.problem = Problem{

@@ -1,0 +1,42 @@
+#include "client/operations/dead_letters.h"
+
+#include <absl/strings/str_cat.h>
+
+#include "metadata/group_settings.h"
+
+namespace barnabas::client {
+
+std::optional<Problem> complete_redrive_options(ShareContext& shares, RedriveOptions& options) {
+  const std::string tried = absl::StrCat("redrive the dead letters of share group ", options.group);
+  if (options.dead_letter_topic.empty()) {
+    const auto settings = shares.admin.settings(options.group);
+    if (!settings.ok()) return settings.problem();
+    for (const ConfigValue& setting : settings.value()) {
+      if (setting.key == metadata::kDeadLetterTopicKey) {
+        options.dead_letter_topic = setting.value.value_or("");
+      }
+    }
+  }
+  if (options.dead_letter_topic.empty()) {
+    return Problem{ExitCode::kNotFound, tried, "the group has no dead letter topic",
+                   absl::StrCat(metadata::kDeadLetterTopicKey, " is not set for it"),
+                   "name the topic with --from"};
+  }
+  const auto offsets = shares.offsets(options.group);
+  if (!offsets.ok()) return offsets.problem();
+  for (const auto& [id, partition] : offsets.value()) options.allowed_origins.insert(id.topic);
+  return std::nullopt;
+}
+
+Json redrive_json(const RedriveOptions& options, const RedriveReport& report) {
+  std::vector<Json> rows;
+  for (const auto& [topic, records] : report.redriven) {
+    rows.push_back(Json{{"topic", topic}, {"records", records}});
+  }
+  return {{"group", options.group},          {"dead_letter_topic", options.dead_letter_topic},
+          {"executed", options.execute},     {"redriven", rows},
+          {"duplicates", report.duplicates}, {"unrelated", report.unrelated},
+          {"missing", report.missing},       {"unknown_origin", report.unknown_origin}};
+}
+
+}  // namespace barnabas::client

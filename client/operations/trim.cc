@@ -1,0 +1,54 @@
+#include "client/operations/trim.h"
+
+#include <absl/strings/str_cat.h>
+
+namespace barnabas::client {
+
+Result<std::vector<TrimmedPartition>> trim_topic(ClusterPort& brokers, const TopicChoice& choice,
+                                                 const Position& position, bool dry_run) {
+  const std::string tried = absl::StrCat("trim ", choice.topic);
+  auto wanted = expand(brokers, {choice}, tried);
+  if (!wanted.ok()) return wanted.problem();
+  auto found = places_of(brokers, wanted.value(), position, {});
+  if (!found.ok()) return found.problem();
+  std::map<TopicPartition, Place>& places = found.value();
+  std::map<TopicPartition, int64_t> before;
+  for (const auto& [one, place] : places) {
+    if (place.code == 0 && place.offset > place.start) before[one] = place.offset;
+  }
+  std::map<TopicPartition, OffsetAnswer> done;
+  if (!dry_run && !before.empty()) {
+    auto deleted = brokers.delete_records(before);
+    if (!deleted.ok()) return deleted.problem();
+    done = std::move(deleted.value());
+  }
+  std::vector<TrimmedPartition> trimmed;
+  for (auto& [one, place] : places) {
+    if (const auto answer = done.find(one); answer != done.end()) {
+      place.code = answer->second.code;
+      place.offset = answer->second.offset;
+    }
+    trimmed.push_back({one.partition, place, std::nullopt});
+    if (place.code == 0) continue;
+    trimmed.back().problem =
+        problem_of(place.code, "", absl::StrCat(tried, ":", one.partition), one.topic);
+  }
+  return trimmed;
+}
+
+Json trimmed_json(const std::string& topic, const std::vector<TrimmedPartition>& trimmed,
+                  bool dry_run) {
+  std::vector<Json> rows;
+  for (const auto& [partition, place, problem] : trimmed) {
+    if (problem.has_value()) continue;
+    rows.push_back(packed(Json{{"topic", topic},
+                               {"partition", partition},
+                               {"start", place.start},
+                               {"start_then", place.offset},
+                               {"end", place.end},
+                               {"deleted", place.offset - place.start}}));
+  }
+  return {{"topic", topic}, {"executed", !dry_run}, {"partitions", rows}};
+}
+
+}  // namespace barnabas::client
