@@ -37,18 +37,21 @@ def pages(topic: str) -> dict[str, Call]:
         "events": ("events", {}),
         "topics": ("topics", {}),
         "topics, last page": ("topics", {"page": 1000}),
+        "topics by size": ("topics", {"sort": "size"}),
         "partitions": ("partitions", {"topic": topic}),
         "partitions, last page": ("partitions", {"topic": topic, "page": 1000}),
         "configuration": ("command", {"command": "config describe", "--topic": topic}),
         "newest messages": ("messages", {"topic": topic}),
         "groups": ("groups", {}),
+        "groups by lag": ("groups", {"sort": "lag"}),
         "group": ("group", {"group": "readers"}),
         "moves": ("moves", {}),
     }
 
 
 # A list appears first, and a second call adds these columns.
-LATER_COLUMNS: dict[str, Call] = {"topic sizes": ("topics", {"sizes": True}), "group lags": ("groups", {"lag": True})}
+LATER_COLUMNS: dict[str, Call] = {"topic sizes": ("topics", {"sizes": True}), "group lags": ("groups", {"lag": True}),
+                                  "throughput": ("throughput", {})}
 
 
 def milliseconds(address: str, call: Call) -> float:

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "client/find_brokers.h"
+#include "client/admin_grpc.h"
 #include "client/text/json.h"
 #include "common/escape.h"
 #include "common/version.h"
@@ -71,7 +71,14 @@ http::Response error_response(int status, const Problem& problem) {
 ApiService::ApiService(const Options& options, client::ConnectionSettings cluster)
     : options_(options),
       cluster_(std::move(cluster)),
-      anonymous_(needs_login(cluster_) ? nullptr : std::make_shared<Session>(cluster_)) {}
+      anonymous_(needs_login(cluster_) ? nullptr : std::make_shared<Session>(cluster_)) {
+  if (anonymous_ == nullptr || !cluster_.bootstrap.empty()) return;
+  // The quorum may be lost before the first page asks for the brokers.
+  workers_.post([this] {
+    client::AdminClient controllers = client::connect_controllers(cluster_, options_.timeout);
+    quorum_.find_brokers(controllers, std::nullopt);
+  });
+}
 
 void ApiService::handle(const std::string& name, const http::Request& request, Respond respond) {
   const std::shared_ptr<Session> session =
@@ -121,11 +128,39 @@ http::Response ApiService::describe_session(const Session* session) const {
   return json_response(200, client::json_text(object));
 }
 
+std::optional<Problem> ApiService::find_outage(const Session& session,
+                                               client::AdminClient& controllers) {
+  const client::Milliseconds limit = options_.timeout / 2;  // leaves time for the brokers
+  std::optional<Problem> outage = quorum_.recent_outage();
+  if (!outage.has_value()) return quorum_.probe(controllers, limit);
+  if (!probing_.exchange(true)) {
+    workers_.post([this, limit, settings = session.settings()] {
+      client::AdminClient own = client::connect_controllers(settings, limit);
+      quorum_.probe(own, limit);
+      probing_ = false;
+    });
+  }
+  return outage;
+}
+
 client::WireCluster ApiService::connect_brokers(const Session& session,
-                                                client::AdminClient& controllers) const {
+                                                client::AdminClient& controllers,
+                                                std::function<std::optional<Problem>()> outage) {
   return client::WireCluster(session.settings(),
                              {.timeout = options_.timeout, .failover = kFailoverWait},
-                             [&controllers] { return client::find_brokers(controllers); });
+                             [this, &controllers, outage = std::move(outage)] {
+                               return quorum_.find_brokers(controllers, outage());
+                             });
+}
+
+std::optional<Problem> ApiService::authenticate(Session& session, client::AdminClient& controllers,
+                                                const std::optional<Problem>& outage) {
+  client::WireCluster brokers = connect_brokers(session, controllers, [&] { return outage; });
+  const bool by_brokers = outage.has_value() && uses_sasl(cluster_.protocol);
+  auto problem =
+      by_brokers ? brokers.pool().refresh({}, "log in") : check_login(controllers, brokers);
+  if (!problem.has_value()) session.provisional = by_brokers;
+  return problem;
 }
 
 void ApiService::set_cookie(const http::Request& request, const std::string& token,
@@ -154,8 +189,7 @@ http::Response ApiService::log_in(const http::Request& request) {
     return refusal(429, "log in", "too many logins have failed", "try again in a minute");
   }
   const Session::Lease lease = session->take_controllers(options_.timeout, now);
-  client::WireCluster brokers = connect_brokers(*session, *lease.client);
-  const std::optional<Problem> problem = check_login(*lease.client, brokers);
+  const auto problem = authenticate(*session, *lease.client, find_outage(*session, *lease.client));
   LOG(INFO) << "login of " << escape_text(session->user()) << " from " << address
             << (problem ? " failed: " + escape_text(problem->came_back) : "");
   if (problem.has_value()) {
@@ -177,11 +211,23 @@ http::Response ApiService::call(Handler& handler, const http::Request& request, 
   auto params = Params::parse(request.body);
   if (!params.ok()) return error_response(400, params.problem());
   Session::Lease lease = session.take_controllers(options_.timeout, system_clock().now());
+  const auto outage = [&] { return find_outage(session, *lease.client); };
+  std::optional<client::AdminClient> disconnected;
+  if (session.provisional) {
+    if (const auto why = outage()) {
+      disconnected.emplace(disconnected_controllers(*why));
+    } else if (const auto problem = authenticate(session, *lease.client, std::nullopt)) {
+      sessions_.remove(session);
+      return error_response(401, *problem);
+    }
+  }
+  client::AdminClient& controllers = disconnected ? *disconnected : *lease.client;
   // New connections for each call: the metadata is current, and so is the check of the password.
-  client::WireCluster brokers = connect_brokers(session, *lease.client);
+  client::WireCluster brokers = connect_brokers(session, controllers, outage);
   const int64_t now_ms = system_clock().wall().time_since_epoch().count();
-  Call call{params.value(),   *lease.client, brokers,           session.settings(),
-            options_.timeout, now_ms,        options_.read_only};
+  Call call{params.value(),   controllers, brokers,           session.settings(),
+            options_.timeout, now_ms,      options_.read_only};
+  call.outage = outage;
   client::Result<std::string> result = handler(call);
   LOG_IF(INFO, !call.change.empty())
       << (session.user().empty() ? "a user" : escape_text(session.user())) << " from "

@@ -11,6 +11,7 @@
 #include "console/access/sessions.h"
 #include "console/api/routes.h"
 #include "console/console.h"
+#include "console/quorum_watch.h"
 #include "console/workers.h"
 
 namespace barnabas::console {
@@ -40,8 +41,13 @@ class ApiService {
   http::Response describe_session(const Session* session) const;
   http::Response log_in(const http::Request& request);
   http::Response call(Handler& handler, const http::Request& request, Session& session);
-  client::WireCluster connect_brokers(const Session& session,
-                                      client::AdminClient& controllers) const;
+  // Why no controller is active. Does not wait during a known outage: a worker checks for its end.
+  std::optional<client::Problem> find_outage(const Session& session,
+                                             client::AdminClient& controllers);
+  client::WireCluster connect_brokers(const Session& session, client::AdminClient& controllers,
+                                      std::function<std::optional<client::Problem>()> outage);
+  std::optional<client::Problem> authenticate(Session& session, client::AdminClient& controllers,
+                                              const std::optional<client::Problem>& outage);
   void set_cookie(const http::Request& request, const std::string& token,
                   http::Response& response) const;
 
@@ -51,6 +57,8 @@ class ApiService {
   Sessions sessions_;
   LoginThrottle throttle_;
   std::atomic<int> logins_{0};
+  QuorumWatch quorum_;
+  std::atomic<bool> probing_{false};
   Workers workers_;  // last, so that it stops first
 };
 

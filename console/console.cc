@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "common/http/server.h"
+#include "common/http/router.h"
 #include "console/access/credentials.h"
 #include "console/access/site.h"
 #include "console/api_service.h"
@@ -12,7 +12,6 @@
 namespace barnabas::console {
 namespace {
 
-constexpr std::string_view kApiPrefix = "/api/";
 constexpr size_t kMaxConnections = 128;       // a browser opens up to six
 constexpr size_t kMaxHeaderBytes = 32 << 10;  // with the cookies of other programs on the host
 // A call may wait for a worker, and then makes several requests to the cluster.
@@ -37,6 +36,17 @@ std::optional<client::Problem> check_exposure(const Options& options, bool needs
                        "connect with SASL_SSL, or --allow-insecure on a network that you trust");
 }
 
+http::Response secured(http::Response response) {
+  add_security_headers(response);
+  return response;
+}
+
+http::Response routing_error(const http::Request&, int status) {
+  return secured({.status = status,
+                  .body = status == 404 ? "The console has no such page.\n"
+                                        : "The API takes POST, and the pages take GET.\n"});
+}
+
 class HttpConsole final : public Console {
  public:
   HttpConsole(Options options, client::ConnectionSettings cluster)
@@ -45,6 +55,19 @@ class HttpConsole final : public Console {
         needs_login_(console::needs_login(cluster)),
         api_(options_, std::move(cluster)) {
     site_.hosts.push_back(options_.listen.host);
+    router_.add("POST", "/api/{name}",
+                [this](const http::Request& request, const http::PathParams& params,
+                       http::Respond respond) {
+                  call_api(params.at("name"), request, std::move(respond));
+                });
+    for (const Asset& asset : assets()) {
+      const auto serve = [this, &asset](const http::Request& request, const http::PathParams&,
+                                        http::Respond respond) {
+        respond(secured(serve_static_file(asset, request, options_.assets_directory)));
+      };
+      router_.add("GET", asset.path, serve);
+      if (asset.path == "/index.html") router_.add("GET", "/", serve);
+    }
   }
 
   std::optional<client::Problem> listen() {
@@ -52,7 +75,8 @@ class HttpConsole final : public Console {
                          .max_header_bytes = kMaxHeaderBytes,
                          .answer_limit = options_.timeout * kTimeoutsPerCall,
                          .max_body_bytes = kMaxRequestBytes,
-                         .name = "the console"};
+                         .name = "the console",
+                         .chunked_bodies = true};
     if (site_.tls) {
       auto context = certificates_.add({.keystore = options_.keystore}, {.name = "console"});
       if (!context.ok()) {
@@ -86,23 +110,17 @@ class HttpConsole final : public Console {
   bool needs_login() const override { return needs_login_; }
 
  private:
-  void route(const http::Request& request, http::Respond raw_respond) {
+  void route(const http::Request& request, http::Respond respond) {
+    if (accepts_host(site_, request)) return router_.dispatch(request, std::move(respond));
+    respond(secured(
+        {.status = 403,
+         .body = "The console does not know this host name. Start it with --allow-host NAME.\n"}));
+  }
+
+  void call_api(const std::string& name, const http::Request& request, http::Respond raw_respond) {
     auto respond = [raw = std::move(raw_respond)](http::Response response) mutable {
-      add_security_headers(response);
-      raw(std::move(response));
+      raw(secured(std::move(response)));
     };
-    if (!accepts_host(site_, request)) {
-      return respond({.status = 403,
-                      .body = "The console does not know this host name. Start it with "
-                              "--allow-host NAME.\n"});
-    }
-    const bool is_api = request.path.starts_with(kApiPrefix);
-    if (is_api != request.is_post) {
-      return respond({.status = 405,
-                      .body = "The API takes POST, and the pages take GET.\n",
-                      .headers = {{"Allow", is_api ? "POST" : "GET, HEAD"}}});
-    }
-    if (!is_api) return respond(serve_static_file(request, options_.assets_directory));
     if (!accepts_origin(site_, request)) {
       return respond(error_response(
           403, bad_request("the request comes from another site, or a proxy changed its Host")));
@@ -110,7 +128,7 @@ class HttpConsole final : public Console {
     if (!has_json_body(request)) {
       return respond(error_response(415, bad_request("Content-Type must be application/json")));
     }
-    api_.handle(request.path.substr(kApiPrefix.size()), request, std::move(respond));
+    api_.handle(name, request, std::move(respond));
   }
 
   const Options options_;
@@ -118,6 +136,7 @@ class HttpConsole final : public Console {
   const bool needs_login_;
   tls::ContextSet certificates_;
   ApiService api_;
+  http::Router router_{routing_error};
   std::unique_ptr<http::Server> server_;  // last, so that it stops first
 };
 

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <string>
@@ -26,6 +27,10 @@ class Session {
 
   const client::ConnectionSettings& settings() const { return settings_; }
   const std::string& user() const { return settings_.sasl.username; }
+
+  // Set if only the brokers checked the login, for lack of a quorum. The session must not reach the
+  // controllers before it passes check_login().
+  std::atomic<bool> provisional = false;
 
   // A client of the controllers for one request.
   struct Lease {

@@ -14,10 +14,14 @@
 #include "client/admin_grpc.h"
 #include "client/health/health.h"
 #include "client/operations/configs.h"
+#include "client/operations/dead_letters.h"
 #include "client/operations/moves.h"
+#include "client/operations/nodes.h"
+#include "client/operations/quotas.h"
 #include "client/operations/share_groups.h"
 #include "client/operations/topics.h"
 #include "client/operations/transactions.h"
+#include "client/operations/trim.h"
 #include "client/operations/users.h"
 #include "client/text/message_json.h"
 #include "common/escape.h"
@@ -67,26 +71,67 @@ Notes effect_warnings(const client::KeyValues& settings, Notes notes = {}) {
 
 Response show_status(Call& call, CommandOptions& given) {
   if (auto problem = given.begin(/*changes=*/false)) return *problem;
+  if (call.outage()) {
+    // cluster_status() would wait for an active controller.
+    const auto quorum = client::describe_quorum(call.controllers);
+    client::ClusterStatus known;
+    if (quorum.ok()) {
+      known.quorum = quorum.value();
+      known.health = {client::kStatusDegraded, {"no controller is active"}, {}};
+    } else if (quorum.problem().exit == client::ExitCode::kUnauthorised) {
+      return quorum.problem();
+    } else {
+      known.health = {client::kStatusDown, {"no controller answers"}, {}};
+    }
+    return respond(client::status_json(known));
+  }
   const auto status = client::cluster_status(call.controllers);
   if (!status.ok()) return status.problem();
   return respond(client::status_json(status.value()));
 }
 
+client::Result<std::vector<client::Setting>> read_settings(Call& call,
+                                                           const client::ConfigTarget& target,
+                                                           std::string& note) {
+  const bool is_topic = target.kind == client::ConfigTarget::Kind::kTopic;
+  if ((!is_topic && target.kind != client::ConfigTarget::Kind::kGroup) || !call.outage()) {
+    return client::settings_of(call.controllers, &call.brokers, target, note);
+  }
+  const std::string tried = "read the settings of " + client::name_of(target);
+  const auto values = call.brokers.configs(call.brokers.pool().any(tried),
+                                           is_topic ? client::kTopic : client::kGroup, target.name,
+                                           tried, target.name);
+  if (!values.ok()) return values.problem();
+  return client::settings_from_broker(target, values.value());
+}
+
+// Where a broker's setting can be changed.
+const char* scope_of(const client::Setting& setting) {
+  if (setting.about == nullptr || setting.about->change == metadata::KeyChange::kFile)
+    return "file";
+  return setting.about->change == metadata::KeyChange::kBroker ? "node" : "cluster";
+}
+
 Response config_describe(Call& call, CommandOptions& given) {
   const client::TargetNames names{given.list("--topic"), given.list("--group"),
-                                  given.list("--node")};
+                                  given.list("--node"), given.flag("--cluster")};
   if (auto problem = given.begin(/*changes=*/false)) return *problem;
   client::ConfigOptions options;
   if (auto problem = client::parse_targets(names, 1, 1, options)) return *problem;
   const client::ConfigTarget& target = options.targets.front();
   std::string note;
-  const auto settings = client::settings_of(call.controllers, &call.brokers, target, note);
+  const auto settings = read_settings(call, target, note);
   if (!settings.ok()) return settings.problem();
-  return respond(client::settings_json(target, settings.value(), /*all=*/true), {note});
+  Json result = client::settings_json(target, settings.value(), /*all=*/true);
+  for (size_t i = 0; i < settings.value().size(); ++i) {
+    result["configs"][i]["scope"] = scope_of(settings.value()[i]);
+  }
+  return respond(std::move(result), {note});
 }
 
 Response config_set(Call& call, CommandOptions& given) {
-  const client::TargetNames names{given.list("--topic"), given.list("--group"), {}};
+  const client::TargetNames names{given.list("--topic"), given.list("--group"),
+                                  given.list("--node"), given.flag("--cluster")};
   const auto changes = given.list("changes");
   client::ConfigOptions options;
   options.unset = given.list("--unset");
@@ -133,6 +178,34 @@ Response topic_delete(Call& call, CommandOptions& given) {
   return respond_with_topics(deleted.value());
 }
 
+Response topic_trim(Call& call, CommandOptions& given) {
+  const std::string topic = given.required_text("topic");
+  const std::string before = given.required_text("--before");
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  client::TopicChoice choice;
+  client::Position position;
+  if (auto problem = client::parse_choice(topic, choice)) return *problem;
+  if (auto problem = client::parse_place("--before", before, call.now_ms, false, position)) {
+    return *problem;
+  }
+  const auto trimmed = client::trim_topic(call.brokers, choice, position, /*dry_run=*/false);
+  if (!trimmed.ok()) return trimmed.problem();
+  return respond(client::trimmed_json(choice.topic, trimmed.value(), /*dry_run=*/false), {},
+                 problems_of(trimmed.value(), &client::TrimmedPartition::problem));
+}
+
+// Starts from the brokers that the call can find, which it can without a quorum too.
+client::ShareContext connect_shares(Call& call) {
+  client::ConnectionSettings connection = call.connection;
+  if (connection.bootstrap.empty() && !call.brokers.pool().refresh({}, "find the brokers")) {
+    for (const client::Node& node : call.brokers.pool().nodes()) {
+      absl::StrAppend(&connection.bootstrap, connection.bootstrap.empty() ? "" : ",",
+                      node.endpoint);
+    }
+  }
+  return {call.controllers, connection, call.timeout};
+}
+
 template <bool kIsShareGroup>
 Response group_seek(Call& call, CommandOptions& given) {
   client::GroupSeekOptions options;
@@ -146,7 +219,7 @@ Response group_seek(Call& call, CommandOptions& given) {
     return *problem;
   const auto plan = [&] {
     if (!kIsShareGroup) return client::seek_group(call.brokers, options);
-    client::ShareContext shares(call.controllers, call.connection, call.timeout);
+    client::ShareContext shares = connect_shares(call);
     return client::reset_share_group(shares, options);
   }();
   if (!plan.ok()) return plan.problem();
@@ -167,9 +240,34 @@ Response group_delete(Call& call, CommandOptions& given) {
 Response share_delete(Call& call, CommandOptions& given) {
   const std::string group = given.required_text("group");
   if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  client::ShareContext shares(call.controllers, call.connection, call.timeout);
+  client::ShareContext shares = connect_shares(call);
   if (auto problem = client::delete_share_group(shares, group)) return *problem;
   return respond(client::deleted_share_json(group, /*whole=*/true, {}));
+}
+
+Response share_redrive(Call& call, CommandOptions& given) {
+  constexpr int64_t kMaxRedriven = 10'000;
+  client::RedriveOptions options;
+  options.group = given.required_text("group");
+  options.dead_letter_topic = given.text("--from").value_or("");
+  options.target_topic = given.text("--to-topic").value_or("");
+  options.max_records = given.number("--count", 1, kMaxRedriven).value_or(kMaxRedriven);
+  options.execute = given.flag("--execute");
+  options.timestamp_ms = call.now_ms;
+  if (auto problem = given.begin(/*changes=*/options.execute)) return *problem;
+  client::ShareContext shares = connect_shares(call);
+  if (auto problem = client::complete_redrive_options(shares, options)) return *problem;
+  options.until = std::chrono::steady_clock::now() + call.timeout;
+  client::RedriveReport report = client::redrive(shares.cluster, options);
+  if (report.problem.has_value()) {
+    if (options.execute && !report.redriven.empty()) {
+      report.problem->came_back += " (some records were sent before that)";
+    }
+    return *report.problem;
+  }
+  Json result = client::redrive_json(options, report);
+  result["unfinished"] = report.unfinished;
+  return respond(std::move(result));
 }
 
 Response txn_describe(Call& call, CommandOptions& given) {
@@ -257,6 +355,80 @@ Response balance(Call& call, CommandOptions& given) {
                  started.value().problems);
 }
 
+int32_t read_node(CommandOptions& given) {
+  given.required_text("node");
+  return static_cast<int32_t>(given.number("node", 0, INT32_MAX).value_or(0));
+}
+
+template <bool kUndo>
+Response node_drain(Call& call, CommandOptions& given) {
+  const int32_t node = read_node(given);
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  const auto leaders = client::drain_broker(
+      call.controllers, node, kUndo, absl::StrCat(kUndo ? "undrain node " : "drain node ", node));
+  if (!leaders.ok()) return leaders.problem();
+  return respond({{"node", node}, {"draining", !kUndo}, {"leaders", leaders.value()}});
+}
+
+Response node_may_restart(Call& call, CommandOptions& given) {
+  proto::AdminRequest request;
+  request.mutable_may_restart()->set_id(read_node(given));
+  if (auto problem = given.begin(/*changes=*/false)) return *problem;
+  const auto answer =
+      call.controllers.call(std::move(request), "check whether the node may restart");
+  if (!answer.ok()) return answer.problem();
+  return respond(client::message_json(answer.value().may_restart()));
+}
+
+Response node_decommission(Call& call, CommandOptions& given) {
+  proto::DecommissionBrokersRequest asked;
+  asked.add_brokers(read_node(given));
+  asked.set_cancel(given.flag("--cancel"));
+  asked.set_validate_only(given.flag("--dry-run"));
+  const auto rate = given.text("--throttle");
+  given.exclude("--cancel", "--dry-run");
+  given.exclude("--cancel", "--throttle");
+  if (auto problem = given.begin(/*changes=*/!asked.validate_only())) return *problem;
+  std::optional<int64_t> throttle;
+  if (auto problem = client::parse_throttle(rate, throttle)) return *problem;
+  if (throttle.has_value()) asked.set_throttle(*throttle);
+  const client::Patience patience = client::real_patience();
+  const auto answer = client::decommission_brokers(
+      {call.controllers, patience, call.timeout}, asked,
+      absl::StrCat(asked.cancel() ? "cancel the decommission of node " : "decommission node ",
+                   asked.brokers(0)));
+  if (!answer.ok()) return answer.problem();
+  return respond({{"replicas", answer.value().replicas()}, {"bytes", answer.value().bytes()}});
+}
+
+template <bool kSets>
+Response quota_change(Call& call, CommandOptions& given) {
+  proto::EntityQuotas change;
+  const auto read_part = [&](const char* type, const char* named, const char* by_default) {
+    const auto name = given.text(named);
+    given.exclude(named, by_default);
+    if (!given.flag(by_default) && !name.has_value()) return;
+    proto::QuotaEntityPart& part = *change.add_entity();
+    part.set_type(type);
+    if (name.has_value()) part.set_name(*name);
+  };
+  read_part("user", "--user", "--default-user");
+  read_part("client-id", "--client", "--default-client");
+  read_part("ip", "--ip", "--default-ip");
+  const auto words = given.list(kSets ? "quotas" : "keys");
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  if (auto problem = client::check_quota_entity(change)) return *problem;
+  if (kSets) {
+    client::KeyValues limits;
+    if (auto problem = client::parse_pairs("a quota", words, limits)) return *problem;
+    if (auto problem = client::add_quota_limits(limits, change)) return *problem;
+  } else {
+    client::add_quota_removals(words, change);
+  }
+  if (auto problem = client::change_quotas(call.controllers, change)) return *problem;
+  return respond(client::message_json(change));
+}
+
 template <bool kIsNew>
 Response user_password(Call& call, CommandOptions& given) {
   const client::NewPassword user{given.required_text("name"), given.required_text("--password")};
@@ -329,16 +501,24 @@ constexpr AllowedCommand kAllowedCommands[] = {
     {"topic create", topic_create},
     {"topic add-partitions", topic_add_partitions},
     {"topic delete", topic_delete},
+    {"topic trim", topic_trim},
     {"group seek", group_seek<false>},
     {"group delete", group_delete},
     {"share reset", group_seek<true>},
     {"share delete", share_delete},
+    {"share redrive", share_redrive},
     {"txn describe", txn_describe},
     {"txn find-hanging", txn_find_hanging},
     {"txn abort", txn_abort},
     {"partition move", partition_move},
     {"balance --plan", balance_plan},
     {"balance", balance},
+    {"node drain", node_drain<false>},
+    {"node undrain", node_drain<true>},
+    {"node may-restart", node_may_restart},
+    {"node decommission", node_decommission},
+    {"quota set", quota_change<true>},
+    {"quota delete", quota_change<false>},
     {"user add", user_password<true>},
     {"user passwd", user_password<false>},
     {"user delete", user_delete},

@@ -6,6 +6,7 @@
 
 #include "client/operations/group_facts.h"
 #include "console/api/group_json.h"
+#include "console/api/lag_order.h"
 #include "console/api/paging.h"
 #include "console/api/routes.h"
 
@@ -64,6 +65,20 @@ std::optional<client::Problem> keep_readers(client::ClusterPort& brokers, const 
   return std::nullopt;
 }
 
+// With a `topic`, only the offsets in it.
+client::Result<std::vector<client::GroupFacts>> offsets_in(Call& call,
+                                                           const std::vector<std::string>& names,
+                                                           const std::string& topic) {
+  auto facts = client::gather_offsets(call.brokers, names);
+  if (!facts.ok()) return facts;
+  for (client::GroupFacts& group : facts.value()) {
+    std::erase_if(group.partitions, [&](const client::PartitionLag& lag) {
+      return !topic.empty() && lag.partition.topic != topic;
+    });
+  }
+  return facts;
+}
+
 Json offset_row(const client::PartitionLag& lag) {
   return {{"topic", lag.partition.topic},
           {"partition", lag.partition.partition},
@@ -97,7 +112,8 @@ Json member_row(const client::GroupMember& member) {
 client::Result<std::string> list_groups(Call& call) {
   Paging paging(call.params);
   const std::string topic = call.params.text("topic");
-  const bool with_lag = call.params.flag("lag");
+  const bool by_lag = call.params.choice("sort", {"name", "lag"}) == 1;
+  const bool with_lag = call.params.flag("lag") || by_lag;
   if (call.params.problem()) return *call.params.problem();
   auto listed = call.brokers.list_groups();
   if (!listed.ok()) return listed.problem();
@@ -114,22 +130,28 @@ client::Result<std::string> list_groups(Call& call) {
     }
     if (auto problem = keep_readers(call.brokers, topic, groups)) return *problem;
   }
+  if (by_lag) {
+    const std::string unsorted =
+        sort_by_lag(groups, [&](const auto& names) -> client::Result<GroupLags> {
+          const auto offsets = offsets_in(call, names, topic);
+          if (!offsets.ok()) return offsets.problem();
+          GroupLags lags;
+          for (const client::GroupFacts& group : offsets.value()) lags[group.view.id] = group.lag();
+          return lags;
+        });
+    if (!unsorted.empty()) missing = unsorted;
+  }
   const auto page = paging.select(groups);
   std::vector<client::GroupFacts> facts;
   if (with_lag && !page.empty()) {
     std::vector<std::string> names;
     for (const client::GroupListing& group : page) names.push_back(group.id);
-    auto gathered = client::gather_offsets(call.brokers, names);
+    auto gathered = offsets_in(call, names, topic);
     if (gathered.ok()) {
       facts = std::move(gathered.value());
     } else {
       missing = gathered.problem().came_back;
     }
-  }
-  for (client::GroupFacts& group : facts) {
-    std::erase_if(group.partitions, [&](const client::PartitionLag& lag) {
-      return !topic.empty() && lag.partition.topic != topic;
-    });
   }
   const bool exact = add_some_ages(call, facts, {});
   std::vector<Json> rows;
@@ -143,6 +165,12 @@ client::Result<std::string> list_groups(Call& call) {
       if (each.view.id == group.id && each.view.code == 0) add_lag_totals(each, object);
     }
     rows.push_back(object);
+  }
+  if (by_lag) {
+    // The lags of the page no longer count transaction markers, which can change their order.
+    std::stable_sort(rows.begin(), rows.end(), [](const Json& a, const Json& b) {
+      return a.value("lag", Json()) > b.value("lag", Json());
+    });
   }
   return paging.json(rows, {{"exact", exact}, {"missing", missing}});
 }

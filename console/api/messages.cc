@@ -10,6 +10,7 @@
 #include "client/text/words.h"
 #include "console/api/routes.h"
 #include "console/records/cursor.h"
+#include "console/records/partition_list.h"
 #include "console/records/scan.h"
 
 namespace barnabas::console {
@@ -17,24 +18,51 @@ namespace {
 
 constexpr int64_t kMaxPageRecords = 200;
 constexpr size_t kListedValueBytes = 4 << 10;
-constexpr size_t kWholeValueBytes = 2 << 20;  // with `whole`, which returns one record
+constexpr size_t kWholeValueBytes = 2 << 20;  // of all values of a page
 constexpr client::Milliseconds kMaxScanTime{1000};
 
 struct MessageQuery {
   std::string topic;
-  int32_t partition = -1;     // -1: all
+  PartitionList partitions;
   client::Position position;  // without a cursor
   std::optional<Cursor> cursor;
   client::Isolation isolation = client::Isolation::kReadCommitted;
   ScanOptions options;
 };
 
+RecordFilter read_filter(Params& params) {
+  const std::string text = params.text("filter");
+  const std::string path = params.text("path", kMaxFilterBytes);
+  const bool is_regex = params.flag("regex");
+  const auto field =
+      static_cast<RecordFilter::Field>(params.choice("field", {"any", "key", "value", "headers"}));
+  const auto test = static_cast<RecordFilter::Test>(
+      params.choice("test", {"contains", "equals", "differs", "less", "greater"}));
+  if (path.empty() && test != RecordFilter::Test::kContains)
+    params.reject("a comparison needs a JSON field");
+  const auto filter = path.empty()
+                          ? RecordFilter::create(text, is_regex, field)
+                          : RecordFilter::create_for_json(path, test, text, is_regex, field);
+  if (!filter.ok()) params.reject(std::string(filter.status().message()));
+  return filter.value_or(RecordFilter());
+}
+
+RecordDecoder::Format read_decoder(Params& params, const std::string& name) {
+  return static_cast<RecordDecoder::Format>(
+      params.choice(name, {"auto", "integer", "unsigned", "float", "uuid"}));
+}
+
 MessageQuery read_message_query(Params& params) {
   using Kind = client::Position::Kind;
   constexpr Kind kStarts[] = {Kind::kEnd, Kind::kStart, Kind::kOffset, Kind::kTime};
   MessageQuery query;
   query.topic = params.required_text("topic");
-  query.partition = static_cast<int32_t>(params.number("partition", -1, 0, INT32_MAX));
+  const auto partitions = PartitionList::parse(params.text("partition"));
+  if (!partitions.has_value()) {
+    params.reject(absl::StrCat("partitions must be at most ", kMaxPartitionRanges,
+                               " numbers or ranges, such as 0,1,4-7"));
+  }
+  query.partitions = partitions.value_or(PartitionList());
   query.position.kind = kStarts[params.choice("from", {"newest", "oldest", "offset", "time"})];
   if (query.position.kind == Kind::kOffset || query.position.kind == Kind::kTime) {
     params.required_text("at");
@@ -47,14 +75,16 @@ MessageQuery read_message_query(Params& params) {
   if (params.flag("uncommitted")) query.isolation = client::Isolation::kReadUncommitted;
   ScanOptions& options = query.options;
   options.backward = query.position.kind == Kind::kEnd;
-  const bool whole = params.flag("whole");
-  options.limit = whole ? 1 : static_cast<size_t>(params.number("limit", 50, 1, kMaxPageRecords));
-  options.value_bytes = whole ? kWholeValueBytes : kListedValueBytes;
-  const auto field = params.choice("field", {"any", "key", "value", "headers"});
-  const auto filter = RecordFilter::create(params.text("filter"), params.flag("regex"),
-                                           static_cast<RecordFilter::Field>(field));
-  if (!filter.ok()) params.reject(std::string(filter.status().message()));
-  options.filter = filter.value_or(RecordFilter());
+  options.value_bytes =
+      params.flag("whole")
+          ? kWholeValueBytes
+          : static_cast<size_t>(params.number("value_bytes", kListedValueBytes, kListedValueBytes,
+                                              kWholeValueBytes));
+  options.limit = std::min(static_cast<size_t>(params.number("limit", 50, 1, kMaxPageRecords)),
+                           kWholeValueBytes / options.value_bytes);
+  options.decoder = {query.topic, read_decoder(params, "key_decoder"),
+                     read_decoder(params, "value_decoder")};
+  options.filter = read_filter(params);
   return query;
 }
 
@@ -64,13 +94,14 @@ client::Result<std::map<client::TopicPartition, client::Place>> find_places(
   if (!known.ok()) return known.problem();
   std::set<client::TopicPartition> wanted;
   for (const int32_t index : known.value()[query.topic]) {
-    if (query.partition < 0 || query.partition == index) {
+    if (query.partitions.contains(index)) {
       wanted.insert(wanted.end(), {query.topic, index});
     }
   }
-  if (wanted.empty()) {
+  for (const auto& [first, last] : query.partitions.ranges) {
+    if (wanted.contains({query.topic, last})) continue;
     return client::Problem{client::ExitCode::kNotFound, "read records",
-                           absl::StrCat("the topic has no partition ", query.partition), "", ""};
+                           absl::StrCat("the topic has no partition ", last), "", ""};
   }
   return client::places_of(brokers, wanted, query.cursor ? client::Position() : query.position, {});
 }
@@ -96,11 +127,18 @@ Json record_json(const ScannedRecord& record) {
   for (const auto& [key, value] : record.headers) {
     headers.push_back(Json{{"key", shown_json(key)}, {"value", shown_json(value)}});
   }
-  return {{"partition", record.partition},       {"offset", record.offset},
-          {"timestamp_ms", record.timestamp},    {"key", shown_json(record.key)},
-          {"value", shown_json(record.value)},   {"headers", headers},
-          {"header_count", record.header_count}, {"codec", kafka::codec_name(record.codec)},
-          {"producer_id", record.producer_id},   {"transactional", record.transactional}};
+  return {{"partition", record.partition},
+          {"offset", record.offset},
+          {"timestamp_ms", record.timestamp},
+          {"key", shown_json(record.key)},
+          {"value", shown_json(record.value)},
+          {"headers", headers},
+          {"header_count", record.header_count},
+          {"codec", kafka::codec_name(record.codec)},
+          {"producer_id", record.producer_id},
+          {"transactional", record.transactional},
+          {"decoded_key", shown_json(record.decoded_key)},
+          {"decoded_value", shown_json(record.decoded_value)}};
 }
 
 }  // namespace

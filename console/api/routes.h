@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -23,6 +24,8 @@ struct Call {
   int64_t now_ms = 0;  // since 1970
   bool read_only = false;
   std::string change = {};  // set by begin_change(), for the log
+  // Why no controller is active, if so. A view then asks the brokers.
+  std::function<std::optional<client::Problem>()> outage = [] { return std::nullopt; };
 
   // Every handler calls this before it changes the cluster. A problem in read-only mode.
   std::optional<client::Problem> begin_change(const std::string& what) {
@@ -38,6 +41,8 @@ struct Call {
 using Handler = client::Result<std::string>(Call& call);
 
 Handler run_command;
+Handler describe_brokers;
+Handler sample_throughput;
 Handler list_events;
 Handler list_topics;
 Handler describe_topic;
@@ -52,6 +57,7 @@ Handler list_transactions;
 Handler list_moves;
 Handler list_users;
 Handler list_acls;
+Handler list_quotas;
 
 struct Route {
   std::string_view name;
@@ -60,6 +66,8 @@ struct Route {
 
 inline constexpr Route kRoutes[] = {
     {"command", run_command},
+    {"brokers", describe_brokers},
+    {"throughput", sample_throughput},
     {"events", list_events},
     {"topics", list_topics},
     {"topic", describe_topic},
@@ -74,6 +82,7 @@ inline constexpr Route kRoutes[] = {
     {"moves", list_moves},
     {"users", list_users},
     {"acls", list_acls},
+    {"quotas", list_quotas},
 };
 
 }  // namespace barnabas::console

@@ -5,6 +5,7 @@
 #include "client/operations/group_facts.h"
 #include "client/share/share_admin.h"
 #include "console/api/group_json.h"
+#include "console/api/lag_order.h"
 #include "console/api/paging.h"
 #include "console/api/routes.h"
 
@@ -62,11 +63,24 @@ Json share_member_row(const client::ShareMemberView& member) {
 
 client::Result<std::string> list_share_groups(Call& call) {
   Paging paging(call.params);
+  const bool by_lag = call.params.choice("sort", {"name", "lag"}) == 1;
   if (call.params.problem()) return *call.params.problem();
   client::ShareAdmin admin(call.brokers);
   auto listed = admin.list();
   if (!listed.ok()) return listed.problem();
   std::erase_if(listed.value(), [&](const auto& group) { return !paging.matches(group.id); });
+  const auto read_lags = [&](const std::vector<std::string>& ids) -> client::Result<GroupLags> {
+    const auto read = admin.offsets({ids.begin(), ids.end()});
+    if (!read.ok()) return read.problem();
+    GroupLags lags;
+    for (const auto& [id, partitions] : read.value()) {
+      for (const auto& [partition, state] : partitions) {
+        if (state.lag >= 0) lags[id] += state.lag;
+      }
+    }
+    return lags;
+  };
+  const std::string unsorted = by_lag ? sort_by_lag(listed.value(), read_lags) : "";
   const auto page = paging.select(listed.value());
   if (page.empty()) return paging.json({}, {{"missing", ""}});
   std::vector<std::string> names;
@@ -82,7 +96,7 @@ client::Result<std::string> list_share_groups(Call& call) {
                      offsets.ok() ? offsets.value()[names[i]] : client::ShareOffsets(), object);
     rows.push_back(object);
   }
-  return paging.json(rows, {{"missing", offsets.ok() ? "" : offsets.problem().came_back}});
+  return paging.json(rows, {{"missing", offsets.ok() ? unsorted : offsets.problem().came_back}});
 }
 
 client::Result<std::string> describe_share_group(Call& call) {

@@ -1,18 +1,27 @@
 // The list of topics, one topic, and its partitions.
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
+#include <unordered_map>
 
 #include "client/operations/group_facts.h"
 #include "client/operations/partition_logs.h"
 #include "client/text/message_json.h"
+#include "console/api/log_totals.h"
 #include "console/api/paging.h"
 #include "console/api/routes.h"
+#include "console/api/topic_views.h"
 
 namespace barnabas::console {
 namespace {
 
-// Further topics of a page are listed without their sizes.
-constexpr size_t kMaxSizedPartitions = 20'000;
+enum class LogOrder { kDefault, kSize, kRecords, kPartitions };
+
+// Unknown figures come last.
+int64_t sort_figure(const LogTotals& totals, LogOrder order) {
+  return order == LogOrder::kSize ? totals.bytes : totals.records();
+}
 
 bool is_unhealthy(const proto::TopicView& topic) {
   return topic.leaderless() > 0 || topic.under_replicated() > 0;
@@ -27,33 +36,36 @@ Json topic_json(const proto::TopicView& topic) {
           {"leaderless", topic.leaderless()}};
 }
 
-// Of one replica of each partition. Unknown if any partition's is.
-void add_topic_size(const proto::TopicView& topic, const client::PartitionLogs& logs,
-                    Json& object) {
-  int64_t records = 0;
-  int64_t bytes = 0;
-  const auto add = [](int64_t& sum, int64_t part) {
-    sum = sum < 0 || part < 0 ? client::kUnknown : sum + part;
-  };
-  for (int32_t index = 0; index < topic.partition_count(); ++index) {
-    const auto found = logs.logs.find({topic.name(), index});
-    const client::PartitionLog log =
-        found == logs.logs.end() ? client::PartitionLog() : found->second;
-    int64_t largest = client::kUnknown;
-    for (const client::ReplicaLog& replica : log.replicas)
-      largest = std::max(largest, replica.bytes);
-    add(records, log.start < 0 || log.end < 0 ? client::kUnknown : log.end - log.start);
-    add(bytes, largest);
+struct TopicSizes {
+  std::map<std::string, LogTotals> totals;
+  std::string missing;
+};
+
+TopicSizes measure_topics(Call& call, std::span<const proto::TopicView*> topics) {
+  TopicSizes sizes;
+  std::set<client::TopicPartition> wanted;
+  for (const proto::TopicView* topic : topics) {
+    if (wanted.size() + static_cast<size_t>(topic->partition_count()) > kMaxSizedPartitions) {
+      sizes.totals[topic->name()].add({}, client::PartitionLog());
+      sizes.missing =
+          absl::StrCat("sizes are read for ", kMaxSizedPartitions, " partitions; filter the list");
+      continue;
+    }
+    for (int32_t index = 0; index < topic->partition_count(); ++index) {
+      wanted.insert({topic->name(), index});
+    }
   }
-  object["records"] = client::number_or_null(records);
-  object["bytes"] = client::number_or_null(bytes);
+  const client::PartitionLogs logs = client::look_at_logs(call.brokers, wanted);
+  for (const auto& [partition, log] : logs.logs) sizes.totals[partition.topic].add(partition, log);
+  if (!logs.missing.empty()) sizes.missing = logs.missing;
+  return sizes;
 }
 
 client::Result<proto::TopicView> named_topic(Call& call, bool with_partitions) {
   const std::string name = call.params.required_text("topic");
   if (call.params.problem()) return *call.params.problem();
   const std::string tried = "describe topic " + name;
-  auto answer = call.controllers.describe_topics({name}, with_partitions, tried);
+  auto answer = topic_views(call, {name}, with_partitions, tried);
   if (!answer.ok()) return answer.problem();
   for (proto::TopicView& topic : *answer.value().mutable_topics()) {
     if (topic.error().code() == 0) return std::move(topic);
@@ -80,10 +92,12 @@ client::Result<std::string> list_topics(Call& call) {
   Paging paging(call.params);
   const bool internal = call.params.flag("internal");
   const bool only_unhealthy = call.params.flag("unhealthy");
-  const bool with_sizes = call.params.flag("sizes");
-  const bool by_partitions = call.params.choice("sort", {"name", "partitions"}) == 1;
+  const auto order =
+      static_cast<LogOrder>(call.params.choice("sort", {"name", "size", "records", "partitions"}));
+  const bool by_logs = order == LogOrder::kSize || order == LogOrder::kRecords;
+  const bool with_sizes = call.params.flag("sizes") || by_logs;
   if (call.params.problem()) return *call.params.problem();
-  const auto answer = call.controllers.describe_topics({}, /*partitions=*/false, "list topics");
+  const auto answer = topic_views(call, {}, /*with_partitions=*/false, "list topics");
   if (!answer.ok()) return answer.problem();
   std::vector<const proto::TopicView*> topics;
   for (const proto::TopicView& topic : answer.value().topics()) {
@@ -91,28 +105,26 @@ client::Result<std::string> list_topics(Call& call) {
     if (paging.matches(topic.name())) topics.push_back(&topic);
   }
   std::ranges::sort(topics, [&](const proto::TopicView* a, const proto::TopicView* b) {
-    if (by_partitions && a->partition_count() != b->partition_count()) {
+    if (order == LogOrder::kPartitions && a->partition_count() != b->partition_count()) {
       return a->partition_count() > b->partition_count();
     }
     return a->name() < b->name();
   });
-  const auto page = paging.select(topics);
-  std::set<client::TopicPartition> sized;
-  for (const proto::TopicView* topic : page) {
-    const auto count = static_cast<size_t>(topic->partition_count());
-    if (!with_sizes || sized.size() + count > kMaxSizedPartitions) continue;
-    for (int32_t index = 0; index < topic->partition_count(); ++index) {
-      sized.insert({topic->name(), index});
-    }
+  TopicSizes sizes;
+  if (with_sizes) sizes = measure_topics(call, by_logs ? std::span(topics) : paging.select(topics));
+  if (by_logs) {
+    std::ranges::stable_sort(topics, std::greater(), [&](const proto::TopicView* topic) {
+      return sort_figure(sizes.totals[topic->name()], order);
+    });
   }
-  const client::PartitionLogs logs = client::look_at_logs(call.brokers, sized);
+  const auto page = paging.select(topics);
   std::vector<Json> rows;
   for (const proto::TopicView* topic : page) {
     Json object = topic_json(*topic);
-    if (with_sizes) add_topic_size(*topic, logs, object);
+    if (with_sizes) object.update(sizes.totals[topic->name()].json());
     rows.push_back(object);
   }
-  return paging.json(rows, {{"missing", logs.missing}});
+  return paging.json(rows, {{"time_ms", call.now_ms}, {"missing", sizes.missing}});
 }
 
 client::Result<std::string> describe_topic(Call& call) {
@@ -124,6 +136,8 @@ client::Result<std::string> describe_topic(Call& call) {
 client::Result<std::string> list_partitions(Call& call) {
   Paging paging(call.params);
   const bool only_unhealthy = call.params.flag("unhealthy");
+  const auto order =
+      static_cast<LogOrder>(call.params.choice("sort", {"partition", "size", "records"}));
   const auto topic = named_topic(call, /*with_partitions=*/true);
   if (!topic.ok()) return topic.problem();
   const std::string& name = topic.value().name();
@@ -133,12 +147,27 @@ client::Result<std::string> list_partitions(Call& call) {
         partition.leader() >= 0 && partition.in_sync_size() == partition.replicas_size();
     if (!only_unhealthy || !healthy) partitions.push_back(&partition);
   }
-  const auto page = paging.select(partitions);
+  const bool by_logs = order != LogOrder::kDefault;
+  if (by_logs && partitions.size() > kMaxSizedPartitions) {
+    return bad_request(
+        absl::StrCat("the console sorts at most ", kMaxSizedPartitions, " partitions"));
+  }
   std::set<client::TopicPartition> led;
-  for (const proto::PartitionView* partition : page) {
+  for (const auto* partition : by_logs ? std::span(partitions) : paging.select(partitions)) {
     if (partition->leader() >= 0) led.insert({name, partition->index()});
   }
   client::PartitionLogs logs = client::look_at_logs(call.brokers, led);
+  if (by_logs) {
+    std::unordered_map<int32_t, LogTotals> totals;
+    for (const auto* partition : partitions) {
+      const client::TopicPartition id{name, partition->index()};
+      totals[id.partition].add(id, logs.logs[id]);
+    }
+    std::ranges::stable_sort(partitions, std::greater(), [&](const auto* partition) {
+      return sort_figure(totals[partition->index()], order);
+    });
+  }
+  const auto page = paging.select(partitions);
   std::vector<Json> rows;
   for (const proto::PartitionView* partition : page) {
     rows.push_back(partition_row(*partition, logs.logs[{name, partition->index()}]));

@@ -1,9 +1,10 @@
-// The lists of users and of ACLs.
+// The lists of users, ACLs and quotas.
 
 #include <algorithm>
 
 #include "client/acls/cluster_acls.h"
 #include "client/acls/selection.h"
+#include "client/operations/quotas.h"
 #include "client/text/message_json.h"
 #include "console/api/paging.h"
 #include "console/api/routes.h"
@@ -44,6 +45,23 @@ client::Result<std::string> list_acls(Call& call) {
                      {{"enforced", config.enabled},
                       {"allow_everyone_if_no_acl_found", config.allow_everyone_if_no_acl_found},
                       {"super_users", config.super_users}});
+}
+
+client::Result<std::string> list_quotas(Call& call) {
+  Paging paging(call.params);
+  if (call.params.problem()) return *call.params.problem();
+  const auto quotas = client::describe_quotas(call.controllers);
+  if (!quotas.ok()) return quotas.problem();
+  const auto matches = [&](const proto::QuotaEntityPart& part) {
+    return paging.matches(part.name());
+  };
+  std::vector<const proto::EntityQuotas*> entities;
+  for (const proto::EntityQuotas& one : quotas.value().entities()) {
+    if (std::any_of(one.entity().begin(), one.entity().end(), matches)) entities.push_back(&one);
+  }
+  std::vector<Json> rows;
+  for (const auto* one : paging.select(entities)) rows.push_back(client::message_json(*one));
+  return paging.json(rows);
 }
 
 }  // namespace barnabas::console

@@ -51,6 +51,21 @@ ScannedRecord copy_record(int32_t partition, const kafka::BatchView& batch,
   return out;
 }
 
+// nullopt if the filter rejects the record, as the decoder shows it.
+std::optional<ScannedRecord> select_record(int32_t partition, const kafka::BatchView& batch,
+                                           const kafka::RecordView& record,
+                                           const ScanOptions& options) {
+  const DecodedRecord decoded = options.decoder.decode(record);
+  kafka::RecordView searched = record;
+  if (decoded.key.has_value()) searched.key = *decoded.key;
+  if (decoded.value.has_value()) searched.value = *decoded.value;
+  if (!options.filter.matches(searched)) return std::nullopt;
+  ScannedRecord out = copy_record(partition, batch, record, options.value_bytes);
+  out.decoded_key = shorten(decoded.key, options.value_bytes / 4);
+  out.decoded_value = shorten(decoded.value, options.value_bytes);
+  return out;
+}
+
 class Scanner {
  public:
   Scanner(const ScanOptions& options, const Fetch& fetch) : options_(options), fetch_(fetch) {}
@@ -177,8 +192,8 @@ class Scanner {
   void read_forward(ScanRange& range) {
     const auto visit = [&](const kafka::BatchView& batch, const kafka::RecordView& record) {
       if (!advance_rank(record.timestamp)) return false;
-      if (options_.filter.matches(record)) {
-        add(range, copy_record(range.partition, batch, record, options_.value_bytes));
+      if (auto match = select_record(range.partition, batch, record, options_)) {
+        add(range, *std::move(match));
       }
       return true;
     };
@@ -201,9 +216,10 @@ class Scanner {
     const auto visit = [&](const kafka::BatchView& batch, const kafka::RecordView& record) {
       window.record_bytes += static_cast<int64_t>(record.size);
       window.oldest = std::min(window.oldest, record.timestamp);
-      if (!options_.filter.matches(record)) return true;
+      auto match = select_record(range.partition, batch, record, options_);
+      if (!match.has_value()) return true;
       if (window.matches.size() > options_.limit) window.matches.pop_front();
-      window.matches.push_back(copy_record(range.partition, batch, record, options_.value_bytes));
+      window.matches.push_back(*std::move(match));
       return true;
     };
     int64_t fetched_before = result_.fetched_bytes;

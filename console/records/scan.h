@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "client/kafka_admin/fetch_partition.h"
+#include "console/records/decoder.h"
 #include "console/records/filter.h"
 
 namespace barnabas::console {
@@ -46,6 +47,8 @@ struct ScannedRecord {
   int64_t timestamp = 0;
   std::optional<ShownBytes> key;
   std::optional<ShownBytes> value;
+  std::optional<ShownBytes> decoded_key;
+  std::optional<ShownBytes> decoded_value;
   std::vector<std::pair<ShownBytes, std::optional<ShownBytes>>> headers;
   int32_t header_count = 0;
   kafka::Codec codec = kafka::Codec::kNone;
@@ -57,6 +60,7 @@ struct ScanOptions {
   bool backward = false;
   size_t limit = 50;
   size_t value_bytes = 4096;  // kept of a value; of the key, and of all headers, a quarter each
+  RecordDecoder decoder = {};
   RecordFilter filter = {};
   int64_t max_fetched_bytes = kMaxFetchedBytes;
   std::function<bool()> out_of_time = [] { return false; };

@@ -6,7 +6,7 @@ import { applyTheme, showShell } from "./lib/shell.js";
 import { View } from "./lib/view.js";
 import { button, emptyState, errorBox, pageHeader } from "./lib/widgets.js";
 import { aclsPage } from "./pages/acls.js";
-import { brokerPage, brokersPage } from "./pages/brokers.js";
+import { brokerPage, brokersPage, settingsPage } from "./pages/brokers.js";
 import { eventsPage } from "./pages/events.js";
 import { groupPage } from "./pages/group.js";
 import { groupsPage } from "./pages/groups.js";
@@ -14,6 +14,7 @@ import { logIn } from "./pages/login.js";
 import { movesPage } from "./pages/moves.js";
 import { overviewPage } from "./pages/overview.js";
 import { quorumPage } from "./pages/quorum.js";
+import { quotasPage } from "./pages/quotas.js";
 import { shareGroupPage } from "./pages/share_group.js";
 import { shareGroupsPage } from "./pages/share_groups.js";
 import { topicPage } from "./pages/topic.js";
@@ -30,6 +31,7 @@ import { usersPage } from "./pages/users.js";
 const SECTIONS = [
   { group: "Cluster", path: "", title: "Overview", page: overviewPage },
   { group: "Cluster", path: "brokers", title: "Brokers", page: brokersPage, item: brokerPage },
+  { group: "Cluster", path: "settings", title: "Cluster settings", page: settingsPage },
   { group: "Cluster", path: "quorum", title: "Quorum", page: quorumPage },
   { group: "Cluster", path: "events", title: "Events", page: eventsPage },
   { group: "Cluster", path: "moves", title: "Replica moves", page: movesPage },
@@ -45,6 +47,7 @@ const SECTIONS = [
   { group: "Data", path: "transactions", title: "Transactions", page: transactionsPage },
   { group: "Security", path: "users", title: "Users", page: usersPage },
   { group: "Security", path: "acls", title: "ACLs", page: aclsPage },
+  { group: "Security", path: "quotas", title: "Quotas", page: quotasPage },
 ];
 
 /** @param {View} view */

@@ -6,7 +6,11 @@ const HEX_ROW_BYTES = 16;
 
 /** @param {string} base64 */
 function fromBase64(base64) {
-  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+  const binary = atob(base64);
+  // Uint8Array.from() is many times slower, which a download would show.
+  const bytes = new Uint8Array(binary.length);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = binary.charCodeAt(i);
+  return bytes;
 }
 
 /** @param {Uint8Array} bytes */

@@ -1,16 +1,18 @@
-// The settings of a topic, a broker or a share group.
+// The settings of a topic, a broker, all brokers or a share group.
 
 import { command } from "./api.js";
 import { change, confirmDialog, field, formDialog, input } from "./dialog.js";
 import { h } from "./dom.js";
 import { capitalize, duration, size } from "./format.js";
 import { filterBox, queryToggle, table, toolbar } from "./table.js";
-import { badge, emptyState, muted, notice, rowButton } from "./widgets.js";
+import { amountField, SIZE_UNITS, TIME_UNITS } from "./units.js";
+import { href } from "./view.js";
+import { badge, emptyState, link, muted, notice, rowButton } from "./widgets.js";
 
 /** @import {Params} from "./api.js" */
 /** @import {Content} from "./dom.js" */
 /** @import {View} from "./view.js" */
-/** @typedef {{key: string, value: string, source: string, documentation?: string, allowed?: string}} Setting */
+/** @typedef {{key: string, value: string, source: string, scope: string, documentation?: string, allowed?: string}} Setting */
 
 const CONFIG_POLL_MS = 15000;
 
@@ -30,24 +32,34 @@ function valueCell({ key, value }) {
  * @param {() => void} done
  */
 function editDialog(target, setting, done) {
-  const value = input({ value: setting.value });
-  formDialog({
+  const { key, value } = setting;
+  const text = input({ value });
+  const units = key.endsWith(".ms") ? TIME_UNITS : key.endsWith(".bytes") ? SIZE_UNITS : null;
+  const { node, read } = units
+    ? amountField("Value", units, { value })
+    : { node: field("Value", text), read: () => text.value };
+  const { form } = formDialog({
     title: setting.key,
     submit: "Save",
     content: [
       h("p", {}, setting.documentation),
-      field("Value", value, `Allowed: ${setting.allowed}`),
+      "--cluster" in target &&
+        notice("This changes all brokers, and all topics and groups without a value of their own."),
+      /^(log\.)?(retention|cleanup)\./.test(key) &&
+        notice("A shorter retention or another cleanup policy deletes records."),
+      node,
+      setting.allowed && h("small", {}, `Allowed: ${setting.allowed}`),
     ],
     async run() {
       await change(
         "config set",
-        { ...target, changes: `${setting.key}=${value.value}` },
+        { ...target, changes: `${setting.key}=${read()}` },
         `Changed ${setting.key}`,
       );
       done();
     },
   });
-  value.select();
+  form.querySelector("input")?.select();
 }
 
 /**
@@ -58,7 +70,7 @@ function editDialog(target, setting, done) {
 function unsetDialog(target, { key }, done) {
   confirmDialog({
     title: `Reset ${key}`,
-    text: `The cluster's default then applies.${key.includes("retention") ? " A shorter retention deletes records." : ""}`,
+    text: `The default then applies.${key.includes("retention") ? " A shorter retention deletes records." : ""}`,
     submit: "Reset",
     async run() {
       await change("config set", { ...target, "--unset": key }, `Reset ${key}`);
@@ -68,20 +80,33 @@ function unsetDialog(target, { key }, done) {
 }
 
 /**
- * Lists changed settings first. Those of topics and groups can be edited.
+ * For a setting that cannot be changed for one running broker.
+ * @param {Setting} setting
+ */
+function elsewhere({ key, scope }) {
+  return scope === "cluster"
+    ? link(href(["settings"], { filter: key }), "Edit for all")
+    : muted("file only");
+}
+
+/**
+ * Lists changed settings first.
  * @param {View} view
- * @param {"topic" | "group" | "node"} kind
- * @param {string} name
+ * @param {"topic" | "group" | "node" | "cluster"} kind
+ * @param {string | true} name true for the cluster
  * @param {{select?: (all: Setting[]) => Setting[], above?: (all: Setting[]) => Node}} options
  */
 export function configList(view, kind, name, { select = (all) => all, above } = {}) {
   const target = { [`--${kind}`]: name };
   /** @type {(setting: Setting) => Content} */
-  const actions = (setting) => [
-    setting.source === kind &&
-      rowButton("Reset", setting.key, () => unsetDialog(target, setting, list.refresh)),
-    rowButton("Edit", setting.key, () => editDialog(target, setting, list.refresh)),
-  ];
+  const actions = (setting) =>
+    kind === "node" && setting.scope !== "node"
+      ? elsewhere(setting)
+      : [
+          setting.source === kind &&
+            rowButton("Reset", setting.key, () => unsetDialog(target, setting, list.refresh)),
+          rowButton("Edit", setting.key, () => editDialog(target, setting, list.refresh)),
+        ];
   /** @param {{result: {configs: Setting[]}, notes: string[]}} response */
   const render = ({ result, notes }) => {
     const filter = (view.get("filter") ?? "").toLowerCase();
@@ -97,7 +122,7 @@ export function configList(view, kind, name, { select = (all) => all, above } = 
         "Source",
         (one) => (one.source === "default" ? muted("default") : badge(one.source, "good")),
       ],
-      view.canWrite && kind !== "node" && ["", actions, "row-actions"],
+      view.canWrite && ["", actions, "row-actions"],
     ]);
     return [
       above?.(result.configs),

@@ -52,6 +52,14 @@ export function input(attributes = {}) {
 }
 
 /**
+ * An input of type "number" would silently turn "0,1" into 1.
+ * @param {Attributes} attributes
+ */
+export function integerInput(attributes) {
+  return input({ inputmode: "numeric", pattern: "\\d+", title: "A whole number", ...attributes });
+}
+
+/**
  * @param {Record<string, string>} labels by value
  * @param {string} [selected]
  */

@@ -1,4 +1,4 @@
-// Charts of a group's lag. The cluster stores no history, so they show this tab's own samples.
+// Charts of lag or throughput. The cluster stores no history, so they show this tab's own samples.
 
 import { h } from "./dom.js";
 import { timeOfDay } from "./format.js";

@@ -5,7 +5,7 @@ import { fill, h, patch } from "./dom.js";
 import { openPalette } from "./palette.js";
 import { health, loadStatus } from "./status.js";
 import { href, isPermanent, pause } from "./view.js";
-import { badge, button, stateBadge, toast } from "./widgets.js";
+import { badge, button, notice, stateBadge, toast } from "./widgets.js";
 
 /** @import {Session} from "./api.js" */
 /** @typedef {{path: string, title: string, group: string}} Section */
@@ -131,15 +131,22 @@ export function showShell(sections, session, signal) {
     h("nav", { "aria-label": "Main" }, menu),
     footer,
   );
+  const outage = notice(
+    "No controller is active. Records and groups work, but leaders and ISRs are the last known ones, and topics, settings and ACLs cannot be changed.",
+  );
+  outage.hidden = true;
   const skip = button("Skip to content", () => main.querySelector("h1")?.focus(), "skip");
   fill(
     document.body,
     skip,
-    h("div", { class: "shell" }, sidebar, main),
+    h("div", { class: "shell" }, sidebar, h("div", { class: "page stack" }, outage, main)),
     h("div", { class: "toasts", role: "status" }),
   );
-  health.show = (word) => patch(verdict, stateBadge(word));
-  health.time = -Infinity;
+  health.show = (word) => {
+    patch(verdict, word && stateBadge(word));
+    outage.hidden = word !== "no quorum";
+  };
+  health.time = health.deniedAt = -Infinity;
   watchHealth(signal);
   addShortcuts(goTo, signal);
   return {

@@ -1,6 +1,6 @@
 // The cluster's health, as `barnabas status` reports it.
 
-import { command } from "./api.js";
+import { ApiError, call, command } from "./api.js";
 import { h } from "./dom.js";
 import { capitalize, UNKNOWN } from "./format.js";
 import { notice, stateBadge } from "./widgets.js";
@@ -29,7 +29,7 @@ import { notice, stateBadge } from "./widgets.js";
  * @property {number} partitions
  * @property {number} leaderless
  * @property {number} under_replicated
- * @property {number} under_min_in_sync
+ * @property {number} [under_min_in_sync]
  */
 /** @typedef {{id: number, endpoint: string, kind: string, match: Int64, lag: Int64, since_contact_ms: Int64}} Controller */
 /**
@@ -44,14 +44,24 @@ import { notice, stateBadge } from "./widgets.js";
  * @property {Controller[]} learners
  * @property {Controller[]} observers
  */
-/** @typedef {{verdict: string, reasons: string[], cluster: Cluster | null, quorum: Quorum | null}} Status */
+/**
+ * @typedef {object} Status
+ * @property {string} verdict empty if the user may not describe the cluster
+ * @property {string[]} reasons
+ * @property {Cluster | null} cluster
+ * @property {Quorum | null} quorum
+ * @property {boolean} [partial] `cluster` is from the brokers, and lacks disks, uptimes and versions
+ */
 
 export const STATUS_POLL_MS = 1000;
+// Each denied request adds a line to the audit log.
+const RETRY_DENIED_MS = 60e3;
 const SILENT_CONTROLLER_MS = 3000;
 
 /** The last verdict, for the sidebar. */
 export const health = {
   time: -Infinity,
+  deniedAt: -Infinity,
   /** @type {(verdict: string) => void} */
   show: () => {},
 };
@@ -60,16 +70,51 @@ export const health = {
  * @param {AbortSignal} signal
  * @returns {Promise<Status>}
  */
+async function askControllers(signal) {
+  try {
+    if (performance.now() - health.deniedAt > RETRY_DENIED_MS)
+      return (await command("status", {}, signal)).result;
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 403) throw error;
+    health.deniedAt = performance.now();
+  }
+  return { verdict: "", reasons: [], cluster: null, quorum: null };
+}
+
+/**
+ * Turns to the brokers if there is no quorum, or the user may not describe the cluster.
+ * @param {AbortSignal} signal
+ */
 export async function loadStatus(signal) {
-  const { result } = await command("status", {}, signal);
+  const result = await askControllers(signal);
+  if (!result.cluster) {
+    result.partial = true;
+    try {
+      result.cluster = await call("brokers", {}, signal);
+      result.verdict &&= "no quorum";
+    } catch (error) {
+      if (!result.verdict || signal.aborted) throw error;
+    }
+  }
   health.time = performance.now();
   health.show(result.verdict);
   return result;
 }
 
 /** @param {Status} status */
-export function verdictBanner({ verdict, reasons, quorum }) {
-  const title = h("strong", {}, `The cluster is ${verdict}`);
+export function verdictBanner({ verdict, reasons, quorum, cluster }) {
+  if (!verdict)
+    return notice(
+      "You see the brokers, and the topics that you may describe. Health, disks, the quorum and events need Describe on the cluster.",
+      "plain",
+    );
+  const title = h(
+    "strong",
+    {},
+    verdict === "no quorum"
+      ? "The brokers run without an active controller"
+      : `The cluster is ${verdict}`,
+  );
   const list =
     reasons.length > 0 &&
     h(
@@ -79,10 +124,11 @@ export function verdictBanner({ verdict, reasons, quorum }) {
     );
   const hint =
     !quorum &&
+    !cluster &&
     h(
       "p",
       { class: "muted" },
-      "Check that the controllers run at the address given with --controllers. This page keeps trying.",
+      "Check that the controllers run at the address given with --controllers. With --bootstrap, the console finds the brokers without them. This page keeps trying.",
     );
   return notice(
     [title, list, hint],
@@ -100,7 +146,7 @@ export function brokerState(broker) {
 
 /** @param {Broker} broker */
 export function diskUsage(broker) {
-  const total = Number(broker.disk_total_bytes);
+  const total = Number(broker.disk_total_bytes ?? 0);
   if (total <= 0) return UNKNOWN;
   const used = 1 - Number(broker.disk_free_bytes) / total;
   const meter = h("meter", {

@@ -1,5 +1,6 @@
 // Tables, and lists that the server filters and pages.
 
+import { select } from "./dialog.js";
 import { h } from "./dom.js";
 import { count } from "./format.js";
 import { DEFAULT_POLL_MS } from "./view.js";
@@ -27,7 +28,9 @@ export function table(rows, candidates) {
     h(
       "tr",
       {},
-      columns.map(([, cell, kind]) => h("td", { class: kind }, cell(row))),
+      columns.map(([title, cell, kind]) =>
+        h("td", { class: kind, "data-title": title || undefined }, cell(row)),
+      ),
     ),
   );
   return h(
@@ -101,6 +104,21 @@ export function queryToggle(view, [name, value], label, changed) {
     changed();
   };
   return h("label", { class: "check" }, input, label);
+}
+
+/**
+ * Sets the query parameter `sort`.
+ * @param {View} view
+ * @param {Record<string, string>} labels by value; the first is the default
+ * @param {() => void} changed
+ */
+export function sortBox(view, labels, changed) {
+  const order = select(labels, view.get("sort"));
+  order.onchange = () => {
+    view.set({ sort: order.selectedIndex === 0 ? "" : order.value, page: "" });
+    changed();
+  };
+  return h("label", { class: "check" }, "Sort by", order);
 }
 
 /** @param {Content[]} content */

@@ -17,6 +17,7 @@ const STATE_TONES = new Map([
   ["Stable", "good"],
   ["CompleteCommit", "good"],
   ["down", "bad"],
+  ["no quorum", "bad"],
   ["fenced", "bad"],
   ["unreachable", "bad"],
   ["blocked", "bad"],

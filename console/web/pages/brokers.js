@@ -1,5 +1,5 @@
 import { configList } from "../lib/config_table.js";
-import { h } from "../lib/dom.js";
+import { h, patch } from "../lib/dom.js";
 import { count, duration, size, UNKNOWN } from "../lib/format.js";
 import {
   brokerState,
@@ -9,8 +9,10 @@ import {
   verdictBanner,
 } from "../lib/status.js";
 import { table } from "../lib/table.js";
+import { throughputCharts, watchThroughput } from "../lib/throughput.js";
 import { href } from "../lib/view.js";
 import { emptyState, link, pageHeader, section, stats } from "../lib/widgets.js";
+import { maintenanceButtons, maintenanceNotice } from "./maintenance.js";
 
 /** @import {Broker} from "../lib/status.js" */
 /** @import {View} from "../lib/view.js" */
@@ -20,6 +22,7 @@ const uptime = (broker) => (Number(broker.uptime_ms) > 0 ? duration(broker.uptim
 
 /** @param {View} view */
 export function brokersPage(view) {
+  const { throughput, node } = watchThroughput(view, undefined, () => {});
   const list = view.live(
     () => loadStatus(view.signal),
     (status) => {
@@ -33,40 +36,62 @@ export function brokersPage(view) {
           ({ listeners }) => listeners.map((listener) => h("div", {}, h("code", {}, listener))),
           "name",
         ],
-        ["Rack", ({ rack }) => rack || UNKNOWN],
+        status.cluster.brokers.some(({ rack }) => rack) && ["Rack", ({ rack }) => rack || UNKNOWN],
         ["Leaders", ({ leaders }) => count(leaders), "number"],
         ["Replicas", ({ replicas }) => count(replicas), "number"],
-        ["Disk", diskUsage],
-        ["Uptime", uptime, "number"],
-        ["Version", ({ software }) => software],
+        ["Records in", ({ id }) => throughput.records(String(id)), "number"],
+        ["Bytes in", ({ id }) => throughput.bytes(String(id)), "number"],
+        !status.partial && ["Disk", diskUsage],
+        !status.partial && ["Uptime", uptime, "number"],
+        !status.partial && ["Version", ({ software }) => software],
       ]);
     },
     STATUS_POLL_MS,
   );
-  return [pageHeader("Brokers"), list.node];
+  return [pageHeader("Brokers"), list.node, node];
 }
 
 /** @param {View} view */
 export function brokerPage(view) {
   const id = view.path[1];
+  const actions = h("div", { class: "actions" });
   const summary = view.live(
-    () => loadStatus(view.signal),
-    (status) => {
+    async () => {
+      const status = await loadStatus(view.signal);
+      const broker = status.cluster?.brokers.find((one) => String(one.id) === id);
+      return { status, broker, progress: broker && (await maintenanceNotice(view, broker)) };
+    },
+    ({ status, broker, progress }) => {
+      patch(
+        actions,
+        view.canWrite && !status.partial && broker && maintenanceButtons(broker, summary.refresh),
+      );
       if (!status.cluster) return verdictBanner(status);
-      const broker = status.cluster.brokers.find((one) => String(one.id) === id);
       if (!broker) return emptyState("The cluster has no such broker");
-      return stats([
-        ["State", brokerState(broker)],
-        ["Leaders", count(broker.leaders)],
-        ["Replicas", count(broker.replicas)],
-        ["Free disk", Number(broker.disk_total_bytes) > 0 ? size(broker.disk_free_bytes) : UNKNOWN],
-        ["Uptime", uptime(broker)],
-      ]);
+      return [
+        progress,
+        stats([
+          ["State", brokerState(broker)],
+          ["Leaders", count(broker.leaders)],
+          ["Replicas", count(broker.replicas)],
+          [
+            "Free disk",
+            Number(broker.disk_total_bytes) > 0 ? size(broker.disk_free_bytes) : UNKNOWN,
+          ],
+          ["Uptime", uptime(broker)],
+        ]),
+      ];
     },
   );
   return [
-    pageHeader(`Broker ${id}`, { parent: link(href(["brokers"]), "Brokers") }),
+    pageHeader(`Broker ${id}`, { parent: link(href(["brokers"]), "Brokers"), actions }),
     summary.node,
+    throughputCharts(view, { broker: id }),
     section("Configuration", configList(view, "node", id)),
   ];
+}
+
+/** @param {View} view */
+export function settingsPage(view) {
+  return [pageHeader("Cluster settings"), configList(view, "cluster", true)];
 }

@@ -1,5 +1,5 @@
 import { count, duration } from "../lib/format.js";
-import { filterBox, pagedList, table, toolbar } from "../lib/table.js";
+import { filterBox, pagedList, sortBox, table, toolbar } from "../lib/table.js";
 import { href } from "../lib/view.js";
 import { emptyState, link, pageHeader, stateBadge } from "../lib/widgets.js";
 
@@ -50,7 +50,13 @@ export function groupList(view, topic) {
             "A group appears with its first member or its first commit.",
           ),
   });
-  return [toolbar(filterBox(view, "Filter groups", list.refresh)), list.node];
+  return [
+    toolbar(
+      filterBox(view, "Filter groups", list.refresh),
+      sortBox(view, { name: "Name", lag: "Largest lag" }, list.refresh),
+    ),
+    list.node,
+  ];
 }
 
 /** @param {View} view */

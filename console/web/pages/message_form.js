@@ -3,13 +3,23 @@
 import { checkbox, field, input, select } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { dateTime } from "../lib/format.js";
+import { button } from "../lib/widgets.js";
 import { FORMATS } from "./record.js";
+
+const TESTS = { contains: "contains", equals: "=", differs: "≠", less: "<", greater: ">" };
+const DECODERS = {
+  auto: "Auto",
+  integer: "Integer",
+  unsigned: "Unsigned",
+  float: "Float",
+  uuid: "UUID",
+};
 
 /**
  * @param {import("../lib/view.js").View} view
- * @param {{search: () => void, redraw: () => void}} handlers
+ * @param {{search: () => void, redraw: () => void, download: () => void}} handlers
  */
-export function messageForm(view, { search, redraw }) {
+export function messageForm(view, { search, redraw, download }) {
   const from = select(
     { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time" },
     view.get("from"),
@@ -29,9 +39,7 @@ export function messageForm(view, { search, redraw }) {
           .slice(0, 16)
           .replace(" ", "T");
   const partition = input({
-    type: "number",
-    min: 0,
-    placeholder: "All",
+    placeholder: "All, or 0,1,4-7",
     class: "short",
     value: view.get("partition"),
   });
@@ -40,6 +48,10 @@ export function messageForm(view, { search, redraw }) {
     { any: "Anywhere", key: "Key", value: "Value", headers: "Headers" },
     view.get("field"),
   );
+  const path = input({ placeholder: "customer.name", class: "short", value: view.get("path") });
+  const test = select(TESTS, view.get("test"));
+  const keyDecoder = select(DECODERS, view.get("key_decoder"));
+  const valueDecoder = select(DECODERS, view.get("value_decoder"));
   const format = select(FORMATS, view.get("format"));
   const regex = input({ type: "checkbox", checked: view.get("regex") === "true" });
   const uncommitted = input({ type: "checkbox", checked: view.get("uncommitted") === "true" });
@@ -49,6 +61,8 @@ export function messageForm(view, { search, redraw }) {
   const showFields = () => {
     offset.disabled = offsetField.hidden = from.value !== "offset";
     time.disabled = timeField.hidden = from.value !== "time";
+    test.disabled = !path.value.trim();
+    if (test.disabled) test.value = "contains";
   };
   const form = h(
     "form",
@@ -59,24 +73,39 @@ export function messageForm(view, { search, redraw }) {
       field("Start at", from),
       offsetField,
       timeField,
-      field("Partition", partition),
+      field("Partitions", partition),
+      field("JSON field", path),
+      field("Test", test),
       field("Filter", filter),
       field("Search in", where),
-      field("View as", format),
       h("button", {}, "Search"),
     ),
     h(
       "div",
       { class: "toolbar" },
+      field("Key type", keyDecoder),
+      field("Value type", valueDecoder),
+      field("View as", format),
       checkbox("Live tail", tail),
       checkbox("Regular expression", regex),
       checkbox("Include uncommitted", uncommitted),
+      button(
+        "Download",
+        () => {
+          form.requestSubmit();
+          if (form.checkValidity()) download();
+        },
+        "end",
+      ),
     ),
   );
+  /** @param {HTMLSelectElement} control its default stays out of the URL */
+  const chosen = (control) => (control.selectedIndex === 0 ? "" : control.value);
+  path.oninput = showFields;
   form.onsubmit = (event) => {
     event.preventDefault();
     view.set({
-      from: from.value === "newest" ? "" : from.value,
+      from: chosen(from),
       at:
         from.value === "offset"
           ? offset.value
@@ -85,7 +114,11 @@ export function messageForm(view, { search, redraw }) {
             : "",
       partition: partition.value,
       filter: filter.value,
-      field: where.value === "any" ? "" : where.value,
+      field: chosen(where),
+      path: path.value.trim(),
+      test: chosen(test),
+      key_decoder: chosen(keyDecoder),
+      value_decoder: chosen(valueDecoder),
       regex: regex.checked ? "true" : "",
       uncommitted: uncommitted.checked ? "true" : "",
       tail: tail.checked ? "true" : "",
@@ -104,10 +137,11 @@ export function messageForm(view, { search, redraw }) {
     form.requestSubmit();
   };
   format.onchange = () => {
-    view.set({ format: format.value === "auto" ? "" : format.value });
+    view.set({ format: chosen(format) });
     redraw();
   };
-  for (const control of [where, regex, uncommitted]) control.onchange = () => form.requestSubmit();
+  for (const control of [where, regex, uncommitted, keyDecoder, valueDecoder])
+    control.onchange = () => form.requestSubmit();
   showFields();
   return form;
 }

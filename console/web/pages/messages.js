@@ -5,8 +5,9 @@ import { count, dateTime, plural } from "../lib/format.js";
 import { table } from "../lib/table.js";
 import { isPermanent, pause } from "../lib/view.js";
 import { button, emptyState, errorBox, notice, rowButton } from "../lib/widgets.js";
+import { downloadDialog } from "./download.js";
 import { messageForm } from "./message_form.js";
-import { fieldSummary, recordDialog } from "./record.js";
+import { fieldSummary, recordDialog, shownField } from "./record.js";
 
 /** @import {Params} from "../lib/api.js" */
 /** @import {Int64} from "../lib/json.js" */
@@ -58,6 +59,7 @@ class Search {
     this.view = view;
     /** @type {Params} */
     this.query = { ...Object.fromEntries(view.query), topic };
+    this.filtered = Boolean(view.get("filter") ?? view.get("path"));
     this.changed = () => this.isActive() && changed();
   }
 
@@ -127,10 +129,10 @@ class Search {
         if (backlog > 0) wait = TAIL_CATCH_UP_MS;
         if (backlog > MAX_TAIL_BACKLOG)
           this.notes.add(
-            `Records arrive faster than the tail reads them: it is ${count(backlog)} behind${this.query.filter ? "" : ", and skips ahead"}.`,
+            `Records arrive faster than the tail reads them: it is ${count(backlog)} behind${this.filtered ? "" : ", and skips ahead"}.`,
           );
         cursor =
-          backlog > MAX_TAIL_BACKLOG && !this.query.filter
+          backlog > MAX_TAIL_BACKLOG && !this.filtered
             ? ""
             : cursor
               ? page.cursor
@@ -151,22 +153,22 @@ class Search {
 /** @param {Search} search */
 function progress(search) {
   const { rows, scanned, busy, more } = search;
-  const found = search.query.filter
+  const found = search.filtered
     ? `${count(rows.length)} shown of ${plural(scanned, "record")} searched`
     : plural(rows.length, "record");
   if (search.isTailing())
     return h("div", { class: "pager" }, h("span", { class: "pulse" }, `Following · ${found}`));
   const action = busy
     ? button("Stop", () => (search.stopped = true))
-    : more && button(search.query.filter ? "Search further" : "Load more", () => search.loadMore());
+    : more && button(search.filtered ? "Search further" : "Load more", () => search.loadMore());
   return h("div", { class: "pager" }, h("span", {}, found), action);
 }
 
 /** @param {Search} search */
-function noRecords({ busy, error, more, query }) {
+function noRecords({ busy, error, more, query, filtered }) {
   if (busy) return h("p", { class: "loading" }, "Loading…");
   if (error) return null;
-  if (query.filter) return emptyState(more ? "No match so far" : "No record matches the filter");
+  if (filtered) return emptyState(more ? "No match so far" : "No record matches the filter");
   return emptyState(
     "No records",
     query.at
@@ -195,8 +197,8 @@ export function messagesTab(view, topic) {
       ["Time", (record) => dateTime(record.timestamp_ms), "time muted"],
       ["Partition", (record) => record.partition, "number"],
       ["Offset", (record) => record.offset, "number"],
-      ["Key", (record) => fieldSummary(record.key, format), "clip key"],
-      ["Value", (record) => fieldSummary(record.value, format), "clip"],
+      ["Key", (record) => fieldSummary(shownField(record, "key", format), format), "clip key"],
+      ["Value", (record) => fieldSummary(shownField(record, "value", format), format), "clip"],
       ["", openButton, "row-actions"],
     ]);
     results.ariaBusy = search.busy ? "true" : null;
@@ -229,5 +231,6 @@ export function messagesTab(view, topic) {
   start();
   const linked = view.get("record");
   if (linked) recordDialog(view, topic, linked, refresh);
-  return { nodes: [messageForm(view, { search: start, redraw }), results], refresh };
+  const download = () => downloadDialog(view, search.query);
+  return { nodes: [messageForm(view, { search: start, redraw, download }), results], refresh };
 }

@@ -28,7 +28,7 @@ const MOVES_POLL_MS = 1000;
 const NUMBERS = { pattern: "\\d+(, ?\\d+)*", title: "Numbers separated by commas" };
 
 /** @param {HTMLInputElement} control */
-const throttleField = (control) =>
+export const throttleField = (control) =>
   field("Throttle", control, "Optional. Bytes per second for each broker, such as 50MB.");
 
 /**

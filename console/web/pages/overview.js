@@ -11,10 +11,11 @@ import {
   verdictBanner,
 } from "../lib/status.js";
 import { table } from "../lib/table.js";
+import { throughputCharts } from "../lib/throughput.js";
 import { href } from "../lib/view.js";
 import { emptyState, link, muted, pageHeader, section, stats } from "../lib/widgets.js";
 
-/** @import {Broker, Cluster, Quorum} from "../lib/status.js" */
+/** @import {Broker, Cluster, Quorum, Status} from "../lib/status.js" */
 /** @import {View} from "../lib/view.js" */
 
 const RECENT_EVENTS = 12;
@@ -22,11 +23,11 @@ const RECENT_EVENTS = 12;
 /** @param {Cluster} cluster */
 function clusterStats(cluster) {
   const running = cluster.brokers.filter(({ state }) => state === "running").length;
-  /** @param {number} partitions */
+  /** @param {number | undefined} partitions */
   const unhealthy = (partitions) =>
-    partitions > 0
+    partitions
       ? link(href(["topics"], { unhealthy: "true", internal: "true" }), count(partitions))
-      : "0";
+      : count(partitions);
   return stats([
     [
       "Brokers running",
@@ -61,7 +62,8 @@ function brokerCard(broker) {
       brokerState(broker),
     ),
     h("div", {}, muted(`Leads ${count(broker.leaders)} of ${plural(broker.replicas, "replica")}`)),
-    h("div", { class: "spaced" }, muted("Disk"), diskUsage(broker)),
+    broker.disk_total_bytes !== undefined &&
+      h("div", { class: "spaced" }, muted("Disk"), diskUsage(broker)),
   );
 }
 
@@ -84,8 +86,11 @@ function controllerCards(quorum) {
 
 /** @param {View} view */
 export function overviewPage(view) {
+  const loadEvents = eventFeed(view);
+  /** @type {Promise<Status>} */
+  let latest;
   const status = view.live(
-    () => loadStatus(view.signal),
+    () => (latest = loadStatus(view.signal)),
     (status) => [
       verdictBanner(status),
       status.cluster && clusterStats(status.cluster),
@@ -95,16 +100,27 @@ export function overviewPage(view) {
     STATUS_POLL_MS,
   );
   const events = view.live(
-    eventFeed(view),
-    ({ rows }) =>
-      rows.length === 0
-        ? emptyState("No recent events")
-        : table(rows.slice(0, RECENT_EVENTS), [
-            ["Time", ({ event }) => timeOfDay(event.time_ms), "fit muted"],
-            ["Event", ({ event }) => eventBadge(event), "fit"],
-            ["Details", eventDetails, "name"],
-          ]),
+    // Events need what the whole status needs: a quorum, and Describe on the cluster.
+    async () =>
+      (await latest.then(
+        ({ partial }) => partial,
+        () => true,
+      ))
+        ? null
+        : (await loadEvents()).rows,
+    (rows) =>
+      rows &&
+      section(
+        "Live events",
+        rows.length === 0
+          ? emptyState("No recent events")
+          : table(rows.slice(0, RECENT_EVENTS), [
+              ["Time", ({ event }) => timeOfDay(event.time_ms), "fit muted"],
+              ["Event", ({ event }) => eventBadge(event), "fit"],
+              ["Details", eventDetails, "name"],
+            ]),
+      ),
     EVENT_POLL_MS,
   );
-  return [pageHeader("Overview"), status.node, section("Live events", events.node)];
+  return [pageHeader("Overview"), status.node, throughputCharts(view, {}), events.node];
 }

@@ -1,7 +1,7 @@
-import { change, field, formDialog, input } from "../lib/dialog.js";
+import { change, field, formDialog, integerInput } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { offset, plural, size } from "../lib/format.js";
-import { pagedList, queryToggle, table, toolbar } from "../lib/table.js";
+import { pagedList, queryToggle, sortBox, table, toolbar } from "../lib/table.js";
 import { href } from "../lib/view.js";
 import { badge, button, emptyState, link, rowButton } from "../lib/widgets.js";
 import { moveDialog } from "./moves.js";
@@ -38,7 +38,7 @@ function replicaBadges({ state, replicas }) {
  * @param {() => void} done
  */
 function addPartitionsDialog(topic, done) {
-  const total = input({ type: "number", min: 2, required: true });
+  const total = integerInput({ required: true });
   formDialog({
     title: "Add partitions",
     submit: "Add partitions",
@@ -110,7 +110,15 @@ export function partitionsTab(view, topic, changed) {
   const add =
     view.canWrite && button("Add partitions", () => addPartitionsDialog(topic, refresh), "end");
   return [
-    toolbar(queryToggle(view, ["unhealthy", "true"], "Only unhealthy", list.refresh), add),
+    toolbar(
+      queryToggle(view, ["unhealthy", "true"], "Only unhealthy", list.refresh),
+      sortBox(
+        view,
+        { partition: "Partition", size: "Largest size", records: "Most records" },
+        list.refresh,
+      ),
+      add,
+    ),
     list.node,
   ];
 }

@@ -1,6 +1,14 @@
 import { call } from "../lib/api.js";
 import { decodeField, fromHex, toBase64, toHex } from "../lib/bytes.js";
-import { field, fieldRow, formDialog, input, invalid, select } from "../lib/dialog.js";
+import {
+  field,
+  fieldRow,
+  formDialog,
+  input,
+  integerInput,
+  invalid,
+  select,
+} from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { isJson } from "../lib/json.js";
 import { button, notice, toast } from "../lib/widgets.js";
@@ -111,7 +119,7 @@ export function produceDialog(topic, done, original) {
     valueFormats,
     original?.value,
   );
-  const partition = input({ type: "number", min: 0, placeholder: "Chosen by the key" });
+  const partition = integerInput({ placeholder: "Chosen by the key" });
   const headers = headerFields(original?.headers ?? []);
   formDialog({
     title: `Produce to ${topic}`,

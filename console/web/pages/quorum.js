@@ -16,7 +16,7 @@ function render(status) {
   if (!quorum) return verdictBanner(status);
   const fromLeader = quorum.answered_by === quorum.leader;
   return [
-    !cluster && verdictBanner(status),
+    status.partial && verdictBanner(status),
     quorum.doing && notice(capitalize(quorum.doing), "plain"),
     stats([
       [
@@ -42,7 +42,8 @@ function render(status) {
         "number",
       ],
     ]),
-    cluster && h("p", { class: "muted" }, "Cluster id ", h("code", {}, cluster.cluster_id)),
+    cluster?.cluster_id &&
+      h("p", { class: "muted" }, "Cluster id ", h("code", {}, cluster.cluster_id)),
   ];
 }
 

@@ -4,7 +4,7 @@ import { call } from "../lib/api.js";
 import { decodeField, hexDump, printable, toHex } from "../lib/bytes.js";
 import { field, openDialog, select } from "../lib/dialog.js";
 import { fill, h } from "../lib/dom.js";
-import { dateTime, plural, size } from "../lib/format.js";
+import { capitalize, dateTime, plural, size } from "../lib/format.js";
 import { indentJson, isJson } from "../lib/json.js";
 import { table } from "../lib/table.js";
 import { button, emptyState, errorBox, muted, notice, toast } from "../lib/widgets.js";
@@ -20,6 +20,8 @@ import { produceDialog } from "./produce.js";
  * @property {Int64} timestamp_ms
  * @property {Field | null} key
  * @property {Field | null} value
+ * @property {Field | null} decoded_key
+ * @property {Field | null} decoded_value
  * @property {{key: Field, value: Field | null}[]} headers
  * @property {number} header_count
  * @property {string} codec
@@ -30,6 +32,18 @@ import { produceDialog } from "./produce.js";
 export const FORMATS = { auto: "Auto", json: "JSON", text: "Text", hex: "Hex" };
 const CELL_CHARACTERS = 300;
 const MAX_COLORED_TOKENS = 20000;
+
+/**
+ * As the server has decoded it. Text and hex show the stored bytes.
+ * @param {KafkaRecord} record
+ * @param {"key" | "value"} part
+ * @param {string} format
+ */
+export function shownField(record, part, format = "auto") {
+  return format === "text" || format === "hex"
+    ? record[part]
+    : (record[`decoded_${part}`] ?? record[part]);
+}
 
 /**
  * One line.
@@ -55,11 +69,13 @@ function coloredJson(text) {
 }
 
 /**
- * @param {string} title
- * @param {Field | null} field
+ * @param {KafkaRecord} record
+ * @param {"key" | "value"} part
  * @param {string} format
  */
-function fieldBlock(title, field, format) {
+function fieldBlock(record, part, format) {
+  const [title, field] = [capitalize(part), shownField(record, part, format)];
+  const decoded = field !== record[part];
   if (!field) return h("section", {}, h("h3", {}, title, " ", muted("null")));
   const { bytes, truncated, text } = decodeField(field);
   const asJson = (format === "json" || format === "auto") && text !== null && isJson(text);
@@ -70,13 +86,13 @@ function fieldBlock(title, field, format) {
     asJson ? coloredJson(text) : asHex ? hexDump(bytes) : printable(bytes),
   );
   const remarks = [
-    size(field.size),
+    decoded ? "decoded" : size(field.size),
     truncated && `the first ${size(bytes.length)} are shown`,
     format === "json" && !asJson && "not JSON",
   ];
   const copy = async () => {
     await navigator.clipboard.writeText(block.textContent ?? "");
-    toast(`Copied the ${title.toLowerCase()}`);
+    toast(`Copied the ${part}`);
   };
   const heading = h("h3", {}, title, " ", muted(remarks.filter(Boolean).join(", ")));
   return h(
@@ -131,6 +147,8 @@ export async function recordDialog(view, topic, position, produced) {
       from: "offset",
       at,
       whole: true,
+      key_decoder: view.get("key_decoder"),
+      value_decoder: view.get("value_decoder"),
       uncommitted: view.get("uncommitted"),
     };
     [found] = (await call("messages", query)).rows;
@@ -149,8 +167,8 @@ export async function recordDialog(view, topic, position, produced) {
   const showFields = () =>
     fill(
       fields,
-      fieldBlock("Key", record.key, format.value),
-      fieldBlock("Value", record.value, format.value),
+      fieldBlock(record, "key", format.value),
+      fieldBlock(record, "value", format.value),
     );
   format.onchange = showFields;
   showFields();

@@ -21,6 +21,7 @@ import {
   stateBadge,
   stats,
 } from "../lib/widgets.js";
+import { redriveDialog } from "./redrive.js";
 
 /** @import {Page} from "../lib/api.js" */
 /** @import {Setting} from "../lib/config_table.js" */
@@ -120,6 +121,7 @@ export function shareGroupPage(view) {
   const actions = [
     view.canWrite &&
       button("Delete group", () => deleteGroupDialog("share-groups", group), "danger"),
+    button(view.canWrite ? "Redrive" : "Preview a redrive", () => redriveDialog(view, group)),
     button(view.canWrite ? "Reset offsets" : "Preview a reset", reset),
   ];
   return [

@@ -1,5 +1,5 @@
 import { count } from "../lib/format.js";
-import { filterBox, pagedList, table, toolbar } from "../lib/table.js";
+import { filterBox, pagedList, sortBox, table, toolbar } from "../lib/table.js";
 import { href } from "../lib/view.js";
 import { badge, emptyState, link, pageHeader, stateBadge } from "../lib/widgets.js";
 
@@ -33,7 +33,10 @@ export function shareGroupsPage(view) {
   });
   return [
     pageHeader("Share groups"),
-    toolbar(filterBox(view, "Filter share groups", list.refresh)),
+    toolbar(
+      filterBox(view, "Filter share groups", list.refresh),
+      sortBox(view, { name: "Name", lag: "Largest lag" }, list.refresh),
+    ),
     list.node,
   ];
 }

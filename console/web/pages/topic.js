@@ -2,6 +2,7 @@ import { configList } from "../lib/config_table.js";
 import { change, confirmDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { capitalize, plural } from "../lib/format.js";
+import { throughputCharts } from "../lib/throughput.js";
 import { href } from "../lib/view.js";
 import { button, link, muted, pageHeader, tabs } from "../lib/widgets.js";
 import { groupList } from "./groups.js";
@@ -12,6 +13,8 @@ import { topicHealth } from "./topics.js";
 
 /** @import {View} from "../lib/view.js" */
 /** @import {Topic} from "./topics.js" */
+
+const INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
 /** @param {string} topic */
 function deleteTopicDialog(topic) {
@@ -27,10 +30,27 @@ function deleteTopicDialog(topic) {
   });
 }
 
+/**
+ * @param {string} topic
+ * @param {() => void} done
+ */
+function emptyTopicDialog(topic, done) {
+  confirmDialog({
+    title: "Empty topic",
+    text: "This deletes all records, and cannot be undone. The settings stay, and offsets continue where they are. The cleanup policy must include delete.",
+    typed: topic,
+    submit: "Empty topic",
+    async run() {
+      await change("topic trim", { topic, "--before": "end" }, `Emptied topic ${topic}`);
+      done();
+    },
+  });
+}
+
 /** @param {View} view */
 export function topicPage(view) {
   const topic = view.path[1];
-  const names = ["messages", "partitions", "consumers", "configuration"];
+  const names = ["messages", "partitions", "consumers", "throughput", "configuration"];
   const current = names.includes(view.path[2]) ? view.path[2] : names[0];
   const summary = view.live(
     () => view.call("topic", { topic }),
@@ -49,14 +69,17 @@ export function topicPage(view) {
     if (current === "partitions") return partitionsTab(view, topic, summary.refresh);
     if (current === "consumers") return groupList(view, topic);
     if (current === "configuration") return configList(view, "topic", topic);
+    if (current === "throughput") return throughputCharts(view, { topic });
     const messages = messagesTab(view, topic);
     produced = messages.refresh;
     return messages.nodes;
   };
-  const actions = view.canWrite && [
-    !topic.startsWith("__") && button("Delete topic", () => deleteTopicDialog(topic), "danger"),
-    button("Produce", () => produceDialog(topic, () => produced()), "primary"),
-  ];
+  const actions = view.canWrite &&
+    !INTERNAL_TOPICS.includes(topic) && [
+      button("Delete topic", () => deleteTopicDialog(topic), "danger"),
+      button("Empty topic", () => emptyTopicDialog(topic, () => produced()), "danger"),
+      button("Produce", () => produceDialog(topic, () => produced()), "primary"),
+    ];
   return [
     pageHeader(topic, { parent: link(href(["topics"]), "Topics"), actions }),
     summary.node,

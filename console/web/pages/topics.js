@@ -1,9 +1,10 @@
-import { change, field, fieldRow, formDialog, input } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { count, size } from "../lib/format.js";
-import { filterBox, pagedList, queryToggle, table, toolbar } from "../lib/table.js";
+import { filterBox, pagedList, queryToggle, sortBox, table, toolbar } from "../lib/table.js";
+import { Throughput } from "../lib/throughput.js";
 import { href } from "../lib/view.js";
 import { badge, button, emptyState, link, pageHeader } from "../lib/widgets.js";
+import { createTopicDialog } from "./topic_form.js";
 
 /** @import {Page} from "../lib/api.js" */
 /** @import {Amount} from "../lib/format.js" */
@@ -17,6 +18,8 @@ import { badge, button, emptyState, link, pageHeader } from "../lib/widgets.js";
  * @property {number} leaderless
  * @property {Amount} records
  * @property {Amount} bytes
+ * @property {Amount} start
+ * @property {Amount} end
  */
 
 const TOPICS_POLL_MS = 5000;
@@ -29,46 +32,19 @@ export function topicHealth({ leaderless, under_replicated }) {
     : badge("in sync", "good");
 }
 
-function createTopicDialog() {
-  const name = input({ required: true, maxlength: 249 });
-  const partitions = input({ type: "number", min: 1, placeholder: "Cluster default" });
-  const replicas = input({ type: "number", min: 1, placeholder: "Cluster default" });
-  const configs = h("textarea", {
-    rows: 3,
-    spellcheck: "false",
-    placeholder: "retention.ms=86400000\ncleanup.policy=compact",
-  });
-  formDialog({
-    title: "Create topic",
-    submit: "Create",
-    content: [
-      field("Name", name),
-      fieldRow(field("Partitions", partitions), field("Replication factor", replicas)),
-      field("Settings", configs, "Optional. One key=value on each line."),
-    ],
-    async run() {
-      const options = {
-        names: name.value,
-        "--partitions": partitions.value || null,
-        "--replicas": replicas.value || null,
-        "--config": configs.value
-          .split("\n")
-          .map((line) => line.trim())
-          .filter(Boolean),
-      };
-      await change("topic create", options, `Created topic ${name.value}`);
-      location.hash = href(["topics", name.value, "partitions"]);
-    },
-  });
-}
-
 /** @param {import("../lib/view.js").View} view */
 export function topicsPage(view) {
+  const throughput = new Throughput();
   const list = pagedList(view, {
     call: "topics",
     slowFlag: "sizes",
     interval: TOPICS_POLL_MS,
-    table: (/** @type {Page<Topic>} */ { rows }) =>
+    loaded: (/** @type {Page<Topic> & {time_ms: number}} */ { rows, time_ms }) =>
+      throughput.add(
+        rows.map((row) => [row.name, row]),
+        time_ms,
+      ),
+    table: ({ rows }) =>
       table(rows, [
         [
           "Name",
@@ -86,6 +62,8 @@ export function topicsPage(view) {
         ["Replicas", (topic) => topic.replication_factor, "number"],
         ["Records", ({ records }) => count(records), "number"],
         ["Size", ({ bytes }) => size(bytes), "number"],
+        ["Records in", ({ name }) => throughput.records(name), "number"],
+        ["Bytes in", ({ name }) => throughput.bytes(name), "number"],
       ]),
     empty: () =>
       view.get("unhealthy")
@@ -100,7 +78,16 @@ export function topicsPage(view) {
       filterBox(view, "Filter topics", list.refresh),
       queryToggle(view, ["internal", "true"], "Show internal", list.refresh),
       queryToggle(view, ["unhealthy", "true"], "Only unhealthy", list.refresh),
-      queryToggle(view, ["sort", "partitions"], "Most partitions first", list.refresh),
+      sortBox(
+        view,
+        {
+          name: "Name",
+          size: "Largest size",
+          records: "Most records",
+          partitions: "Most partitions",
+        },
+        list.refresh,
+      ),
     ),
     list.node,
   ];

@@ -1,5 +1,7 @@
 """The console's API on a real cluster, without a browser."""
 
+import base64
+import json
 import os
 import ssl
 import subprocess
@@ -50,6 +52,49 @@ class Views(ConsoleTest):
         self.api.call("messages", 400, topic="seek", filter="(", regex=True)
         self.api.call("messages", 404, topic="seek", partition=3)
         self.assertEqual(self.api.call("topics", filter="seek", sizes=True)["rows"][0]["records"], 120)
+
+    def test_filters_see_json_fields_and_decoded_numbers_in_several_partitions(self):
+        self.create("fields", 3)
+        sent = [json.dumps({"who": {"name": name}, "total": 5 + 5 * i}).encode()
+                for i, name in enumerate(["Müller", "Meier", "Müller"])]
+        self.send("fields", [{"key": (BIG + i).to_bytes(8, "big"), "value": value, "partition": i}
+                             for i, value in enumerate(sent)])
+        for query, expected in [({"partition": "0,1"}, sent[:2]), ({"filter": "müller"}, sent[::2]),
+                                ({"path": "who.name", "filter": "müller", "partition": "1-2"}, sent[2:]),
+                                ({"path": "total", "test": "greater", "filter": "9"}, sent[1:]),
+                                ({"key_decoder": "integer", "filter": str(BIG)}, sent[:1])]:
+            self.assertCountEqual(self.read_all(topic="fields", **query), expected, query)
+        self.api.call("messages", 404, topic="fields", partition="0,3")
+        self.api.call("messages", 400, topic="fields", partition="0;1")
+
+    @harness.plaintext_only("ordinary users may not read internal topics")
+    def test_internal_topics_are_decoded(self):
+        self.create("inner")
+        self.commit("inner", "inner", [BIG])
+        self.open_transaction("inner", "inner", b"x").commit_transaction(60)
+        self.create_share_group("inner-share", "inner")
+        self.addCleanup(self.api.run, "share delete", {"group": "inner-share"})
+        for topic, path, field, value in [("__consumer_offsets", "group", "offset", BIG),
+                                          ("__transaction_state", "transactionalId", "transactionTimeoutMs", 60000),
+                                          ("__share_group_state", "groupId", "startOffset", 0)]:
+            row = self.api.call("messages", topic=topic, path=path, filter="inner")["rows"][0]
+            self.assertEqual(json.loads(base64.b64decode(row["decoded_value"]["base64"]))[field], value)
+
+    def test_lists_are_sorted_across_their_pages(self):
+        for name, records in {"sorted-a": [b"x"], "sorted-b": [b"x"] * 9, "sorted-c": [b"x" * 9000] * 2}.items():
+            self.create(name, 2)
+            self.send(name, [{"value": value, "partition": 1} for value in records])
+            self.commit(name, name, [0, 0])
+            self.create_share_group(name + "-share", name)
+            self.addCleanup(self.api.run, "share delete", {"group": name + "-share"})
+
+        def first(name, sort, **more):
+            return self.api.call(name, filter="sorted-", sort=sort, page_size=1, **more)["rows"][0]
+
+        self.assertEqual([first("topics", "size")["name"], first("topics", "records")["name"],
+                          first("groups", "lag")["group"], first("share-groups", "lag")["group"]],
+                         ["sorted-c", "sorted-b", "sorted-b", "sorted-b-share"])
+        self.assertEqual(first("partitions", "records", topic="sorted-b")["state"]["index"], 1)
 
     def test_a_produced_record_reaches_another_client_and_the_tail(self):
         self.create("made", 5)
@@ -136,6 +181,9 @@ class Views(ConsoleTest):
                 "share reset": {**reset, "--execute": True}, "share delete": {"group": "kept"},
                 "txn abort": {"id": "a"}, "partition move": {"topic": "kept", "--to": "1"}, "balance": {},
                 "user add": {"name": "a", "--password": "b"}, "user passwd": {"name": "a", "--password": "b"},
+                "topic trim": {"topic": "kept", "--before": "end"}, "share redrive": {"group": "a", "--execute": True},
+                "node drain": {"node": 1}, "node undrain": {"node": 1}, "node decommission": {"node": 1},
+                "quota set": {"--user": "a", "quotas": "request_percentage=1"}, "quota delete": {"--user": "a"},
                 "user delete": {"name": "a"}, "acl add": acl, "acl remove": acl}.items():
             self.assertEqual(api.run(command, options, 403)["came_back"], "this console is read-only")
         api.call("produce", 403, topic="kept", value="")
@@ -153,6 +201,10 @@ class Views(ConsoleTest):
         self.assertEqual(status({"Content-Type": "text/plain"}), 415)
         self.assertEqual(status({}, "GET"), 405)
         self.assertEqual(status({}, "GET", "/../BUILD.bazel"), 404)
+        self.assertEqual(status({}, "POST", "/api%2Fsession"), 404)
+        self.assertEqual(status({}, "GET", "/lib%2Fapi.js"), 404)
+        chunked = self.api.request("POST", "/api/topics", iter([b'{"page_', b'size": 7}']))
+        self.assertEqual(json.loads(chunked.text)["page_size"], 7)
         self.assertEqual(status({"Content-Length": str(2 << 20)}), 413)
         page = self.api.request("GET", "/vendor/chart.min.js")
         self.assertIn("Chart.js", page.text[:100])
@@ -183,6 +235,10 @@ class Secured(unittest.TestCase):
         api.call("messages", 403, topic="secret")
         api.call("produce", 403, topic="hers", value="")
         api.call("users", 403)
+        self.assertEqual(api.call("brokers")["topics"], 1)
+        api.call("throughput", 403, topic="secret")
+        api.run("topic trim", {"topic": "secret", "--before": "end"}, 403)
+        api.run("node drain", {"node": 1}, 403)
         api.run("topic delete", {"topics": "hers"}, 403)
         api.run("acl add", {"principal": "alice", "--cluster": True, "--op": "all"}, 403)
         self.admin.run("user delete", {"name": "alice"})
@@ -247,6 +303,17 @@ class ControllersWithoutAuthorizer(harness.ClusterTest):
         error = wait_until("the broker knows bob", lambda: api.call("login", 409, user="bob", password="secret"))
         self.assertIn("the controllers do not", error["error"]["came_back"])
         api.call("topics", 401)
+
+        # Without a quorum the brokers check the login. It must not outlast the outage.
+        self.cluster.kill(self.cluster.node("controller", 1))
+        api.call("login", 401, user="bob", password="wrong")
+        api.call("login", user="bob", password="secret")
+        self.assertEqual(api.call("topics")["rows"], [])
+        self.cluster.up()
+        statuses = []
+        wait_until("the session ends",
+                   lambda: statuses.append(api.request("POST", "/api/users", "{}").status) or 401 in statuses)
+        self.assertNotIn(200, statuses)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,7 @@
 """The console's pages in Chromium. Any script error or violation of the content security policy fails a test."""
 
+import csv
+import json
 import os
 import re
 import shutil
@@ -57,6 +59,7 @@ class Pages(ConsoleTest):
                            "quorum": "Controller 1", "events": "Broker registered", "moves": "No replicas are moving",
                            "topics": "No topics", "groups": "No consumer groups", "share-groups": "No share groups",
                            "transactions": "No transactions", "users": "No users", "acls": "No ACLs",
+                           "quotas": "No quotas", "settings": "min.insync.replicas",
                            "topics/none": "Could not describe topic none", "%": "no such page"}.items():
             self.open(path)
             expect(self.main).to_contain_text(text)
@@ -66,13 +69,16 @@ class Pages(ConsoleTest):
         self.click("Create topic")
         self.submit("Create", Name="no spaces", Partitions="60", Replication_factor="1")
         expect(self.dialog.get_by_role("alert")).to_contain_text("INVALID_TOPIC")
-        self.submit("Create", Name="orders")
+        self.submit("Create", Name="orders", Retention_time="1,5")
+        expect(self.dialog.get_by_role("alert")).to_contain_text("must be a number")
+        self.submit("Create", Retention_time="1.5")
         expect(self.rows).to_have_count(50)
         self.click("Next")
         expect(self.rows).to_have_count(10)
         self.page.reload()
         expect(self.main).to_contain_text("51–60 of 60")
         self.main.get_by_role("link", name="Configuration").click()
+        expect(self.rows.first).to_contain_text("129600000")
         self.click("Edit retention.ms")
         self.submit("Save", Value="172800000")
         expect(self.rows.first).to_contain_text("2 days")
@@ -105,6 +111,49 @@ class Pages(ConsoleTest):
         self.main.get_by_label("Filter").fill("LATER")
         self.click("Search")
         expect(self.rows).to_have_count(1)
+
+    def download(self, extension):
+        self.dialog.get_by_label("Format").select_option(extension)
+        with self.page.expect_download() as started:
+            self.submit("Download")
+        with open(started.value.path(), encoding="utf-8-sig", newline="") as file:
+            return list(csv.DictReader(file) if extension == "csv" else map(json.loads, file))
+
+    def test_3_records_are_downloaded_whole_and_deleted_on_a_phone(self):
+        self.page.set_viewport_size({"width": 390, "height": 800})
+        self.create("saved", 3)
+        texts = ["=1+1", "007", 'ü,"b"\r\nc', "y" * 100_000, *map(str, range(300))]
+        self.send("saved", [{"key": b"\xff\xfe", "value": text, "partition": 0} for text in texts]
+                  + [{"value": "left out", "partition": 2}])
+        self.open("topics/saved?from=oldest")
+        self.main.get_by_label("Partitions").press_sequentially("0,1")
+        self.click("Download")
+        self.assertEqual([(row["key_base64"], row["value"]) for row in self.download("jsonl")],
+                         [("//4=", text) for text in texts])
+        self.assertEqual([row["value"] for row in self.download("csv")], ["'=1+1", "'007", *texts[2:]])
+        self.page.keyboard.press("Escape")
+        self.main.get_by_label("Key type").select_option("integer")
+        expect(self.rows.first.locator("code")).to_have_text(["-2", "=1+1"])
+        self.assertLessEqual(self.main.locator("td").evaluate_all(
+            "cells => Math.max(...cells.map(cell => cell.getBoundingClientRect().right))"), 390)
+        self.click("Empty topic")
+        self.submit("Empty topic", Type_saved_to_confirm="saved")
+        expect(self.main).to_contain_text("No records")
+
+    def test_3_throughput_is_the_growth_of_the_same_partitions(self):
+        self.create("busy")
+        leader = str(self.cluster.leader("busy"))
+        before = self.api.call("throughput")["totals"][leader]
+        self.send("busy", [{"value": b"x" * 1000}] * 10)
+        after = self.api.call("throughput")["totals"][leader]
+        self.open("brokers")
+        expect(self.rows.first).to_contain_text("0 B/s")
+        rates = self.page.evaluate("""async (samples) => {
+            const throughput = new (await import("./lib/throughput.js")).Throughput();
+            return samples.map((sample, i) => (throughput.add([["a", sample]], 2000 * i), throughput.rates.get("a")));
+        }""", [before, after, {**after, "members": -1}])
+        self.assertEqual((rates[0], rates[1]["records"], rates[2]), (None, 5, None))
+        self.assertAlmostEqual(rates[1]["bytes"], 5000, delta=400)
 
     def test_4_a_group_is_found_by_keyboard_and_reset_after_a_preview(self):
         group = "a/b?" + MARKUP
@@ -141,6 +190,47 @@ class Pages(ConsoleTest):
         self.click("Edit share.retry.backoff.ms")
         self.submit("Save", Value="1500")
         expect(self.rows.first).to_contain_text("1.5 s")
+
+    def test_5_dead_letters_are_redriven_once(self):
+        for topic in ("tasks", "dlq.tasks"):
+            self.create(topic)
+        self.create_share_group("doers", "tasks")
+        origin = {"group": "doers", "topic": "tasks", "partition": "0"}
+        self.send("dlq.tasks", [{"value": n, "headers": {"__dlq.errors." + key: value for key, value
+                                                         in {**origin, "offset": n}.items()}} for n in "012"])
+        self.open("share-groups/doers")
+        self.click("Redrive")
+        self.submit("Preview", Dead_letter_topic="dlq.tasks", At_most="2")
+        expect(self.dialog).to_contain_text("Would send 2 records")
+        for report in ("Sent 2 records", "Sent 1 record "):
+            self.submit("Redrive")
+            expect(self.dialog).to_contain_text(report)
+        self.assertEqual(values(self.api.call("messages", topic="tasks")), [b"2", b"1", b"0"])
+
+    def test_5_quotas_and_brokers_are_managed(self):
+        self.open("quotas")
+        self.click("Set a quota")
+        self.submit("Save", User=MARKUP, Rate="2")
+        expect(self.rows).to_contain_text(["2.0 MiB/s"])
+        self.click(f"Delete producer_byte_rate of User {MARKUP}")
+        self.submit("Delete quota")
+        expect(self.main).to_contain_text("No quotas")
+        for path, source in (("settings", "cluster"), ("brokers/2", "node")):
+            self.open(path + "?filter=leader.replication.throttled.rate")
+            self.click("Edit leader.replication.throttled.rate")
+            self.submit("Save", Value="5000000")
+            expect(self.rows.locator(".badge")).to_have_text(source)
+            self.click("Reset leader.replication.throttled.rate")
+            self.submit("Reset")
+            expect(self.rows.locator(".badge")).to_have_count(0)
+        self.create("everywhere", 3)
+        self.click("Decommission")
+        expect(self.dialog.get_by_role("alert")).to_contain_text("lower the replication factor")
+        self.page.keyboard.press("Escape")
+        for action, state in (("Drain", "drained"), ("Undrain", "running")):
+            self.click(action)
+            self.submit(action)
+            expect(self.main.locator(".stats")).to_contain_text(state)
 
     def test_6_a_transaction_is_aborted_and_a_move_cancelled(self):
         self.cluster.create("moving", replicas=1)
@@ -186,6 +276,9 @@ class Pages(ConsoleTest):
         self.click("Log out", self.page)
         log_in("alice", "secret")
         expect(self.main.get_by_role("alert")).to_contain_text("CLUSTER_AUTHORIZATION_FAILED")
+        self.open("", dev.url)
+        expect(self.main).to_contain_text("Brokers running")
+        expect(self.main.get_by_role("alert")).to_have_count(0)
 
     def test_8_a_read_only_console_offers_no_changes(self):
         self.create("shown")
@@ -205,11 +298,16 @@ class Pages(ConsoleTest):
         expect(self.rows.first).to_contain_text(re.compile(r"Leader changed.*→ broker"))
         self.cluster.kill(self.cluster.node("controller", 1))
         self.open("")
-        expect(self.main).to_contain_text("The cluster is down")
-        self.open("topics")
-        expect(self.main.get_by_role("alert")).to_contain_text("Could not list topics")
+        expect(self.main).to_contain_text("The brokers run without an active controller")
+        self.send("watched", [{"value": b"still flows"}])
+        for path, text in {"topics": "watched", "topics/watched": "still flows", "topics/watched/partitions": "2 of 3",
+                           "topics/watched/configuration": "retention.ms"}.items():
+            self.open(path)
+            expect(self.main).to_contain_text(text)
+            expect(self.main.get_by_role("alert")).to_have_count(0)
         self.cluster.up()
-        expect(self.main.get_by_role("link", name="watched")).to_be_visible()
+        self.open("")
+        expect(self.main).to_contain_text("The cluster is healthy")
         expect(self.main.get_by_role("alert")).to_have_count(0)
 
 

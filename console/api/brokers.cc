@@ -1,0 +1,82 @@
+// The brokers and their throughput, as far as the user may describe topics. It needs no quorum.
+
+#include <absl/strings/str_cat.h>
+
+#include "console/api/log_totals.h"
+#include "console/api/topic_views.h"
+
+namespace barnabas::console {
+
+client::Result<std::string> describe_brokers(Call& call) {
+  client::BrokerPool& pool = call.brokers.pool();
+  const auto views = topic_views_of_brokers(pool, {}, "list the brokers");
+  if (!views.ok()) return views.problem();
+  std::map<int32_t, int> leaders;
+  std::map<int32_t, int> replicas;
+  int partitions = 0;
+  int under_replicated = 0;
+  for (const proto::TopicView& topic : views.value().topics()) {
+    partitions += topic.partition_count();
+    under_replicated += topic.under_replicated();
+    for (const proto::PartitionView& partition : topic.partitions()) {
+      ++leaders[partition.leader()];
+      for (const int32_t replica : partition.replicas()) ++replicas[replica];
+    }
+  }
+  std::vector<Json> rows;
+  for (const client::Node& node : pool.nodes()) {
+    // Without a quorum, a broker that has died stays in the metadata.
+    pool.restart_timeout();
+    rows.push_back(Json{{"id", node.id},
+                        {"state", pool.broker(node.id).ok() ? "running" : "unreachable"},
+                        {"rack", node.rack.value_or("")},
+                        {"listeners", Json::array({node.endpoint})},
+                        {"leaders", leaders[node.id]},
+                        {"replicas", replicas[node.id]}});
+  }
+  return client::json_text({{"brokers", rows},
+                            {"topics", views.value().topics_size()},
+                            {"partitions", partitions},
+                            {"leaderless", leaders[-1]},
+                            {"under_replicated", under_replicated}});
+}
+
+client::Result<std::string> sample_throughput(Call& call) {
+  const std::string only = call.params.text("topic");
+  if (call.params.problem()) return *call.params.problem();
+  const std::string tried = "measure the throughput";
+  client::BrokerPool& pool = call.brokers.pool();
+  std::set<client::TopicPartition> led;
+  {
+    const auto views = topic_views_of_brokers(pool, call.params.list("topic"), tried);
+    if (!views.ok()) return views.problem();
+    for (const proto::TopicView& topic : views.value().topics()) {
+      if (topic.error().code() != 0) {
+        return client::problem_of(topic.error().code(), "", tried, topic.name());
+      }
+      if (topic.internal() && only.empty()) continue;
+      for (const proto::PartitionView& partition : topic.partitions()) {
+        if (partition.leader() >= 0) led.insert({topic.name(), partition.index()});
+      }
+      if (led.size() > kMaxSizedPartitions) {
+        return client::Problem{
+            client::ExitCode::kUsage, tried,
+            absl::StrCat("there are more than ", kMaxSizedPartitions, " partitions"), "",
+            "use the brokers' metrics"};
+      }
+    }
+  }
+  const client::PartitionLogs logs = client::look_at_logs(call.brokers, led);
+  std::map<std::string, LogTotals> totals = {{"all", {}}};  // and by leader
+  for (const client::Node& node : pool.nodes()) totals[absl::StrCat(node.id)];
+  for (const auto& [partition, log] : logs.logs) {
+    totals["all"].add(partition, log);
+    totals[absl::StrCat(pool.leader_of(partition).value_or(-1))].add(partition, log);
+  }
+  Json object;
+  for (const auto& [name, sum] : totals) object[name] = sum.json();
+  return client::json_text(
+      {{"totals", object}, {"time_ms", call.now_ms}, {"missing", logs.missing}});
+}
+
+}  // namespace barnabas::console
