@@ -1,7 +1,9 @@
 #include "cli/kafka_tools/framework/arguments.h"
 
+#include <absl/strings/str_cat.h>
 #include <gtest/gtest.h>
 
+#include <random>
 #include <sstream>
 
 #include "cli/kafka_tools/framework/duration_text.h"
@@ -72,10 +74,39 @@ TEST(ToolArguments, WhatIsWrongIsNamed) {
   EXPECT_EQ(refused({"--tpoic", "a"}), "tpoic is not a recognized option");
   EXPECT_EQ(refused({"--topic"}), "Option topic requires an argument");
   EXPECT_EQ(refused({"--topic", "--create"}), "Option topic requires an argument");
-  EXPECT_EQ(refused({"--create=yes"}), "Option create takes no argument");
+  EXPECT_EQ(refused({"--create=false"}), "Option create takes no argument");
   EXPECT_EQ(refused({"--topic", "a", "--topic", "b"}),
             "Found multiple arguments for option topic, but you asked for only one");
   EXPECT_FALSE(parsed({"--topic", "many"}).number("topic").ok());
+}
+
+TEST(ToolArguments, ANumberMustFitItsType) {
+  EXPECT_EQ(*parsed({"--topic", "32767"}).narrow_or<int16_t>("topic", 0), 32767);
+  EXPECT_FALSE(parsed({"--topic", "65537"}).narrow_or<int16_t>("topic", 0).ok());
+  EXPECT_FALSE(parsed({"--topic", "-65535"}).narrow_or<int16_t>("topic", 0).ok());
+}
+
+TEST(ToolArguments, ExtraWordsAreIgnoredUnlessTheToolHasCommands) {
+  std::stringstream text;
+  Invocation call("", kFlags, {text, text, text});
+  EXPECT_EQ(call.read({"--create=true", "extra", "--topic", "--a", "--", "--state"}), std::nullopt);
+  EXPECT_TRUE(text.str().starts_with("Warning: argument 2 ")) << text.str();
+  EXPECT_EQ(call.value("topic"), "--a");
+  EXPECT_EQ(call.count({"create", "state"}), 1);
+  EXPECT_EQ(call.read({"command", "extra"}, /*commands=*/1), 1);
+}
+
+TEST(ToolArguments, AChangeIsRefusedIfItWouldIgnoreAFlag) {
+  std::stringstream text;
+  EXPECT_EQ(topics({"--bootstrap-server=", "--delete", "--topic=.*", "--unavailable-partitions"},
+                   {text, text, text}),
+            1);
+  EXPECT_TRUE(text.str().starts_with("Option \"[delete]\" can't be used")) << text.str();
+  text.str("");
+  EXPECT_EQ(
+      configs({"--bootstrap-server=", "--alter", "--topic=t", "--broker=1"}, {text, text, text}),
+      1);
+  EXPECT_TRUE(text.str().starts_with("Name one entity")) << text.str();
 }
 
 TEST(Patterns, ACommaMeansOrAndTheWholeNameMustMatch) {
@@ -95,8 +126,8 @@ TEST(Patterns, WhatANameMustNotBeginWithStandsInFrontAsInJava) {
     EXPECT_FALSE(pattern->matches("__consumer_offsets")) << text;
   }
   EXPECT_FALSE(NamePattern::compile("(?!__|x(y|z)).*")->matches("xyz"));
-  EXPECT_FALSE(NamePattern::compile("a(?!b)").ok());
-  EXPECT_FALSE(NamePattern::compile("(?!__).*,__mine").ok()) << "in Java it holds for the first";
+  EXPECT_TRUE(NamePattern::compile("a(?!b).")->matches("ac"));
+  EXPECT_TRUE(NamePattern::compile("(?!__).*,__mine")->matches("__mine"));
 }
 
 TEST(Patterns, OfConsumerGroupsAreValidatedInKafkasWords) {
@@ -111,17 +142,30 @@ TEST(Patterns, OfConsumerGroupsAreValidatedInKafkasWords) {
 }
 
 TEST(Exceptions, AreNamedByTheirJavaClass) {
+  EXPECT_EQ(exception_class(127), "org.apache.kafka.common.errors.VoterNotFoundException");
   EXPECT_EQ(exception_class(56), "org.apache.kafka.common.errors.KafkaStorageException");
   EXPECT_EQ(exception(56, std::nullopt),
             "org.apache.kafka.common.errors.KafkaStorageException: Disk error when trying to "
             "access log file on the disk.");
 }
 
+TEST(Durations, AreTheSumOfTheirSignedParts) {
+  std::mt19937 random(1);
+  std::uniform_int_distribution<int64_t> part(-1'000'000, 1'000'000);
+  for (int round = 0; round < 1000; ++round) {
+    const int64_t days = part(random), minutes = part(random), seconds = std::abs(part(random));
+    const std::string text = absl::StrCat("p", days, "Dt", minutes, "m+", seconds, ",250000s");
+    const int64_t ms = ((days * 1440 + minutes) * 60 + seconds) * 1000 + 250;
+    ASSERT_EQ(parse_iso_duration(text)->count(), ms) << text;
+    ASSERT_EQ(parse_iso_duration("-" + text)->count(), -ms) << text;
+  }
+}
+
 TEST(Durations, AreTakenInJavasForm) {
   EXPECT_EQ(parse_iso_duration("P1DT2H3M4.5S")->count(), ((26 * 60 + 3) * 60 + 4) * 1000 + 500);
   EXPECT_EQ(parse_iso_duration("PT0S")->count(), 0);
   EXPECT_EQ(parse_iso_duration("P7D")->count(), 7 * 24 * 3600 * 1000);
-  for (const char* wrong : {"", "P", "PT", "1h", "P1H", "PT-1S"}) {
+  for (const char* wrong : {"", "P", "PT", "1h", "P1H", "P1DT"}) {
     EXPECT_FALSE(parse_iso_duration(wrong).ok()) << wrong;
   }
 }

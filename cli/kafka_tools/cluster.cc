@@ -55,9 +55,9 @@ absl::Status list_endpoints(WireCluster& cluster, bool fenced, Streams streams) 
   return absl::OkStatus();
 }
 
-absl::Status unregister(WireCluster& cluster, int64_t id, Streams streams) {
+absl::Status unregister(WireCluster& cluster, int32_t id, Streams streams) {
   kafka::UnregisterBrokerRequest request;
-  request.broker_id = static_cast<int32_t>(id);
+  request.broker_id = id;
   ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::UnregisterBrokerResponse>(request));
   RETURN_IF_ERROR(error_status(answer.body.error_code, answer.body.error_message));
   streams.out << "Broker " << id << " is no longer registered.\n";
@@ -65,10 +65,7 @@ absl::Status unregister(WireCluster& cluster, int64_t id, Streams streams) {
 }
 
 absl::Status run_cluster(const std::string& command, const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto id, arguments.number_or("id", -1));
-  if (id != static_cast<int32_t>(id)) {
-    return absl::InvalidArgumentError(absl::StrCat("could not convert '", id, "' to Integer"));
-  }
+  ASSIGN_OR_RETURN(const auto id, arguments.narrow_or<int32_t>("id", -1));
   ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
   if (command == "cluster-id") return print_id(*cluster, streams);
   if (command == "unregister") return unregister(*cluster, id, streams);

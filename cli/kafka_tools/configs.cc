@@ -124,6 +124,26 @@ absl::StatusOr<Entity> entity_of(const Arguments& arguments,
   return Entity{type == "topics" ? kTopic : kBroker, arguments.value_or("entity-name", "")};
 }
 
+// Empty if the flags name no more than `entity`.
+std::string entity_mistake(const Arguments& arguments, const Entity& entity) {
+  const int64_t names =
+      std::ssize(arguments.values("entity-name")) +
+      arguments.count({"entity-default", "topic", "group", "broker", "user", "client", "ip",
+                       "broker-defaults", "user-defaults", "client-defaults", "ip-defaults"});
+  if (std::max(names, int64_t{std::ssize(arguments.values("entity-type"))}) >
+      std::max<int64_t>(1, std::ssize(entity.clients))) {
+    return "Name one entity. Only a user and a client may be specified together";
+  }
+  if (entity.type == kTopic && arguments.has("entity-default")) {
+    return "--entity-default must not be specified with --entity-type topics";
+  }
+  if (int32_t id = 0;
+      entity.type == kBroker && !entity.name.empty() && !absl::SimpleAtoi(entity.name, &id)) {
+    return absl::StrCat("'", escape_text(entity.name), "' is not a broker ID");
+  }
+  return arguments.conflict("describe", {"add-config", "delete-config"});
+}
+
 // "Configs to set: k1=v1,k2=[v2,v3]": a comma within brackets belongs to the value.
 absl::StatusOr<Settings> parse_additions(const std::string& text) {
   Settings out;
@@ -345,6 +365,9 @@ int configs(const std::vector<std::string>& words, Streams streams) {
   if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
   const auto entity = entity_of(call, words);
   if (!entity.ok()) return call.misuse(std::string(entity.status().message()));
+  if (const std::string wrong = entity_mistake(call, *entity); !wrong.empty()) {
+    return call.misuse(wrong);
+  }
   const bool named =
       entity->type == kClient
           ? std::ranges::all_of(entity->clients, &QuotaTarget::named)

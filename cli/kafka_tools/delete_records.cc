@@ -24,7 +24,10 @@ absl::Status run_delete_records(const Arguments& arguments, Streams streams) {
   for (const NamedPartition& each : *named) {
     const auto leader = leaders.find(each.id);
     if (leader == leaders.end() || leader->second < 0) {
-      outcome[each.id] = "error: the partition does not exist or has no leader";
+      const auto topic = cluster->pool().topics().find(each.id.topic);
+      const int code = topic == cluster->pool().topics().end() ? 0 : topic->second.code;
+      outcome[each.id] = code != 0 ? "error: " + exception(code, std::nullopt)
+                                   : "error: the partition does not exist or has no leader";
       continue;
     }
     before[each.id] = each.offset;

@@ -1,5 +1,6 @@
 // kafka-features: the levels that the cluster has agreed upon.
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
@@ -28,7 +29,11 @@ absl::Status describe(const Arguments& arguments, Streams streams) {
   kafka::ApiVersionsRequest request;
   request.client_software_name = "barnabas";
   request.client_software_version = "1";
-  ASSIGN_OR_RETURN(const auto answer, cluster->pool().ask<kafka::ApiVersionsResponse>(request));
+  ASSIGN_OR_RETURN(const int32_t node, arguments.narrow_or<int32_t>("node-id", 0));
+  ASSIGN_OR_RETURN(const auto answer,
+                   arguments.has("node-id")
+                       ? cluster->pool().ask_broker<kafka::ApiVersionsResponse>(node, request)
+                       : cluster->pool().ask<kafka::ApiVersionsResponse>(request));
   const kafka::ApiVersionsResponse& body = answer.body;
   std::map<std::string_view, int16_t> finalized;
   for (const auto& one : body.finalized_features) finalized[one.name] = one.max_version_level;
@@ -69,7 +74,7 @@ absl::StatusOr<std::map<std::string, int16_t>> wanted_levels(const Arguments& ar
     if (!disable && (!absl::SimpleAtoi(parts.second, &level) || level < 0 || level > INT16_MAX)) {
       return absl::InvalidArgumentError(absl::StrCat("--feature takes NAME=LEVEL, not ", feature));
     }
-    levels[parts.first] = static_cast<int16_t>(level);
+    levels[std::string(absl::StripAsciiWhitespace(parts.first))] = static_cast<int16_t>(level);
   }
   if (levels.empty()) return absl::InvalidArgumentError("Give --feature or --release-version");
   return levels;
@@ -105,6 +110,7 @@ int features(const std::vector<std::string>& words, Streams streams) {
       {"feature", Takes::kValues, "NAME=LEVEL, or NAME for disable; repeatable"},
       {"release-version", Takes::kValue, "The Kafka release whose levels to use"},
       {"metadata", Takes::kValue, "The level of metadata.version, as a Kafka release"},
+      {"node-id", Takes::kValue, "The broker to describe (default: any)"},
       {"dry-run", Takes::kNothing, "Validate only"},
       {"unsafe", Takes::kNothing, "Allow a downgrade that loses metadata"},
   });

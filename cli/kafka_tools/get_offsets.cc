@@ -16,7 +16,7 @@ namespace {
 // "3", "1-4" (without 4), "-4", "2-"; in `end` the first index that is not meant.
 struct Range {
   int32_t begin = 0;
-  int32_t end = std::numeric_limits<int32_t>::max();
+  int64_t end = std::numeric_limits<int32_t>::max();
   bool has(int32_t index) const { return index >= begin && index < end; }
 };
 
@@ -28,7 +28,7 @@ absl::StatusOr<Range> parse_range(const std::string& text) {
     return absl::InvalidArgumentError(absl::StrCat("Invalid partition range: ", text));
   }
   if (dash == std::string::npos) {
-    out.end = out.begin + 1;
+    out.end = int64_t{out.begin} + 1;
   } else if (const std::string to = text.substr(dash + 1);
              !to.empty() && !absl::SimpleAtoi(to, &out.end)) {
     return absl::InvalidArgumentError(absl::StrCat("Invalid partition range: ", text));
@@ -111,7 +111,12 @@ absl::Status run_get_offsets(const Arguments& arguments, Streams streams) {
     return absl::NotFoundError("Could not match any topic-partitions with the specified filters");
   }
   ASSIGN_OR_RETURN(const auto offsets, list_offsets(*cluster, meant, when));
-  for (const auto& [id, found] : offsets) {
+  // Kafka's tool sorts by this text, so partition 10 comes before partition 2.
+  std::ranges::sort(meant, {}, [](const TopicPartition& id) {
+    return absl::StrCat(id.topic, "-", id.partition);
+  });
+  for (const TopicPartition& id : meant) {
+    const OffsetAnswer& found = offsets.at(id);
     if (found.offset < 0) continue;  // nothing is there
     streams.out << id.topic << ':' << id.partition << ':' << found.offset << '\n';
   }

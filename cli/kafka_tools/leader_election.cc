@@ -20,8 +20,8 @@ absl::StatusOr<std::vector<TopicPartition>> meant(const Arguments& arguments) {
     ASSIGN_OR_RETURN(const auto named, read_partitions(*file, /*with_offsets=*/false));
     for (const NamedPartition& each : named) out.push_back(each.id);
   } else if (const auto topic = arguments.value("topic")) {
-    ASSIGN_OR_RETURN(const auto index, arguments.number("partition"));
-    out.emplace_back(*topic, static_cast<int32_t>(index));
+    ASSIGN_OR_RETURN(const auto index, arguments.narrow_or<int32_t>("partition", 0));
+    out.emplace_back(*topic, index);
   }
   return out;
 }

@@ -62,6 +62,7 @@ absl::Status run_log_dirs(const Arguments& arguments, Streams streams) {
   for (const int32_t broker : brokers) {
     const auto answer = cluster->pool().ask_broker<kafka::DescribeLogDirsResponse>(broker, request);
     if (!answer.ok()) return answer.status();
+    RETURN_IF_ERROR(error_status(answer->body.error_code, std::nullopt));
     std::vector<Json> directories;
     for (const auto& directory : answer->body.results) {
       directories.push_back(directory_json(directory, topics));

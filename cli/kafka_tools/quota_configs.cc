@@ -2,11 +2,11 @@
 
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_format.h>
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
 
+#include "cli/kafka_tools/framework/java_number.h"
 #include "common/escape.h"
 #include "kafka/messages/alter_client_quotas.h"
 #include "kafka/messages/describe_client_quotas.h"
@@ -40,9 +40,7 @@ std::string quota_line(const kafka::DescribeClientQuotasResponse::EntryData& ent
     }
   }
   for (const auto& quota : entry.values) {
-    std::string number = absl::StrFormat("%.15g", quota.value);
-    if (number.find_first_of(".e") == std::string::npos) number += ".0";
-    values.push_back(absl::StrCat(escape_text(quota.key), "=", number));
+    values.push_back(absl::StrCat(escape_text(quota.key), "=", java_decimal(quota.value)));
   }
   return absl::StrCat("Quota configs for ", absl::StrJoin(names, ", "), " are ",
                       absl::StrJoin(values, ", "));
@@ -66,9 +64,11 @@ QuotaTargets quota_targets(const Arguments& arguments, const std::vector<std::st
     if (by_name) target->name = *name++;
     ++target;
   }
-  for (const QuotaType& type : kQuotaTypes) {
-    if (arguments.has(type.flag) || arguments.has(absl::StrCat(type.flag, "-defaults"))) {
-      targets.push_back({type.plural, true, arguments.value(type.flag)});
+  // In the order of Kafka's tool, whose confirmation names the first.
+  for (const char* suffix : {"", "-defaults"}) {
+    for (const char* type : {"clients", "users", "ips"}) {
+      const std::string flag = absl::StrCat(find_quota_type(type)->flag, suffix);
+      if (arguments.has(flag)) targets.push_back({type, true, arguments.value(flag)});
     }
   }
   return targets;

@@ -9,6 +9,7 @@
 
 #include "cli/kafka_tools/reassignments.h"
 #include "common/uuid.h"
+#include "kafka/errors.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/describe_topic_partitions.h"
 
@@ -81,7 +82,8 @@ absl::Status add_from_metadata(WireCluster& cluster, const std::vector<std::stri
   return absl::OkStatus();
 }
 
-absl::Status add_settings(WireCluster& cluster, std::map<std::string, Topic>& topics) {
+absl::Status add_settings(WireCluster& cluster, bool required,
+                          std::map<std::string, Topic>& topics) {
   kafka::DescribeConfigsRequest request;
   for (const auto& [name, topic] : topics) {
     auto& resource = request.resources.emplace_back();
@@ -92,6 +94,10 @@ absl::Status add_settings(WireCluster& cluster, std::map<std::string, Topic>& to
   ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::DescribeConfigsResponse>(request));
   for (const auto& result : answer.body.results) {
     const auto found = topics.find(std::string(result.resource_name));
+    if (required &&
+        result.error_code != static_cast<int16_t>(kafka::ErrorCode::kUnknownTopicOrPartition)) {
+      RETURN_IF_ERROR(error_status(result.error_code, result.error_message));
+    }
     if (found == topics.end() || result.error_code != 0) continue;
     for (const auto& config : result.configs) {
       const std::string value(config.value.value_or(""));
@@ -171,25 +177,31 @@ struct Filter {
 
 }  // namespace
 
+std::optional<std::string> described_topic_id(const Arguments& arguments) {
+  if (!arguments.has("describe") || arguments.value("topic-id") == Uuid().text())
+    return std::nullopt;
+  return arguments.value("topic-id");
+}
+
 absl::StatusOr<std::vector<std::string>> topic_names(WireCluster& cluster,
                                                      const Arguments& arguments) {
   const auto pattern = arguments.value("topic");
   absl::StatusOr<NamePattern> compiled = NamePattern::compile(pattern.value_or(".*"));
   if (!compiled.ok()) return compiled.status();
   ASSIGN_OR_RETURN(const auto answer, cluster.pool().metadata(std::nullopt));
+  const std::optional<std::string> id = described_topic_id(arguments);
   std::vector<std::string> out;
   for (const auto& topic : answer.body.topics) {
     const std::string_view name = topic.name.value_or("");
     if (arguments.has("exclude-internal") && is_internal_topic(name)) continue;
-    if (const auto id = arguments.value("topic-id"); id.has_value()) {
+    if (id.has_value()) {
       if (topic.topic_id.text() == *id) out.emplace_back(name);
     } else if (compiled->matches(name)) {
       out.emplace_back(name);
     }
   }
-  if (out.empty() && arguments.has("topic-id") && !arguments.has("if-exists")) {
-    return absl::NotFoundError(
-        absl::StrCat("TopicId '", *arguments.value("topic-id"), "' does not exist as expected"));
+  if (out.empty() && id.has_value() && !arguments.has("if-exists")) {
+    return absl::NotFoundError(absl::StrCat("TopicId '", *id, "' does not exist as expected"));
   }
   std::sort(out.begin(), out.end());
   return out;
@@ -198,15 +210,19 @@ absl::StatusOr<std::vector<std::string>> topic_names(WireCluster& cluster,
 absl::Status describe_topics(WireCluster& cluster, const Arguments& arguments,
                              const std::vector<std::string>& names, Streams streams) {
   if (names.empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const auto page, arguments.number_or("partition-size-limit-per-response", 2000));
+  ASSIGN_OR_RETURN(const auto page,
+                   arguments.narrow_or<int32_t>("partition-size-limit-per-response", 2000));
   std::map<std::string, Topic> topics;
-  absl::Status status = add_pages(cluster, names, static_cast<int32_t>(page), topics);
+  absl::Status status = add_pages(cluster, names, page, topics);
   if (status.code() == absl::StatusCode::kUnimplemented) {
     status = add_from_metadata(cluster, names, topics);
   }
   if (!status.ok()) return status;
   for (auto& [name, topic] : topics) topic.name = name;
-  if (status = add_settings(cluster, topics); !status.ok()) return status;
+  const bool filters_by_configs =
+      arguments.count(
+          {"under-min-isr-partitions", "at-min-isr-partitions", "topics-with-overrides"}) > 0;
+  RETURN_IF_ERROR(add_settings(cluster, filters_by_configs, topics));
   add_moves(cluster, topics);
 
   Filter filter{arguments.has("under-replicated-partitions"),

@@ -13,6 +13,9 @@
 
 namespace barnabas::cli::kafka_tools {
 
+// --topic-id, which applies only to --describe, and only if it is not the zero ID.
+std::optional<std::string> described_topic_id(const Arguments& arguments);
+
 // In alphabetical order; all of them without --topic.
 absl::StatusOr<std::vector<std::string>> topic_names(WireCluster& cluster,
                                                      const Arguments& arguments);

@@ -2,6 +2,7 @@
 
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
@@ -81,10 +82,9 @@ absl::Status create(WireCluster& cluster, const Arguments& arguments, Streams st
   request.timeout_ms = kTimeout;
   auto& topic = request.topics.emplace_back();
   topic.name = name;
-  ASSIGN_OR_RETURN(const int64_t partitions, arguments.number_or("partitions", -1));
-  ASSIGN_OR_RETURN(const int64_t replicas, arguments.number_or("replication-factor", -1));
-  topic.num_partitions = static_cast<int32_t>(partitions);
-  topic.replication_factor = static_cast<int16_t>(replicas);
+  ASSIGN_OR_RETURN(topic.num_partitions, arguments.narrow_or<int32_t>("partitions", -1));
+  ASSIGN_OR_RETURN(topic.replication_factor,
+                   arguments.narrow_or<int16_t>("replication-factor", -1));
   if (const auto text = arguments.value("replica-assignment")) {
     ASSIGN_OR_RETURN(auto assignment, parse_assignment(*text));
     for (size_t i = 0; i < assignment.size(); ++i) {
@@ -124,20 +124,20 @@ absl::StatusOr<std::vector<std::string>> meant(WireCluster& cluster, const Argum
 
 absl::Status list_topics(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   ASSIGN_OR_RETURN(const auto names, meant(cluster, arguments, /*must_exist=*/false));
-  for (const std::string& name : names) streams.out << name << '\n';
+  streams.out << absl::StrJoin(names, "\n") << '\n';
   return absl::OkStatus();
 }
 
 absl::Status alter_topics(WireCluster& cluster, const Arguments& arguments) {
   ASSIGN_OR_RETURN(const auto names, meant(cluster, arguments, /*must_exist=*/true));
-  ASSIGN_OR_RETURN(const auto count, arguments.number("partitions"));
+  ASSIGN_OR_RETURN(const auto count, arguments.narrow_or<int32_t>("partitions", 0));
   ASSIGN_OR_RETURN(const auto known, cluster.pool().metadata(names));
   kafka::CreatePartitionsRequest request;
   request.timeout_ms = kTimeout;
   for (const auto& present : known.body.topics) {
     auto& topic = request.topics.emplace_back();
     topic.name = present.name.value_or("");
-    topic.count = static_cast<int32_t>(count);
+    topic.count = count;
     topic.assignments.reset();
     const auto text = arguments.value("replica-assignment");
     if (!text.has_value()) continue;
@@ -174,7 +174,8 @@ absl::Status run_topics(const Arguments& arguments, Streams streams) {
   if (arguments.has("list")) return list_topics(*cluster, arguments, streams);
   if (arguments.has("alter")) return alter_topics(*cluster, arguments);
   if (arguments.has("delete")) return remove_topics(*cluster, arguments);
-  ASSIGN_OR_RETURN(const auto names, meant(*cluster, arguments, !arguments.has("topic-id")));
+  ASSIGN_OR_RETURN(const auto names,
+                   meant(*cluster, arguments, !described_topic_id(arguments).has_value()));
   return describe_topics(*cluster, arguments, names, streams);
 }
 
@@ -195,13 +196,19 @@ std::string topic_flags_conflict(const Arguments& arguments) {
     return "Option \"[delete-config]\" is kafka-configs' business: "
            "kafka-configs --alter --topic NAME --delete-config key";
   }
-  if (create && arguments.has("replica-assignment") &&
-      (arguments.has("partitions") || arguments.has("replication-factor"))) {
-    return "Option \"[replica-assignment]\" can't be used with option \"[partitions]\" or "
-           "\"[replication-factor]\"";
+  // An ignored filter would widen a change.
+  for (const char* change : {"alter", "delete"}) {
+    std::string wrong = arguments.conflict(
+        change, {"replication-factor", "under-replicated-partitions", "unavailable-partitions",
+                 "under-min-isr-partitions", "at-min-isr-partitions", "topics-with-overrides"});
+    if (!wrong.empty()) return wrong;
   }
-  if (create && arguments.has("if-exists")) {
-    return "Option \"[if-exists]\" can't be used with option \"[create]\"";
+  for (const std::string& wrong :
+       {arguments.conflict("delete", {"partitions", "replica-assignment"}),
+        arguments.conflict("if-exists", {"create"}),
+        create ? arguments.conflict("replica-assignment", {"partitions", "replication-factor"})
+               : ""}) {
+    if (!wrong.empty()) return wrong;
   }
   if (!create && arguments.has("if-not-exists")) {
     return "Option \"[if-not-exists]\" goes with --create only";

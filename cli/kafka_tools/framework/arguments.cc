@@ -28,6 +28,12 @@ absl::StatusOr<const Flag*> find_flag(const std::vector<Flag>& flags, const std:
       absl::StrCat(name, " is ambiguous: it could be ", absl::StrJoin(names, ", ")));
 }
 
+// A value may start with dashes. If it is the name of a flag, the value was forgotten.
+bool is_value_for(Takes takes, const std::string& word, const std::vector<Flag>& flags) {
+  if (takes == Takes::kMaybe) return !word.starts_with('-');
+  return !word.starts_with("--") || !find_flag(flags, word.substr(2, word.find('=') - 2)).ok();
+}
+
 }  // namespace
 
 absl::StatusOr<Arguments> Arguments::parse(const std::vector<Flag>& flags,
@@ -36,6 +42,10 @@ absl::StatusOr<Arguments> Arguments::parse(const std::vector<Flag>& flags,
   std::set<std::string> given;
   for (size_t i = 0; i < words.size(); ++i) {
     const std::string& word = words[i];
+    if (word == "--") {
+      while (++i < words.size()) out.rest_.push_back(words[i]);
+      break;
+    }
     if (!absl::StartsWith(word, "-") || word.size() < 2) {
       out.rest_.push_back(word);
       continue;
@@ -49,9 +59,13 @@ absl::StatusOr<Arguments> Arguments::parse(const std::vector<Flag>& flags,
     const auto flag = find_flag(flags, name);
     if (!flag.ok()) return flag.status();
     const Takes takes = (*flag)->takes;
-    const bool next_is_value = i + 1 < words.size() && !absl::StartsWith(words[i + 1], "--");
+    const bool next_is_value = i + 1 < words.size() && is_value_for(takes, words[i + 1], flags);
     if (takes == Takes::kNothing && value.has_value()) {
-      return absl::InvalidArgumentError(absl::StrCat("Option ", name, " takes no argument"));
+      // Kafka's tools ignore the value, so they would execute with --execute=false.
+      if (bool on = true; absl::SimpleAtob(*value, &on) && !on) {
+        return absl::InvalidArgumentError(absl::StrCat("Option ", name, " takes no argument"));
+      }
+      value.reset();
     }
     if (takes != Takes::kNothing && !value.has_value()) {
       if (next_is_value) {
@@ -108,6 +122,20 @@ absl::StatusOr<int64_t> Arguments::number(const std::string& flag) const {
 absl::StatusOr<int64_t> Arguments::number_or(const std::string& flag, int64_t otherwise) const {
   if (!has(flag)) return otherwise;
   return number(flag);
+}
+
+absl::Status Arguments::out_of_range(const std::string& flag, int64_t max) const {
+  return absl::InvalidArgumentError(absl::StrCat("Cannot parse argument '", value_or(flag, ""),
+                                                 "' of option ", flag,
+                                                 ": it is out of range; the maximum is ", max));
+}
+
+std::string Arguments::conflict(const char* flag, std::initializer_list<const char*> others) const {
+  for (const char* other : others) {
+    if (!has(flag) || !has(other)) continue;
+    return absl::StrCat("Option \"[", flag, "]\" can't be used with option \"[", other, "]\"");
+  }
+  return "";
 }
 
 std::string help_text(const std::string& purpose, const std::vector<Flag>& flags) {

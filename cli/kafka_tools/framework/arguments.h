@@ -7,6 +7,7 @@
 #include <absl/status/statusor.h>
 
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <optional>
 #include <string>
@@ -47,8 +48,20 @@ class Arguments {
   // A whole number; an error names the flag.
   absl::StatusOr<int64_t> number(const std::string& flag) const;
   absl::StatusOr<int64_t> number_or(const std::string& flag, int64_t otherwise) const;
+  // The same, for a number that must fit into an Int.
+  template <class Int>
+  absl::StatusOr<Int> narrow_or(const std::string& flag, Int otherwise) const {
+    const absl::StatusOr<int64_t> wide = number_or(flag, otherwise);
+    if (!wide.ok()) return wide.status();
+    if (*wide == static_cast<Int>(*wide)) return static_cast<Int>(*wide);
+    return out_of_range(flag, std::numeric_limits<Int>::max());
+  }
+  // An error message if `flag` is given with one of `others`; otherwise empty.
+  std::string conflict(const char* flag, std::initializer_list<const char*> others) const;
 
  private:
+  absl::Status out_of_range(const std::string& flag, int64_t max) const;
+
   std::map<std::string, std::vector<std::string>> values_;
   std::vector<std::string> rest_;
 };

@@ -4,18 +4,20 @@
 #include <absl/strings/str_cat.h>
 #include <re2/re2.h>
 
+#include <algorithm>
 #include <cmath>
 #include <string>
 
 namespace barnabas::cli::kafka_tools {
 
 absl::StatusOr<std::chrono::milliseconds> parse_iso_duration(std::string_view text) {
-  static const RE2 pattern(
-      "P(?:(\\d{1,6})D)?(?:T(?:(\\d{1,6})H)?(?:(\\d{1,8})M)?(?:(\\d{1,9}(?:\\.\\d{1,3})?)S)?)?");
-  std::string days, hours, minutes, seconds;  // empty: not said
+  constexpr double kMaxSeconds = 1e12;  // exact in milliseconds; longer durations are cut to it
+  static const RE2 pattern(R"((?i)[-+]?P(?:([-+]?\d{1,19})D)?(?:T(?:([-+]?\d{1,19})H)?)"
+                           R"((?:([-+]?\d{1,19})M)?(?:([-+]?\d{1,19}(?:[.,]\d{0,9})?)S)?)?)");
+  std::string days, hours, minutes, seconds;
   const bool matched = RE2::FullMatch(re2::StringPiece(text.data(), text.size()), pattern, &days,
                                       &hours, &minutes, &seconds);
-  if (!matched || (days + hours + minutes + seconds).empty()) {
+  if (!matched || std::string_view("PpTt").find(text.back()) != std::string_view::npos) {
     return absl::InvalidArgumentError(
         absl::StrCat("'", std::string(text), "' is not a duration of the form PnDTnHnMnS"));
   }
@@ -23,9 +25,11 @@ absl::StatusOr<std::chrono::milliseconds> parse_iso_duration(std::string_view te
     double out = 0;
     return absl::SimpleAtod(digits, &out) ? out : 0;
   };
+  std::ranges::replace(seconds, ',', '.');
   const double total =
       ((number(days) * 24 + number(hours)) * 60 + number(minutes)) * 60 + number(seconds);
-  return std::chrono::milliseconds(std::llround(total * 1000));
+  return std::chrono::milliseconds(std::llround(std::clamp(total, -kMaxSeconds, kMaxSeconds) *
+                                                (text.front() == '-' ? -1000 : 1000)));
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -1,4 +1,4 @@
-// Java's durations as text: PnDTnHnMnS.
+// Java's durations as text: PnDTnHnMnS, in either case. The whole and each part may be negative.
 
 #pragma once
 

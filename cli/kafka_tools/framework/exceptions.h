@@ -3,12 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace barnabas::cli::kafka_tools {
 
 struct JavaException {
-  std::string_view name;      // "GroupNotEmptyException"
+  std::string name;           // "GroupNotEmptyException"
   std::string_view sentence;  // where the broker sent none; empty: none is known
 };
 

@@ -1,10 +1,9 @@
 #include "cli/kafka_tools/framework/setting.h"
 
 #include <absl/strings/ascii.h>
-#include <absl/strings/match.h>
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
-#include <re2/re2.h>
 
 #include <algorithm>
 #include <iostream>
@@ -42,7 +41,11 @@ std::optional<int> Invocation::read(const std::vector<std::string>& words, size_
     return 0;
   }
   if (rest().size() <= commands) return std::nullopt;
-  return misuse(rest()[commands] + " is neither a flag nor a flag's value");
+  if (commands > 0) return misuse(rest()[commands] + " is neither a flag nor a flag's value");
+  // The word is not shown: it may be the rest of an unquoted password.
+  streams_.err << "Warning: argument " << std::ranges::find(words, rest()[0]) - words.begin() + 1
+               << " is neither a flag nor a flag's value, and is ignored\n";
+  return std::nullopt;
 }
 
 int Invocation::misuse(const std::string& sentence) const {
@@ -83,12 +86,22 @@ absl::StatusOr<std::pair<std::string, std::string>> split_setting(std::string_vi
 
 absl::StatusOr<std::unique_ptr<WireCluster>> find_cluster(const Arguments& arguments,
                                                           std::chrono::milliseconds patience) {
-  client::ConnectionSettings settings{.bootstrap = arguments.value_or("bootstrap-server", ""),
-                                      .client_id = "barnabas"};
+  client::ConnectionSettings settings{
+      .bootstrap = arguments.value_or("bootstrap-server", "localhost:9092"),
+      .client_id = "barnabas"};
   if (const auto file = arguments.value("command-config")) {
     ASSIGN_OR_RETURN(Settings properties, read_settings(*file));
     RETURN_IF_ERROR(annotate(client::take_security_settings(properties, settings), *file));
+    for (const auto& [key, value] : properties) {
+      if (key == "client.id") settings.client_id = value;
+      if (int32_t ms = 0; key == "default.api.timeout.ms" && !arguments.has("timeout") &&
+                          absl::SimpleAtoi(value, &ms) && ms > 0) {
+        patience = std::chrono::milliseconds(ms);
+      }
+    }
   }
+  constexpr std::chrono::milliseconds kMaxTimeout{INT32_MAX};
+  patience = std::clamp(patience, {}, kMaxTimeout);
   const client::Timeouts timeouts{.timeout = patience,
                                   .failover = std::chrono::seconds(5),  // longer than an election
                                   .per_address = patience,
@@ -112,7 +125,7 @@ std::string sentence(int code, std::optional<std::string_view> message) {
 }
 
 std::string exception_class(int code) {
-  return absl::StrCat("org.apache.kafka.common.errors.", std::string(exception_of(code).name));
+  return absl::StrCat("org.apache.kafka.common.errors.", exception_of(code).name);
 }
 
 std::string exception(int code, std::optional<std::string_view> message) {
@@ -128,46 +141,16 @@ absl::Status status_of(const client::Problem& problem) {
   return absl::InternalError(exception(problem.error_code, std::nullopt));
 }
 
-namespace {
-
-// RE2 has no look-ahead. Its one common use, "^(?!__).*", is taken off the front: what is returned
-// must not stand at a name's beginning. Empty: there is none, or it holds for a part of the pattern
-// only.
-std::string take_unwanted_start(std::string& pattern) {
-  const size_t start = absl::StartsWith(pattern, "^") ? 1 : 0;
-  if (pattern.compare(start, 3, "(?!") != 0) return "";
-  int depth = 1;
-  for (size_t at = start + 3; at < pattern.size(); ++at) {
-    if (pattern[at] == '(') ++depth;
-    if (pattern[at] != ')' || --depth > 0) continue;
-    if (pattern.find('|', at) != std::string::npos) return "";
-    std::string out = pattern.substr(start + 3, at - start - 3);
-    pattern.erase(0, at + 1);
-    return out;
-  }
-  return "";
-}
-
-}  // namespace
-
 absl::StatusOr<NamePattern> NamePattern::compile(const std::string& pattern) {
-  std::string text(absl::StripAsciiWhitespace(pattern));
-  text = absl::StrReplaceAll(text, {{",", "|"}, {" ", ""}, {"\"", ""}, {"'", ""}});
-  const std::string unwanted = take_unwanted_start(text);
-  auto compiled = std::make_shared<RE2>(text, RE2::Quiet);
-  auto excluded = std::make_shared<RE2>(absl::StrCat("^(?:", unwanted, ")"), RE2::Quiet);
-  for (const auto& part : {compiled, excluded}) {
-    if (part->ok()) continue;
-    return absl::InvalidArgumentError(
-        absl::StrCat(pattern, " is an invalid regex: ", part->error()));
-  }
-  return NamePattern([compiled, excluded, any = unwanted.empty()](std::string_view name) {
-    const re2::StringPiece piece(name.data(), name.size());
-    return RE2::FullMatch(piece, *compiled) && (any || !RE2::PartialMatch(piece, *excluded));
-  });
+  std::string text =
+      absl::StrReplaceAll(absl::StripAsciiWhitespace(pattern), {{",", "|"}, {" ", ""}});
+  text.erase(0, text.find_first_not_of("\"'"));
+  text.erase(text.find_last_not_of("\"'") + 1);
+  ASSIGN_OR_RETURN(JavaPattern compiled, JavaPattern::compile(text));
+  return NamePattern(std::move(compiled));
 }
 
-bool NamePattern::matches(std::string_view name) const { return match_(name); }
+bool NamePattern::matches(std::string_view name) const { return pattern_.matches(name); }
 
 std::string pad(std::string_view text, size_t width) {
   std::string out = escape_text(text);

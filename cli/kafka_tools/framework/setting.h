@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "cli/kafka_tools/framework/arguments.h"
+#include "cli/kafka_tools/framework/java_pattern.h"
 #include "cli/kafka_tools/framework/tools.h"
 #include "client/kafka_admin/wire_cluster.h"
 #include "common/status.h"
@@ -38,7 +39,7 @@ class Invocation : public Arguments {
       : purpose_(purpose), flags_(std::move(flags)), streams_(streams) {}
 
   // Returns an exit code after --help, --version or a usage error. Up to `commands` words may
-  // belong to no flag.
+  // belong to no flag. A tool without commands ignores such words with a warning.
   std::optional<int> read(const std::vector<std::string>& words, size_t commands = 0);
   // These print the error and the help, and return the exit code.
   int misuse(const std::string& sentence) const;
@@ -53,8 +54,8 @@ class Invocation : public Arguments {
 // Prints the error, if there is one, and returns the exit code.
 int exit_code(const absl::Status& status, std::ostream& out, const char* prefix = "");
 
-// The cluster named by --bootstrap-server. Of --command-config, only the TLS and SASL settings
-// apply.
+// The cluster named by --bootstrap-server. Of --command-config, the TLS and SASL settings,
+// client.id and default.api.timeout.ms apply.
 absl::StatusOr<std::unique_ptr<WireCluster>> find_cluster(
     const Arguments& arguments,
     std::chrono::milliseconds patience = std::chrono::milliseconds(60'000));
@@ -82,8 +83,8 @@ class NamePattern {
   bool matches(std::string_view name) const;
 
  private:
-  explicit NamePattern(std::function<bool(std::string_view)> match) : match_(std::move(match)) {}
-  std::function<bool(std::string_view)> match_;
+  explicit NamePattern(JavaPattern pattern) : pattern_(std::move(pattern)) {}
+  JavaPattern pattern_;
 };
 
 std::string pad(std::string_view text, size_t width);  // with spaces on the right

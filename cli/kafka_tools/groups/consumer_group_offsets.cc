@@ -3,6 +3,7 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
 #include <absl/time/time.h>
 
 #include <algorithm>
@@ -87,9 +88,7 @@ absl::StatusOr<Offsets> wanted_offsets(WireCluster& cluster, const Arguments& ar
     for (const TopicPartition& id : ids) {
       const int64_t at = inputs.at_time.at(id).offset;
       wishes[id] = at >= 0 ? at : inputs.last.at(id).offset;
-      if (at >= 0) continue;
-      streams.out << "\nWarn: Partition " << id.partition << " from topic " << id.topic
-                  << " is empty. Falling back to latest known offset.\n";
+      if (at < 0) print_fallback_to_end(id, streams.out);
     }
   }
   for (const TopicPartition& id : ids) {
@@ -110,7 +109,7 @@ absl::StatusOr<Offsets> wanted_offsets(WireCluster& cluster, const Arguments& ar
             absl::StrCat("Cannot shift offset for partition ", id.topic, "-", id.partition,
                          " since there is no current committed offset"));
       }
-      wishes[id] = present->second.offset + by;
+      wishes[id] = shifted_offset(present->second.offset, by);
     }
   }
   return within(wishes, inputs.first, inputs.last, streams);
@@ -147,9 +146,29 @@ void print_errors(const Errors& errors, Streams streams) {
   streams.out << '\n';
   line("TOPIC", "PARTITION", "STATUS");
   for (const auto& [id, error] : errors) {
-    line(id.topic, absl::StrCat(id.partition),
+    line(id.topic, id.partition < 0 ? "-" : absl::StrCat(id.partition),
          error == 0 ? "Successful" : absl::StrCat("Error: ", exception(error, std::nullopt)));
   }
+}
+
+// `word` is "topic" or "topic:0,1".
+absl::Status add_named_partitions(WireCluster& cluster, const std::string& word,
+                                  std::vector<TopicPartition>& out) {
+  const std::vector<std::string> parts = absl::StrSplit(word, absl::MaxSplits(':', 1));
+  if (parts.size() < 2) {
+    ASSIGN_OR_RETURN(const auto all, partitions_of(cluster, word));
+    out.insert(out.end(), all.begin(), all.end());
+    return absl::OkStatus();
+  }
+  for (const absl::string_view piece : absl::StrSplit(absl::StripSuffix(parts[1], ","), ',')) {
+    int32_t index = 0;
+    if (!absl::SimpleAtoi(piece, &index)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("Invalid partition number '", piece, "' in ", word));
+    }
+    out.push_back({parts[0], index});
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -158,22 +177,14 @@ absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluste
                                                              const Arguments& arguments) {
   std::vector<TopicPartition> out;
   for (const std::string& word : arguments.values("topic")) {
-    const std::vector<std::string> parts = absl::StrSplit(word, absl::MaxSplits(':', 1));
-    if (parts.size() < 2) {
-      ASSIGN_OR_RETURN(const auto all, partitions_of(cluster, parts[0]));
-      out.insert(out.end(), all.begin(), all.end());
-      continue;
-    }
-    for (const absl::string_view piece : absl::StrSplit(parts[1], ',')) {
-      int32_t index = 0;
-      if (!absl::SimpleAtoi(piece, &index)) {
-        return absl::InvalidArgumentError(
-            absl::StrCat("Invalid partition number '", piece, "' in ", word));
-      }
-      out.push_back({parts[0], index});
-    }
+    RETURN_IF_ERROR(add_named_partitions(cluster, word, out));
   }
   return out;
+}
+
+void print_fallback_to_end(const TopicPartition& id, std::ostream& out) {
+  out << "\nWarn: Partition " << id.partition << " from topic " << id.topic
+      << " is empty. Falling back to latest known offset.\n";
 }
 
 absl::StatusOr<int64_t> reset_time_of(const Arguments& arguments) {
@@ -186,10 +197,10 @@ absl::StatusOr<int64_t> reset_time_of(const Arguments& arguments) {
       return absl::InvalidArgumentError(
           absl::StrCat(*text, " is not YYYY-MM-DDTHH:mm:SS.sss: ", error));
     }
-    return absl::ToUnixMillis(time);
+    return std::max<int64_t>(0, absl::ToUnixMillis(time));
   }
   ASSIGN_OR_RETURN(const auto duration, parse_iso_duration(arguments.value_or("by-duration", "")));
-  return absl::ToUnixMillis(absl::Now()) - duration.count();
+  return std::max<int64_t>(0, absl::ToUnixMillis(absl::Now()) - duration.count());
 }
 
 absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams) {
@@ -245,7 +256,15 @@ absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Str
 
 absl::Status delete_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   const std::string name = arguments.value_or("group", "");
-  ASSIGN_OR_RETURN(const auto ids, meant_partitions(cluster, arguments));
+  std::vector<TopicPartition> ids;
+  Errors missing_topics;
+  for (const std::string& word : arguments.values("topic")) {
+    absl::Status status = add_named_partitions(cluster, word, ids);
+    if (status.ok()) continue;
+    const auto topic = cluster.pool().topics().find(word);
+    if (topic == cluster.pool().topics().end() || topic->second.code == 0) return status;
+    missing_topics[{word, -1}] = static_cast<int16_t>(topic->second.code);
+  }
   const auto codes = cluster.delete_offsets(name, {ids.begin(), ids.end()});
   const auto whole = static_cast<int16_t>(codes.ok() ? 0 : codes.problem().error_code);
   if (!codes.ok() && whole == 0) return status_of(codes.problem());
@@ -265,8 +284,9 @@ absl::Status delete_offsets(WireCluster& cluster, const Arguments& arguments, St
     streams.out << "Request succeeded for deleting offsets from group " << escape_text(name)
                 << ".\n";
   }
+  errors.insert(missing_topics.begin(), missing_topics.end());
   print_errors(errors, streams);
-  return whole == 0 ? absl::OkStatus() : said_already();
+  return whole == 0 && missing_topics.empty() ? absl::OkStatus() : said_already();
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -35,7 +35,7 @@ std::vector<Flag> group_flags() {
       {"state", Takes::kMaybe, "Show group states; with --list, a value filters by state"},
       {"type", Takes::kMaybe, "Show group types (with --list)"},
       {"verbose", Takes::kNothing, "Show more columns"},
-      {"timeout", Takes::kValue, "Timeout in milliseconds (default: 5000)"},
+      {"timeout", Takes::kValue, "Timeout in milliseconds (default: 30000)"},
       {"dry-run", Takes::kNothing, "Only show what --reset-offsets would do (default)"},
       {"execute", Takes::kNothing, "Commit the new offsets"},
       {"export", Takes::kNothing, "Print the offsets as CSV"},
@@ -52,10 +52,10 @@ std::vector<Flag> group_flags() {
 }
 
 absl::Status list(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto groups, list_groups(cluster));
+  ASSIGN_OR_RETURN(auto groups, list_groups(cluster));
   const bool states = arguments.has("state"), types = arguments.has("type");
   const auto wanted = [](const std::optional<std::string>& words, const std::string& value) {
-    if (!words.has_value()) return true;
+    if (words.value_or("").empty()) return true;
     for (const absl::string_view word : absl::StrSplit(*words, ',', absl::SkipWhitespace())) {
       if (absl::AsciiStrToLower(absl::StripAsciiWhitespace(word)) == absl::AsciiStrToLower(value)) {
         return true;
@@ -63,6 +63,10 @@ absl::Status list(WireCluster& cluster, const Arguments& arguments, Streams stre
     }
     return false;
   };
+  std::erase_if(groups, [&](const client::GroupListing& group) {
+    return !wanted(arguments.value("state"), group.state) ||
+           !wanted(arguments.value("type"), group.type);
+  });
   size_t width = 15;
   for (const client::GroupListing& group : groups)
     width = std::max(width, escape_text(group.id).size());
@@ -74,8 +78,6 @@ absl::Status list(WireCluster& cluster, const Arguments& arguments, Streams stre
   };
   if (states || types) row("GROUP", "TYPE", "STATE");
   for (const client::GroupListing& group : groups) {
-    if (!wanted(arguments.value("state"), group.state)) continue;
-    if (!wanted(arguments.value("type"), group.type)) continue;
     if (states || types) {
       row(group.id, group.type, group.state);
     } else {
@@ -211,7 +213,7 @@ int consumer_groups(const std::vector<std::string>& words, Streams streams) {
   }
   if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
   if (const std::string wrong = contradiction(call); !wrong.empty()) return call.misuse(wrong);
-  const auto patience = call.number_or("timeout", 5000);
+  const auto patience = call.number_or("timeout", 30'000);
   if (!patience.ok()) return call.misuse(std::string(patience.status().message()));
   const auto cluster = find_cluster(call, std::chrono::milliseconds(*patience));
   absl::Status status = cluster.status();

@@ -43,7 +43,7 @@ namespace {
 absl::StatusOr<Group> group_of(const client::GroupView& in, const std::string& name) {
   if (in.id != name) return absl::DataLossError("an answer without the group");
   const auto error = static_cast<kafka::ErrorCode>(in.code);
-  if (in.coordinator.id < 0) {
+  if (in.coordinator.id < 0 && error != kafka::ErrorCode::kGroupAuthorizationFailed) {
     return absl::UnavailableError(absl::StrCat("no coordinator for the group ", escape_text(name),
                                                ": ", std::string(kafka::error_name(error))));
   }

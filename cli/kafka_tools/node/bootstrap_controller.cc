@@ -34,9 +34,12 @@ absl::StatusOr<std::string> brokers_of(const std::string& controllers,
     return absl::InvalidArgumentError(
         "Give either --bootstrap-server or --bootstrap-controller, as HOST:PORT");
   }
-  if (const auto file = take_flag(words, "--command-config")) {
+  for (const char* flag : {"--command-config", "-c", "--config"}) {
+    const auto file = take_flag(words, flag);
+    if (!file.has_value()) continue;
     ASSIGN_OR_RETURN(Settings properties, read_settings(*file));
     RETURN_IF_ERROR(annotate(client::take_security_settings(properties, settings), *file));
+    break;
   }
   client::AdminClient admin = client::connect_controllers(settings, kControllerTimeout);
   const client::Result<std::string> brokers = client::find_brokers(admin);
@@ -49,7 +52,8 @@ absl::StatusOr<std::string> brokers_of(const std::string& controllers,
 
 int run_through_controllers(decltype(Tool::run) tool, std::vector<std::string> words,
                             Streams streams) {
-  const std::optional<std::string> controllers = take_flag(words, "--bootstrap-controller");
+  std::optional<std::string> controllers = take_flag(words, "--bootstrap-controller");
+  if (!controllers.has_value() && tool == cluster) controllers = take_flag(words, "-C");
   if (!controllers.has_value()) return tool(words, streams);
   const absl::StatusOr<std::string> brokers = brokers_of(*controllers, words);
   if (!brokers.ok()) return exit_code(brokers.status(), streams.err);

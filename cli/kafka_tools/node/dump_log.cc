@@ -42,8 +42,14 @@ void print_batch(const kafka::BatchView& batch, uint64_t position, std::ostream&
       << " isvalid: " << flag(batch.crc_matches()) << '\n';
 }
 
+bool prints_payloads(const Arguments& arguments) {
+  return arguments.count({"print-data-log", "key-decoder-class", "value-decoder-class"}) > 0;
+}
+
 void print_dumped_record(const kafka::BatchView& batch, const kafka::RecordView& record,
                          const Arguments& arguments, std::ostream& out) {
+  const bool payloads = prints_payloads(arguments) && !batch.control();
+  if (!payloads && arguments.has("skip-record-metadata")) return;
   out << '|';
   if (!arguments.has("skip-record-metadata")) {
     const auto size = [](std::optional<std::string_view> bytes) {
@@ -62,7 +68,7 @@ void print_dumped_record(const kafka::BatchView& batch, const kafka::RecordView&
           << " coordinatorEpoch: " << marker->coordinator_epoch;
     }
   }
-  if (arguments.has("print-data-log") && !batch.control()) {
+  if (payloads) {
     if (record.key.has_value()) out << " key: " << escape_text(*record.key);
     if (record.value.has_value()) out << " payload: " << escape_text(*record.value);
   }
@@ -76,7 +82,7 @@ absl::Status dump_segment(const storage::File& file, const Arguments& arguments,
       std::min(file.size(), static_cast<uint64_t>(std::max<int64_t>(max_bytes, 0)));
   const auto read = [&](uint64_t at, absl::Span<char> into) { return file.read(at, into); };
   storage::BatchScanner batches(read, 0, end);
-  const bool records = arguments.has("deep-iteration") || arguments.has("print-data-log");
+  const bool records = arguments.has("deep-iteration") || prints_payloads(arguments);
   absl::Status damage;
   while (true) {
     const absl::StatusOr<std::optional<kafka::BatchView>> next = batches.next();
@@ -100,20 +106,61 @@ absl::Status dump_segment(const storage::File& file, const Arguments& arguments,
   }
 }
 
-absl::Status dump_index(const std::string& bytes, Offset base, bool by_time, std::ostream& out) {
-  const size_t entry_size = by_time ? 12 : 8;
-  for (size_t at = 0; at + entry_size <= bytes.size(); at += entry_size) {
-    const char* const entry = bytes.data() + at;
-    if (by_time) {
-      out << "timestamp: " << load_big_endian<int64_t>(entry)
-          << " offset: " << base.value() + load_big_endian<int32_t>(entry + 8) << '\n';
-    } else {
-      out << "offset: " << base.value() + load_big_endian<int32_t>(entry)
-          << " position: " << load_big_endian<int32_t>(entry + 4) << '\n';
+struct DumpedIndexEntry {
+  int64_t offset;
+  int64_t value;  // a position or a timestamp
+};
+
+// Each entry must name a batch of the segment beside the index. The entries are in order.
+absl::Status verify_index(const std::string& path, const std::vector<DumpedIndexEntry>& entries,
+                          bool by_time) {
+  storage::PosixDisk disk(nullptr);
+  const std::string segment = path.substr(0, path.rfind('.')).append(storage::kLogSuffix);
+  ASSIGN_OR_RETURN(const storage::FilePtr file, disk.open(segment, storage::OpenMode::kRead));
+  const auto read = [&](uint64_t at, absl::Span<char> into) { return file->read(at, into); };
+  storage::BatchScanner batches(read, 0, file->size());
+  for (const DumpedIndexEntry& entry : entries) {
+    std::optional<kafka::BatchView> batch;
+    do {
+      ASSIGN_OR_RETURN(batch, batches.next());
+    } while (batch.has_value() && batch->last_offset() < Offset{entry.offset});
+    if (!batch.has_value() || entry.value != (by_time ? batch->max_timestamp()
+                                                      : static_cast<int64_t>(batches.position()))) {
+      return absl::DataLossError(
+          absl::StrCat("the entry for offset ", entry.offset, " does not match the segment"));
     }
   }
-  if (bytes.size() % entry_size == 0) return absl::OkStatus();
-  return absl::DataLossError("the last entry is incomplete");
+  return absl::OkStatus();
+}
+
+absl::Status dump_index(const std::string& path, const std::string& bytes, Offset base,
+                        const Arguments& arguments, std::ostream& out) {
+  const bool by_time = path.ends_with(storage::kTimeIndexSuffix);
+  const bool checks = arguments.count({"index-sanity-check", "verify-index-only"}) > 0;
+  const size_t entry_size = by_time ? 12 : 8;
+  std::vector<DumpedIndexEntry> entries;
+  for (size_t at = 0; at + entry_size <= bytes.size(); at += entry_size) {
+    const char* const entry = bytes.data() + at;
+    const int64_t offset = base.value() + load_big_endian<int32_t>(entry + (by_time ? 8 : 0));
+    const int64_t value =
+        by_time ? load_big_endian<int64_t>(entry) : load_big_endian<int32_t>(entry + 4);
+    if (checks) {
+      if (offset < base.value() ||
+          (at > 0 && (offset <= entries.back().offset || value <= entries.back().value))) {
+        return absl::DataLossError(
+            absl::StrCat("the entry for offset ", offset, " is out of order"));
+      }
+      entries.push_back({offset, value});
+    } else if (by_time) {
+      out << "timestamp: " << value << " offset: " << offset << '\n';
+    } else {
+      out << "offset: " << offset << " position: " << value << '\n';
+    }
+  }
+  if (bytes.size() % entry_size != 0) return absl::DataLossError("the last entry is incomplete");
+  if (arguments.has("verify-index-only")) RETURN_IF_ERROR(verify_index(path, entries, by_time));
+  if (arguments.has("index-sanity-check")) out << path << " passed sanity check.\n";
+  return absl::OkStatus();
 }
 
 absl::Status dump_aborted(const std::string& bytes, std::ostream& out) {
@@ -145,7 +192,7 @@ absl::Status dump_file(const std::string& path, const Arguments& arguments, std:
     }
     RETURN_IF_ERROR(bytes.status());
     if (suffix == storage::kTxnIndexSuffix) return dump_aborted(*bytes, out);
-    return dump_index(*bytes, *base, suffix == storage::kTimeIndexSuffix, out);
+    return dump_index(path, *bytes, *base, arguments, out);
   }
   return absl::InvalidArgumentError(
       "the name must be 20 digits and .log, .index, .timeindex or .txnindex");
@@ -160,6 +207,11 @@ int dump_log(const std::vector<std::string>& words, Streams streams) {
       {"print-data-log", Takes::kNothing, "Also print keys and values"},
       {"skip-record-metadata", Takes::kNothing, "Omit the offsets, times and sizes of records"},
       {"max-bytes", Takes::kValue, "Read at most this many bytes of each segment"},
+      {"index-sanity-check", Takes::kNothing, "Only check that an index is in order"},
+      {"verify-index-only", Takes::kNothing, "Only compare an index with its segment"},
+      {"key-decoder-class", Takes::kMaybe, "Only StringDecoder; implies --print-data-log"},
+      {"value-decoder-class", Takes::kMaybe, "Only StringDecoder; implies --print-data-log"},
+      {"max-message-size", Takes::kValue, "No effect: batches of any size are read"},
       {"help", Takes::kNothing, "Show this help"},
       {"version", Takes::kNothing, "Show the version"}};
   Invocation call("Print .log, .index, .timeindex and .txnindex files.", flags, streams);
@@ -167,6 +219,11 @@ int dump_log(const std::vector<std::string>& words, Streams streams) {
   const std::vector<std::string> files =
       absl::StrSplit(call.value_or("files", ""), ',', absl::SkipEmpty());
   if (files.empty()) return call.missing("files");
+  for (const char* flag : {"key-decoder-class", "value-decoder-class"}) {
+    if (call.value_or(flag, ".StringDecoder").ends_with(".StringDecoder")) continue;
+    return call.misuse(
+        absl::StrCat("--", flag, " takes only org.apache.kafka.tools.api.StringDecoder"));
+  }
   int code = 0;
   for (const std::string& path : files) {
     const absl::Status status = dump_file(path, call, streams.out);

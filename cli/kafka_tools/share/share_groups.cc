@@ -172,7 +172,8 @@ absl::Status delete_share_offsets(WireCluster& cluster, const Arguments& argumen
 }
 
 absl::StatusOr<std::map<TopicPartition, int64_t>> plan_share_reset(WireCluster& cluster,
-                                                                   const Arguments& arguments) {
+                                                                   const Arguments& arguments,
+                                                                   std::ostream& out) {
   ASSIGN_OR_RETURN(std::vector<TopicPartition> ids, meant_partitions(cluster, arguments));
   if (arguments.has("all-topics")) {
     const std::string group = arguments.value_or("group", "");
@@ -183,12 +184,14 @@ absl::StatusOr<std::map<TopicPartition, int64_t>> plan_share_reset(WireCluster& 
   int64_t when = arguments.has("to-earliest") ? kEarliest : kLatest;
   if (arguments.has("to-datetime")) {
     ASSIGN_OR_RETURN(when, reset_time_of(arguments));
-    when = std::max<int64_t>(when, 0);
   }
   ASSIGN_OR_RETURN(const auto ends, list_offsets(cluster, ids, kLatest));
   ASSIGN_OR_RETURN(const auto found, list_offsets(cluster, ids, when));
   std::map<TopicPartition, int64_t> plan;
-  for (const auto& [id, at] : found) plan[id] = at.offset >= 0 ? at.offset : ends.at(id).offset;
+  for (const auto& [id, at] : found) {
+    plan[id] = at.offset >= 0 ? at.offset : ends.at(id).offset;
+    if (at.offset < 0) print_fallback_to_end(id, out);
+  }
   return plan;
 }
 
@@ -202,7 +205,7 @@ absl::Status reset_share_offsets(WireCluster& cluster, const Arguments& argument
     streams.err << "Share group '" << escape_text(group) << "' is not empty.\n";
     return said_already();
   }
-  ASSIGN_OR_RETURN(const auto plan, plan_share_reset(cluster, arguments));
+  ASSIGN_OR_RETURN(const auto plan, plan_share_reset(cluster, arguments, streams.out));
   if (arguments.has("execute") && !plan.empty()) {
     const auto errors = admin.reset(group, plan);
     if (!errors.ok()) return status_of(errors.problem());

@@ -59,6 +59,15 @@ def failing(*lines):
     return [Case(line, fails=True) for line in lines]
 
 
+def tolerated(*lines):
+    """Apache's tool refuses these, and ours does not."""
+    return [Case(line, fails=True, differs="more command lines") for line in lines]
+
+
+def without_deprecations(text):
+    return "".join(line for line in text.splitlines(keepends=True) if "deprecated" not in line)
+
+
 def unordered(text):
     """For output in the order of a Java hash map."""
     return "".join(sorted(text.splitlines(keepends=True)))

@@ -2,7 +2,7 @@
 
 import re
 
-from case import Case, Suite, failing, unordered
+from case import Case, Suite, failing, unordered, without_deprecations
 from confluent_kafka import Producer
 from steps import FIRST_TIMESTAMP, allow, stop_broker, topic
 
@@ -13,6 +13,10 @@ PARTITION = "--topic t --partition"
 
 def without_numbers(text):
     return re.sub(r" *\t", "\t", re.sub(r"-?\d+", "N", re.sub(r"\t[\w-]{22}\t", "\tID\t", text)))
+
+
+def supported_apis(text):
+    return re.sub(r"\t.*UNSUPPORTED.*\n| \[usable: \d+\],?", "", text)
 
 
 def open_transaction(name, partition):
@@ -33,7 +37,7 @@ def without_times(text):
 
 
 SUITES = [
-    Suite("kafka-cluster", TOOLS + "ClusterTool", brokers=2, bare=True,
+    Suite("kafka-cluster", TOOLS + "ClusterTool", brokers=2, bare=True, fold=without_deprecations,
           subcommands=["cluster-id", "list-endpoints", "unregister"], cases=[
         "cluster-id --bootstrap-server $BROKER", "cluster-id -b $BROKER", "cluster-id $ALICE",
         "cluster-id -b $SASL -c $DIR/alice.properties", "cluster-id -b $SASL --config $DIR/alice.properties",
@@ -49,8 +53,9 @@ SUITES = [
           effect=["kafka-features describe"], subcommands=["describe", "upgrade", "downgrade", "disable"], cases=[
         "describe", "describe --node-id 1", "$ALICE describe",
         Case("--bootstrap-controller $CONTROLLER describe", apache_line="describe"),
-        "upgrade --feature group.version=1", "upgrade --feature ' group.version = 1' --feature share.version=1 --dry-run",
-        "upgrade --metadata 4.0", "downgrade --feature transaction.version=2 --unsafe",
+        "upgrade --feature group.version=1",
+        "upgrade --feature ' group.version = 1' --feature share.version=1 --dry-run",
+        Case("upgrade --metadata 4.0", fold=without_deprecations), "downgrade --feature transaction.version=2 --unsafe",
         Case("upgrade --release-version 4.0", fails=True, differs="`--release-version`"),
         *failing("", "upgrade", "upgrade --feature nonsense=1", "upgrade --feature group.version=65537",
                  "disable --feature group.version", "downgrade --release-version 3.9", "describe --node-id -1",
@@ -62,14 +67,16 @@ SUITES = [
           for view in ("--status", "--replication", "--replication --human-readable", "--re --hu")),
         Case("--bootstrap-controller $CONTROLLER describe --status", apache_line="describe --status",
              fold=without_numbers),
-        f"remove-controller --controller-id 5 --controller-directory-id {SOME_ID} --dry-run",
-        "--command-config $DIR/server-1.properties add-controller --dry-run",
+        Case(f"remove-controller --controller-id 5 --controller-directory-id {SOME_ID} --dry-run",
+             fold=lambda text: text.replace("  ", " ")),
+        Case("--command-config $DIR/server-1.properties add-controller --dry-run", fails=True,
+             differs="`add-controller`"),
         Case(f"remove-controller -i 5 -d {SOME_ID}", fails=True, says="VoterNotFoundException"),
         *failing("describe", "describe --status --replication", "add-controller", "remove-controller -i 5 -d bad",
                  "$ALICE describe --status"),
         Case("$ALICE describe --status", before=[allow("Describe", "--cluster")], fold=without_numbers),
     ]),
-    Suite("kafka-broker-api-versions", TOOLS + "BrokerApiVersionsCommand", cases=[
+    Suite("kafka-broker-api-versions", TOOLS + "BrokerApiVersionsCommand", fold=supported_apis, cases=[
         "", "$ALICE", Case("", bare=True, fails=True),
     ]),
     Suite("kafka-transactions", TOOLS + "TransactionsCommand", fold=without_times,

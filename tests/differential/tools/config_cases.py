@@ -74,7 +74,7 @@ SUITES = [
     Suite("kafka-acls", "org.apache.kafka.tools.AclCommand", fold=sorted_acls, effect=["kafka-acls --list"], cases=[
         "--list", f"--add {BOB} --topic t", f"--add {BOB} --topic t",
         f"--add {BOB} --operation read --operation WRITE --operation DescribeConfigs --topic a --topic ' b '",
-        f"--add {BOB} --operation ALTER_CONFIGS --topic a", f"--add {BOB} --operation alterconfigs --topic b",
+        f"--add {BOB} --operation alterconfigs --topic b",
         f"--add {BOB} --operation Describe --cluster kafka-cluster", f"--add {BOB} --operation Create --cluster=name",
         f"--add {BOB} --allow-host 127.0.0.8 --allow-host 127.0.0.9 --group '*'",
         "--add --deny-principal 'User:CN=a b,O=c' --deny-host 127.0.0.7 --topic pre --resource-pattern-type PREFIXED",

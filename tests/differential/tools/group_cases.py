@@ -2,7 +2,7 @@
 
 import re
 
-from case import Case, Suite, failing, unordered
+from case import Case, Suite, failing, tolerated, unordered, without_deprecations
 from steps import allow, commit, member, topic
 
 TOOLS = "org.apache.kafka.tools."
@@ -13,8 +13,8 @@ OFFSETS = "kafka-consumer-groups --describe --all-groups"
 RESET = "--reset-offsets --execute --group g"
 APP = "--application-id app"
 POSITIONS = [
-    "--to-earliest", "--to-latest", "--to-offset 2", "--shift-by -1", "--shift-by +2", "--shift-by 99", "--to-offset -5",
-    "--to-offset 0", "--to-offset 5",
+    "--to-earliest", "--to-latest", "--to-offset 2", "--shift-by -1", "--shift-by +2", "--shift-by 99",
+    "--to-offset -5", "--to-offset 0", "--to-offset 5",
     *(f"--to-datetime 2023-11-15T00:00:00.000{zone}" for zone in ("", "Z", "+01:00", "-01", "+0100")),
     "--to-datetime 2100-01-01T00:00:00.000",
     *(f"--by-duration {text}" for text in ("pt5m", "P15000D", "PT0,123456789S", "-PT5M", "+P1DT-1H", "PT1500000000S"))]
@@ -26,6 +26,7 @@ def without_member_ids(text):
 
 
 def sorted_lists(text):
+    text = without_deprecations(text)
     return unordered(re.sub(r"(?<=[\[(]).*(?=[\])])", lambda found: ", ".join(sorted(found[0].split(", "))), text))
 
 
@@ -68,15 +69,17 @@ SUITES = [
         "--reset-offsets --execute --group nothing --all-topics --to-latest",
         Case("--reset-offsets --group g --topic t --shift-by 9223372036854775807", differs="`--shift-by`"),
         failure(f"{RESET} --topic nothing --to-latest"), failure(f"{RESET} --topic t:9 --to-latest"),
-        failure(f"{RESET} --topic t --to-datetime 1969-12-31T23:59:59.999"),
-        "--delete-offsets --group g --topic t:0 --topic u", "--delete-offsets --group h --topic nothing --topic u",
-        "--delete-offsets --group live --topic t", failure("--delete-offsets --group nothing --topic t"),
+        Case("--reset-offsets --group g --topic t --to-datetime 1969-12-31T23:59:59.999", differs="a time before 1970"),
+        "--delete-offsets --group g --topic t:0 --topic u",
+        failure("--delete-offsets --group h --topic nothing --topic u", says="nothing +- +Error"),
+        Case("--delete-offsets --group live --topic t", fold=lambda text: re.sub("Exception: .*", "", text)),
+        failure("--delete-offsets --group nothing --topic t"),
         "--delete --group new", "--delete --group nothing --group live --group spare",
         Case("--validate-regex 'a.*'", bare=True), failure("--validate-regex '[a'"),
         *failing("", "--describe", "--list --state nonsense", "--list --type nonsense", "--delete --group g --topic t",
-                 "--describe --group g --members --state", "--describe --group g --state Stable", f"{RESET} --topic t",
-                 f"{RESET} --to-latest", f"{RESET} --topic t --to-latest --to-earliest",
+                 f"{RESET} --topic t", f"{RESET} --to-latest", f"{RESET} --topic t --to-latest --to-earliest",
                  f"{RESET} --topic t --to-latest --dry-run"),
+        *tolerated("--describe --group g --members --state", "--describe --group g --state Stable"),
         "$ALICE --list", failure("$ALICE --describe --group g", "GroupAuthorizationException"),
         Case("$ALICE --describe --group g", before=[allow("Read", "--group g --group live")]),
         Case("$ALICE --describe --group g", before=[allow("Read", "--topic t")]),

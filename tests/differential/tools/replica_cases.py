@@ -3,7 +3,7 @@
 import json
 import re
 
-from case import Case, Suite, failing
+from case import Case, Suite, failing, without_deprecations
 from steps import allow, stop_broker, topic
 
 TOOLS = "org.apache.kafka.tools."
@@ -39,7 +39,13 @@ def throttles(present):
     return [step, "kafka-configs --describe --entity-type brokers", "kafka-configs --describe --topic large"]
 
 
+def without_directory_moves(text):
+    text = re.sub(r"None of the specified partition moves are active\.|The replica-alter-dir.*\n", "", text)
+    return re.sub(r"\$DIR/data-\d", "any", text)
+
+
 def sorted_names(text):
+    text = without_deprecations(text)
     return re.sub(r"(?<=for partitions ).*", lambda found: ", ".join(sorted(found[0].split(", "))), text)
 
 
@@ -65,7 +71,7 @@ SUITES = [
              says="PreferredLeaderNotAvailableException"),
     ]),
     Suite("kafka-reassign-partitions", TOOLS + "reassign.ReassignPartitionsCommand", brokers=2,
-          setup=[topic("t", 2, 1, "--replica-assignment 1,1"), large_topic], files={
+          fold=without_directory_moves, setup=[topic("t", 2, 1, "--replica-assignment 1,1"), large_topic], files={
         "topics": '{"version":1,"topics":[{"topic":"t"}]}', "move": plan("t", [2], [2]), "slow": plan("large", [2]),
         "grow": plan("t", [1, 2]), "stranger": plan("t", [9]), "twice": plan("t", [1, 1]), "empty": plan("t"),
         "unknown": plan("nothing", [1]),

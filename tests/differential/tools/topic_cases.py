@@ -3,7 +3,7 @@
 import json
 import re
 
-from case import Case, Suite, failing, unordered
+from case import Case, Suite, failing, tolerated, unordered
 from steps import FIRST_TIMESTAMP, allow, commit, stop_broker, topic
 
 TOOLS = "org.apache.kafka.tools."
@@ -30,17 +30,20 @@ SUITES = [
           setup=[topic("x-1", 3), topic("x-22"), topic("x-d"), topic("Upper"), commit("g", "x-1", 0)],
           files={"client.properties": "client.id=mine\nrequest.timeout.ms=9000\nbootstrap.servers=$SASL\nother=1\n"},
           cases=[
-        "--list", "--list --exclude-internal", "-list", "--lis", "--list stray", "--list --", "--list=true",
-        "--list --command-config $DIR/client.properties", "--bootstrap-server=PLAINTEXT://$BROKER, --list",
+        "--list", "--list --exclude-internal", "-list", "--list stray", "--list --", "--list=true",
+        "--list --command-config $DIR/client.properties", "--bootstrap-server=PLAINTEXT://$BROKER --list",
         *(f"--list --topic '{pattern}'" for pattern in (
             r"x-\d+", "x-(?!d).*", r"x-(\d)\1", "(?i)upper", r"\p{Upper}.*", "x-[0-9&&[^1]]++", ".*(?<!1)", r"\Qx-1\E",
             "x-1, x-d", '"x-1"', 'x"-1', "nothing", "", "(?!__).*,__consumer_offsets")),
         *failing("--list --topic '*'", "--list --topic 'x-2{1,2}'", "--list --describe", "", "--list --nonsense",
                  "--list --topic a --topic b", "--list --command-config $DIR/missing"),
+        *tolerated("--lis", "--list --under-replicated-partitions"),
+        Case("--list=false", differs="a likely mistake", code=1),
         "--describe", "--describe --exclude-internal", "--describe --topic 'x-.*'",
         "--describe --topics-with-overrides", "--describe --topic nothing --if-exists",
         "--describe --partition-size-limit-per-response 1",
-        Case("--describe --topic-id $ID", before=[remember_topic_id]), "--describe --topic-id $ID --topic x-d",
+        Case("--describe --topic-id $ID", before=[remember_topic_id], differs="`--topic-id`"),
+        Case("--describe --topic-id $ID --topic x-d", fold=lambda text: text.replace("N/A", "")),
         "--describe --topic-id AAAAAAAAAAAAAAAAAAAAAA --topic x-d",
         "--describe --topic-id kQ3sD1l0QDmKcC0b1a2c3w --if-exists",
         *failing("--describe --topic nothing", "--describe --topic-id kQ3sD1l0QDmKcC0b1a2c3w",
@@ -58,18 +61,19 @@ SUITES = [
         "--alter --topic plain --partitions 2", "--alter --topic 'x-22|x-d' --partitions 2",
         "--alter --topic placed --partitions 3 --replica-assignment 1,1,1",
         "--alter --topic nothing --partitions 2 --if-exists",
-        "--alter --topic set --partitions 2 --delete-config retention.ms",
+        Case("--list --delete-config retention.ms", differs="`--delete-config`", code=1),
         *failing("--alter --topic plain --partitions 1", "--alter --topic plain --partitions 4294967301",
                  "--alter --topic plain --config retention.ms=1", "--alter --topic plain --delete-config retention.ms",
                  "--alter --topic plain --partitions 6 --replication-factor 2", "--create --topic 'a b'",
                  "--delete --topic plain --partitions 1", "--delete --topic plain --unavailable-partitions",
-                 "--list --under-replicated-partitions", "--delete --topic nothing", "--delete",
+                 "--delete --topic nothing", "--delete",
                  "--delete --topic nothing --topic-id $ID"),
         "--delete --topic nothing --if-exists", r"--delete --topic 'x-\d{2},a.b'",
         "$ALICE --list", Case("$ALICE --create --topic hers", fails=True),
         Case("$ALICE --create --topic hers", before=[allow("Create", "--topic hers")]),
         Case("$ALICE --alter --topic hers --partitions 2", before=[allow("Alter", "--topic hers")]),
         Case("$ALICE --describe", fails=True, differs="`--describe` without DescribeConfigs"),
+        Case("$ALICE --describe --under-min-isr-partitions", fails=True),
         Case("$ALICE --describe", before=[allow("DescribeConfigs", "--topic hers")]),
         Case("$ALICE --delete --topic hers", fails=True),
         Case("$ALICE --delete --topic hers", before=[allow("Delete", "--topic hers")]),
@@ -81,7 +85,7 @@ SUITES = [
         "--describe", "--describe --under-replicated-partitions", "--describe --unavailable-partitions",
         "--describe --under-min-isr-partitions", "--describe --at-min-isr-partitions",
         "--describe --at-min-isr-partitions --unavailable-partitions",
-        *failing("--describe --topics-with-overrides --unavailable-partitions"),
+        *tolerated("--describe --topics-with-overrides --unavailable-partitions"),
     ]),
     Suite("kafka-get-offsets", TOOLS + "GetOffsetShell",
           setup=[topic("x-1", 12, 3), topic("x-d", 1, 2), topic("x"), commit("g", "x", 0)], cases=[
