@@ -10,6 +10,7 @@
 #include "client/connection/security_settings.h"
 #include "common/config/properties.h"
 #include "common/config/providers.h"
+#include "common/config/text_file.h"
 #include "common/escape.h"
 #include "common/status.h"
 #include "security/tls/authority.h"
@@ -77,7 +78,7 @@ std::vector<std::string> Profiles::names() const {
 std::string Profiles::current() const {
   std::string name;
   if (!directory_.empty()) std::getline(std::ifstream(directory_ + "/current"), name);
-  return name;
+  return std::string(absl::StripAsciiWhitespace(barnabas::decode_text(name)));
 }
 
 absl::StatusOr<ClientProperties> Profiles::read(const std::string& name) const {
@@ -85,7 +86,10 @@ absl::StatusOr<ClientProperties> Profiles::read(const std::string& name) const {
   std::error_code error;
   if (!std::filesystem::exists(path, error))
     return absl::NotFoundError("no profile is named " + name);
-  return read_client_properties(path);
+  ASSIGN_OR_RETURN(ClientProperties properties, read_client_properties(path));
+  if (!properties.empty()) return properties;
+  return absl::InvalidArgumentError(
+      absl::StrCat("profile ", name, " is empty: ", path, " has no settings"));
 }
 
 absl::Status Profiles::write(const std::string& name, const ClientProperties& properties) const {

@@ -39,7 +39,8 @@ TEST(OffsetsCsv, NamesTheLineAndTheCause) {
            {"\"a\nb\",t,0,1\nt,0\n", "line 3: expected topic,partition,offset"},
            {"t,0,1\n\"t,1,1\n", "line 2: a quoted field"},
            {"t,0,1\nt,0,2\n", "line 2: an earlier line sets t-0 to 1"},
-           {"team,topic,partition,offset\ng,t,0,1\n", "line 1: the partition"},
+           {"team,topic,partition,offset\ng,t,0,1\n", "line 1: the column 'team' is unknown"},
+           {"t,0,1,replay\n", "line 1: remove the extra field 'replay'"},
        }) {
     EXPECT_THAT(std::string(parse_reset_plan(text).status().message()), testing::StartsWith(error));
   }
@@ -86,6 +87,7 @@ TEST(PartitionsJson, NamesTheLineAndTheCause) {
            {R"({"topic":"t","partition":1,"offset":18446744073709551615}]})",
             R"(line 3: "offset")"},
            {R"({"topic":"t","partition":1,"offset":1e999}]})", "line 3: a number is too large"},
+           {R"({"topic":"a b","partition":1,"offset":1}]})", R"(line 3: "topic" is "a b")"},
            {R"({"offset":1,"offset":2}]})", R"(line 3: "offset" appears twice)"},
            {R"({"topic":"t","partition":0,"offset":2}]})", "line 3: t-0 is listed twice"},
            {std::string(100, '[') + std::string(101, ']') + "}", "line 3: the JSON is nested"},

@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include <algorithm>
-#include <charconv>
 #include <fstream>
 #include <utility>
 
+#include "common/config/java_text.h"
 #include "common/config/text_file.h"
 #include "common/utf8.h"
 
@@ -38,12 +38,10 @@ bool unescape(std::string_view text, size_t& at, std::string& out) {
     out.push_back(named == std::string_view::npos ? c : kControls[named]);
     return true;
   }
-  if (text.size() - at < 4) return false;
-  uint32_t code = 0;
-  const char* const digits = text.data() + at;
-  if (std::from_chars(digits, digits + 4, code, 16).ptr != digits + 4) return false;
+  const std::optional<char32_t> unit = escaped_unit(text.substr(at - 2));
+  if (!unit.has_value()) return false;
   at += 4;
-  append_utf8(out, code);
+  append_utf8(out, *unit);
   return true;
 }
 
@@ -88,6 +86,20 @@ std::string_view surprise_in(std::string_view value) {
   return {};
 }
 
+// Java reads ISO-8859-1. A directory keeps its bytes, so that a node finds the data stored there.
+std::string properties_as_utf8(std::string text) {
+  if (is_utf8(text)) return text;
+  std::string out;
+  for (const std::string_view line : split_lines(text)) {
+    const std::string_view key = without_trailing_blanks(line.substr(0, line.find_first_of("=:")));
+    out +=
+        key.ends_with(".dir") || key.ends_with(".dirs") ? std::string(line) : utf8_or_latin1(line);
+    out += '\n';
+  }
+  if (text.back() != '\n' && text.back() != '\r') out.pop_back();
+  return out;
+}
+
 // `line` as messages quote it.
 std::string quoted(std::string_view key, std::string_view line) {
   return is_secret(key) ? absl::StrCat(view(key), "=[hidden]") : std::string(line);
@@ -121,7 +133,7 @@ Properties Properties::parse_all(std::string_view bytes, std::string source,
                                  std::vector<ConfigFinding>& findings, bool any_keys) {
   Properties out;
   out.source_ = std::move(source);
-  const std::string text = decode_text(bytes);
+  const std::string text = properties_as_utf8(decode_text(bytes));
   const std::vector<std::string_view> lines = split_lines(text);
   const bool is_cut = !text.empty() && text.back() != '\n' && text.back() != '\r';
   std::string secret;  // the last key with a dot, if its value is a secret
@@ -137,10 +149,11 @@ Properties Properties::parse_all(std::string_view bytes, std::string source,
                                        "\n  ", view(why))});
     };
     if (line.find('\0') != std::string_view::npos) {
-      findings.push_back({number, "",
-                          absl::StrCat(out.source_, ":", number,
-                                       ": the line holds zero bytes: the file was not written to "
-                                       "the end before a crash. Write it anew")});
+      findings.push_back(
+          {number, "",
+           absl::StrCat(out.source_, ":", number,
+                        ": the line holds zero bytes: the file was not written to "
+                        "the end before a crash, or is UTF-32. Save it again as UTF-8")});
       continue;
     }
     std::string logical(line);
@@ -155,7 +168,7 @@ Properties Properties::parse_all(std::string_view bytes, std::string source,
     }
     std::string value;
     bool has_separator = false;
-    const bool is_sound = split(logical, key, value, has_separator);
+    const bool is_sound = split(join_escaped_surrogates(logical), key, value, has_separator);
     if (!any_keys && !secret.empty() && is_rest_of_secret(key)) {
       out.add_warning(number, secret, "",
                       "this line is ignored, and seems to belong to that value. End the line "

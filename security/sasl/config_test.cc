@@ -26,6 +26,15 @@ TEST(Jaas, ReadsQuotesCommentsAndBareWords) {
                                                           testing::Pair("username", "a-b.c")));
 }
 
+TEST(Jaas, NamesPastedCharactersOutsideQuotes) {
+  const auto error = [](const char* options) {
+    return parse_jaas(kPlainLine + options).status().ToString();
+  };
+  EXPECT_THAT(error("a=\"1\"\u00a0b=\"2\";"), testing::HasSubstr("(U+00A0)"));
+  EXPECT_THAT(error("a=\u201c1\u201d;"), testing::HasSubstr("curly quotes"));
+  EXPECT_EQ(error("a=\"\u201c\u00a0\";"), "OK");
+}
+
 TEST(Jaas, ParsesWhatItFormats) {
   const auto random = seeded_random(2);
   const auto text = [&] {

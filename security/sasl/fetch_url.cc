@@ -9,6 +9,7 @@
 #include <cstring>
 #include <fstream>
 
+#include "common/config/text_file.h"
 #include "common/status.h"
 #include "security/sasl/text.h"
 #include "security/tls/stores.h"
@@ -50,8 +51,7 @@ absl::StatusOr<std::string> read_file_url(std::string_view url) {
   if (file.bad()) return absl::UnavailableError("the file cannot be read");
   text.resize(static_cast<size_t>(file.gcount()));
   if (text.size() > kMaxDocumentBytes) return document_too_large();
-  text.shrink_to_fit();
-  return text;
+  return decode_text(text);
 }
 
 size_t append_to_document(char* data, size_t size, size_t count, void* document) {

@@ -2,11 +2,14 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_format.h>
 #include <absl/strings/str_replace.h>
 
 #include <vector>
 
+#include "common/config/text_file.h"
 #include "common/status.h"
+#include "common/utf8.h"
 #include "security/sasl/mechanism.h"
 
 namespace barnabas::sasl {
@@ -52,6 +55,20 @@ absl::StatusOr<std::string> take_jaas_string(std::string_view& text) {
   return jaas_error("a quote is not closed");
 }
 
+// Text that was copied from a web page has look-alikes of spaces and quotes.
+absl::Status check_unquoted_word(std::string_view word) {
+  for (const std::string_view quote : {"\u201c", "\u201d", "\u201e", "\u2018", "\u2019"}) {
+    if (word.starts_with(quote)) return jaas_error("replace the curly quotes with straight ones");
+  }
+  for (; !word.empty(); word.remove_prefix(1)) {
+    if (without_leading_blanks(word).size() == word.size()) continue;
+    return jaas_error(
+        absl::StrFormat("replace the no-break space or invisible character (U+%04X) with a space",
+                        uint32_t{first_code_point(word).value}));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::vector<JaasToken>> jaas_tokens(std::string_view text) {
   std::vector<JaasToken> tokens;
   while (!text.empty()) {
@@ -71,6 +88,7 @@ absl::StatusOr<std::vector<JaasToken>> jaas_tokens(std::string_view text) {
       tokens.push_back({0, std::move(string)});
     } else {
       const size_t end = std::min(text.find_first_of(" \t\r\n\f\v=;\"'"), text.size());
+      RETURN_IF_ERROR(check_unquoted_word(text.substr(0, end)));
       tokens.push_back({0, std::string(text.substr(0, end))});
       text.remove_prefix(end);
     }

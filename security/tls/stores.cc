@@ -1,6 +1,7 @@
 #include "security/tls/stores.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
 #include <fcntl.h>
 #include <openssl/err.h>
 #include <re2/re2.h>
@@ -14,6 +15,7 @@
 #include <set>
 #include <utility>
 
+#include "common/config/text_file.h"
 #include "common/escape.h"
 #include "common/status.h"
 #include "security/tls/java_key_store.h"
@@ -42,26 +44,41 @@ absl::Status store_error(const std::string& name, const std::string& why) {
   return absl::InvalidArgumentError(absl::StrCat(name, " ", why));
 }
 
-// A properties file joins continued lines, and OpenSSL needs the line breaks back.
-std::string restore_pem_lines(const std::string& text) {
-  static const RE2& block =
-      *new RE2("(?s)-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END [A-Z0-9 ]+-----");
-  if (text.find("-----\n") != std::string::npos && text.find("\n-----END") != std::string::npos) {
-    return text;
-  }
-  constexpr size_t kLineLength = 64;
+bool is_pem(const std::string& bytes) { return bytes.find("-----BEGIN ") != std::string::npos; }
+
+// Removes indentation, empty lines and comments. A certificate in a comment must stay untrusted.
+std::string trimmed_pem_lines(std::string_view text) {
+  const std::vector<std::string_view> lines = split_lines(text);
   std::string out;
-  std::string label;
-  std::string body;
-  for (re2::StringPiece rest(text); RE2::FindAndConsume(&rest, block, &label, &body);) {
-    std::erase_if(body, [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; });
-    absl::StrAppend(&out, "-----BEGIN ", label, "-----\n");
+  for (std::string_view line : lines) {
+    line = without_leading_blanks(without_trailing_blanks(line));
+    if (line.empty() || (line.starts_with('#') && lines.size() > 1)) continue;
+    out.append(line).append(line.starts_with("DEK-Info:") ? "\n\n" : "\n");
+  }
+  return out;
+}
+
+// Java ignores the layout of PEM, and OpenSSL needs its lines: a properties file joins them, and
+// YAML indents them. Binary stores are unchanged, and a damaged block stays damaged.
+std::string restore_pem_lines(const std::string& bytes) {
+  static const RE2& block = *new RE2(
+      R"((?s)(.*?)(-----BEGIN [A-Z0-9 ]+-----)([A-Za-z0-9+/=\\\s]*)(-----END [A-Z0-9 ]+-----))",
+      RE2::Latin1);
+  if (is_java_key_store(bytes)) return bytes;
+  const std::string text = trimmed_pem_lines(decode_text(bytes));
+  if (!is_pem(text)) return bytes;
+  constexpr size_t kLineLength = 64;
+  std::string out, before, begin, body, end;
+  re2::StringPiece rest(text);
+  while (RE2::Consume(&rest, block, &before, &begin, &body, &end)) {
+    absl::StrReplaceAll({{" ", ""}, {"\t", ""}, {"\n", ""}, {"\\n", ""}, {"\\r", ""}}, &body);
+    absl::StrAppend(&out, before, "\n", begin, "\n");
     for (size_t at = 0; at < body.size(); at += kLineLength) {
       absl::StrAppend(&out, body.substr(at, kLineLength), "\n");
     }
-    absl::StrAppend(&out, "-----END ", label, "-----\n");
+    absl::StrAppend(&out, end, "\n");
   }
-  return out.empty() ? text : out;
+  return out.append(rest.data(), rest.size());
 }
 
 absl::Status conversion_advice(const std::string& path, const char* problem) {
@@ -126,8 +143,6 @@ absl::StatusOr<Store> parse_jks(const std::string& bytes, const StoreSource& sou
   return store;
 }
 
-bool is_pem(const std::string& bytes) { return bytes.find("-----BEGIN ") != std::string::npos; }
-
 absl::StatusOr<Store> parse_store(const std::string& bytes, const StoreSource& source) {
   if (bytes.starts_with("\xCE\xCE\xCE\xCE")) {
     return conversion_advice(source.name, "is a JCEKS key store, which Barnabas cannot read");
@@ -191,7 +206,8 @@ absl::Status parse_keystore(const KeyStore& settings, const StoreBytes& bytes, C
 absl::StatusOr<std::string> read_one_store(const std::string& text, const std::string& path) {
   if (!text.empty()) return restore_pem_lines(text);
   if (path.empty()) return std::string();
-  return read_store_file(path);
+  ASSIGN_OR_RETURN(const std::string bytes, read_store_file(path));
+  return restore_pem_lines(bytes);
 }
 
 // The certificates in a directory's PEM files, in the order of their names.
@@ -206,7 +222,7 @@ absl::StatusOr<std::string> read_ca_directory(const std::string& path) {
   if (error) return store_error(path, "cannot be listed: " + error.message());
   std::string bytes;
   for (const std::filesystem::path& file : files) {
-    ASSIGN_OR_RETURN(const std::string text, read_store_file(file));
+    ASSIGN_OR_RETURN(const std::string text, read_one_store("", file));
     if (text.find("-----BEGIN CERTIFICATE-----") != std::string::npos) bytes += text + "\n";
     if (bytes.size() > kMaxStoreBytes) return store_error(path, "holds more than 4 MiB");
   }

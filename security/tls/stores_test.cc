@@ -1,5 +1,6 @@
 #include "security/tls/stores.h"
 
+#include <absl/strings/str_replace.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -60,6 +61,29 @@ TEST_F(Stores, EveryFormatGivesTheSameKeyPair) {
     EXPECT_EQ(loaded->key, own_.key);
     EXPECT_EQ(loaded->chain, own_.chain);
   }
+}
+
+TEST_F(Stores, TheLayoutOfAPemFileDoesNotMatter) {
+  const std::vector<std::string> breaks = {"\n    ", "\r", " \r\n\t", "\n\n",
+                                           "",       " ",  "\\n",     "\n\xc2\xa0"};
+  std::minstd_rand random(1);
+  for (int round = 0; round < 20; ++round) {
+    std::string text = "\xef\xbb\xbf  ";
+    for (const char c : own_.chain + own_.key) {
+      text += c == '\n' ? breaks[random() % breaks.size()] : std::string(1, c);
+    }
+    const auto loaded = load_credentials({.keystore = {.location = write("a.pem", text)}});
+    ASSERT_TRUE(loaded.ok()) << round << loaded.status();
+    ASSERT_EQ(loaded->chain + loaded->key, own_.chain + own_.key) << round;
+  }
+}
+
+TEST_F(Stores, ACertificateInACommentIsNotTrustedAndACutOneIsAnError) {
+  const auto load = [&](const std::string& more) {
+    return load_credentials({.truststore = {.location = write("a.pem", own_.trust + more)}});
+  };
+  EXPECT_EQ(load("# " + absl::StrReplaceAll(own_.chain, {{"\n", "\n# "}}))->trust, own_.trust);
+  EXPECT_FALSE(load("  " + own_.chain.substr(0, 200)).ok());
 }
 
 TEST_F(Stores, AJavaKeyStoreGivesItsKeyOrAllItsCertificates) {

@@ -16,6 +16,7 @@
 
 #include "cli/output/json_text.h"
 #include "client/text/words.h"
+#include "common/config/java_text.h"
 #include "common/utf8.h"
 
 namespace barnabas::cli {
@@ -68,6 +69,17 @@ std::vector<YAML::Node> load_documents(const std::string& text) {
   return YAML::LoadAll(text);
 }
 
+// yaml-cpp rejects the surrogate pairs that JSON libraries write for emoji. Outside double quotes
+// they are plain text, so they are replaced only after that error.
+std::vector<YAML::Node> load_json_or_yaml(const std::string& text) {
+  try {
+    return load_documents(text);
+  } catch (const YAML::ParserException& error) {
+    if (!error.msg.starts_with(YAML::ErrorMsg::INVALID_UNICODE)) throw;
+    return load_documents(join_escaped_surrogates(text));
+  }
+}
+
 // The first line with a typical artifact of editing or pasting, for which yaml-cpp's own message
 // is obscure or names another line.
 std::optional<std::string> find_artifact(const std::string& text) {
@@ -92,7 +104,7 @@ class TopicFileReader {
  public:
   TopicFile read(const std::string& text) {
     try {
-      for (const YAML::Node& document : load_documents(text)) read_document(document);
+      for (const YAML::Node& document : load_json_or_yaml(text)) read_document(document);
     } catch (const YAML::Exception& error) {
       fail(error.mark, "invalid YAML: " + readable_utf8(error.msg));
     }

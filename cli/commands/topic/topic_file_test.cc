@@ -19,6 +19,13 @@ topics:
 topics: [{name: "null", replication_factor: 2}]
 )";
 
+TEST(TopicFile, JsonMayHaveSurrogatePairs) {
+  const TopicFile file =
+      parse_topic_file(R"({"topics": [{"name": "t", "configs": {"a": "\ud83d\udcb0"}}]})");
+  ASSERT_EQ(file.errors, std::vector<std::string>());
+  EXPECT_EQ(file.topics.at(0).configs.at("a"), "\U0001f4b0");
+}
+
 TEST(TopicFile, ReadsMergesListsAndDocumentsAndItsOwnOutput) {
   const TopicFile file = parse_topic_file(kSampleTopics);
   ASSERT_EQ(file.errors, std::vector<std::string>());

@@ -7,7 +7,9 @@
 #include <cstring>
 #include <fstream>
 #include <iostream>
+#include <sstream>
 
+#include "common/config/text_file.h"
 #include "security/sasl/messages.h"
 
 namespace barnabas::cli {
@@ -38,7 +40,10 @@ Result<std::string> read_password(const std::string& file, bool confirm) {
   if (!file.empty() && file != "-") {
     std::ifstream in(file);
     if (!in) return password_problem(absl::StrCat(file, ": ", std::strerror(errno)), "wrong path");
-    password = first_line(in);
+    std::string bytes(2 * (sasl::kMaxPasswordBytes + 3), '\0');  // also enough for UTF-16
+    bytes.resize(static_cast<size_t>(in.read(bytes.data(), std::ssize(bytes)).gcount()));
+    std::istringstream text(barnabas::decode_text(bytes));
+    password = first_line(text);
   } else if (::isatty(STDIN_FILENO) == 1) {
     password = prompt_for_password("Password: ");
     if (confirm && password != prompt_for_password("Password again: ")) {

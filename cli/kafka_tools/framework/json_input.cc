@@ -43,6 +43,9 @@ absl::Status syntax_error(std::string_view text, size_t at, const std::string& m
   if (text[at] == '\'' || text.substr(at).starts_with("\xe2\x80")) {
     return json_error(text, at, "JSON needs straight double quotes (\") around names and text");
   }
+  if (text.substr(at).starts_with("\xc2\xa0")) {
+    return json_error(text, at, "replace the no-break space (U+00A0) with a space");
+  }
   const size_t detail = message.find(" - ");
   return json_error(
       text, at,
@@ -52,10 +55,11 @@ absl::Status syntax_error(std::string_view text, size_t at, const std::string& m
 
 struct JsonDocument {
   JsonValue root;
-  std::vector<size_t> entry_positions;  // of the elements of "partitions"
+  std::vector<size_t> entry_positions;  // of the elements of the list
 };
 
-absl::Status parse_document(const std::string& text, JsonDocument& document) {
+absl::Status parse_document(const std::string& text, JsonDocument& document,
+                            const char* list = "partitions") {
   using Event = JsonValue::parse_event_t;
   std::istringstream in(text);
   const auto position = [&] {
@@ -63,7 +67,7 @@ absl::Status parse_document(const std::string& text, JsonDocument& document) {
   };
   absl::Status status;
   std::vector<std::set<std::string>> keys(kMaxJsonDepth + 2);  // of the open object at each depth
-  bool in_partitions = false;
+  bool in_list = false;
   const auto observe = [&](int depth, Event event, const JsonValue& value) {
     if (depth > kMaxJsonDepth) {
       if (status.ok()) status = json_error(text, position(), "the JSON is nested too deeply");
@@ -72,12 +76,11 @@ absl::Status parse_document(const std::string& text, JsonDocument& document) {
     const auto level = static_cast<size_t>(depth);
     if (event == Event::object_start) keys[level + 1].clear();
     if (event == Event::key) {
-      if (depth == 1) in_partitions = value == "partitions";
+      if (depth == 1) in_list = value == list;
       if (!keys[level].insert(value.get<std::string>()).second && status.ok()) {
         status = json_error(text, position(), value.dump() + " appears twice in one object");
       }
-    } else if (depth == 2 && in_partitions && event != Event::object_end &&
-               event != Event::array_end) {
+    } else if (depth == 2 && in_list && event != Event::object_end && event != Event::array_end) {
       document.entry_positions.push_back(position());
     }
     return true;
@@ -107,8 +110,8 @@ absl::StatusOr<NamedPartition> parse_entry(const JsonValue& entry, bool with_off
     if (!entry.contains(key)) {
       return absl::InvalidArgumentError(absl::StrCat("the entry has no \"", key, "\""));
     }
-    return absl::InvalidArgumentError(
-        absl::StrCat("\"", key, "\" is ", entry[key].dump(), ", but must be ", expected));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "\"", key, "\" is ", escape_text(entry[key].dump()), ", but must be ", expected));
   };
   if (!entry.is_object()) return absl::InvalidArgumentError("the entry is not an object");
   const JsonValue topic = entry.value("topic", JsonValue());
@@ -119,7 +122,7 @@ absl::StatusOr<NamedPartition> parse_entry(const JsonValue& entry, bool with_off
   }
   NamedPartition named{{topic.get<std::string>(), static_cast<int32_t>(*partition)}};
   absl::StripAsciiWhitespace(&named.id.topic);
-  if (!is_safe_text(named.id.topic)) return wrong("topic", "a name without control characters");
+  if (!follows_topic_name_rule(named.id.topic)) return wrong("topic", kTopicNameRule);
   if (!with_offsets) return named;
   const auto offset = json_integer(entry.value("offset", JsonValue()));
   if (!offset.has_value()) return wrong("offset", "a whole number");
@@ -215,7 +218,7 @@ absl::StatusOr<std::map<TopicPartition, std::vector<int32_t>>> read_assignments(
 absl::StatusOr<std::set<std::string>> read_topic_names(const std::string& file) {
   ASSIGN_OR_RETURN(const auto text, read_text_file(file));
   JsonDocument document{};
-  if (absl::Status status = parse_document(text, document); !status.ok()) {
+  if (absl::Status status = parse_document(text, document, "topics"); !status.ok()) {
     return in_json_file(file, status);
   }
   absl::Status malformed = in_json_file(
@@ -223,9 +226,17 @@ absl::StatusOr<std::set<std::string>> read_topic_names(const std::string& file) 
   const JsonValue& root = document.root;
   if (!root.is_object() || !root.value("topics", JsonValue()).is_array()) return malformed;
   std::set<std::string> out;
-  for (const JsonValue& entry : root["topics"]) {
+  for (size_t i = 0; i < root["topics"].size(); ++i) {
+    const JsonValue& entry = root["topics"][i];
     if (!entry.is_object() || !entry.value("topic", JsonValue()).is_string()) return malformed;
-    out.insert(entry["topic"].get<std::string>());
+    std::string name = entry["topic"].get<std::string>();
+    absl::StripAsciiWhitespace(&name);
+    if (!follows_topic_name_rule(name)) {
+      return in_json_file(file, json_error(text, document.entry_positions.at(i),
+                                           absl::StrCat("\"topic\" is \"", escape_text(name),
+                                                        "\", but must be ", kTopicNameRule)));
+    }
+    out.insert(std::move(name));
   }
   return out;
 }

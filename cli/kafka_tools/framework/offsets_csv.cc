@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cli/framework/text_input.h"
+#include "common/config/java_text.h"
 #include "common/escape.h"
 #include "common/status.h"
 
@@ -124,11 +125,20 @@ std::optional<CsvColumns> header_columns(const CsvRow& row) {
   const auto offset = find({"offset", "newoffset"});
   if (!topic.has_value() || !offset.has_value()) return std::nullopt;
   const auto group = find({"group", "groupid", "consumergroup"});
-  // An unknown column may hold the group. Ignoring it would reset one group to another's offsets.
-  const auto titled = std::count_if(row.fields.begin(), row.fields.end(),
-                                    [](const CsvField& field) { return !field.text.empty(); });
-  if (!group.has_value() && titled > 3) return std::nullopt;
   return CsvColumns{group, *topic, *partition, *offset};
+}
+
+// An unknown column may hold the group. Ignoring it would reset one group to another's offsets.
+absl::Status check_header(const CsvRow& row, const CsvColumns& columns) {
+  for (size_t i = 0; i < row.fields.size() && !columns.group.has_value(); ++i) {
+    const std::string& title = row.fields[i].text;
+    if (title.empty() || i == columns.topic || i == columns.partition || i == columns.offset)
+      continue;
+    return csv_error(
+        row.line, absl::StrCat("the column ", quoted_value(title),
+                               " is unknown; remove it, or name it 'group' if it holds the group"));
+  }
+  return absl::OkStatus();
 }
 
 // For a file without a header. Empty columns on the left are skipped.
@@ -137,6 +147,12 @@ absl::StatusOr<CsvColumns> positional_columns(const CsvRow& row) {
   while (row.fields[first].text.empty() && !row.fields[first].quoted) ++first;
   const size_t count = row.fields.size() - first;
   if (count == 3) return CsvColumns{std::nullopt, first, first + 1, first + 2};
+  if (count == 4 && parse_whole_number(row.fields[first + 1].text).has_value() &&
+      !parse_whole_number(row.fields.back().text).has_value()) {
+    return csv_error(row.line,
+                     absl::StrCat("remove the extra field ", quoted_value(row.fields.back().text),
+                                  " after topic,partition,offset"));
+  }
   if (count == 4) return CsvColumns{first, first + 1, first + 2, first + 3};
   return csv_error(row.line,
                    absl::StrCat("expected topic,partition,offset or group,topic,partition,offset, "
@@ -163,12 +179,7 @@ absl::Status add_row(const CsvRow& row, const CsvColumns& columns, ResetPlan& pl
   }
   const std::string topic(trim_blanks(name_in(field(columns.topic))));
   if (topic.empty()) return csv_error(row.line, "the topic is missing");
-  const auto is_legal = [](unsigned char c) {
-    return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-';
-  };
-  if (!std::all_of(topic.begin(), topic.end(), is_legal)) {
-    return wrong("topic", columns.topic, "a name of ASCII letters, digits, '.', '_' and '-'");
-  }
+  if (!follows_topic_name_rule(topic)) return wrong("topic", columns.topic, kTopicNameRule);
   std::optional<std::string> group;
   if (columns.group.has_value()) group = name_in(field(*columns.group));
   const auto [entry, is_new] =
@@ -205,6 +216,7 @@ absl::StatusOr<ResetPlan> parse_with(std::string_view text, char delimiter) {
   int numeric_topic_line = 0;
   for (; row != rows.end(); ++row) {
     if (const auto columns = header_columns(*row)) {
+      RETURN_IF_ERROR(check_header(*row, *columns));
       header = columns;
       continue;
     }
@@ -263,9 +275,17 @@ absl::StatusOr<ResetPlan> parse_reset_plan(std::string_view text) {
 
 absl::StatusOr<ResetPlan> read_reset_plan(const std::string& file) {
   ASSIGN_OR_RETURN(const auto text, read_text_file(file));
-  auto plan = parse_reset_plan(text);
+  auto plan = parse_reset_plan(utf8_or_latin1(text));
   if (plan.ok()) return plan;
   return absl::InvalidArgumentError(absl::StrCat(file, ", ", plan.status().message()));
+}
+
+bool follows_topic_name_rule(std::string_view name) {
+  constexpr size_t kMaxTopicNameBytes = 249;
+  return !name.empty() && name.size() <= kMaxTopicNameBytes &&
+         std::ranges::all_of(name, [](unsigned char c) {
+           return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-';
+         });
 }
 
 std::optional<int64_t> parse_whole_number(std::string_view text) {
