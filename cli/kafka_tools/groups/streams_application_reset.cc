@@ -1,0 +1,302 @@
+// kafka-streams-application-reset: rewinds an application's input and deletes its internal topics.
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <set>
+
+#include "cli/kafka_tools/framework/offsets_csv.h"
+#include "cli/kafka_tools/groups/consumer_groups.h"
+#include "cli/kafka_tools/groups/groups.h"
+#include "common/escape.h"
+#include "kafka/errors.h"
+#include "kafka/messages/delete_topics.h"
+#include "kafka/messages/leave_group.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+constexpr int32_t kDeleteTopicsTimeoutMs = 30'000;
+
+using TopicNames = std::vector<std::string>;
+
+TopicNames listed_topics(const Arguments& arguments, const char* flag) {
+  return absl::StrSplit(absl::StrJoin(arguments.values(flag), ","), ',', absl::SkipEmpty());
+}
+
+std::string bracketed(const TopicNames& names) {
+  return absl::StrCat("[", escape_text(absl::StrJoin(names, ", ")), "]");
+}
+
+// Reads and checks everything first, so that a mistake in the arguments changes nothing.
+class ApplicationReset {
+ public:
+  ApplicationReset(WireCluster& cluster, const Arguments& arguments, std::ostream& out)
+      : cluster_(cluster), arguments_(arguments), out_(out) {}
+
+  absl::Status run() {
+    RETURN_IF_ERROR(read_cluster());
+    ASSIGN_OR_RETURN(const TopicNames internal, internal_topics());
+    const bool execute = !arguments_.has("dry-run");
+    if (!members_.empty()) {
+      out_ << "Force deleting all active members in the group: " << shown_id_ << '\n';
+    }
+    if (!execute) {
+      out_ << "----Dry run displays the actions which will be performed when running Streams Reset "
+              "Tool----\n";
+    }
+    const bool all_exist = print_topics();
+    RETURN_IF_ERROR(plan_input());
+    RETURN_IF_ERROR(plan_intermediate());
+    if (execute && !members_.empty()) RETURN_IF_ERROR(remove_members());
+    if (!plan_.empty()) {
+      if (execute) RETURN_IF_ERROR(commit_offsets(cluster_, group_, plan_));
+      out_ << "Done.\n";
+    }
+    out_ << "Deleting " << (chosen_.empty() ? "inferred" : "specified") << " internal topics "
+         << bracketed(internal) << '\n';
+    if (execute && !internal.empty()) RETURN_IF_ERROR(delete_topics(internal));
+    out_ << "Done.\n";
+    return all_exist ? absl::OkStatus() : absl::NotFoundError("some topics were not found");
+  }
+
+ private:
+  absl::Status read_cluster() {
+    RETURN_IF_ERROR(
+        visit_groups(cluster_, {id_}, /*with_offsets=*/true, [&](const std::vector<Group>& groups) {
+          if (!groups.empty()) group_ = groups.front();
+          return absl::OkStatus();
+        }));
+    if (!group_.members.empty()) {
+      if (!arguments_.has("force")) {
+        return absl::FailedPreconditionError(
+            absl::StrCat("Consumer group '", shown_id_, "' is still active, with member ",
+                         group_.members.front().id,
+                         ". Stop all instances of the application. Then wait for their sessions to "
+                         "end, or use --force."));
+      }
+      // The ids in group_ are escaped.
+      const auto views = cluster_.describe_groups({id_});
+      if (!views.ok()) return status_of(views.problem());
+      members_ = views.value().front().members;
+    }
+    ASSIGN_OR_RETURN(const auto metadata, cluster_.pool().metadata(std::nullopt));
+    for (const auto& topic : metadata.body.topics) {
+      partition_counts_.emplace(topic.name.value_or(""),
+                                static_cast<int32_t>(topic.partitions.size()));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<TopicNames> internal_topics() const {
+    static const RE2 suffix(
+        "-(changelog|repartition|subscription-(registration|response)-topic|"
+        "KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-[0-9]+-topic)$");
+    TopicNames inferred;
+    for (const auto& [name, count] : partition_counts_) {
+      if (std::ranges::count(input_, name) + std::ranges::count(intermediate_, name) > 0) continue;
+      if (name.starts_with(id_ + "-") && RE2::PartialMatch(name, suffix)) inferred.push_back(name);
+    }
+    for (const std::string& name : chosen_) {
+      if (std::ranges::binary_search(inferred, name)) continue;
+      return absl::InvalidArgumentError(
+          absl::StrCat("--internal-topics: ", escape_text(name),
+                       " is not one of the application's internal topics ", bracketed(inferred)));
+    }
+    return chosen_.empty() ? inferred : chosen_;
+  }
+
+  // Returns whether all exist.
+  bool print_topics() const {
+    if (input_.empty() && intermediate_.empty()) {
+      out_ << "No input or intermediate topics specified. Skipping seek.\n";
+    }
+    if (!input_.empty()) out_ << "Reset-offsets for input topics " << bracketed(input_) << '\n';
+    if (!intermediate_.empty()) {
+      out_ << "Seek-to-end for intermediate topics " << bracketed(intermediate_) << '\n';
+    }
+    const auto print_missing = [&](TopicNames names, const char* kind, const char* label) {
+      std::erase_if(names,
+                    [&](const std::string& name) { return partition_counts_.contains(name); });
+      if (!names.empty()) out_ << "Following " << kind << " topics are not found, skipping them\n";
+      for (const std::string& name : names) out_ << label << escape_text(name) << '\n';
+      return names.empty();
+    };
+    const bool input_exists = print_missing(input_, "input", "Topic: ");
+    return print_missing(intermediate_, "intermediate", "Topic:") && input_exists;
+  }
+
+  std::vector<TopicPartition> unplanned_partitions(const TopicNames& names) const {
+    std::vector<TopicPartition> ids;
+    for (const auto& [name, count] : partition_counts_) {
+      if (std::ranges::count(names, name) == 0 || plan_.contains({name, 0})) continue;
+      for (int32_t i = 0; i < count; ++i) ids.push_back({name, i});
+    }
+    return ids;
+  }
+
+  absl::Status plan_input() {
+    const std::vector<TopicPartition> ids = unplanned_partitions(input_);
+    if (ids.empty()) return absl::OkStatus();
+    out_ << "Following input topics offsets will be reset to (for consumer group " << shown_id_
+         << ")\n";
+    int64_t when = arguments_.has("to-latest") ? kLatest : kEarliest;
+    if (arguments_.count({"to-datetime", "by-duration"}) > 0) {
+      ASSIGN_OR_RETURN(when, reset_time_of(arguments_));
+    }
+    if (const auto path = arguments_.value("from-file")) {
+      ASSIGN_OR_RETURN(const ResetPlan file, read_reset_plan(*path));
+      from_file_ = file.offsets_of(id_);
+    }
+    ASSIGN_OR_RETURN(const auto found, list_offsets(cluster_, ids, when));
+    ASSIGN_OR_RETURN(const auto ends, list_offsets(cluster_, ids, kLatest));
+    for (const TopicPartition& id : ids) {
+      ASSIGN_OR_RETURN(plan_[id], new_offset(id, found.at(id).offset, ends.at(id).offset));
+    }
+    for (const auto& [id, offset] : plan_) {
+      out_ << "Topic: " << id.topic << " Partition: " << id.partition << " Offset: " << offset
+           << '\n';
+    }
+    return absl::OkStatus();
+  }
+
+  // `found` is the offset at the requested time, or else the start of the partition.
+  absl::StatusOr<int64_t> new_offset(const TopicPartition& id, int64_t found, int64_t end) const {
+    if (found < 0) {
+      out_ << "Partition " << id.partition << " from topic " << id.topic
+           << " is empty, without a committed record. Falling back to latest known offset.\n";
+      return end;
+    }
+    if (arguments_.count({"to-offset", "shift-by", "from-file"}) == 0) return found;
+    ASSIGN_OR_RETURN(const int64_t wanted, numbered_offset(id, end));
+    if (found < wanted && wanted < end) return wanted;
+    const int64_t limit = wanted < end ? found : end;
+    out_ << "New offset (" << wanted << ") is "
+         << (wanted < end ? "lower than earliest" : "higher than latest")
+         << " offset. Value will be set to " << limit << '\n';
+    return limit;
+  }
+
+  absl::StatusOr<int64_t> numbered_offset(const TopicPartition& id, int64_t end) const {
+    if (arguments_.has("to-offset")) return arguments_.number("to-offset");
+    if (const auto path = arguments_.value("from-file")) {
+      if (from_file_.contains(id)) return from_file_.at(id);
+      return absl::NotFoundError(
+          absl::StrCat(*path, " has no offset for ", id.topic, "-", id.partition));
+    }
+    ASSIGN_OR_RETURN(const int64_t by, arguments_.number("shift-by"));
+    const auto committed = group_.committed.find(id);
+    return shifted_offset(committed == group_.committed.end() ? end : committed->second.offset, by);
+  }
+
+  absl::Status plan_intermediate() {
+    const std::vector<TopicPartition> ids = unplanned_partitions(intermediate_);
+    if (ids.empty()) return absl::OkStatus();
+    out_ << "Following intermediate topics offsets will be reset to end (for consumer group "
+         << shown_id_ << ")\n";
+    ASSIGN_OR_RETURN(const auto ends, list_offsets(cluster_, ids, kLatest));
+    for (const auto& [id, end] : ends) {
+      out_ << "Topic: " << id.topic << '\n';
+      plan_[id] = end.offset;
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status remove_members() {
+    kafka::LeaveGroupRequest request;
+    request.group_id = id_;
+    for (const GroupMember& member : members_) {
+      auto& leaving = request.members.emplace_back();
+      leaving.member_id = member.id;
+      leaving.group_instance_id = member.instance;
+    }
+    const auto leave = [&](client::Connection& link) -> absl::StatusOr<client::CoordinatorReply> {
+      ASSIGN_OR_RETURN(const auto response,
+                       link.call<kafka::LeaveGroupResponse>(request, cluster_.pool().deadline()));
+      for (const auto& member : response.body.members) {
+        const auto error = static_cast<kafka::ErrorCode>(member.error_code);
+        if (error == kafka::ErrorCode::kNone || error == kafka::ErrorCode::kUnknownMemberId)
+          continue;
+        return client::CoordinatorReply{member.error_code};
+      }
+      return client::CoordinatorReply{response.body.error_code};
+    };
+    const auto problem = cluster_.pool().ask_coordinator(id_, "remove the members", leave);
+    return problem.has_value() ? status_of(*problem) : absl::OkStatus();
+  }
+
+  absl::Status delete_topics(const TopicNames& names) {
+    const std::set<std::string> unique(names.begin(), names.end());
+    kafka::DeleteTopicsRequest request;
+    request.timeout_ms = kDeleteTopicsTimeoutMs;
+    for (const std::string& name : unique) request.topics.emplace_back().name = name;
+    ASSIGN_OR_RETURN(const auto response,
+                     cluster_.pool().ask<kafka::DeleteTopicsResponse>(request));
+    std::vector<std::string> errors;
+    for (const auto& topic : response.body.responses) {
+      if (topic.error_code == 0) continue;
+      errors.push_back(absl::StrCat("deleting topic ", std::string(topic.name.value_or("")), ": ",
+                                    exception(topic.error_code, topic.error_message)));
+    }
+    return errors.empty() ? absl::OkStatus()
+                          : absl::AbortedError(absl::StrJoin(errors, "\nERROR: "));
+  }
+
+  WireCluster& cluster_;
+  const Arguments& arguments_;
+  std::ostream& out_;
+  const std::string id_ = arguments_.value_or("application-id", "");
+  const std::string shown_id_ = escape_text(id_);
+  const TopicNames input_ = listed_topics(arguments_, "input-topics");
+  const TopicNames intermediate_ = listed_topics(arguments_, "intermediate-topics");
+  const TopicNames chosen_ = listed_topics(arguments_, "internal-topics");
+  Group group_;
+  std::vector<GroupMember> members_;  // to remove
+  std::map<std::string, int32_t> partition_counts_;
+  Offsets from_file_;
+  Offsets plan_;
+};
+
+}  // namespace
+
+int streams_application_reset(const std::vector<std::string>& words, Streams streams) {
+  const std::vector<Flag> flags = with_common({
+      {"application-id", Takes::kValue, "The application.id"},
+      {"input-topics", Takes::kValues, "Topics whose offsets to reset, separated by commas"},
+      {"intermediate-topics", Takes::kValues, "Topics to skip to the end"},
+      {"internal-topics", Takes::kValues, "Delete only these of the internal topics"},
+      {"to-earliest", Takes::kNothing, "Reset to the earliest offset (default)"},
+      {"to-latest", Takes::kNothing, "Reset to the latest offset"},
+      {"to-offset", Takes::kValue, "Reset to this offset"},
+      {"shift-by", Takes::kValue, "Shift the offset by this number, which may be negative"},
+      {"to-datetime", Takes::kValue, "Reset to the first record since YYYY-MM-DDTHH:mm:SS.sss"},
+      {"by-duration", Takes::kValue, "Reset to the first record of the last PnDTnHnMnS"},
+      {"from-file", Takes::kValue, "Reset to the offsets in a CSV file"},
+      {"force", Takes::kNothing, "Remove the members that stopped instances left in the group"},
+      {"dry-run", Takes::kNothing, "Only show the changes"},
+      {"config-file", Takes::kValue, "", "command-config"},
+  });
+  Invocation call(
+      "Reset a stopped Kafka Streams application: rewind its input and delete its internal "
+      "topics.\n"
+      "Use --dry-run first: the ID 'shop' also matches the internal topics of 'shop-v2'.\n"
+      "Afterwards, delete the application's state.dir on each instance.",
+      flags, streams);
+  if (const auto code = call.read(words)) return *code;
+  if (call.value_or("application-id", "").empty()) return call.missing("application-id");
+  if (call.count({"to-earliest", "to-latest", "to-offset", "shift-by", "to-datetime", "by-duration",
+                  "from-file"}) > 1) {
+    return call.misuse(
+        "Give only one of --to-earliest, --to-latest, --to-offset, --shift-by, --to-datetime, "
+        "--by-duration and --from-file");
+  }
+  const auto cluster = find_cluster(call);
+  return exit_code(
+      cluster.ok() ? ApplicationReset(**cluster, call, streams.out).run() : cluster.status(),
+      streams.err, "ERROR: ");
+}
+
+}  // namespace barnabas::cli::kafka_tools
