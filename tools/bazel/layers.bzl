@@ -85,7 +85,9 @@ _FOLDERS = {
         "framework",
         "server",
         "kafka_tools/framework",
+        "kafka_tools/consumer",
         "kafka_tools/console",
+        "kafka_tools/verifiable",
         "kafka_tools/groups",
         "kafka_tools",
         "kafka_tools/share",
@@ -136,6 +138,8 @@ _USERS = {
     "client": ["cli", "console"],
     # Two commands start the console.
     "console": ["cli/commands/console", "cli/commands/dev"],
+    # The console consumer decodes internal topics as the console does.
+    "console/records": ["cli/kafka_tools/console"],
     # `barnabas dev` runs both daemons, and `barnabas config check` reads their files.
     "broker/config": ["cli"],
     "broker/server": ["cli"],

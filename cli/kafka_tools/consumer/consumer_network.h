@@ -1,0 +1,130 @@
+// A consumer's requests to brokers and to its coordinator: waiting, retries and warnings.
+
+#pragma once
+
+#include "cli/kafka_tools/consumer/consumer_options.h"
+#include "cli/kafka_tools/consumer/request_runner.h"
+#include "cli/kafka_tools/framework/setting.h"
+#include "kafka/errors.h"
+
+namespace barnabas::cli::kafka_tools {
+
+inline constexpr std::chrono::milliseconds kConsumerBackoff{50};
+inline constexpr size_t kMaxRememberedWarnings = 1000;
+
+inline client::Deadline steady_now() { return std::chrono::steady_clock::now(); }
+inline bool is_error(int code, kafka::ErrorCode error) { return code == static_cast<int>(error); }
+// Whether a request may succeed after a change of leader or coordinator.
+bool is_worth_retrying(int code);
+
+// Every wait ends with CANCELLED at the limit that limit_waits() has set.
+class ConsumerNetwork {
+ public:
+  using Time = ConsumerOptions::Time;
+
+  explicit ConsumerNetwork(const ConsumerOptions& options);
+
+  void limit_waits(client::Deadline deadline, bool interruptible);
+  // Waits until a request finishes, but at most kConsumerBackoff.
+  absl::Status wait();
+  absl::Status back_off();
+
+  // Reports each text once.
+  void warn(const std::string& text);
+  void mute(bool muted) { muted_ = muted; }
+  // Takes the status of a request. Returns OK unless it failed in a way that no retry can cure.
+  absl::Status check(const absl::Status& status);
+
+  void set_brokers(std::map<int32_t, std::string> brokers) { brokers_ = std::move(brokers); }
+  const std::map<int32_t, std::string>& brokers() const { return brokers_; }
+
+  // `held` is how long the broker may delay the response on purpose.
+  template <class Request>
+  auto start(const std::string& endpoint, const Request& request, int16_t version, Time held) {
+    return runner_->start(endpoint, request, version,
+                          steady_now() + options_.request_timeout + held);
+  }
+
+  template <class Request>
+  ResponseTo<Request> ask(const std::string& endpoint, const Request& request, int16_t version,
+                          Time held = {}) {
+    auto response = start(endpoint, request, version, held);
+    while (!has_finished(response)) RETURN_IF_ERROR(wait());
+    return response.get();
+  }
+
+  // Tries the brokers and the bootstrap addresses in turn. A silent one does not delay the next.
+  template <class Request>
+  ResponseTo<Request> ask_any(const Request& request, int16_t version) {
+    constexpr Time kPatience{1000};
+    std::map<std::string, std::future<ResponseTo<Request>>> pending;
+    for (;; preferred_ = next_endpoint()) {
+      if (!pending.contains(preferred_))
+        pending[preferred_] = start(preferred_, request, version, {});
+      for (auto until = steady_now() + kPatience; steady_now() < until;) {
+        const auto done =
+            std::ranges::find_if(pending, [](const auto& one) { return has_finished(one.second); });
+        if (done == pending.end()) {
+          RETURN_IF_ERROR(wait());
+          continue;
+        }
+        auto response = done->second.get();
+        preferred_ = pending.extract(done).key();
+        RETURN_IF_ERROR(check(response.status()));
+        if (response.ok()) return response;
+        until = steady_now() + kConsumerBackoff;
+      }
+    }
+  }
+
+  // Follows the coordinator if it moves. The response may have any other error code.
+  template <class Request>
+  ResponseTo<Request> ask_coordinator(const Request& request, int16_t version, Time held = {}) {
+    for (;;) {
+      RETURN_IF_ERROR(find_coordinator());
+      auto response = ask(coordinator_, request, version, held);
+      RETURN_IF_ERROR(check(response.status()));
+      if (response.ok() && !is_worth_retrying(first_error(response->body))) return response;
+      coordinator_.clear();
+      RETURN_IF_ERROR(back_off());
+    }
+  }
+
+  template <class Response>
+  static int first_error(const Response& response) {
+    if constexpr (requires { response.error_code; }) {
+      return response.error_code;
+    } else {
+      for (const auto& topic : response.topics) {
+        for (const auto& partition : topic.partitions) {
+          if (partition.error_code != 0) return partition.error_code;
+        }
+      }
+      return 0;
+    }
+  }
+
+  absl::Status group_error(int code, std::optional<std::string_view> message = {}) const;
+
+ private:
+  std::string next_endpoint();
+  absl::Status find_coordinator();
+
+  const ConsumerOptions& options_;
+  const std::shared_ptr<RequestRunner> runner_;
+  const std::vector<std::string> bootstrap_;
+  std::map<int32_t, std::string> brokers_;
+  size_t turn_ = 0;
+  std::string preferred_;
+  std::string coordinator_;
+  size_t refusals_ = 0;  // in a row
+
+  client::Deadline deadline_;
+  bool interruptible_ = true;
+  bool muted_ = false;
+  std::set<std::string> warned_;
+};
+
+absl::Status topic_error(int code, const std::string& topic);
+
+}  // namespace barnabas::cli::kafka_tools

@@ -1,0 +1,144 @@
+#include "cli/kafka_tools/consumer/fetcher.h"
+
+#include <absl/strings/str_cat.h>
+
+namespace barnabas::cli::kafka_tools {
+
+void Fetcher::send_fetches() {
+  constexpr int16_t kFetchVersion = 12;  // the newest with topic names
+  using Wanted = std::pair<const TopicPartition*, kafka::FetchRequest::FetchPartition>;
+  std::map<int32_t, std::vector<Wanted>> by_broker;
+  const client::Deadline now = steady_now();
+  for (auto& [partition, position] : positions_) {
+    if (!position.known() || now < position.retry_at) continue;
+    const auto* leader = metadata_.find_leader(partition);
+    if (leader == nullptr) continue;
+    const Uuid before = std::exchange(position.topic_id, leader->topic_id);
+    if (!before.is_none() && before != leader->topic_id) {  // the topic was recreated
+      position = {FetchPosition::Source::kResetPolicy};
+      continue;
+    }
+    if (!network_.brokers().contains(position.read_replica)) position.read_replica = -1;
+    const int32_t broker = position.read_replica < 0 ? leader->id : position.read_replica;
+    if (flights_.contains(broker) || buffer_.holds_data_of(broker)) continue;
+    kafka::FetchRequest::FetchPartition wanted;
+    wanted.partition = partition.partition;
+    wanted.fetch_offset = position.offset;
+    wanted.partition_max_bytes = std::max(options_.partition_max_bytes, 1);
+    // A stale leader must reject the fetch, and not call the offset out of range.
+    wanted.current_leader_epoch = std::max(leader->epoch, position.epoch);
+    // Detects truncation. Brokers without topic ids lack the field.
+    if (broker == leader->id && !leader->topic_id.is_none())
+      wanted.last_fetched_epoch = position.epoch;
+    by_broker[broker].emplace_back(&partition, wanted);
+  }
+  for (auto& [broker, partitions] : by_broker) {
+    std::ranges::rotate(partitions,
+                        std::ranges::upper_bound(partitions, last_served_[broker], {},
+                                                 [](const Wanted& one) { return *one.first; }));
+    kafka::FetchRequest request;
+    request.max_wait_ms = static_cast<int32_t>(options_.fetch_max_wait.count());
+    request.min_bytes = options_.fetch_min_bytes;
+    request.max_bytes = std::max(options_.fetch_max_bytes, 1);
+    request.isolation_level = options_.read_committed ? 1 : 0;
+    if (options_.rack.has_value()) request.rack_id = *options_.rack;
+    Flight& flight = flights_[broker];
+    for (const auto& [partition, wanted] : partitions) {
+      if (request.topics.empty() || request.topics.back().topic != partition->topic) {
+        request.topics.emplace_back().topic = partition->topic;
+      }
+      request.topics.back().partitions.push_back(wanted);
+      flight.offsets[*partition] = wanted.fetch_offset;
+    }
+    flight.response = network_.start(network_.brokers().at(broker), request, kFetchVersion,
+                                     options_.fetch_max_wait);
+  }
+}
+
+absl::Status Fetcher::collect_responses() {
+  for (auto next = flights_.begin(); next != flights_.end();) {
+    const auto flight = next++;
+    if (!has_finished(flight->second.response)) continue;
+    const auto done = flights_.extract(flight);
+    RETURN_IF_ERROR(collect(done.key(), done.mapped()));
+  }
+  return absl::OkStatus();
+}
+
+FetchPosition* Fetcher::position_in(const Flight& flight, const TopicPartition& partition) {
+  const auto asked = flight.offsets.find(partition);
+  const auto found = positions_.find(partition);
+  if (asked == flight.offsets.end() || found == positions_.end()) return nullptr;
+  return found->second.known() && found->second.offset == asked->second ? &found->second : nullptr;
+}
+
+void Fetcher::retry_at_leader(FetchPosition& position) {
+  position.read_replica = -1;
+  position.retry_at = steady_now() + kConsumerBackoff;
+  metadata_.refresh_soon();
+}
+
+absl::Status Fetcher::collect(int32_t broker, Flight& flight) {
+  const auto response = flight.response.get();
+  RETURN_IF_ERROR(network_.check(response.status()));
+  if (!response.ok() || is_worth_retrying(response->body.error_code)) {
+    for (const auto& [partition, offset] : flight.offsets) {
+      if (FetchPosition* position = position_in(flight, partition)) retry_at_leader(*position);
+    }
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(error_status(response->body.error_code, {}));
+  // A client over its quota must pause. It could otherwise go on with another connection.
+  const client::Deadline resume =
+      steady_now() + ConsumerOptions::Time(response->body.throttle_time_ms);
+  for (const auto& [partition, offset] : flight.offsets) {
+    if (FetchPosition* position = position_in(flight, partition)) position->retry_at = resume;
+  }
+  for (const auto& topic : response->body.responses) {
+    for (const auto& data : topic.partitions) {
+      const TopicPartition partition{std::string(topic.topic), data.partition_index};
+      FetchPosition* position = position_in(flight, partition);
+      if (position != nullptr) RETURN_IF_ERROR(accept(broker, partition, *position, data));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Fetcher::accept(int32_t broker, const TopicPartition& partition,
+                             FetchPosition& position,
+                             const kafka::FetchResponse::PartitionData& data) {
+  using enum FetchPosition::Source;
+  const int code = data.error_code;
+  const bool out_of_range = is_error(code, kafka::ErrorCode::kOffsetOutOfRange);
+  const int64_t end = data.diverging_epoch.end_offset;
+  const bool truncated = code == 0 && end >= 0 && end < position.offset;
+  if (is_worth_retrying(code) || is_error(code, kafka::ErrorCode::kUnknownTopicOrPartition) ||
+      (out_of_range && position.read_replica >= 0)) {
+    retry_at_leader(position);
+  } else if (out_of_range || truncated) {
+    network_.warn(absl::StrCat("offset ", position.offset, " of ", partition.topic, "-",
+                               partition.partition,
+                               truncated ? " was truncated" : " is out of range"));
+    position = truncated && options_.reset != OffsetReset::kNone
+                   ? FetchPosition{kKnown, end}
+                   : FetchPosition{kResetPolicy, position.offset};
+  } else if (code != 0) {
+    return topic_error(code, partition.topic);
+  } else if (end >= 0) {
+    position.epoch = -1;
+  } else if (data.records.has_value() && !data.records->view().empty()) {
+    client::FetchedBatches fetched{0, std::string(data.records->view())};
+    if (options_.read_committed && data.aborted_transactions.has_value()) {
+      for (const auto& one : *data.aborted_transactions)
+        fetched.aborted.emplace(one.first_offset, one.producer_id);
+    }
+    last_served_[broker] = partition;
+    return buffer_.add(broker, partition, position.offset, std::move(fetched));
+  } else if (data.preferred_read_replica >= 0) {
+    position.read_replica = data.preferred_read_replica;
+    if (!network_.brokers().contains(position.read_replica)) retry_at_leader(position);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace barnabas::cli::kafka_tools

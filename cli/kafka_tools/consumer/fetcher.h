@@ -1,0 +1,47 @@
+// Keeps one Fetch in flight to each broker whose last response has been read.
+
+#pragma once
+
+#include "cli/kafka_tools/consumer/fetch_buffer.h"
+#include "kafka/messages/fetch.h"
+
+namespace barnabas::cli::kafka_tools {
+
+class Fetcher {
+ public:
+  Fetcher(const ConsumerOptions& options, ConsumerNetwork& network, ConsumerMetadata& metadata,
+          FetchPositions& positions, FetchBuffer& buffer)
+      : options_(options),
+        network_(network),
+        metadata_(metadata),
+        positions_(positions),
+        buffer_(buffer) {}
+
+  // Neither waits.
+  void send_fetches();
+  absl::Status collect_responses();
+
+ private:
+  struct Flight {
+    std::map<TopicPartition, int64_t> offsets;
+    std::future<ResponseTo<kafka::FetchRequest>> response;
+  };
+
+  // Null if the partition was revoked or has moved since the request.
+  FetchPosition* position_in(const Flight& flight, const TopicPartition& partition);
+  absl::Status collect(int32_t broker, Flight& flight);
+  absl::Status accept(int32_t broker, const TopicPartition& partition, FetchPosition& position,
+                      const kafka::FetchResponse::PartitionData& data);
+  void retry_at_leader(FetchPosition& position);
+
+  const ConsumerOptions& options_;
+  ConsumerNetwork& network_;
+  ConsumerMetadata& metadata_;
+  FetchPositions& positions_;
+  FetchBuffer& buffer_;
+  std::map<int32_t, Flight> flights_;
+  // The next fetch starts after it, so that fetch.max.bytes starves no partition.
+  std::map<int32_t, TopicPartition> last_served_;
+};
+
+}  // namespace barnabas::cli::kafka_tools

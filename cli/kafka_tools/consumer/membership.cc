@@ -1,0 +1,86 @@
+#include "cli/kafka_tools/consumer/membership.h"
+
+#include "client/kafka_admin/group_messages.h"
+#include "kafka/messages/offset_commit.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+constexpr int16_t kOffsetCommitVersion = 9;  // the newest with topic names
+constexpr std::chrono::seconds kFinalCommitTimeout{30};
+constexpr std::chrono::seconds kLeaveTimeout{3};
+
+}  // namespace
+
+absl::Status Membership::heartbeat_if_due() {
+  return epoch_ < 0 || steady_now() < next_heartbeat_ ? absl::OkStatus() : heartbeat();
+}
+
+absl::Status Membership::maintain() {
+  if (steady_now() >= next_commit_) RETURN_IF_ERROR(auto_commit());
+  RETURN_IF_ERROR(heartbeat_if_due());
+  return rebalance();
+}
+
+PartitionSet Membership::owned() const {
+  PartitionSet out;
+  for (const auto& [partition, position] : positions) out.insert(out.end(), partition);
+  return out;
+}
+
+absl::Status Membership::commit(const FetchPositions& offsets) {
+  kafka::OffsetCommitRequest request;
+  request.group_id = options.group;
+  request.group_instance_id = options.instance_id;
+  for (const auto& [partition, position] : offsets) {
+    if (!position.known()) continue;
+    auto& one = client::element_for(request.topics, partition);
+    one.committed_offset = position.offset;
+    one.committed_leader_epoch = position.epoch;
+  }
+  if (request.topics.empty()) return absl::OkStatus();
+  while (epoch_ >= 0) {
+    request.member_id = member_id_;
+    request.generation_id_or_member_epoch = epoch_;
+    ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, kOffsetCommitVersion));
+    const int code = ConsumerNetwork::first_error(response.body);
+    if (code != 0) next_heartbeat_ = {};
+    if (!is_error(code, kafka::ErrorCode::kStaleMemberEpoch)) return network.group_error(code);
+    RETURN_IF_ERROR(heartbeat());
+  }
+  return absl::FailedPreconditionError("the consumer is no longer a member of the group");
+}
+
+absl::Status Membership::auto_commit() {
+  const absl::Status status = options.auto_commit ? commit(positions) : absl::OkStatus();
+  next_commit_ = steady_now() + std::max(options.auto_commit_interval, kConsumerBackoff);
+  if (status.ok() || absl::IsCancelled(status)) return status;
+  network.warn("the offsets were not committed: " + std::string(status.message()));
+  return absl::OkStatus();
+}
+
+absl::Status Membership::revoke(const PartitionSet& partitions) {
+  if (partitions.empty()) return absl::OkStatus();
+  RETURN_IF_ERROR(auto_commit());
+  for (const TopicPartition& partition : partitions) positions.erase(partition);
+  options.on_revoked(partitions);
+  return absl::OkStatus();
+}
+
+void Membership::assign(const PartitionSet& partitions) {
+  PartitionSet added;
+  for (const TopicPartition& partition : partitions) {
+    if (positions.try_emplace(partition).second) added.insert(partition);
+  }
+  next_commit_ = steady_now() + options.auto_commit_interval;
+  options.on_assigned(added);
+}
+
+void Membership::close() {
+  network.limit_waits(steady_now() + kFinalCommitTimeout, /*interruptible=*/false);
+  if (!revoke(owned()).ok()) network.warn("the offsets were not committed in time");
+  network.limit_waits(steady_now() + kLeaveTimeout, /*interruptible=*/false);
+  if (!member_id_.empty()) leave().IgnoreError();  // the session timeout also removes the member
+}
+
+}  // namespace barnabas::cli::kafka_tools

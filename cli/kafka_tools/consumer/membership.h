@@ -1,0 +1,52 @@
+// A consumer's place in its group: the parts that both group protocols share.
+
+#pragma once
+
+#include "cli/kafka_tools/consumer/positions.h"
+
+namespace barnabas::cli::kafka_tools {
+
+struct MemberContext {
+  const ConsumerOptions& options;
+  ConsumerNetwork& network;
+  ConsumerMetadata& metadata;
+  FetchPositions& positions;
+};
+
+class Membership : protected MemberContext {
+ public:
+  explicit Membership(const MemberContext& context) : MemberContext(context) {}
+  virtual ~Membership() = default;
+
+  // Does not change the assignment, so it may run while the application processes records.
+  absl::Status heartbeat_if_due();
+  // Joins the group, follows its rebalances, and commits if auto.commit.interval.ms has passed.
+  absl::Status maintain();
+  absl::Status commit(const FetchPositions& offsets);
+  // Revokes the partitions and leaves the group. Failures are warnings.
+  void close();
+
+ protected:
+  virtual absl::Status heartbeat() = 0;
+  virtual absl::Status rebalance() = 0;
+  virtual absl::Status leave() = 0;
+
+  PartitionSet owned() const;
+  // Commits first, with enable.auto.commit.
+  absl::Status revoke(const PartitionSet& partitions);
+  void assign(const PartitionSet& partitions);
+
+  std::string member_id_;
+  int32_t epoch_ = -1;  // or the generation; -1: not a member, so the partitions are lost
+  client::Deadline next_heartbeat_;
+
+ private:
+  absl::Status auto_commit();
+
+  client::Deadline next_commit_;
+};
+
+std::unique_ptr<Membership> classic_membership(const MemberContext& context);
+std::unique_ptr<Membership> consumer_membership(const MemberContext& context);
+
+}  // namespace barnabas::cli::kafka_tools

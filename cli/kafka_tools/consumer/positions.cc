@@ -1,0 +1,113 @@
+#include "cli/kafka_tools/consumer/positions.h"
+
+#include <absl/strings/str_cat.h>
+
+#include "client/kafka_admin/group_messages.h"
+#include "common/clock.h"
+#include "kafka/messages/list_offsets.h"
+#include "kafka/messages/offset_fetch.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+constexpr int16_t kOffsetFetchVersion = 7;
+constexpr int16_t kListOffsetsVersion = 7;
+constexpr std::chrono::milliseconds kPositionRetry{100};
+
+// Calls `use` for each partition of the response that has no error.
+template <class Response, class Use>
+absl::Status for_each_offset(const Response& response, ConsumerMetadata& metadata,
+                             FetchPositions& positions, Use use) {
+  for (const auto& topic : response.topics) {
+    for (const auto& one : topic.partitions) {
+      const auto found = positions.find({std::string(topic.name), one.partition_index});
+      const int code = one.error_code;
+      if (found == positions.end() || is_error(code, kafka::ErrorCode::kUnstableOffsetCommit))
+        continue;
+      if (is_worth_retrying(code) || is_error(code, kafka::ErrorCode::kUnknownTopicOrPartition)) {
+        metadata.refresh_soon();
+        continue;
+      }
+      RETURN_IF_ERROR(topic_error(code, found->first.topic));
+      use(one, found->second);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status load_committed(const std::string& group, ConsumerNetwork& network,
+                            ConsumerMetadata& metadata, FetchPositions& positions) {
+  using enum FetchPosition::Source;
+  kafka::OffsetFetchRequest request;
+  request.group_id = group;
+  request.require_stable = true;
+  auto& topics = *request.topics;
+  for (auto& [partition, position] : positions) {
+    if (position.source != kCommitted || steady_now() < position.retry_at) continue;
+    position.retry_at = steady_now() + kPositionRetry;
+    if (topics.empty() || topics.back().name != partition.topic)
+      topics.emplace_back().name = partition.topic;
+    topics.back().partition_indexes.push_back(partition.partition);
+  }
+  if (topics.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, kOffsetFetchVersion));
+  RETURN_IF_ERROR(network.group_error(response.body.error_code));
+  return for_each_offset(
+      response.body, metadata, positions, [](const auto& one, FetchPosition& position) {
+        position = {one.committed_offset < 0 ? kResetPolicy : kKnown, one.committed_offset};
+      });
+}
+
+int64_t reset_timestamp(const ConsumerOptions& options) {
+  if (options.reset == OffsetReset::kEarliest) return client::kAtStart;
+  if (options.reset == OffsetReset::kLatest) return client::kAtEnd;
+  const auto now =
+      std::chrono::duration_cast<ConsumerOptions::Time>(system_clock().wall().time_since_epoch());
+  return std::max<int64_t>((now - options.reset_duration).count(), 0);
+}
+
+}  // namespace
+
+absl::Status resolve_positions(const ConsumerOptions& options, ConsumerNetwork& network,
+                               ConsumerMetadata& metadata, FetchPositions& positions) {
+  using enum FetchPosition::Source;
+  RETURN_IF_ERROR(load_committed(options.group, network, metadata, positions));
+  std::map<int32_t, kafka::ListOffsetsRequest> requests;
+  for (auto& [partition, position] : positions) {
+    if (position.source == kResetPolicy) {
+      if (options.reset == OffsetReset::kNone) {
+        return absl::FailedPreconditionError(absl::StrCat(
+            "org.apache.kafka.clients.consumer.",
+            position.offset < 0 ? "NoOffsetForPartitionException" : "OffsetOutOfRangeException",
+            ": ", partition.topic, "-", partition.partition,
+            " has no valid offset, and auto.offset.reset is none"));
+      }
+      position = {kTimestamp, reset_timestamp(options)};
+    }
+    if (position.source != kTimestamp || steady_now() < position.retry_at) continue;
+    const auto* leader = metadata.find_leader(partition);
+    if (leader == nullptr) continue;
+    position.retry_at = steady_now() + kPositionRetry;
+    auto& wanted = client::element_for(requests[leader->id].topics, partition);
+    wanted.timestamp = position.offset;
+    wanted.current_leader_epoch = leader->epoch;
+  }
+  for (auto& [broker, request] : requests) {
+    request.replica_id = -1;
+    request.isolation_level = options.read_committed ? 1 : 0;
+    const auto response = network.ask(network.brokers().at(broker), request, kListOffsetsVersion);
+    RETURN_IF_ERROR(network.check(response.status()));
+    if (!response.ok()) {
+      metadata.refresh_soon();
+      continue;
+    }
+    // A time after the last record has no offset until another record arrives.
+    RETURN_IF_ERROR(for_each_offset(response->body, metadata, positions,
+                                    [](const auto& one, FetchPosition& position) {
+                                      if (one.offset >= 0) position = {kKnown, one.offset};
+                                    }));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace barnabas::cli::kafka_tools
