@@ -10,6 +10,17 @@
 #include "security/sasl/client_config.h"
 
 namespace barnabas::client {
+namespace {
+
+// Such a plugin decides which brokers are trusted. Ignoring it could trust others.
+bool names_trust_plugin(const std::string& key, const std::string& value) {
+  const std::string name = absl::AsciiStrToLower(absl::StripAsciiWhitespace(value));
+  if (name.empty()) return false;
+  if (key == "ssl.engine.factory.class") return !name.ends_with(".defaultsslenginefactory");
+  return key == "ssl.trustmanager.algorithm" && !name.ends_with("pkix") && !name.ends_with("509");
+}
+
+}  // namespace
 
 absl::Status take_security_settings(std::vector<std::pair<std::string, std::string>>& properties,
                                     ConnectionSettings& settings) {
@@ -38,6 +49,13 @@ absl::Status take_security_settings(std::vector<std::pair<std::string, std::stri
     }
   }
   properties = std::move(others);
+  for (const auto& [key, value] : properties) {
+    if ((uses_tls(settings.protocol) || settings.controllers_use_tls()) &&
+        names_trust_plugin(key, value)) {
+      return absl::InvalidArgumentError(
+          key + ": Java plugins cannot be loaded. Use ssl.truststore.location");
+    }
+  }
   if (uses_sasl(settings.protocol) ||
       uses_sasl(settings.controller_protocol.value_or(settings.protocol))) {
     ASSIGN_OR_RETURN(settings.sasl, sasl::read_client_settings(login));
