@@ -51,6 +51,13 @@ TEST(Deserializer, FractionsLookAsInJava) {
   EXPECT_EQ(read("FloatDeserializer", big_endian(0.1F)), "0.1");
 }
 
+TEST(Deserializer, BytesUuidsAndBooleansLookAsInJava) {
+  EXPECT_EQ(read("BytesDeserializer", "a \\\n\xff"), "a \\x5C\\x0A\\xFF");
+  EXPECT_EQ(read("UUIDDeserializer", "A-2-3-4-5"), "0000000a-0002-0003-0004-000000000005");
+  EXPECT_NE(read("UUIDDeserializer", "1-2-3-4").find("not a UUID"), std::string::npos);
+  EXPECT_EQ(read("BooleanDeserializer", "\x01"), "true");
+}
+
 TEST(Deserializer, OtherSizesAndOtherClassesAreRefused) {
   EXPECT_NE(read("LongDeserializer", "1234567").find("is not 8"), std::string::npos);
   EXPECT_NE(read("IntegerDeserializer", "").find("is not 4"), std::string::npos);

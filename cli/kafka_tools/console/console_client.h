@@ -1,45 +1,31 @@
-// What the two console tools share: settings for librdkafka out of Kafka's flags and files.
+// The command-line handling that the producing and consuming tools share.
 
 #pragma once
 
-#include <absl/status/statusor.h>
-
-#include <map>
-#include <ostream>
-#include <string>
-#include <vector>
-
+#include "cli/kafka_tools/console/client_config.h"
 #include "cli/kafka_tools/framework/setting.h"
-#include "client/kafka_client.h"
 
 namespace barnabas::cli::kafka_tools {
 
-using client::open_kafka;
-using client::StreamOptions;
+// The file of `file_flag`, overridden by the key=value words of `flag`.
+absl::StatusOr<JavaProperties> properties_of(const Arguments& arguments, const std::string& flag,
+                                             const std::string& file_flag);
+// The same under Java's names. --bootstrap-server overrides bootstrap.servers.
+absl::StatusOr<JavaProperties> client_properties(const Arguments& arguments,
+                                                 const std::string& flag = "command-property",
+                                                 const std::string& file_flag = "command-config");
+// Sets the property of each {flag, property} whose flag is given.
+void apply_flags(const Arguments& arguments, const Settings& flags, JavaProperties& properties);
+// The group of --group and of the client properties, which must agree.
+absl::StatusOr<std::optional<std::string>> named_group(const Arguments& arguments,
+                                                       const JavaProperties& properties);
 
-// Stays among the settings below, though no setting of librdkafka: the console consumer itself
-// honours it.
-inline constexpr char kExcludeInternalTopics[] = "exclude.internal.topics";
+// The value of a flag that must be from `min` to `max`.
+absl::StatusOr<int64_t> bounded_number(const Arguments& arguments, const std::string& flag,
+                                       int64_t otherwise, int64_t min, int64_t max);
 
-// --command-config (or its older name) and then --command-property on top, in librdkafka's words.
-// What only the Java client knows (serializers, partitioner classes) is left out, and so is
-// bootstrap.servers: the flag counts, whatever stands in a file. A setting that neither knows is
-// named on `err`, as Kafka's client logs it, and left out too.
-absl::StatusOr<Settings> client_settings(const Arguments& arguments, std::ostream& err);
-
-// "k=v" words of a flag as a map.
-absl::StatusOr<std::map<std::string, std::string>> properties_of(const Arguments& arguments,
-                                                                 const std::string& flag,
-                                                                 const std::string& file_flag);
-
-// Moves the TLS and SASL settings into the connection.
-absl::StatusOr<StreamOptions> stream_of(const Arguments& arguments, Settings settings);
-
-// The last value of a key counts; empty: there is none.
-std::string setting_of(const Settings& settings, std::string_view key);
-
-// Kafka's producers are idempotent, unless something that was asked for rules it out.
-bool rules_out_idempotence(const Settings& settings);
+// Prints the error, if there is one, with any advice on TLS or the login. Returns the exit code.
+int client_exit_code(const absl::Status& status, std::ostream& err);
 
 // "true" in any case, with any space around it, as Kafka's tools read their properties.
 bool is_true(std::string_view value);

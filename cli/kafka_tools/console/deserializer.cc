@@ -1,6 +1,10 @@
 #include "cli/kafka_tools/console/deserializer.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_format.h>
+#include <re2/re2.h>
 
 #include <array>
 #include <bit>
@@ -8,6 +12,9 @@
 #include <cmath>
 #include <cstdint>
 #include <type_traits>
+
+#include "common/bytes.h"
+#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -39,15 +46,18 @@ std::string java_text(Number value) {
   return absl::StrCat(out, "E", std::stoi(text.substr(exponent + 1)));
 }
 
+absl::Status serialization_error(const std::string& text) {
+  return absl::InvalidArgumentError("org.apache.kafka.common.errors.SerializationException: " +
+                                    text);
+}
+
 // Big-endian, and of exactly the type's size.
 template <class Number, class Bits>
 absl::StatusOr<std::string> number_text(std::string_view bytes) {
   static_assert(sizeof(Number) == sizeof(Bits));
   if (bytes.size() != sizeof(Bits)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("org.apache.kafka.common.errors.SerializationException: Size of data received "
-                     "by Deserializer is not ",
-                     sizeof(Bits)));
+    return serialization_error(
+        absl::StrCat("Size of data received by Deserializer is not ", sizeof(Bits)));
   }
   Bits bits = 0;
   for (const char byte : bytes) {
@@ -58,11 +68,74 @@ absl::StatusOr<std::string> number_text(std::string_view bytes) {
 
 absl::StatusOr<std::string> as_it_is(std::string_view bytes) { return std::string(bytes); }
 
+absl::StatusOr<std::string> escaped_bytes(std::string_view bytes) {
+  std::string out;
+  for (const char c : bytes) {
+    const auto byte = static_cast<uint8_t>(c);
+    out += absl::ascii_isprint(byte) && c != '\\' ? std::string(1, c)
+                                                  : absl::StrFormat("\\x%02X", byte);
+  }
+  return out;
+}
+
+absl::StatusOr<std::string> uuid_text(std::string_view bytes) {
+  static const RE2 form(
+      "(?i)([0-9a-f]{1,8})-([0-9a-f]{1,4})-([0-9a-f]{1,4})-([0-9a-f]{1,4})-([0-9a-f]{1,12})");
+  uint64_t a = 0, b = 0, c = 0, d = 0, e = 0;
+  if (!RE2::FullMatch(std::string(bytes), form, RE2::Hex(&a), RE2::Hex(&b), RE2::Hex(&c),
+                      RE2::Hex(&d), RE2::Hex(&e))) {
+    return serialization_error("the data is not a UUID");
+  }
+  return absl::StrFormat("%08x-%04x-%04x-%04x-%012x", a, b, c, d, e);
+}
+
+absl::StatusOr<std::string> boolean_text(std::string_view bytes) {
+  if (bytes.size() != 1 || (bytes[0] != 0 && bytes[0] != 1))
+    return serialization_error("a boolean is one byte, 0 or 1");
+  return bytes[0] == 1 ? "true" : "false";
+}
+
+absl::StatusOr<std::string> void_text(std::string_view /*bytes*/) {
+  return serialization_error("VoidDeserializer takes only null");
+}
+
+// The keys of Kafka Streams end with the window's start. A session has its end before that.
+absl::StatusOr<Deserializer> windowed(bool session, const DeserializerSettings& setting) {
+  const std::string name = setting("windowed.inner.deserializer.class");
+  int64_t length = 0;
+  if (name.empty() ||
+      (!session && (!absl::SimpleAtoi(setting("window.size.ms"), &length) || length < 0))) {
+    return absl::InvalidArgumentError(
+        "Set key.deserializer.windowed.inner.deserializer.class to a deserializer, and for time "
+        "windows also key.deserializer.window.size.ms");
+  }
+  std::string type;
+  const bool is_serde = RE2::PartialMatch(name, R"(Serdes\$(\w+)Serde$)", &type);
+  ASSIGN_OR_RETURN(const Deserializer inner,
+                   find_deserializer(is_serde ? type + "Deserializer" : name));
+  return Deserializer([=](std::string_view bytes) -> absl::StatusOr<std::string> {
+    const size_t suffix = (session ? 2 : 1) * sizeof(int64_t);
+    if (bytes.size() < suffix) return serialization_error("the data has no window");
+    ASSIGN_OR_RETURN(const std::string key, inner(bytes.substr(0, bytes.size() - suffix)));
+    ByteReader times(bytes.substr(bytes.size() - suffix));
+    const int64_t first = times.read_int64();
+    if (session) return absl::StrCat("[", key, "@", times.read_int64(), "/", first, "]");
+    return absl::StrCat("[", key, "@", first, "/", std::min(first, INT64_MAX - length) + length,
+                        "]");
+  });
+}
+
 struct Named {
   std::string_view name;
-  Deserializer deserializer;
+  absl::StatusOr<std::string> (*deserializer)(std::string_view bytes);
 };
 constexpr Named kAll[] = {
+    {"ByteArrayDeserializer", as_it_is},
+    {"ByteBufferDeserializer", as_it_is},
+    {"BytesDeserializer", escaped_bytes},
+    {"UUIDDeserializer", uuid_text},
+    {"BooleanDeserializer", boolean_text},
+    {"VoidDeserializer", void_text},
     {"StringDeserializer", as_it_is},
     {"LongDeserializer", number_text<int64_t, uint64_t>},
     {"IntegerDeserializer", number_text<int32_t, uint32_t>},
@@ -73,12 +146,15 @@ constexpr Named kAll[] = {
 
 }  // namespace
 
-absl::StatusOr<Deserializer> find_deserializer(std::string_view name) {
+absl::StatusOr<Deserializer> find_deserializer(std::string_view name,
+                                               const DeserializerSettings& setting) {
+  if (name.ends_with("TimeWindowedDeserializer")) return windowed(false, setting);
+  if (name.ends_with("SessionWindowedDeserializer")) return windowed(true, setting);
   std::string_view last = name;
   if (last.starts_with(kPackage)) last.remove_prefix(kPackage.size());
   std::string known;
   for (const Named& one : kAll) {
-    if (one.name == last) return one.deserializer;
+    if (one.name == last) return Deserializer(one.deserializer);
     absl::StrAppend(&known, known.empty() ? "" : ", ", std::string(one.name));
   }
   return absl::InvalidArgumentError(

@@ -1,10 +1,10 @@
-// Kafka's deserializers by the names of their classes: what the console consumer prints of keys and
-// values that are numbers.
+// Kafka's deserializers, by the names of their classes.
 
 #pragma once
 
 #include <absl/status/statusor.h>
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -12,10 +12,14 @@ namespace barnabas::cli::kafka_tools {
 
 // A record's bytes as the text that Java prints of them; an error where they are too few or too
 // many for the type.
-using Deserializer = absl::StatusOr<std::string> (*)(std::string_view bytes);
+using Deserializer = std::function<absl::StatusOr<std::string>(std::string_view bytes)>;
+// Returns a setting of the deserializer, or "".
+using DeserializerSettings = std::function<std::string(const std::string& name)>;
 
 // `name`: "org.apache.kafka.common.serialization.LongDeserializer", or only its last part. An error
 // says which ones there are.
-absl::StatusOr<Deserializer> find_deserializer(std::string_view name);
+absl::StatusOr<Deserializer> find_deserializer(
+    std::string_view name,
+    const DeserializerSettings& setting = [](const std::string&) { return ""; });
 
 }  // namespace barnabas::cli::kafka_tools

@@ -26,6 +26,7 @@ absl::StatusOr<Formatter> make_formatter(const std::map<std::string, std::string
   flag("print.partition", out.partition);
   flag("print.offset", out.offset);
   flag("print.delivery", out.delivery);
+  flag("print.epoch", out.epoch);
   flag("print.headers", out.headers);
   flag("print.key", out.key);
   flag("print.value", out.value);
@@ -37,14 +38,16 @@ absl::StatusOr<Formatter> make_formatter(const std::map<std::string, std::string
                                   std::pair("value.deserializer", &out.value_deserializer),
                                   std::pair("headers.deserializer", &out.header_deserializer)}) {
     const auto found = properties.find(key);
-    if (found == properties.end()) continue;
-    ASSIGN_OR_RETURN(const auto deserializer, find_deserializer(found->second));
-    *into = deserializer;
+    if (found == properties.end() || found->second.empty()) continue;
+    const auto setting = [&, prefix = found->first + "."](const std::string& name) {
+      return properties.contains(prefix + name) ? properties.at(prefix + name) : "";
+    };
+    ASSIGN_OR_RETURN(*into, find_deserializer(found->second, setting));
   }
   return out;
 }
 
-absl::StatusOr<std::string> field_text(const Formatter& formatter, Deserializer deserializer,
+absl::StatusOr<std::string> field_text(const Formatter& formatter, const Deserializer& deserializer,
                                        std::optional<std::string_view> bytes) {
   if (!bytes.has_value()) return formatter.null;
   return deserializer == nullptr ? std::string(*bytes) : deserializer(*bytes);
@@ -70,13 +73,14 @@ std::string time_text(const RecordView& view) {
 }  // namespace
 
 absl::StatusOr<Formatter> formatter_of(const Arguments& arguments) {
-  auto properties = properties_of(arguments, "formatter-property", "formatter-config");
-  if (!properties.ok()) return properties.status();
-  for (const auto& [flag, key] : {std::pair("key-deserializer", "key.deserializer"),
-                                  std::pair("value-deserializer", "value.deserializer")}) {
-    if (const auto name = arguments.value(flag)) (*properties)[key] = *name;
-  }
-  auto formatter = make_formatter(*properties);
+  ASSIGN_OR_RETURN(auto properties, properties_of(arguments, "formatter-property", ""));
+  ASSIGN_OR_RETURN(auto defaults, properties_of(arguments, "", "formatter-config"));
+  apply_flags(
+      arguments,
+      {{"key-deserializer", "key.deserializer"}, {"value-deserializer", "value.deserializer"}},
+      defaults);
+  properties.merge(defaults);
+  auto formatter = make_formatter(properties);
   if (!formatter.ok()) return formatter;
   const auto record = find_record_formatter(arguments.value_or("formatter", kDefaultFormatter));
   if (!record.ok()) return record.status();
@@ -94,6 +98,7 @@ absl::StatusOr<std::string> line_of(const Formatter& formatter, const RecordView
     const std::optional<int16_t>& count = view.delivery_count;
     fields.emplace_back("Delivery:" + (count.has_value() ? absl::StrCat(*count) : "NOT_PRESENT"));
   }
+  if (formatter.epoch) fields.emplace_back("Epoch:NOT_PRESENT");  // always, in Kafka too
   if (formatter.headers) fields.push_back(headers_text(formatter, view));
   if (formatter.key) fields.push_back(field_text(formatter, formatter.key_deserializer, view.key));
   if (formatter.value)
@@ -103,7 +108,7 @@ absl::StatusOr<std::string> line_of(const Formatter& formatter, const RecordView
     if (!field.ok()) return field.status();
     absl::StrAppend(&out, &field == &fields.front() ? "" : formatter.separator, *field);
   }
-  return out + formatter.line_separator;
+  return fields.empty() ? out : out + formatter.line_separator;
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -17,8 +17,8 @@ namespace barnabas::cli::kafka_tools {
 
 struct Formatter {
   RecordFormatter record = nullptr;  // if set, replaces all other fields
-  bool timestamp = false, partition = false, offset = false, delivery = false, headers = false,
-       key = false, value = true;
+  bool timestamp = false, partition = false, offset = false, delivery = false, epoch = false,
+       headers = false, key = false, value = true;
   std::string separator = "\t", line_separator = "\n", header_separator = ",", null = "null";
   Deserializer key_deserializer = nullptr, value_deserializer = nullptr,
                header_deserializer = nullptr;  // nullptr: the bytes

@@ -10,7 +10,9 @@
 #include "cli/output/json_text.h"
 #include "common/bytes.h"
 #include "common/status.h"
+#include "console/records/internal_records.h"
 #include "kafka/messages/records_group.h"
+#include "kafka/messages/records_share.h"
 #include "kafka/messages/records_transaction.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -113,25 +115,63 @@ absl::StatusOr<std::string> formatted(std::optional<std::string_view> key,
   return json_text(out);
 }
 
+// The records of the types kFirst to kLast, in __share_group_state or else in __consumer_offsets.
+template <bool kState, int16_t kFirst, int16_t kLast>
+absl::StatusOr<std::string> share_record(std::optional<std::string_view> key,
+                                         std::optional<std::string_view> value) {
+  const int16_t type = ByteReader(key.value_or("")).read_int16();
+  if (!key.has_value() || type < kFirst || type > kLast) return "";
+  kafka::RecordView record;
+  record.key = key;
+  record.value = value;
+  const auto [name, content] = console::decode_internal_record(
+      kState ? "__share_group_state" : "__consumer_offsets", record);
+  if (!name.has_value() || content.has_value() != value.has_value())
+    return absl::DataLossError("the record is malformed, or too large to decode");
+  const auto nested = [](const char* field, int16_t number, const std::string& flat) {
+    Json data = Json::parse(flat);
+    data.erase(field);
+    return Json{{field, number}, {"data", data}};
+  };
+  return json_text(
+      {{"key", nested("type", type, *name)},
+       {"value", value.has_value() ? nested("version", ByteReader(*value).read_int16(), *content)
+                                   : Json()}});
+}
+
+absl::StatusOr<std::string> nothing(std::optional<std::string_view>,
+                                    std::optional<std::string_view>) {
+  return "";
+}
+
+constexpr std::pair<std::string_view, RecordFormatter> kFormatters[] = {
+    {kDefaultFormatter, nullptr},
+    {"LoggingMessageFormatter", nullptr},
+    {"NoOpMessageFormatter", nothing},
+    {"OffsetsMessageFormatter", formatted<kafka::OffsetCommitKey, kafka::OffsetCommitValue>},
+    {"GroupMetadataMessageFormatter",
+     formatted<kafka::GroupMetadataKey, kafka::GroupMetadataValue>},
+    {"TransactionLogMessageFormatter",
+     formatted<kafka::TransactionLogKey, kafka::TransactionLogValue>},
+    {"ShareGroupMessageFormatter",
+     share_record<false, kafka::ShareGroupMemberMetadataKey::kRecordId,
+                  kafka::ShareGroupStatePartitionMetadataKey::kRecordId>},
+    {"ShareGroupStateMessageFormatter",
+     share_record<true, kafka::ShareSnapshotKey::kRecordId, kafka::ShareUpdateKey::kRecordId>},
+};
+
 }  // namespace
 
 absl::StatusOr<RecordFormatter> find_record_formatter(std::string_view name) {
   // Before Kafka 3.9 these were nested classes, as in GroupMetadataManager$OffsetsMessageFormatter.
   const std::string_view last = name.substr(name.find_last_of(".$") + 1);
-  if (last == kDefaultFormatter) return nullptr;
-  if (last == "OffsetsMessageFormatter") {
-    return formatted<kafka::OffsetCommitKey, kafka::OffsetCommitValue>;
+  std::string known;
+  for (const auto& [one, formatter] : kFormatters) {
+    if (one == last) return formatter;
+    absl::StrAppend(&known, known.empty() ? "" : ", ", std::string(one));
   }
-  if (last == "GroupMetadataMessageFormatter") {
-    return formatted<kafka::GroupMetadataKey, kafka::GroupMetadataValue>;
-  }
-  if (last == "TransactionLogMessageFormatter") {
-    return formatted<kafka::TransactionLogKey, kafka::TransactionLogValue>;
-  }
-  return absl::InvalidArgumentError(absl::StrCat(
-      std::string(name),
-      " is a Java class; only these are there: DefaultMessageFormatter, "
-      "OffsetsMessageFormatter, GroupMetadataMessageFormatter, TransactionLogMessageFormatter"));
+  return absl::InvalidArgumentError(
+      absl::StrCat(std::string(name), " is a Java class; only these are there: ", known));
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -178,6 +178,25 @@ class PatternTranslator {
   bool unicode_classes_ = false;
 };
 
+struct PatternMatch {
+  int result;  // negative: PCRE2's error
+  size_t start = 0, end = 0;
+};
+
+PatternMatch find_match(const pcre2_code* code, std::string_view text, size_t from,
+                        uint32_t flags) {
+  const std::unique_ptr<pcre2_match_data, decltype(&pcre2_match_data_free)> data(
+      pcre2_match_data_create(1, nullptr), pcre2_match_data_free);
+  const std::unique_ptr<pcre2_match_context, decltype(&pcre2_match_context_free)> limits(
+      pcre2_match_context_create(nullptr), pcre2_match_context_free);
+  pcre2_set_match_limit(limits.get(), kMaxPatternSteps);
+  const int result = pcre2_match(code, reinterpret_cast<PCRE2_SPTR>(text.data()), text.size(), from,
+                                 flags, data.get(), limits.get());
+  if (result < 0) return {result};
+  const size_t* range = pcre2_get_ovector_pointer(data.get());
+  return {result, range[0], range[1]};
+}
+
 }  // namespace
 
 absl::StatusOr<JavaPattern> JavaPattern::compile(std::string_view pattern) {
@@ -192,10 +211,9 @@ absl::StatusOr<JavaPattern> JavaPattern::compile(std::string_view pattern) {
   int error = 0;
   size_t offset = 0;
   JavaPattern out;
-  out.code_.reset(
-      pcre2_compile(reinterpret_cast<PCRE2_SPTR>(text->data()), text->size(),
-                    PCRE2_UTF | PCRE2_ANCHORED | PCRE2_ENDANCHORED, &error, &offset, nullptr),
-      pcre2_code_free);
+  out.code_.reset(pcre2_compile(reinterpret_cast<PCRE2_SPTR>(text->data()), text->size(), PCRE2_UTF,
+                                &error, &offset, nullptr),
+                  pcre2_code_free);
   if (out.code_ != nullptr) return out;
   PCRE2_UCHAR reason[256];
   pcre2_get_error_message(error, reason, sizeof reason);
@@ -203,17 +221,29 @@ absl::StatusOr<JavaPattern> JavaPattern::compile(std::string_view pattern) {
 }
 
 bool JavaPattern::matches(std::string_view text) const {
-  const std::unique_ptr<pcre2_match_data, decltype(&pcre2_match_data_free)> data(
-      pcre2_match_data_create(1, nullptr), pcre2_match_data_free);
-  const std::unique_ptr<pcre2_match_context, decltype(&pcre2_match_context_free)> limits(
-      pcre2_match_context_create(nullptr), pcre2_match_context_free);
-  pcre2_set_match_limit(limits.get(), kMaxPatternSteps);
-  const int result = pcre2_match(code_.get(), reinterpret_cast<PCRE2_SPTR>(text.data()),
-                                 text.size(), 0, 0, data.get(), limits.get());
+  const int result = find_match(code_.get(), text, 0, PCRE2_ANCHORED | PCRE2_ENDANCHORED).result;
   if (result == PCRE2_ERROR_MATCHLIMIT || result == PCRE2_ERROR_DEPTHLIMIT) {
     std::cerr << "Warning: skipped " << escape_text(text) << ": the pattern backtracks too much\n";
   }
   return result >= 0;
+}
+
+absl::StatusOr<std::vector<std::string>> JavaPattern::split(std::string_view text) const {
+  std::vector<std::string> pieces;
+  for (size_t at = 0;;) {
+    // The first search checks the encoding of the whole text.
+    const PatternMatch match =
+        find_match(code_.get(), text, at, PCRE2_NOTEMPTY | (at > 0 ? PCRE2_NO_UTF_CHECK : 0));
+    if (match.result == PCRE2_ERROR_NOMATCH) {
+      pieces.emplace_back(text.substr(at));
+      return pieces;
+    }
+    if (match.result < 0)
+      return absl::InvalidArgumentError(
+          "the text is not UTF-8, or the pattern backtracks too much");
+    pieces.emplace_back(text.substr(at, match.start - at));
+    at = match.end;
+  }
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -6,7 +6,9 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <string_view>
+#include <vector>
 
 struct pcre2_real_code_8;
 
@@ -24,6 +26,8 @@ class JavaPattern {
 
   // Whether the whole text matches. After kMaxPatternSteps, warns on stderr and returns false.
   bool matches(std::string_view text) const;
+  // The pieces around the matches that are not empty. Fails unless `text` is UTF-8.
+  absl::StatusOr<std::vector<std::string>> split(std::string_view text) const;
 
  private:
   JavaPattern() = default;

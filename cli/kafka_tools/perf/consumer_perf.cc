@@ -8,6 +8,8 @@
 #include "cli/commands/bench/load_consumer.h"
 #include "cli/commands/bench/report.h"
 #include "cli/framework/interrupts.h"
+#include "cli/kafka_tools/console/consumer_config.h"
+#include "cli/kafka_tools/consumer/consumer.h"
 #include "cli/kafka_tools/perf/date_format.h"
 #include "cli/kafka_tools/perf/perf_options.h"
 #include "cli/kafka_tools/perf/perf_tools.h"
@@ -20,10 +22,6 @@ namespace {
 constexpr char kDefaultDateFormat[] = "yyyy-MM-dd HH:mm:ss:SSS";
 constexpr int64_t kDefaultIdleMs = 10'000;
 constexpr int64_t kDefaultFetchBytes = 1 << 20;
-constexpr int64_t kDefaultSocketBufferBytes = 2 << 20;
-// librdkafka's limits.
-constexpr int64_t kMaxFetchBytes = 1'000'000'000;
-constexpr int64_t kMaxSocketBufferBytes = 100'000'000;
 
 std::vector<Flag> consumer_perf_flags() {
   return with_perf_flags({
@@ -33,7 +31,7 @@ std::vector<Flag> consumer_perf_flags() {
       {"group", Takes::kValue, "Consumer group (default: a new one)"},
       {"from-latest", Takes::kNothing, "Start at the end if the group has no offset"},
       {"fetch-size", Takes::kValue, "Bytes per partition and fetch (default: 1048576)"},
-      {"socket-buffer-size", Takes::kValue, "TCP receive buffer in bytes (default: 2097152)"},
+      {"socket-buffer-size", Takes::kValue, "Ignored: the kernel sizes the TCP receive buffer"},
       {"timeout", Takes::kMaybe,
        "Stop after this many milliseconds without a record (default: 10000)"},
       {"show-detailed-stats", Takes::kNothing,
@@ -46,40 +44,58 @@ std::vector<Flag> consumer_perf_flags() {
   });
 }
 
-absl::StatusOr<bench::SourceOptions> consumer_perf_source(const Arguments& arguments,
-                                                          std::ostream& err) {
+absl::StatusOr<ConsumerOptions> consumer_perf_source(const Arguments& arguments,
+                                                     std::ostream& err) {
   ASSIGN_OR_RETURN(const std::string file,
                    current_or_deprecated(arguments, "command-config", "consumer.config"));
-  ASSIGN_OR_RETURN(JavaProperties properties, properties_of(arguments, "command-property", file));
+  ASSIGN_OR_RETURN(JavaProperties properties,
+                   client_properties(arguments, "command-property", file));
   ASSIGN_OR_RETURN(const int64_t fetch_bytes,
-                   bounded_number(arguments, "fetch-size", kDefaultFetchBytes, 1, kMaxFetchBytes));
-  ASSIGN_OR_RETURN(const int64_t buffer_bytes,
-                   bounded_number(arguments, "socket-buffer-size", kDefaultSocketBufferBytes, -1,
-                                  kMaxSocketBufferBytes));
+                   bounded_number(arguments, "fetch-size", kDefaultFetchBytes, 0, INT32_MAX));
   // As in Kafka, the flags and their defaults override the properties.
-  properties.erase("group.id");
-  properties.erase("auto.offset.reset");
-  properties["max.partition.fetch.bytes"] = absl::StrCat(fetch_bytes);
-  properties["receive.buffer.bytes"] = absl::StrCat(std::max<int64_t>(buffer_bytes, 0));
-  properties.emplace("client.id", "perf-consumer-client");
-  properties.emplace("allow.auto.create.topics", "true");
-
-  bench::SourceOptions options;
-  ASSIGN_OR_RETURN(options.stream, perf_stream(arguments, properties, err));
-  options.group =
+  properties["group.id"] =
       arguments.value_or("group", absl::StrCat("perf-consumer-", system_random()->below(100'000)));
+  properties["auto.offset.reset"] = arguments.has("from-latest") ? "latest" : "earliest";
+  properties["max.partition.fetch.bytes"] = absl::StrCat(fetch_bytes);
+  properties["check.crcs"] = "false";
+  apply_flags(arguments, {{"socket-buffer-size", "receive.buffer.bytes"}}, properties);
+  properties.emplace("client.id", "perf-consumer-client");
+  ASSIGN_OR_RETURN(ConsumerOptions options, consumer_options(arguments, properties, err));
   if (options.group.empty()) return absl::InvalidArgumentError("--group should not be empty.");
-  options.from_end = arguments.has("from-latest");
-  options.wait_for_topic = true;
-  options.defaults = {{"allow.auto.create.topics", properties["allow.auto.create.topics"]}};
-  if (const auto pattern = arguments.value("include")) {
-    options.stream.topic = absl::StrCat("^(", *pattern, ")$");
-    options.defaults.emplace_back("topic.blacklist",
-                                  "^(__consumer_offsets|__transaction_state|__share_group_state)$");
-  } else {
-    options.defaults.emplace_back("topic.metadata.refresh.interval.ms", "1000");  // it may be new
-  }
   return options;
+}
+
+// Fills `outcome` also after a failure.
+absl::Status measure_consumer(ConsumerOptions options, int64_t count, Consumer::Time idle,
+                              const bench::Reporting& reporting, bench::ConsumerOutcome& outcome) {
+  const Clock& clock = system_clock();
+  Instant last_record = clock.now();
+  Instant unassigned_since = last_record;
+  size_t assigned = 0;
+  bench::Meter meter(last_record, reporting);
+  options.on_revoked = [&](const PartitionSet& partitions) {
+    assigned -= partitions.size();
+    unassigned_since = clock.now();
+  };
+  options.on_assigned = [&](const PartitionSet& partitions) {
+    if (assigned == 0 && !partitions.empty()) meter.add_rebalance(clock.now() - unassigned_since);
+    assigned += partitions.size();
+  };
+  Consumer consumer(std::move(options));
+  absl::Status status;
+  while (meter.records() < count && !interrupted()) {
+    const auto records = consumer.poll(count - meter.records(), idle);
+    status = records.status();
+    if (!status.ok()) break;
+    for (const ConsumerRecord& one : *records)
+      meter.add(one.key.value_or("").size() + one.value.value_or("").size());
+    last_record = clock.now();
+    meter.tick(last_record);
+  }
+  const Instant end = clock.now();
+  outcome = {
+      meter.totals(end).all, end - last_record, absl::IsCancelled(status) && !interrupted(), {}};
+  return absl::IsCancelled(status) ? absl::OkStatus() : status;
 }
 
 int64_t whole_milliseconds(Duration time) {
@@ -96,11 +112,11 @@ std::string consumer_perf_columns(const bench::Measurement& all, const bench::Me
                          bench::per_second(static_cast<double>(period.records), fetching));
 }
 
-void print_consumer_metrics(std::ostream& out, const bench::SourceOptions& options,
+void print_consumer_metrics(std::ostream& out, const ConsumerOptions& options,
                             const bench::Measurement& all) {
   const std::string fetch = "consumer-fetch-manager-metrics:";
   const auto bytes = static_cast<double>(all.bytes);
-  print_client_metrics(out, setting_of(options.stream.properties, "client.id"),
+  print_client_metrics(out, options.connection.client_id,
                        {{"consumer-coordinator-metrics:rebalance-latency-total",
                          static_cast<double>(whole_milliseconds(all.rebalancing))},
                         {fetch + "bytes-consumed-rate", bench::per_second(bytes, all.elapsed)},
@@ -112,21 +128,18 @@ void print_consumer_metrics(std::ostream& out, const bench::SourceOptions& optio
 absl::Status run_consumer_perf(const Arguments& arguments, Streams streams) {
   ASSIGN_OR_RETURN(const bool json, wants_json(arguments));
   std::ostream& out = json ? streams.err : streams.out;
-  bench::ConsumerLimits limits;
   ASSIGN_OR_RETURN(const std::string count,
                    current_or_deprecated(arguments, "num-records", "messages"));
-  ASSIGN_OR_RETURN(limits.records, bounded_number(arguments, count, 0, 0, INT64_MAX));
+  ASSIGN_OR_RETURN(const int64_t records, bounded_number(arguments, count, 0, 0, INT64_MAX));
   ASSIGN_OR_RETURN(const int64_t idle_ms,
                    bounded_number(arguments, "timeout", kDefaultIdleMs, 0, INT64_MAX));
-  limits.idle = std::chrono::milliseconds(std::min(idle_ms, kMaxPerfTimeMs));
   ASSIGN_OR_RETURN(const int64_t interval_ms,
                    bounded_number(arguments, "reporting-interval", kDefaultReportingIntervalMs, 1,
                                   kMaxPerfTimeMs));
   const std::string pattern = arguments.value_or("date-format", kDefaultDateFormat);
   RETURN_IF_ERROR(annotate(format_date(pattern, WallTime()).status(), "--date-format"));
   const auto date = [&] { return *format_date(pattern, system_clock().wall()); };
-  ASSIGN_OR_RETURN(const bench::SourceOptions options,
-                   consumer_perf_source(arguments, streams.err));
+  ASSIGN_OR_RETURN(const ConsumerOptions options, consumer_perf_source(arguments, streams.err));
 
   for (const auto& [old_name, name] :
        {std::pair("messages", "num-records"), std::pair("consumer.config", "command-config")}) {
@@ -141,15 +154,15 @@ absl::Status run_consumer_perf(const Arguments& arguments, Streams streams) {
         << std::endl;
   }
   watch_interrupts();
-  bench::RecordSource source(options);
-  if (const auto problem = source.open()) return perf_failure(*problem);
   const auto report = [&](const bench::Measurement& interval, const bench::Totals& so_far) {
     if (!detailed) return;
     out << date() << ", 0, " << consumer_perf_columns(so_far.all, interval) << std::flush;
   };
   const std::string start = date();
-  const bench::ConsumerOutcome outcome =
-      run_consumer(source, limits, {std::chrono::milliseconds(interval_ms), false, report});
+  bench::ConsumerOutcome outcome;
+  absl::Status status =
+      measure_consumer(options, records, Consumer::Time(idle_ms),
+                       {std::chrono::milliseconds(interval_ms), false, report}, outcome);
 
   const bench::Measurement& all = outcome.measurement;
   if (outcome.timed_out) {
@@ -159,11 +172,11 @@ absl::Status run_consumer_perf(const Arguments& arguments, Streams streams) {
   if (!detailed) out << start << ", " << date() << ", " << consumer_perf_columns(all, all);
   if (arguments.has("print-metrics")) print_consumer_metrics(out, options, all);
   if (json) {
-    bench::Report result(arguments.value_or("include", options.stream.topic), 0);
+    bench::Report result(arguments.value_or("include", options.topic), 0);
     streams.out << result.add("consume", outcome.fetching()).json() << '\n';
   }
   streams.out.flush();
-  return outcome.problem.has_value() ? perf_failure(*outcome.problem) : absl::OkStatus();
+  return status;
 }
 
 }  // namespace
@@ -179,7 +192,7 @@ int consumer_perf_test(const std::vector<std::string>& words, Streams streams) {
   if (call.count({"messages", "num-records"}) != 1) {
     return call.misuse(one_of + "[messages], [num-records]");
   }
-  return perf_exit_code(run_consumer_perf(call, streams), streams.err);
+  return client_exit_code(run_consumer_perf(call, streams), streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

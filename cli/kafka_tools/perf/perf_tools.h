@@ -1,4 +1,4 @@
-// Kafka's two perf-test tools.
+// Kafka's tools for throughput and latency.
 
 #pragma once
 
@@ -7,6 +7,7 @@
 namespace barnabas::cli::kafka_tools {
 
 int producer_perf_test(const std::vector<std::string>& words, Streams streams);
+int e2e_latency(const std::vector<std::string>& words, Streams streams);
 int consumer_perf_test(const std::vector<std::string>& words, Streams streams);
 
 }  // namespace barnabas::cli::kafka_tools

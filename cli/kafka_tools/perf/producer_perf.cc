@@ -11,16 +11,20 @@
 #include "cli/commands/bench/load_producer.h"
 #include "cli/commands/bench/report.h"
 #include "cli/framework/interrupts.h"
+#include "cli/kafka_tools/console/producer_config.h"
+#include "cli/kafka_tools/framework/java_pattern.h"
 #include "cli/kafka_tools/perf/perf_options.h"
 #include "cli/kafka_tools/perf/perf_tools.h"
 #include "common/random.h"
 #include "common/status.h"
+#include "common/utf8.h"
 #include "common/uuid.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
 
 constexpr int64_t kDefaultTransactionMs = 3000;
+constexpr int64_t kDefaultTransactionTimeoutMs = 60'000;
 
 std::vector<Flag> producer_perf_flags() {
   return with_perf_flags({
@@ -69,17 +73,8 @@ absl::StatusOr<JavaProperties> producer_perf_properties(const Arguments& argumen
     out << "Option --" << old_name << " has been deprecated and will be removed in a future "
         << "version. Use --" << name << " instead.\n";
   }
-  ASSIGN_OR_RETURN(JavaProperties properties, properties_of(arguments, words, file));
+  ASSIGN_OR_RETURN(JavaProperties properties, client_properties(arguments, words, file));
   properties.emplace("client.id", "perf-producer-client");
-  properties.emplace("batch.size", "16384");
-  if (properties["batch.size"] == "0") properties["batch.size"] = "1";  // librdkafka's minimum
-  if (const auto memory = properties.extract("buffer.memory")) {
-    int64_t bytes = 0;
-    if (!absl::SimpleAtoi(memory.mapped(), &bytes) || bytes <= 0) {
-      return absl::InvalidArgumentError("buffer.memory should be a number greater than zero.");
-    }
-    properties["queue.buffering.max.kbytes"] = absl::StrCat((bytes - 1) / 1024 + 1);
-  }
   return properties;
 }
 
@@ -94,7 +89,6 @@ absl::Status read_transaction_flags(const Arguments& arguments, JavaProperties& 
   if (!load.transactional_id.has_value() && arguments.has("transaction-duration-ms")) {
     load.transactional_id = "performance-producer-" + Uuid::make(*system_random()).text();
   }
-  if (load.transactional_id.has_value()) load.timeout = std::chrono::minutes(1);  // as in Kafka
   return absl::OkStatus();
 }
 
@@ -117,11 +111,31 @@ absl::StatusOr<bench::ProducerLoad> producer_perf_load(const Arguments& argument
   if (rate > 0) load.rate = rate;
   ASSIGN_OR_RETURN(JavaProperties properties, producer_perf_properties(arguments, out));
   RETURN_IF_ERROR(read_transaction_flags(arguments, properties, load));
-  ASSIGN_OR_RETURN(load.stream, perf_stream(arguments, properties, err));
-  if (!rules_out_idempotence(load.stream.properties)) {
-    load.defaults.emplace_back("enable.idempotence", "true");
+  ASSIGN_OR_RETURN(const ClientConfig config,
+                   client_config(ClientRole::kProducer, properties, err));
+  load.stream = producer_stream(config, arguments.value_or("topic", ""), err);
+  if (load.transactional_id.has_value()) {
+    load.timeout = std::chrono::milliseconds(
+        config.number("transaction.timeout.ms", kDefaultTransactionTimeoutMs));
+    // librdkafka rejects a delivery timeout above the transaction's.
+    std::erase_if(load.stream.properties,
+                  [](const auto& one) { return one.first == "delivery.timeout.ms"; });
   }
   return load;
+}
+
+absl::StatusOr<std::vector<std::string>> read_payload_file(const std::string& path,
+                                                           const std::string& delimiter) {
+  ASSIGN_OR_RETURN(const std::string text, read_file_bytes(path));
+  const auto pattern = JavaPattern::compile(delimiter);
+  if (!is_utf8(text) || !pattern.ok() || pattern->matches("")) {
+    return bench::split_payloads(text, delimiter);  // takes binary files, and names the mistakes
+  }
+  ASSIGN_OR_RETURN(std::vector<std::string> values, pattern->split(text));
+  if (values.back().empty()) values.pop_back();
+  if (!values.empty() && values.front().empty()) values.erase(values.begin());
+  if (values.empty()) return absl::InvalidArgumentError("the payload file has no records");
+  return values;
 }
 
 absl::StatusOr<bench::Payloads> producer_perf_payloads(const Arguments& arguments,
@@ -136,7 +150,7 @@ absl::StatusOr<bench::Payloads> producer_perf_payloads(const Arguments& argument
   std::error_code ignored;
   out << "Reading payloads from: " << std::filesystem::absolute(path, ignored).string() << '\n';
   ASSIGN_OR_RETURN(std::vector<std::string> values,
-                   bench::read_payloads(path, arguments.value_or("payload-delimiter", "\\n")));
+                   read_payload_file(path, arguments.value_or("payload-delimiter", "\\n")));
   out << "Number of records read: " << values.size() << '\n';
   return bench::chosen_payloads(std::move(values));
 }
@@ -191,7 +205,7 @@ absl::Status run_producer_perf(const Arguments& arguments, Streams streams) {
   if (arguments.has("print-metrics")) {
     const auto failed = static_cast<double>(outcome.failed);
     print_client_metrics(
-        out, setting_of(load.stream.properties, "client.id"),
+        out, load.stream.connection.client_id,
         {{"producer-metrics:record-error-rate", bench::per_second(failed, all.elapsed)},
          {"producer-metrics:record-error-total", failed},
          {"producer-metrics:record-send-rate", all.records_per_second()},
@@ -219,7 +233,7 @@ int producer_perf_test(const std::vector<std::string>& words, Streams streams) {
     return call.misuse(
         "Exactly one of --record-size, --payload-file and --payload-monotonic is required.");
   }
-  return perf_exit_code(run_producer_perf(call, streams), streams.err);
+  return client_exit_code(run_producer_perf(call, streams), streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -20,6 +20,7 @@ constexpr std::pair<std::string_view, std::string_view> kToolClasses[] = {
     {"ConsumerPerformance", "kafka-consumer-perf-test"},
     {"DeleteRecordsCommand", "kafka-delete-records"},
     {"DumpLogSegments", "kafka-dump-log"},
+    {"EndToEndLatency", "kafka-e2e-latency"},
     {"GetOffsetShell", "kafka-get-offsets"},
     {"GroupsCommand", "kafka-groups"},
     {"Kafka", "kafka-server-start"},
@@ -28,6 +29,8 @@ constexpr std::pair<std::string_view, std::string_view> kToolClasses[] = {
     {"ShareGroupCommand", "kafka-share-groups"},
     {"StorageTool", "kafka-storage"},
     {"TopicCommand", "kafka-topics"},
+    {"VerifiableConsumer", "kafka-verifiable-consumer"},
+    {"VerifiableProducer", "kafka-verifiable-producer"},
 };
 
 }  // namespace

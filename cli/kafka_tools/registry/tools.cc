@@ -4,6 +4,7 @@
 #include "cli/kafka_tools/perf/perf_tools.h"
 #include "cli/kafka_tools/registry/run_class.h"
 #include "cli/kafka_tools/share/share_tools.h"
+#include "cli/kafka_tools/verifiable/verifiable_tools.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -35,6 +36,9 @@ const std::vector<Tool>& all_tools() {
       {"kafka-run-class", run_class},
       {"kafka-producer-perf-test", producer_perf_test},
       {"kafka-consumer-perf-test", consumer_perf_test},
+      {"kafka-e2e-latency", e2e_latency},
+      {"kafka-verifiable-producer", verifiable_producer},
+      {"kafka-verifiable-consumer", verifiable_consumer},
   };
   return tools;
 }

@@ -37,7 +37,7 @@ std::vector<Flag> share_consumer_flags() {
       {"consumer-config", Takes::kValue, "", "command-config"},
       {"key-deserializer", Takes::kValue, "As for kafka-console-consumer"},
       {"value-deserializer", Takes::kValue, "As for kafka-console-consumer"},
-      {"enable-systest-events", Takes::kNothing, "Ignored; accepted for compatibility"},
+      {"enable-systest-events", Takes::kNothing, "Print shutdown_complete at the end"},
   });
 }
 
@@ -45,30 +45,30 @@ absl::Status run_share_consumer(const Arguments& arguments, Streams streams) {
   ASSIGN_OR_RETURN(const Formatter formatter, formatter_of(arguments));
   ASSIGN_OR_RETURN(const int64_t max_records, arguments.number_or("max-messages", -1));
   ASSIGN_OR_RETURN(const int64_t timeout_ms, arguments.number_or("timeout-ms", -1));
-  ASSIGN_OR_RETURN(const Settings settings, client_settings(arguments, streams.err));
-  const std::string configured = setting_of(settings, "group.id");
-  const std::string group =
-      arguments.value_or("group", configured.empty() ? kConsoleShareGroup : configured);
-  if (!configured.empty() && group != configured) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "The group ids provided in different places do not match. Detected group ids: '", group,
-        "', '", configured, "'"));
+  ASSIGN_OR_RETURN(JavaProperties properties, client_properties(arguments));
+  ASSIGN_OR_RETURN(const auto group, named_group(arguments, properties));
+  properties.emplace("client.id", kConsoleShareGroup);
+  ASSIGN_OR_RETURN(const ClientConfig config,
+                   client_config(ClientRole::kConsumer, properties, streams.err));
+  const std::string topic = arguments.value_or("topic", "");
+  WireCluster cluster(config.connection, {.timeout = std::chrono::minutes(1), .per_request = true});
+  if (config.text("allow.auto.create.topics") != "false") {
+    kafka::MetadataRequest request;  // creates the topic, if the cluster does that on first use
+    request.topics->emplace_back().name = topic;
+    RETURN_IF_ERROR(cluster.pool().ask<kafka::MetadataResponse>(request).status());
   }
-  ASSIGN_OR_RETURN(StreamOptions stream, stream_of(arguments, settings));
-  const std::string client_id = setting_of(settings, "client.id");
-  stream.connection.client_id = client_id.empty() ? kConsoleShareGroup : client_id;
-  WireCluster cluster(stream.connection, {.timeout = std::chrono::minutes(1), .per_request = true});
   const Acknowledgement outcome = arguments.has("reject")    ? Acknowledgement::kReject
                                   : arguments.has("release") ? Acknowledgement::kRelease
                                                              : Acknowledgement::kAccept;
   client::ShareConsumer::Limits limits;
   if (max_records >= 0) limits.max_records = max_records;
-  if (timeout_ms >= 0) limits.max_idle = std::chrono::milliseconds(timeout_ms);
+  if (timeout_ms >= 0 && timeout_ms <= INT32_MAX)
+    limits.max_idle = std::chrono::milliseconds(timeout_ms);
   int64_t count = 0;
   absl::Status status;
   watch_interrupts();
   const auto end =
-      client::ShareConsumer(cluster.pool(), group, {stream.topic})
+      client::ShareConsumer(cluster.pool(), group.value_or(kConsoleShareGroup), {topic})
           .run(limits, {.stopped = [&] { return interrupted() || !status.ok(); },
                         .process =
                             [&](const client::ShareRecord& record) {
@@ -99,6 +99,7 @@ absl::Status run_share_consumer(const Arguments& arguments, Streams streams) {
                    "org.apache.kafka.common.errors.TimeoutException\n";
   }
   streams.err << "Processed a total of " << count << " messages\n";
+  if (arguments.has("enable-systest-events")) streams.out << "shutdown_complete\n";
   return status;
 }
 
@@ -113,7 +114,7 @@ int console_share_consumer(const std::vector<std::string>& words, Streams stream
   if (call.has("reject") && call.has("release")) {
     return call.misuse("At most one of --reject and --release may be specified.");
   }
-  return exit_code(run_share_consumer(call, streams), streams.err);
+  return client_exit_code(run_share_consumer(call, streams), streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -1,0 +1,166 @@
+#include "cli/kafka_tools/console/consumer_config.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_replace.h>
+#include <absl/strings/str_split.h>
+#include <openssl/ssl.h>
+
+#include "cli/framework/interrupts.h"
+#include "cli/kafka_tools/framework/duration_text.h"
+#include "cli/kafka_tools/framework/java_pattern.h"
+#include "client/connection/tls_client.h"
+#include "security/tls/context.h"
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+constexpr char kAssignorsKey[] = "partition.assignment.strategy";
+
+bool is_switched_off(const ClientConfig& config, const char* key) {
+  bool on = true;
+  return absl::SimpleAtob(config.text(key), &on) && !on;
+}
+
+absl::Status read_offset_reset(const ClientConfig& config, ConsumerOptions& options) {
+  using enum OffsetReset;
+  static const std::map<std::string, OffsetReset> names = {
+      {"earliest", kEarliest}, {"smallest", kEarliest}, {"beginning", kEarliest},
+      {"latest", kLatest},     {"largest", kLatest},    {"end", kLatest},
+      {"none", kNone},         {"error", kNone}};
+  const std::string value = config.text("auto.offset.reset", "latest");
+  if (const auto found = names.find(absl::AsciiStrToLower(value)); found != names.end()) {
+    options.reset = found->second;
+    return absl::OkStatus();
+  }
+  const auto duration = parse_iso_duration(value.substr(value.find(':') + 1));
+  if (!value.starts_with("by_duration:") || !duration.ok() || duration->count() < 0) {
+    return invalid_property("auto.offset.reset", value,
+                            "it must be earliest, latest, none, or like by_duration:PT1H");
+  }
+  options.reset = kByDuration;
+  options.reset_duration = *duration;
+  return absl::OkStatus();
+}
+
+absl::Status read_assignors(const ClientConfig& config, ConsumerOptions& options,
+                            std::ostream& err) {
+  static const Settings names = {{".RangeAssignor", "range"},
+                                 {".RoundRobinAssignor", "roundrobin"},
+                                 {".StickyAssignor", "sticky"},
+                                 {".CooperativeStickyAssignor", "cooperative-sticky"}};
+  const std::vector<std::string> given =
+      absl::StrSplit(config.text(kAssignorsKey), absl::ByAnyChar(", \t"), absl::SkipEmpty());
+  std::vector<std::string> chosen;
+  for (const std::string& name : given) {
+    const auto found = std::ranges::find_if(
+        names, [&](const auto& one) { return name.ends_with(one.first) || name == one.second; });
+    if (found != names.end()) {
+      if (std::ranges::count(chosen, found->second) == 0) chosen.push_back(found->second);
+    } else if (name.find('.') != std::string::npos) {
+      warn_about_class(err, kAssignorsKey, name);
+    } else {
+      return invalid_property(kAssignorsKey, name, "there is no such assignor");
+    }
+  }
+  if (!chosen.empty()) options.assignors = std::move(chosen);
+  return absl::OkStatus();
+}
+
+absl::Status check_group_protocol(const ClientConfig& config, const ConsumerOptions& options) {
+  if (options.consumer_protocol) {
+    for (const char* key : {kAssignorsKey, "session.timeout.ms", "heartbeat.interval.ms"}) {
+      if (config.java.contains(key))
+        return invalid_property(key, config.text(key), "it needs group.protocol=classic");
+    }
+  } else if (options.remote_assignor.has_value()) {
+    return invalid_property("group.remote.assignor", *options.remote_assignor,
+                            "it needs group.protocol=consumer");
+  } else if (options.heartbeat_interval >= options.session_timeout) {
+    return invalid_property("session.timeout.ms", std::to_string(options.session_timeout.count()),
+                            "it must be above heartbeat.interval.ms");
+  }
+  return absl::OkStatus();
+}
+
+void read_consumer_numbers(const ClientConfig& config, ConsumerOptions& options) {
+  const std::pair<const char*, ConsumerOptions::Time*> times[] = {
+      {"auto.commit.interval.ms", &options.auto_commit_interval},
+      {"fetch.max.wait.ms", &options.fetch_max_wait},
+      {"heartbeat.interval.ms", &options.heartbeat_interval},
+      {"max.poll.interval.ms", &options.max_poll_interval},
+      {"metadata.max.age.ms", &options.metadata_max_age},
+      {"request.timeout.ms", &options.request_timeout},
+      {"session.timeout.ms", &options.session_timeout},
+      {"topic.metadata.refresh.interval.ms", &options.metadata_max_age}};
+  for (const auto& [key, time] : times) {
+    const int64_t ms = std::min<int64_t>(config.number(key, -1), INT32_MAX);
+    if (ms >= 0) *time = ConsumerOptions::Time(ms);
+  }
+  const std::pair<const char*, int32_t*> sizes[] = {
+      {"fetch.max.bytes", &options.fetch_max_bytes},
+      {"fetch.min.bytes", &options.fetch_min_bytes},
+      {"max.partition.fetch.bytes", &options.partition_max_bytes},
+      {"max.poll.records", &options.max_poll_records}};
+  for (const auto& [key, size] : sizes) *size = static_cast<int32_t>(config.number(key, *size));
+}
+
+// librdkafka's enable.ssl.certificate.verification=false. All connections of a tool share the
+// context.
+absl::Status skip_certificate_checks(const TlsSettings& settings, std::ostream& err) {
+  ASSIGN_OR_RETURN(const auto context, client::tls_context(settings));
+  SSL_CTX_set_cert_verify_callback(
+      context->loaded()->ssl.get(), [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
+  err << "Warning: the brokers' certificates are not verified\n";
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<ConsumerOptions> consumer_options(const Arguments& arguments,
+                                                 const JavaProperties& properties,
+                                                 std::ostream& err) {
+  ASSIGN_OR_RETURN(const ClientConfig config,
+                   client_config(ClientRole::kConsumer, properties, err));
+  ConsumerOptions out;
+  out.connection = config.connection;
+  out.topic = arguments.value_or("topic", "");
+  if (arguments.value_or("include", out.topic).empty()) {
+    return absl::InvalidArgumentError("The topic or pattern must not be empty.");
+  }
+  if (const auto text = arguments.value("include")) {
+    ASSIGN_OR_RETURN(const JavaPattern wanted, JavaPattern::compile(*text));
+    const std::string list =
+        absl::StrReplaceAll(config.text("topic.blacklist", "(?!)"), {{",", "|"}});
+    ASSIGN_OR_RETURN(const JavaPattern unwanted, JavaPattern::compile(".*(?:" + list + ").*"));
+    out.includes = [=](std::string_view name) {
+      return wanted.matches(name) && !unwanted.matches(name);
+    };
+  }
+  out.group = config.text("group.id");
+  for (const auto& [key, text] : {std::pair("group.instance.id", &out.instance_id),
+                                  std::pair("group.remote.assignor", &out.remote_assignor),
+                                  std::pair("client.rack", &out.rack)}) {
+    if (config.java.contains(key)) *text = config.text(key);
+  }
+  out.consumer_protocol = config.text("group.protocol") == "consumer";
+  out.read_committed = config.text("isolation.level") == "read_committed";
+  out.exclude_internal_topics = !is_switched_off(config, "exclude.internal.topics");
+  out.auto_create_topics = !is_switched_off(config, "allow.auto.create.topics");
+  out.check_crcs = !is_switched_off(config, "check.crcs");
+  out.auto_commit = !is_switched_off(config, "enable.auto.commit") &&
+                    !is_switched_off(config, "enable.auto.offset.store");
+  read_consumer_numbers(config, out);
+  RETURN_IF_ERROR(read_offset_reset(config, out));
+  RETURN_IF_ERROR(read_assignors(config, out, err));
+  RETURN_IF_ERROR(check_group_protocol(config, out));
+  if (uses_tls(out.connection.protocol) &&
+      is_switched_off(config, "enable.ssl.certificate.verification")) {
+    RETURN_IF_ERROR(skip_certificate_checks(out.connection.tls, err));
+  }
+  out.interrupted = interrupted;
+  out.warn = [&err](const std::string& text) { err << "Warning: " << text << std::endl; };
+  return out;
+}
+
+}  // namespace barnabas::cli::kafka_tools

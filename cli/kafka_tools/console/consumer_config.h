@@ -1,0 +1,15 @@
+// Turns a tool's client properties into the options of its Consumer.
+
+#pragma once
+
+#include "cli/kafka_tools/console/console_client.h"
+#include "cli/kafka_tools/consumer/consumer_options.h"
+
+namespace barnabas::cli::kafka_tools {
+
+// Also reads --topic and --include. The consumer will warn on `err`.
+absl::StatusOr<ConsumerOptions> consumer_options(const Arguments& arguments,
+                                                 const JavaProperties& properties,
+                                                 std::ostream& err);
+
+}  // namespace barnabas::cli::kafka_tools

@@ -1,0 +1,58 @@
+#include "cli/kafka_tools/framework/java_pattern.h"
+
+#include <gtest/gtest.h>
+
+#include <array>
+#include <random>
+
+namespace barnabas::cli::kafka_tools {
+namespace {
+
+TEST(JavaPattern, MatchesTheWholeTextAsJavaDoes) {
+  const std::array<const char*, 3> cases[] = {
+      // pattern, match, no match
+      {"x-\\d+", "x-22", "x-d"},
+      {"a|ab", "ab", "abc"},
+      {"(?!__).*(?<!-dlq)", "a", "a-dlq"},
+      {"[a-z&&[^aeiou]]+", "xyz", "xa"},
+      {"[^a[0-9]]", "b", "5"},
+      {"[[:digit:]]", "d", "1"},
+      {"[\\w-.]+", "a-b.c", "a b"},
+      {"\\Qa.b\\E+", "a.bb", "axb"},
+      {"(?iu)\\u0041\\0102", "ab", "a"},
+      {"\\p{Alpha}\\P{Digit}\\p{IsLetter}\\p{javaLowerCase}", "a-éz", "é-éz"},
+      {"(?<n>.)\\k<n>\\1", "aaa", "aab"},
+      {"a++b?|(?x) c # [", "c", " c"}};
+  for (const auto& [text, yes, no] : cases) {
+    const auto pattern = JavaPattern::compile(text);
+    ASSERT_TRUE(pattern.ok()) << pattern.status();
+    EXPECT_TRUE(pattern->matches(yes)) << text;
+    EXPECT_FALSE(pattern->matches(no)) << text;
+  }
+}
+
+TEST(JavaPattern, RejectsWhatJavaRejects) {
+  for (const char* text :
+       {"*", "(", "[a", "[]", "a{", "\\", "\\y", "(?P<n>a)", "(*UTF)", "[z-a]"}) {
+    EXPECT_FALSE(JavaPattern::compile(text).ok()) << text;
+  }
+  EXPECT_FALSE(JavaPattern::compile(std::string(100'000, '[')).ok());
+}
+
+TEST(JavaPattern, QuotedTextMatchesItselfAndSplits) {
+  const std::string signs = "ab[]^&-\\(){}?*+|.$1,p";
+  std::mt19937 random(1);
+  for (int i = 0; i < 2000; ++i) {
+    std::string text(1 + random() % 8, ' ');
+    for (char& c : text) c = signs[random() % signs.size()];
+    const absl::Status raw = JavaPattern::compile(text).status();
+    ASSERT_TRUE(raw.ok() || std::string(raw.message()).starts_with(text));
+    const auto quoted = JavaPattern::compile("\\Q" + text + "\\E");
+    ASSERT_TRUE(quoted.ok() && quoted->matches(text)) << text;
+    ASSERT_EQ(*quoted->split("x" + text + "y"), (std::vector<std::string>{"x", "y"}));
+  }
+}
+
+}  // namespace
+
+}  // namespace barnabas::cli::kafka_tools
