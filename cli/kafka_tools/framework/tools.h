@@ -35,6 +35,7 @@ int acls(const std::vector<std::string>& words, Streams streams);
 int topics(const std::vector<std::string>& words, Streams streams);
 int configs(const std::vector<std::string>& words, Streams streams);
 int consumer_groups(const std::vector<std::string>& words, Streams streams);
+int streams_application_reset(const std::vector<std::string>& words, Streams streams);
 int console_producer(const std::vector<std::string>& words, Streams streams);
 int console_consumer(const std::vector<std::string>& words, Streams streams);
 int get_offsets(const std::vector<std::string>& words, Streams streams);

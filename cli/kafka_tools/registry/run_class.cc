@@ -28,6 +28,7 @@ constexpr std::pair<std::string_view, std::string_view> kToolClasses[] = {
     {"ReassignPartitionsCommand", "kafka-reassign-partitions"},
     {"ShareGroupCommand", "kafka-share-groups"},
     {"StorageTool", "kafka-storage"},
+    {"StreamsResetter", "kafka-streams-application-reset"},
     {"TopicCommand", "kafka-topics"},
     {"VerifiableConsumer", "kafka-verifiable-consumer"},
     {"VerifiableProducer", "kafka-verifiable-producer"},

@@ -14,6 +14,7 @@ const std::vector<Tool>& all_tools() {
       {"kafka-configs", with_bootstrap_controller<configs>},
       {"kafka-acls", with_bootstrap_controller<acls>},
       {"kafka-consumer-groups", consumer_groups},
+      {"kafka-streams-application-reset", streams_application_reset},
       {"kafka-console-producer", console_producer},
       {"kafka-console-consumer", console_consumer},
       {"kafka-groups", list_all_groups},
