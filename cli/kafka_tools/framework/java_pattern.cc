@@ -76,6 +76,8 @@ class PatternTranslator {
         if (!RE2::Consume(&rest_, repetition, &text)) fail("illegal repetition");
       } else if (!predefined_class(text)) {
         text = character();
+        // Java lets a quantifier follow an anchor.
+        if (text == "^" || text == "$" || text == "\\b") text = "(?:" + text + ")";
       }
       out += text;
     }
