@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "client/operations/node_values.h"
 #include "client/text/words.h"
 
 namespace barnabas::client {
@@ -142,7 +143,8 @@ std::vector<std::string> all_keys() {
 std::vector<Setting> settings_from_broker(const ConfigTarget& target,
                                           const std::vector<ConfigValue>& values) {
   std::vector<Setting> out;
-  for (const ConfigValue& value : values) {
+  const bool is_node = target.kind == ConfigTarget::Kind::kNode;
+  for (const ConfigValue& value : is_node ? effective_node_values(values) : values) {
     const ConfigKey* about =
         target.kind == ConfigTarget::Kind::kTopic   ? metadata::find_topic_key(value.key)
         : target.kind == ConfigTarget::Kind::kGroup ? metadata::find_group_key(value.key)
