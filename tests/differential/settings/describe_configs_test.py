@@ -26,7 +26,7 @@ OWN_DEFAULTS = {
     "socket.send.buffer.bytes", "ssl.keystore.type", "ssl.truststore.type"}
 
 
-def comparable(resource, key, config, lines):
+def comparable(step, resource, key, config, lines):
     """Removes the deliberate differences."""
     if config is None or key.startswith("streams."):
         return None
@@ -35,6 +35,9 @@ def comparable(resource, key, config, lines):
     synonyms = synonyms[:1] + [one for one in synonyms[1:] if not (one[2] == FILE and one[0] in converted)]
     config = {**config, "synonyms": [one for one in synonyms if not (one[2] == DEFAULT and key in OWN_DEFAULTS)]}
     if key in OWN_DEFAULTS and config["source"] == DEFAULT:
+        del config["value"]
+    # While a dynamic value shadows these lines, Kafka reports their default with the file as its source.
+    if step == "set" and key in ("log.retention.hours", "log.retention.minutes", "log.roll.hours") and key in lines:
         del config["value"]
     if resource == NODE:
         del config["read_only"]
@@ -66,7 +69,7 @@ class DescribeConfigs(NodeTest):
         differences = []
         for place in theirs:
             for key in sorted({*theirs[place], *ours[place]} - own_keys):
-                want, got = (comparable(place[1], key, one[place].get(key), lines) for one in (theirs, ours))
+                want, got = (comparable(*place, key, one[place].get(key), lines) for one in (theirs, ours))
                 if want != got:
                     differences.append(f"{place} {key}\n  Kafka    {want}\n  Barnabas {got}")
         self.assertEqual(len(differences), 0, "\n".join(differences))
