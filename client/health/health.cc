@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <thread>
 
 #include "client/health/conditions.h"
 #include "client/health/damage.h"
@@ -14,6 +15,28 @@
 #include "client/text/words.h"
 
 namespace barnabas::client {
+namespace {
+
+// A new active controller lists a broker as running until its session times out, even a dead one.
+bool is_unconfirmed(const proto::BrokerView& broker) {
+  return broker.state() == "running" && broker.since_heartbeat_ms() < 0;
+}
+
+// Gives the brokers a second to find a new active controller.
+Result<proto::DescribeClusterAnswer> describe_settled_cluster(AdminClient& client) {
+  constexpr Milliseconds kInterval{100};
+  constexpr int kMaxWaits = 10;
+  for (int waits = 0;; ++waits) {
+    auto cluster = client.describe_cluster("ask for the state of the cluster");
+    if (!cluster.ok() || waits == kMaxWaits ||
+        std::ranges::none_of(cluster.value().brokers(), is_unconfirmed)) {
+      return cluster;
+    }
+    std::this_thread::sleep_for(kInterval);
+  }
+}
+
+}  // namespace
 
 Health judge(const proto::DescribeClusterAnswer& cluster, const proto::DescribeQuorumAnswer* quorum,
              const std::vector<proto::DescribeQuorumAnswer>& voters) {
@@ -31,6 +54,10 @@ Health judge(const proto::DescribeClusterAnswer& cluster, const proto::DescribeQ
       ++running;
     } else {
       reason(kStatusDegraded, absl::StrCat("broker ", broker.id(), " is ", broker.state()));
+    }
+    if (is_unconfirmed(broker)) {
+      reason(kStatusDegraded,
+             absl::StrCat("broker ", broker.id(), " has not contacted the active controller"));
     }
     if (broker.disk_full()) {
       reason(kStatusDegraded,
@@ -168,7 +195,7 @@ Result<ClusterStatus> cluster_status(AdminClient& client) {
   const auto quorum = describe_quorum(client);
   if (!quorum.ok()) return without_cluster(quorum.problem(), kStatusDown, "no controller answers");
   status.quorum = quorum.value();
-  const auto answer = client.describe_cluster("ask for the state of the cluster");
+  const auto answer = describe_settled_cluster(client);
   if (!answer.ok()) {
     return without_cluster(answer.problem(), kStatusDegraded, "no controller is active");
   }

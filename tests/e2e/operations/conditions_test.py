@@ -82,5 +82,19 @@ class Readiness(ConditionTest):
             words in self.doctor() for words in ("broker 3 is fenced", "a replica that is not in sync")), every=0.2)
 
 
+class AfterAFullCrash(harness.ClusterTest):
+    controllers, brokers = 1, 1
+    controller_settings = {"broker.session.timeout.ms": "60000"}
+
+    def test_a_registration_from_before_the_crash_is_not_healthy(self):
+        controller, broker = self.cluster.of("controller")[0], self.cluster.of("broker")[0]
+        self.cluster.kill(controller)
+        self.cluster.kill(broker)
+        self.cluster.start(controller)
+        wait_until("the controller is active", lambda: self.cluster.barnabas("node", "list"))
+        self.assertIn("broker 1 has not contacted the active controller", self.cluster.asked("status", check=False)["reasons"])
+        self.cluster.up()
+
+
 if __name__ == "__main__":
     harness.main()
