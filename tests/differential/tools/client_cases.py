@@ -94,7 +94,8 @@ def events(text):
 
 
 CONSUMER = Suite("kafka-console-consumer", TOOLS + "consumer.ConsoleConsumer", [
-    f"{ALL} --enable-systest-events --timeout-ms {LARGEST_LONG}", "--topic t --timeout-ms 300", "--topic t --max-messages 0",
+    f"{ALL} --enable-systest-events --timeout-ms {LARGEST_LONG}", "--topic t --timeout-ms 300",
+    "--topic t --max-messages 0",
     *(f"--topic t --partition 0 --offset {offset} --max-messages 1" for offset in ("Earliest", "+1")),
     *(f"--topic t --partition {place} --timeout-ms 300" for place in ("0 --offset LATEST", "0 --offset 99", "7")),
     f"--topic t --partition 0 --offset 99 --max-messages 1 {props('auto.offset.reset=earliest')}",
@@ -103,27 +104,35 @@ CONSUMER = Suite("kafka-console-consumer", TOOLS + "consumer.ConsoleConsumer", [
     f"--include 'x-[d]' --from-beginning --max-messages 1 {props('group.protocol=consumer')}",
     *(Case(f"--topic t --from-beginning --max-messages {count} --group g{i} {QUICK} {props(words)}",
            effect=group_state(f"g{i}")) for i, words in enumerate([
-        "", "group.protocol=consumer", "group.protocol=CONSUMER group.remote.assignor=range", "enable.auto.commit=FALSE",
+        "", "group.protocol=consumer", "group.protocol=CONSUMER group.remote.assignor=range",
+        "enable.auto.commit=FALSE",
         "group.instance.id=one", *(f"partition.assignment.strategy={ASSIGNOR}{name}Assignor"
                                    for name in ("RoundRobin", "Sticky", "CooperativeSticky"))]) for count in (2, 1)),
     f"--topic t --max-messages 3 {props('auto.offset.reset=by_duration:P15000D')}",
     f"--topic t --timeout-ms 500 {props('auto.offset.reset=by_duration:PT1H')}",
     *(f"{ALL} {QUICK} {props(words)}" for words in (
-        "fetch.max.bytes=1 max.partition.fetch.bytes=1 max.poll.records=1 fetch.min.bytes=0", "max.poll.interval.ms=30000",
+        "fetch.max.bytes=1 max.partition.fetch.bytes=1 max.poll.records=1 fetch.min.bytes=0",
+        "max.poll.interval.ms=30000",
         f"max.poll.interval.ms={LARGEST_INT} fetch.max.bytes={LARGEST_INT} metadata.max.age.ms={LARGEST_LONG}",
         "connections.max.idle.ms=-1 receive.buffer.bytes=-1 client.rack=a retry.backoff.ms=0 acks=many unknown=1")),
-    *(f"--topic txn --from-beginning --max-messages 1 --isolation-level read_{level}" for level in ("committed", "uncommitted")),
+    *(f"--topic txn --from-beginning --max-messages 1 --isolation-level read_{level}"
+      for level in ("committed", "uncommitted")),
     *(f"{FIRST} {QUICK} {flags}" for flags in (
-        shown(" ".join(f"print.{name}=true" for name in ("timestamp", "partition", "offset", "delivery", "epoch", "headers", "key"))),
-        shown("print.value=false"), shown("line.separator=;"), f"--formatter-config $DIR/format {shown('key.separator=+')}",
+        shown(" ".join(f"print.{name}=true"
+                       for name in ("timestamp", "partition", "offset", "delivery", "epoch", "headers", "key"))),
+        shown("print.value=false"), shown("line.separator=;"),
+        f"--formatter-config $DIR/format {shown('key.separator=+')}",
         *(f"{FORMATTER}{name}MessageFormatter" for name in ("Default", "Logging", "NoOp")),
         f"--value-deserializer {SERDE}LongDeserializer --skip-message-on-error",
-        f"--key-deserializer {SERDE}LongDeserializer {shown(f'print.key=true key.deserializer={SERDE}BytesDeserializer')}")),
+        f"--key-deserializer {SERDE}LongDeserializer "
+        f"{shown(f'print.key=true key.deserializer={SERDE}BytesDeserializer')}")),
     *(Case(f"--topic {name} --from-beginning --max-messages 1 {QUICK} --value-deserializer {SERDE}{name}Deserializer",
            before=[record(name, value)]) for name, value in VALUES.items()),
-    *(f"--topic windows --from-beginning --max-messages 1 --key-deserializer org.apache.kafka.streams.kstream.{kind}WindowedDeserializer "
+    *(f"--topic windows --from-beginning --max-messages 1 --key-deserializer "
+      f"org.apache.kafka.streams.kstream.{kind}WindowedDeserializer "
       + shown("print.key=true print.headers=true headers.separator=/ null.literal=- key.deserializer.window.size.ms=7 "
-              f"'key.deserializer.windowed.inner.deserializer.class={SERDE}Serdes$BytesSerde'") for kind in ("Time", "Session")),
+              f"'key.deserializer.windowed.inner.deserializer.class={SERDE}Serdes$BytesSerde'")
+      for kind in ("Time", "Session")),
     *(Case(f"--topic {name} --partition 0 --from-beginning --max-messages {count} {FORMATTER}{kind}MessageFormatter",
            fold=without_run_details, says='"key"') for name, kind, count in (
         ("__consumer_offsets", "Offsets", 1), ("__transaction_state", "TransactionLog", 3),
@@ -142,10 +151,12 @@ CONSUMER = Suite("kafka-console-consumer", TOOLS + "consumer.ConsoleConsumer", [
     Case(f"{FIRST} --value-deserializer {SERDE}ByteArrayDeserializer", differs="deserializers"),
     *failing("--topic t --partition 4294967296", "--topic t --partition 0 --offset -1", "--include t --partition 0",
              "--include '('", "--topic ''", "--topic t --include t", "--topic t --offset 1", f"{FIRST} --group g",
-             f"{ALL} --formatter com.example.Mine", f"{ALL} --isolation-level some", f"{ALL} --group a {props('group.id=b')}",
+             f"{ALL} --formatter com.example.Mine", f"{ALL} --isolation-level some",
+             f"{ALL} --group a {props('group.id=b')}",
              *(f"{ALL} {props(words)}" for words in (
                  "auto.offset.reset=latest", "group.protocol=other", "group.protocol=consumer session.timeout.ms=9000",
-                 "group.remote.assignor=range", "fetch.max.bytes=4294967297", "max.poll.records=0", "session.timeout.ms=3000"))),
+                 "group.remote.assignor=range", "fetch.max.bytes=4294967297", "max.poll.records=0",
+                 "session.timeout.ms=3000"))),
 ], setup=[topic("t", records=3), commit("first", "t", 1), "kafka-console-share-consumer --topic t --timeout-ms 3000",
           topic("txn"), transactions, *(record(f"x-{name}", name) for name in ("1", "22", "d", "test")),
           record("windows", None, key=b"k" + struct.pack(">qq", 9, 5), headers=[("a", b"1"), ("b", None)])],
@@ -161,7 +172,8 @@ PRODUCER = Suite("kafka-console-producer", TOOLS + "ConsoleProducer", [
     *(Case(f"--topic t {flags}", stdin="a-b\r\n-\n") for flags in (
         "", "--sync --timeout 0", "--batch-size 0 --request-required-acks 1", "--max-partition-memory-bytes 100",
         "--message-send-max-retries 0 --retry-backoff-ms 0 --request-timeout-ms 1200000",
-        f"--metadata-expiry-ms {LARGEST_LONG} --max-block-ms {LARGEST_LONG} --max-memory-bytes 100000 --socket-buffer-size -1",
+        f"--metadata-expiry-ms {LARGEST_LONG} --max-block-ms {LARGEST_LONG} --max-memory-bytes 100000 "
+        "--socket-buffer-size -1",
         f"--line-reader {TOOLS}LineMessageReader --reader-config $DIR/reader",
         "--property null.marker=- --producer-property acks=all --producer.config $DIR/client",
         *(f"{props('compression.zstd.level=-5 compression.lz4.level=17')} --compression-codec {codec}"
@@ -175,17 +187,20 @@ PRODUCER = Suite("kafka-console-producer", TOOLS + "ConsoleProducer", [
     parsed("parse.headers=true", "plain\n", fails=True, says="No headers delimiter"),
     parsed("parse.headers=true null.marker=N", "N:1\tv\n", fails=True),
     parsed("parse.headers=true headers.separator=:", "", fails=True),
-    Case("--topic keyed --reader-property parse.key=true", KEYED, before=[topic("keyed", 5)], effect=[contents("keyed")]),
+    Case("--topic keyed --reader-property parse.key=true", KEYED, before=[topic("keyed", 5)],
+         effect=[contents("keyed")]),
     *(Case(f"--topic s{i} --sync --timeout 0 {flags}", KEYED, before=[topic(f"s{i}", 3)], effect=[spread(f"s{i}")])
       for i, flags in enumerate([
           "", f"--reader-property parse.key=true {props('partitioner.ignore.keys=true')}",
           props("partitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner")])),
     Case("--topic new", "a\n", effect=[contents("new")]),
-    *(Case(f"--topic t {flags}", "x" * 30_000 + "\nafter\n", differs="a failure", code=1, says="RecordTooLargeException")
+    *(Case(f"--topic t {flags}", "x" * 30_000 + "\nafter\n", differs="a failure", code=1,
+           says="RecordTooLargeException")
       for flags in ("--command-config $DIR/small", "--max-memory-bytes 20000")),
     Case("$ALICE --topic t", "a\n", before=[allow("Write", "--topic t")]),
     Case("$ALICE --topic keyed --sync", "a\n", fails=True, says="TopicAuthorizationException"),
-    *failing("--topic t --batch-size 4294967297", "--topic t --compression-codec zip", "--topic t --request-required-acks 2",
+    *failing("--topic t --batch-size 4294967297", "--topic t --compression-codec zip",
+             "--topic t --request-required-acks 2",
              "--topic t --line-reader com.example.Mine", "--topic t --max-block-ms soon", "--sync",
              f"--topic t {props('enable.idempotence=true acks=1')}"),
 ], setup=[topic("t")], effect=[contents("t")], files=FILES, fold=without_notices)
@@ -198,7 +213,8 @@ def shared(group, flags):
 
 
 SHARE_CONSUMER = Suite("kafka-console-share-consumer", TOOLS + "consumer.ConsoleShareConsumer", [
-    shared("a", f"--enable-systest-events {QUICK} {props('max.poll.interval.ms=1000000000')} --formatter-config $DIR/format "
+    shared("a", f"--enable-systest-events {QUICK} {props('max.poll.interval.ms=1000000000')} "
+           "--formatter-config $DIR/format "
            f"--key-deserializer {SERDE}BytesDeserializer {shown('print.delivery=true print.epoch=true')}"),
     shared("b", "--release --property print.key=true --consumer-property client.id=a --consumer-config $DIR/client"),
     shared("c", f"--reject {FORMATTER}NoOpMessageFormatter --timeout-ms {LARGEST_INT}"),
@@ -219,7 +235,8 @@ PRODUCER_PERF = Suite("kafka-producer-perf-test", TOOLS + "ProducerPerformance",
     "--command-property transaction.timeout.ms=20000 delivery.timeout.ms=120000",
     Case(f"{LOAD} --record-size 9 --print-metrics", differs="`--print-metrics`"),
     *failing(LOAD, f"{LOAD} --record-size 4294967297", f"{LOAD} --record-size 9 --warmup-records 4"),
-], setup=[topic("t")], files=FILES, fold=lambda text: re.sub(r"(?<=records sent).*", lambda found: without_numbers(found[0]), text))
+], setup=[topic("t")], files=FILES,
+    fold=lambda text: re.sub(r"(?<=records sent).*", lambda found: without_numbers(found[0]), text))
 
 READ = "--topic t --num-records 3"
 CONSUMER_PERF = Suite("kafka-consumer-perf-test", TOOLS + "ConsumerPerformance", [
@@ -255,10 +272,12 @@ VERIFIABLE_CONSUMER = Suite("kafka-verifiable-consumer", TOOLS + "VerifiableCons
 TRIPS = "--topic t --num-records 3 --producer-acks"
 LATENCY = Suite("kafka-e2e-latency", TOOLS + "EndToEndLatency", [
     f"{TRIPS} all --record-size 0", "$BROKER t 2 1 5 $DIR/client",
-    *(f"{TRIPS} 1 --record-size 4 --record-key-size 2 --num-headers 2 --record-header-key-size 3 --record-header-size {size} {QUICK}"
+    *(f"{TRIPS} 1 --record-size 4 --record-key-size 2 --num-headers 2 --record-header-key-size 3 "
+      f"--record-header-size {size} {QUICK}"
       for size in (5, -1)),
     *failing(f"{TRIPS} 0 --record-size 1", f"{TRIPS} 1 --record-size -1", f"{TRIPS} 1", "$BROKER t 0 1 5"),
 ], effect=[lambda side: re.sub("[A-Z]", "A", contents("t")(side))], files=FILES,
     fold=lambda text: without_numbers(without_notices(text)))
 
-SUITES = [CONSUMER, PRODUCER, SHARE_CONSUMER, PRODUCER_PERF, CONSUMER_PERF, VERIFIABLE_PRODUCER, VERIFIABLE_CONSUMER, LATENCY]
+SUITES = [CONSUMER, PRODUCER, SHARE_CONSUMER, PRODUCER_PERF, CONSUMER_PERF, VERIFIABLE_PRODUCER,
+          VERIFIABLE_CONSUMER, LATENCY]

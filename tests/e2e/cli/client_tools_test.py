@@ -76,12 +76,13 @@ class ClientTools(CliTest):
     def test_reads_each_record_once_while_brokers_die(self):
         self.create("failover", partitions=3)
         members = [Member(self.spawn("kafka-verifiable-consumer", "--topic", "failover", "--group-id", "of-" + protocol,
-                                     "--verbose", "--group-protocol", protocol)) for protocol in ("classic", "consumer")]
+                                     "--verbose", "--group-protocol", protocol))
+                   for protocol in ("classic", "consumer")]
         harness.wait_until("both own all", lambda: all(len(one.owned) == 3 for one in members))
         sent = []
         for turn, node in enumerate([self.cluster.leader_node("failover", partition) for partition in range(3)]):
             self.cluster.kill(node)
-            sent += self.send("failover", turn)
+            sent.extend(self.send("failover", turn))
             harness.wait_until("both have read all", lambda: all(len(one.values) >= len(sent) for one in members))
             self.cluster.restart(node)
             for topic in ("failover", "__consumer_offsets"):
