@@ -92,6 +92,8 @@ export async function loadStatus(signal) {
     try {
       result.cluster = await call("brokers", {}, signal);
       result.verdict &&= "no quorum";
+      // After a login without a quorum, the server has not asked the standby controllers.
+      if (!result.quorum) result.reasons = ["run barnabas quorum status to see the controllers"];
     } catch (error) {
       if (!result.verdict || signal.aborted) throw error;
     }

@@ -29,13 +29,15 @@ export function brokersPage(view) {
       if (!status.cluster) return verdictBanner(status);
       if (status.cluster.brokers.length === 0) return emptyState("No broker has registered");
       return table(status.cluster.brokers, [
-        ["Broker", ({ id }) => link(href(["brokers", String(id)]), `Broker ${id}`), "fit"],
-        ["State", brokerState],
         [
-          "Listeners",
-          ({ listeners }) => listeners.map((listener) => h("div", {}, h("code", {}, listener))),
+          "Broker",
+          ({ id, listeners }) => [
+            link(href(["brokers", String(id)]), `Broker ${id}`),
+            listeners.map((listener) => h("small", {}, listener)),
+          ],
           "name",
         ],
+        ["State", brokerState],
         status.cluster.brokers.some(({ rack }) => rack) && ["Rack", ({ rack }) => rack || UNKNOWN],
         ["Leaders", ({ leaders }) => count(leaders), "number"],
         ["Replicas", ({ replicas }) => count(replicas), "number"],
