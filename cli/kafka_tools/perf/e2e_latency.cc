@@ -28,7 +28,7 @@ std::vector<Flag> latency_flags() {
       {"record-key-size", Takes::kMaybe, "Bytes per key (default: 0)"},
       {"num-headers", Takes::kMaybe, "Headers per record (default: 0)"},
       {"record-header-key-size", Takes::kMaybe, "Bytes per header key (default: 0)"},
-      {"record-header-size", Takes::kMaybe, "Bytes per header value, or -1 for null (default: 0)"},
+      {"record-header-size", Takes::kValue, "Bytes per header value, or -1 for null (default: 0)"},
   });
 }
 

@@ -277,6 +277,7 @@ LATENCY = Suite("kafka-e2e-latency", TOOLS + "EndToEndLatency", [
       for size in (5, -1)),
     *failing(f"{TRIPS} 0 --record-size 1", f"{TRIPS} 1 --record-size -1", f"{TRIPS} 1", "$BROKER t 0 1 5"),
 ], effect=[lambda side: re.sub("[A-Z]", "A", contents("t")(side))], files=FILES,
+    subcommands=["--topic"],  # --help alone counts as a positional argument
     fold=lambda text: without_numbers(without_notices(text)))
 
 SUITES = [CONSUMER, PRODUCER, SHARE_CONSUMER, PRODUCER_PERF, CONSUMER_PERF, VERIFIABLE_PRODUCER,
