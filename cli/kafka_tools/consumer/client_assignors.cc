@@ -69,13 +69,14 @@ PartitionOwners assign_sticky(const ReadersByTopic& topics, PartitionOwners owne
       if (!owners.contains({name, index})) ++load[owners[{name, index}] = least_loaded(topic)];
     }
   }
-  // The first pass takes only from members above an even share, to move few partitions. Every move
-  // lowers the sum of the squared loads, so the loop ends.
+  // To move few partitions, the first two passes leave each member an even share, rounded up and
+  // then down. Every move lowers the sum of the squared loads, so the loop ends.
   for (const auto& [name, topic] : topics) {
     for (const size_t member : topic.members) load.emplace(member, 0);
   }
-  int64_t keep = (std::ssize(owners) - 1) / std::max<int64_t>(std::ssize(load), 1) + 1;
-  for (bool again = true; again; keep = 0) {
+  const int64_t share = std::ssize(owners) / std::max<int64_t>(std::ssize(load), 1);
+  int64_t keep = share + 1;
+  for (bool again = true; again; keep = keep > share ? share : 0) {
     again = keep > 0;
     for (auto& [partition, owner] : owners) {
       const size_t other = least_loaded(topics.at(partition.topic));

@@ -52,7 +52,7 @@ absl::Status Membership::commit(const FetchPositions& offsets) {
 }
 
 absl::Status Membership::auto_commit() {
-  const absl::Status status = options.auto_commit ? commit(positions) : absl::OkStatus();
+  absl::Status status = options.auto_commit ? commit(positions) : absl::OkStatus();
   next_commit_ = steady_now() + std::max(options.auto_commit_interval, kConsumerBackoff);
   if (status.ok() || absl::IsCancelled(status)) return status;
   network.warn("the offsets were not committed: " + std::string(status.message()));
