@@ -166,7 +166,7 @@ class PerfTools(Case):
             self.producer(*words, exit_code=1)
             self.assertIn(message, self.said)
         for words, message in (((), "[topic], [include]"), (("--topic", "t", "--date-format", "q"), "character 'q'"),
-                               (("--include", "("), "could not consume")):
+                               (("--include", "("), "is an invalid regex")):
             self.consumer("--num-records", 1, *words, exit_code=1)
             self.assertIn(message, self.said)
         self.assertEqual(self.values(), [])
