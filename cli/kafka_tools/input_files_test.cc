@@ -40,6 +40,7 @@ TEST(OffsetsCsv, NamesTheLineAndTheCause) {
            {"t,0,1\n\"t,1,1\n", "line 2: a quoted field"},
            {"t,0,1\nt,0,2\n", "line 2: an earlier line sets t-0 to 1"},
            {"team,topic,partition,offset\ng,t,0,1\n", "line 1: the column 'team' is unknown"},
+           {"group,partition,offset\ng,0,1\n", "line 1: the header needs"},
            {"t,0,1,replay\n", "line 1: remove the extra field 'replay'"},
        }) {
     EXPECT_THAT(std::string(parse_reset_plan(text).status().message()), testing::StartsWith(error));

@@ -1,6 +1,7 @@
 #include "cli/kafka_tools/framework/offsets_csv.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
@@ -169,6 +170,9 @@ absl::Status add_row(const CsvRow& row, const CsvColumns& columns, ResetPlan& pl
     return csv_error(row.line, absl::StrCat("the ", column, " ", quoted_value(field(at).text),
                                             " is not ", expected));
   };
+  if (absl::EqualsIgnoreCase(field(columns.partition).text, "partition")) {
+    return csv_error(row.line, "the header needs the columns topic, partition and offset");
+  }
   const auto partition = parse_whole_number(field(columns.partition).text);
   if (!partition.has_value() || *partition < 0 || *partition > INT32_MAX) {
     return wrong("partition", columns.partition, "a number from 0 to 2147483647");

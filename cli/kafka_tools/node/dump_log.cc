@@ -49,8 +49,7 @@ bool prints_payloads(const Arguments& arguments) {
 void print_dumped_record(const kafka::BatchView& batch, const kafka::RecordView& record,
                          const Arguments& arguments, std::ostream& out) {
   const bool payloads = prints_payloads(arguments) && !batch.control();
-  if (!payloads && arguments.has("skip-record-metadata")) return;
-  out << '|';
+  if (payloads || !arguments.has("skip-record-metadata")) out << '|';
   if (!arguments.has("skip-record-metadata")) {
     const auto size = [](std::optional<std::string_view> bytes) {
       return bytes.has_value() ? static_cast<int64_t>(bytes->size()) : -1;
