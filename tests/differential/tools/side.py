@@ -104,4 +104,5 @@ class Side(contextlib.ExitStack):
         for i, address in enumerate(self.addresses):
             text = re.sub(rf"(127\.0\.0\.1[: ]){address.split(':')[1]}", rf"\1PORT{i}", text)
         text = re.sub(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "UUID", text)
-        return re.sub(r"(TopicId: |Cluster ID: |ClusterId: +|directoryId\": \"|directory.id[= ])[\w-]{22}", r"\1ID", text)
+        return re.sub(r"(TopicId: |Cluster ID: |ClusterId: +|directoryId\": \"|directory.id[= ])[\w-]{22}",
+                      r"\1ID", text)
