@@ -46,10 +46,7 @@ std::optional<Problem> RecordSource::open() {
   if (topic_ == nullptr) return kafka_problem(rd_kafka_last_error(), tried_, options_.stream);
   auto partitions =
       partitions_of(handle_.get(), options_.stream, options_.timeout, tried_, interrupted);
-  if (!partitions.ok()) {
-    const bool missing = partitions.problem().exit == ExitCode::kNotFound;
-    if (!missing || !options_.wait_for_topic || options_.group.empty()) return partitions.problem();
-  }
+  if (!partitions.ok()) return partitions.problem();
   return options_.group.empty() ? start_partitions(std::move(partitions.value())) : subscribe();
 }
 
@@ -87,11 +84,9 @@ RecordSource::Record RecordSource::next() {
   if (subscribed_) check_assignment();
   if (message == nullptr || message->err == RD_KAFKA_RESP_ERR_NO_ERROR) return message;
   const rd_kafka_resp_err_t error = message->err;
-  const bool missing =
-      error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART || error == RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC;
   if (error == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
     ended_.emplace(message->rkt, message->partition);
-  } else if (error != RD_KAFKA_RESP_ERR__TRANSPORT && !(missing && options_.wait_for_topic)) {
+  } else if (error != RD_KAFKA_RESP_ERR__TRANSPORT) {
     problem_ = kafka_problem(error, tried_, options_.stream);
   }
   message.reset();

@@ -22,7 +22,6 @@ struct SourceOptions {
   client::Properties defaults;   // stream.properties override them
   std::string group;             // empty: no group, and no offset is committed
   bool from_end = false;         // for partitions without a committed offset
-  bool wait_for_topic = false;   // with a group: a missing topic is not an error
   std::chrono::milliseconds timeout{10'000};  // for metadata
 };
 

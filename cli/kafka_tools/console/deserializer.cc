@@ -8,11 +8,10 @@
 
 #include <array>
 #include <bit>
-#include <charconv>
-#include <cmath>
 #include <cstdint>
 #include <type_traits>
 
+#include "cli/kafka_tools/framework/java_number.h"
 #include "common/bytes.h"
 #include "common/status.h"
 
@@ -20,31 +19,6 @@ namespace barnabas::cli::kafka_tools {
 namespace {
 
 constexpr std::string_view kPackage = "org.apache.kafka.common.serialization.";
-
-template <class Number>
-std::string java_text(Number value) {
-  return absl::StrCat(value);
-}
-
-// As Double.toString: the fewest digits that mean this number, always one behind the point, and
-// with an exponent where the number is small or large.
-template <class Number>
-  requires std::is_floating_point_v<Number>
-std::string java_text(Number value) {
-  if (std::isnan(value)) return "NaN";
-  if (std::isinf(value)) return value < 0 ? "-Infinity" : "Infinity";
-  const Number size = std::abs(value);
-  const bool plain = size == 0 || (size >= Number(1e-3) && size < Number(1e7));
-  std::array<char, 64> buffer;
-  const auto end = std::to_chars(buffer.begin(), buffer.end(), value,
-                                 plain ? std::chars_format::fixed : std::chars_format::scientific);
-  const std::string text(buffer.data(), end.ptr);
-  const size_t exponent = text.find('e');
-  std::string out = text.substr(0, exponent);
-  if (out.find('.') == std::string::npos) out += ".0";
-  if (exponent == std::string::npos) return out;
-  return absl::StrCat(out, "E", std::stoi(text.substr(exponent + 1)));
-}
 
 absl::Status serialization_error(const std::string& text) {
   return absl::InvalidArgumentError("org.apache.kafka.common.errors.SerializationException: " +
@@ -63,7 +37,12 @@ absl::StatusOr<std::string> number_text(std::string_view bytes) {
   for (const char byte : bytes) {
     bits = static_cast<Bits>(static_cast<Bits>(bits << 8) | static_cast<uint8_t>(byte));
   }
-  return java_text(std::bit_cast<Number>(bits));
+  const auto number = std::bit_cast<Number>(bits);
+  if constexpr (std::is_floating_point_v<Number>) {
+    return java_decimal(number);
+  } else {
+    return absl::StrCat(number);
+  }
 }
 
 absl::StatusOr<std::string> as_it_is(std::string_view bytes) { return std::string(bytes); }

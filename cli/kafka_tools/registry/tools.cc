@@ -24,7 +24,7 @@ const std::vector<Tool>& all_tools() {
       {"kafka-delete-records", delete_records},
       {"kafka-log-dirs", log_dirs},
       {"kafka-leader-election", leader_election},
-      {"kafka-reassign-partitions", reassign_partitions},
+      {"kafka-reassign-partitions", with_bootstrap_controller<reassign_partitions>},
       {"kafka-broker-api-versions", broker_api_versions},
       {"kafka-metadata-quorum", with_bootstrap_controller<quorum_tool>},
       {"kafka-features", with_bootstrap_controller<features>},

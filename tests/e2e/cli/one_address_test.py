@@ -44,7 +44,7 @@ class ThroughABroker(harness.ClusterTest):
                      "partition move t -r 3", "quota set --user u producer_byte_rate=1000", "user add u --generate",
                      "config set --cluster log.cleaner.delete.retention.ms=5000000", "acl add User:u --op read --topic t",
                      "node drain 1", "node undrain 1", "node may-restart 1", "upgrade finalize", "topic elect t",
-                     "node list", "quorum status", "verify t", "balance --dry-run"):
+                     "node list", "quorum status", "verify t", "balance --plan"):
             self.run_cli(line)
         seen = AdminClient({"bootstrap.servers": self.cluster.bootstrap}).list_topics("t", timeout=30).topics["t"]
         self.assertEqual([len(one.replicas) for one in seen.partitions.values()], [3, 3, 3])
