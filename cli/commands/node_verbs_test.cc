@@ -44,6 +44,7 @@ class NodeVerbs : public VerbTest {
     given(Request::kDescribeTopics, kNodeTopics);
     given(Request::kDrainBroker, "drain_broker { still_leading: 2 }");
     given(Request::kDescribeConfigs, "describe_configs { resources { type: 4 } }");
+    given(Request::kMayRestart, "may_restart { allowed: true }");
   }
   proto::BrokerView& broker(int index) {
     return *answers[Request::kDescribeCluster].mutable_describe_cluster()->mutable_brokers(index);
@@ -108,6 +109,22 @@ TEST_F(NodeVerbs, DrainWaitsForWhatCanMoveAndSaysHowItGoesOn) {
             code(ExitCode::kTimedOut));
   EXPECT_NE(out.str().find("board:0      it has not moved yet"), std::string::npos) << out.str();
   EXPECT_NE(err.str().find("still leads 2 of 2 after 2"), std::string::npos) << err.str();
+}
+
+TEST_F(NodeVerbs, DrainCountsThePartitionsThatAclsHide) {
+  given(Request::kDescribeTopics, "describe_topics {}");
+  given(Request::kDescribeConfigs, "describe_configs { resources { type: 4 error { code: 31 } } }");
+  const auto drain = [&] {
+    return node_drain(client, output(), {2, true}, patience, Milliseconds(5000));
+  };
+  EXPECT_EQ(drain(), code(ExitCode::kTimedOut));
+  broker(0).set_leaders(0);
+  EXPECT_EQ(drain(), 0);
+  given(Request::kMayRestart, "may_restart { allowed: true warnings: 'no spare replica' }");
+  EXPECT_EQ(drain(), code(ExitCode::kPrecondition));
+  given(Request::kMayRestart, "may_restart { reasons: 'below the minimum' }");
+  EXPECT_EQ(drain(), code(ExitCode::kPrecondition));
+  EXPECT_NE(err.str().find("below the minimum"), std::string::npos) << err.str();
 }
 
 TEST_F(NodeVerbs, DrainWithoutWaitingOnlyAsks) {

@@ -19,6 +19,7 @@ namespace {
 constexpr Milliseconds kLook{50};
 constexpr Milliseconds kStill{500};  // without progress: see what does not move
 constexpr Milliseconds kWord{2000};
+constexpr Milliseconds kLateHeartbeat{3000};  // the controller counts a late broker as missing
 
 // What keeps a node from being stopped.
 struct Stuck {
@@ -90,6 +91,9 @@ Result<std::vector<Stuck>> what_needs_it(AdminClient& client, int32_t node,
   std::string ignored;
   const auto common =
       client::settings_of(client, nullptr, {client::ConfigTarget::Kind::kCluster, ""}, ignored);
+  if (!common.ok() && common.problem().exit == ExitCode::kUnauthorised) {
+    return std::vector<Stuck>();  // confirm_drained() still checks every partition
+  }
   if (!common.ok()) return common.problem();
   metadata::ConfigMap defaults;
   for (const client::Setting& one : common.value()) defaults[one.key] = one.value;
@@ -185,6 +189,30 @@ int end_needed(const Output& output, const NodeOptions& options, const std::vect
                     options.node)});
 }
 
+// The controller also sees the topics and settings that ACLs hide from this user.
+int confirm_drained(AdminClient& client, const Output& output, const NodeOptions& options,
+                    const Patience& patience, Milliseconds deadline) {
+  const std::string tried = absl::StrCat("make node ", options.node, " free to stop");
+  proto::AdminRequest request;
+  request.mutable_may_restart()->set_id(options.node);
+  request.mutable_may_restart()->set_role(proto::MayRestartRequest::BROKER);
+  deadline = std::min(deadline, patience.now() + kLateHeartbeat);
+  while (true) {
+    const auto response = client.call(request, tried);
+    if (!response.ok()) return output.fail(response.problem());
+    const proto::MayRestartAnswer& verdict = response.value().may_restart();
+    const auto& objections = verdict.reasons().empty() ? verdict.warnings() : verdict.reasons();
+    if (objections.empty()) return end(output, options, 0, {}, ExitCode::kOk, {});
+    if (patience.now() >= deadline) {
+      if (output.data()) print_json(output, options.node, true, 0, {});
+      return output.fail({ExitCode::kPrecondition, tried, absl::StrJoin(objections, "; "),
+                          "other replicas are missing or behind, or there is none to spare",
+                          absl::StrCat("barnabas node may-restart ", options.node)});
+    }
+    patience.wait(kLook);
+  }
+}
+
 }  // namespace
 
 int node_drain(AdminClient& client, const Output& output, const NodeOptions& options,
@@ -208,7 +236,9 @@ int node_drain(AdminClient& client, const Output& output, const NodeOptions& opt
     if (leaders == 0) {
       auto needs = what_needs_it(client, options.node, tried);
       if (!needs.ok()) return output.fail(needs.problem());
-      if (needs.value().empty()) return end(output, options, 0, {}, ExitCode::kOk, now - start);
+      if (needs.value().empty()) {
+        return confirm_drained(client, output, options, patience, start + timeout);
+      }
       if (late || now - moved >= kStill) return end_needed(output, options, needs.value());
     } else if (late || now - moved >= kStill) {
       auto stays = what_stays(client, options.node, seen.value(), tried);
@@ -219,6 +249,8 @@ int node_drain(AdminClient& client, const Output& output, const NodeOptions& opt
                    all_stuck(stays.value()) ? ExitCode::kPrecondition : ExitCode::kTimedOut,
                    now - start);
       }
+      // ACLs may hide the partitions that it leads.
+      if (late) return end(output, options, leaders, {}, ExitCode::kTimedOut, now - start);
       moved = now;
     }
     if (now >= word) {
