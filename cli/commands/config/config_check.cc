@@ -5,6 +5,7 @@
 #include <absl/strings/strip.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <vector>
 
 #include "broker/config/config.h"
@@ -28,6 +29,37 @@ struct CheckedSettings {
   std::vector<ConfigFinding> findings = {};
 };
 
+// `barnabas start` meets these two errors only when it opens the port or the directory.
+void check_controller_port(const server::NodeLayout& layout, std::vector<ConfigFinding>& findings) {
+  const Endpoint& own = layout.controller_listener.endpoint;
+  if (!layout.is_controller || own.port == 0) return;
+  for (const server::Listener& listener : layout.broker_listeners) {
+    const Endpoint& other = listener.endpoint;
+    if (other.port == own.port &&
+        (other.host == own.host || other.host.empty() || own.host.empty())) {
+      findings.push_back(
+          {0, "listeners",
+           absl::StrCat("listeners: ", listener.name, " and ", layout.controller_listener.name,
+                        " both use port ", own.port)});
+    }
+  }
+}
+
+void check_directory_paths(const server::NodeLayout& layout, std::vector<ConfigFinding>& findings) {
+  for (const std::string& directory : {layout.broker_directory, layout.controller_directory}) {
+    std::error_code error;
+    for (std::filesystem::path path = directory; path.has_relative_path();
+         path = path.parent_path()) {
+      if (!std::filesystem::exists(path, error) || std::filesystem::is_directory(path, error))
+        continue;
+      findings.push_back({0, "",
+                          absl::StrCat("cannot keep data in ", directory, ": ", path.string(),
+                                       " is not a directory")});
+      return;
+    }
+  }
+}
+
 CheckedSettings check_as_server(const ConfigCheckOptions& options) {
   server::NodeSettings settings =
       server::read_node_settings({options.file, options.overrides, environment()});
@@ -38,6 +70,8 @@ CheckedSettings check_as_server(const ConfigCheckOptions& options) {
   const server::ServerPlan plan = server::plan_server(std::move(settings));
   out.findings = plan.findings;
   if (!first_errors(plan.findings).ok()) return out;
+  check_controller_port(plan.layout, out.findings);
+  check_directory_paths(plan.layout, out.findings);
   if (const auto problem = server::check_plan(plan))
     out.findings.push_back({0, "", problem->came_back});
   return out;

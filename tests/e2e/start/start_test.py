@@ -171,6 +171,12 @@ class Storage(ServerTest):
         self.assertIn("belongs to node 1",
                       self.run_program("config", "check", file, code=1, environment={"KAFKA_NODE_ID": "2"}))
 
+    def test_config_check_finds_a_shared_port_and_a_file_in_place_of_a_directory(self):
+        file = self.write("1.properties", combined(1))
+        for line, error in (("listeners=PLAINTEXT://127.0.0.1:9191,CONTROLLER://127.0.0.1:9191", "both use port 9191"),
+                            (f"log.dirs={file}/data", "is not a directory")):
+            self.assertIn(error, self.run_program("config", "check", file, "--override", line, code=1))
+
     def test_a_standalone_controller_is_joined_and_then_replaced(self):
         first, second = (self.write(f"{number}.properties", combined(
             number, controller_quorum_bootstrap_servers="127.0.0.1:9191,127.0.0.1:9192")) for number in (1, 2))
