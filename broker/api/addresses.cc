@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/transport.h"
 #include "metadata/advertised.h"
 
 namespace barnabas::api {
@@ -65,10 +66,7 @@ bool uses_published_port(const ConnectionFacts& connection, const Options& optio
 
 }  // namespace
 
-bool is_loopback(std::string_view host) {
-  return host == "localhost" || host == "::1" || host.substr(0, 4) == "127." ||
-         host.substr(0, 11) == "::ffff:127.";
-}
+bool is_loopback(std::string_view host) { return is_loopback_address(without_mapping(host)); }
 
 bool has_listener(const metadata::BrokerImage& broker, std::string_view listener) {
   return std::any_of(broker.listeners.begin(), broker.listeners.end(),

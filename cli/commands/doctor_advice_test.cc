@@ -89,5 +89,10 @@ TEST(Speaker, IsKnownByItsFirstBytes) {
   EXPECT_EQ(speaker("", 0), "");
 }
 
+TEST(LoopbackHosts, ANameThatStartsWith127IsNotLoopback) {
+  EXPECT_TRUE(is_loopback_host("127.0.0.2"));
+  EXPECT_FALSE(is_loopback_host("127.example.org"));
+}
+
 }  // namespace
 }  // namespace barnabas::cli

@@ -2,6 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "common/transport.h"
+
 namespace barnabas::cli {
 namespace {
 
@@ -25,9 +27,7 @@ std::string mend_advertised(const Attempt& attempt) {
 
 }  // namespace
 
-bool is_loopback_host(const std::string& host) {
-  return host == "localhost" || host == "::1" || host.rfind("127.", 0) == 0;
-}
+bool is_loopback_host(const std::string& host) { return is_loopback_address(host); }
 
 bool is_container_id(const std::string& host) {
   return host.size() == 12 && host.find_first_not_of("0123456789abcdef") == std::string::npos;
