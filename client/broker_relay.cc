@@ -11,6 +11,7 @@
 #include "client/connection/tls_client.h"
 #include "client/find_brokers.h"
 #include "common/status.h"
+#include "kafka/errors.h"
 #include "kafka/extensions/admin_relay.h"
 #include "kafka/messages/describe_cluster.h"
 
@@ -21,8 +22,16 @@ using std::chrono::steady_clock;
 
 constexpr Milliseconds kPortProbeLimit{300};
 constexpr Milliseconds kBrokerAttempt{3000};  // for one broker, while there are others to ask
-constexpr Milliseconds kRelayPause{50};       // before a request is repeated
+constexpr Milliseconds kMinBrokerAttempt{1000};
+constexpr Milliseconds kRelayPause{50};  // before a request is repeated
 constexpr Milliseconds kEventPollInterval{200};
+
+bool accepts_connections(const std::string& address) {
+  const auto endpoint = parse_endpoint(address);
+  return endpoint.ok() && std::ranges::any_of(look_up(*endpoint).addresses, [](const auto& at) {
+           return Wire().connect(at, kPortProbeLimit) == Reach::kOk;
+         });
+}
 
 class BrokerRelay final : public Relay {
  public:
@@ -58,7 +67,10 @@ class BrokerRelay final : public Relay {
   absl::Status connect(Deadline deadline) {
     absl::Status failure;
     for (size_t left = brokers_.size(); link_ == nullptr && left > 0; --left) {
-      const absl::Status status = open(brokers_[next_++ % brokers_.size()], deadline);
+      const size_t index = next_++ % brokers_.size();
+      // A firewall may drop connections to all brokers but those that the user gave.
+      if (index >= given_brokers_ && !accepts_connections(brokers_[index])) continue;
+      const absl::Status status = open(brokers_[index], deadline);
       if (failure.ok() || is_transient(failure)) failure = status;
     }
     return link_ != nullptr ? absl::OkStatus() : failure;
@@ -72,7 +84,9 @@ class BrokerRelay final : public Relay {
 
   Deadline attempt_deadline(Deadline deadline) const {
     if (brokers_.size() == 1) return deadline;
-    return std::min(deadline, steady_clock::now() + kBrokerAttempt);
+    const auto now = steady_clock::now();
+    const auto half = std::chrono::duration_cast<Milliseconds>(deadline - now) / 2;
+    return std::min(deadline, now + std::clamp(half, kMinBrokerAttempt, kBrokerAttempt));
   }
 
   static absl::StatusOr<Received<kafka::DescribeClusterResponse>> exchange(Connection& link,
@@ -135,7 +149,12 @@ class BrokerRelay final : public Relay {
       }
       std::this_thread::sleep_for(kRelayPause);
     } while (!was_sent || steady_clock::now() < deadline);
-    return no_controller(tried);
+    Problem problem = no_controller(tried);
+    // cluster_status() tells by this code that a broker runs.
+    if (request.has_describe_quorum() || !has_controller_) {
+      problem.error_code = static_cast<int>(kafka::ErrorCode::kNotController);
+    }
+    return problem;
   }
 
   static Problem no_broker(const absl::Status& status, const std::string& tried) {
@@ -165,18 +184,12 @@ class BrokerRelay final : public Relay {
 
   const ConnectionSettings settings_;
   std::vector<std::string> brokers_;  // the bootstrap list, then those that it has named
+  const size_t given_brokers_ = brokers_.size();
   size_t next_ = 0;
   std::unique_ptr<Connection> link_;
   std::string cluster_id_;
   bool has_controller_ = false;  // one has responded
 };
-
-bool accepts_connections(const std::string& address) {
-  const auto endpoint = parse_endpoint(address);
-  return endpoint.ok() && std::ranges::any_of(look_up(*endpoint).addresses, [](const auto& at) {
-           return Wire().connect(at, kPortProbeLimit) == Reach::kOk;
-         });
-}
 
 bool is_in_bootstrap(const std::string& listener, const std::string& bootstrap) {
   const auto own = parse_endpoint(without_name(listener));

@@ -9,6 +9,7 @@
 #include "kafka/messages/create_partitions.h"
 #include "kafka/messages/create_topics.h"
 #include "kafka/messages/delete_topics.h"
+#include "kafka/messages/describe_cluster.h"
 #include "security/acl/authorizer.h"
 
 namespace barnabas::api {
@@ -34,7 +35,7 @@ int64_t index_of(const proto::AdminAnswer& answer) {
   return 0;
 }
 
-// Whether the client retries THROTTLING_QUOTA_EXCEEDED (KIP-599). Older ones treat it as fatal.
+// Whether the client expects THROTTLING_QUOTA_EXCEEDED (KIP-599). Older ones treat it as fatal.
 bool knows_of_quotas(int16_t api_key, int16_t version) {
   switch (api_key) {
     case kafka::CreateTopicsRequest::kApiKey:
@@ -43,6 +44,8 @@ bool knows_of_quotas(int16_t api_key, int16_t version) {
       return version >= 5;
     case kafka::CreatePartitionsRequest::kApiKey:
       return version >= 3;
+    case kafka::DescribeClusterRequest::kApiKey:
+      return true;  // the admin relay: each command has a new connection, so muting has no effect
     default:
       return false;
   }

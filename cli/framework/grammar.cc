@@ -244,9 +244,12 @@ std::optional<Problem> Grammar::finish_common(const Environment& environment) {
   } else {
     line_.common.timeout = line_.command->default_timeout;
   }
+  // The controllers of a profile or a variable may belong to another cluster than --bootstrap.
+  const bool typed_only_brokers = !raw_.bootstrap.empty() && raw_.controllers.empty();
   if (auto problem = read_client_settings(environment)) return problem;
+  line_.common.connection.controllers_are_guessed =
+      typed_only_brokers || (raw_.controllers.empty() && !environment("BARNABAS_CONTROLLERS"));
   if (raw_.controllers.empty()) {
-    line_.common.connection.controllers_are_guessed = !environment("BARNABAS_CONTROLLERS");
     raw_.controllers = environment("BARNABAS_CONTROLLERS").value_or(kDefaultControllers);
   }
   line_.common.connection.controllers = client::split_addresses(raw_.controllers);

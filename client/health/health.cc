@@ -13,6 +13,7 @@
 #include "client/health/elections.h"
 #include "client/text/message_json.h"
 #include "client/text/words.h"
+#include "kafka/errors.h"
 
 namespace barnabas::client {
 namespace {
@@ -193,6 +194,10 @@ Result<ClusterStatus> cluster_status(AdminClient& client) {
     return status;
   };
   const auto quorum = describe_quorum(client);
+  if (!quorum.ok() &&
+      quorum.problem().error_code == static_cast<int>(kafka::ErrorCode::kNotController)) {
+    return without_cluster(quorum.problem(), kStatusDegraded, "no controller is active");
+  }
   if (!quorum.ok()) return without_cluster(quorum.problem(), kStatusDown, "no controller answers");
   status.quorum = quorum.value();
   const auto answer = describe_settled_cluster(client);

@@ -77,6 +77,12 @@ Result<AddedPartitions> add_partitions(AdminClient& client, const AddPartitionsO
     return problem_of(topics[0].error().code(), topics[0].error().message(), tried, options.name);
   }
   const int32_t before = topics.empty() ? 0 : topics[0].partition_count();
+  if (options.more > INT32_MAX - before) {
+    return Problem{
+        ExitCode::kFailed, tried,
+        absl::StrCat("a topic cannot have ", int64_t{before} + options.more, " partitions"),
+        "the number of partitions to add is too large", "add fewer partitions"};
+  }
   const int32_t total = options.total > 0 ? options.total : before + options.more;
 
   proto::AdminRequest request;

@@ -2,6 +2,7 @@
 
 import json
 import os
+import socket
 import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -14,9 +15,9 @@ from logins import PASSWORD, LoginTest
 own_network = unittest.skipUnless(os.environ.get("BARNABAS_OWN_NETWORK"), "the CLI tries the default ports")
 
 
-def cli(cluster, line, *more, exit_code=0, stdin=""):
+def cli(cluster, line, *more, exit_code=0, stdin="", **variables):
     ran = subprocess.run(cluster.tool("barnabas", *line.split(), *more), input=stdin, capture_output=True, text=True,
-                         timeout=100, env={"HOME": cluster.directory}, check=False)
+                         timeout=100, env={"HOME": cluster.directory, **variables}, check=False)
     assert exit_code in (None, ran.returncode), f"{line}: {ran.returncode}\n{ran.stdout}{ran.stderr}"
     return ran.stdout + ran.stderr if exit_code else ran.stdout
 
@@ -52,6 +53,7 @@ class ThroughABroker(harness.ClusterTest):
                      "upgrade status", "events --type topic_created"):
             self.assertEqual(self.run_cli(line), self.cluster.barnabas(*line.split()).stdout, line)
         self.run_cli("topic create t", exit_code=4)
+        self.assertIn("2147483650 partitions", self.run_cli("topic add-partitions t --add 2147483647", exit_code=1))
         self.run_cli("topic delete t -y")
         self.assertNotIn("t", topics(self.cluster))
 
@@ -60,6 +62,18 @@ class ThroughABroker(harness.ClusterTest):
         self.assertIn("standby controllers were not checked", str(json.loads(self.run_cli("status --format json"))["warnings"]))
         self.assertIn("standby controllers were not checked", self.run_cli("doctor"))
         self.assertNotIn("not checked", cli(self.cluster, "status --bootstrap", address(self.cluster)))
+
+    def test_a_silent_first_broker_leaves_time_for_the_next(self):
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            cli(self.cluster, "topic list --timeout 3s --bootstrap",
+                f"127.0.0.1:{silent.getsockname()[1]},{address(self.cluster)}")
+
+    def test_the_mutation_quota_outlasts_a_connection(self):
+        self.run_cli("quota set --client greedy controller_mutation_rate=0.01")
+        self.run_cli("topic create first -p 3 -r 1 -X client.id=greedy")
+        self.assertIn("THROTTLING_QUOTA_EXCEEDED",
+                      self.run_cli("topic create second -r 1 -X client.id=greedy", exit_code=8))
+        self.assertNotIn("second", topics(self.cluster))
 
     def test_leadership_moves_once(self):
         before = self.cluster.active_controller()
@@ -86,6 +100,7 @@ class ThroughABroker(harness.ClusterTest):
         for node in self.cluster.of("controller"):
             self.cluster.kill(node)
         self.assertIn("no active controller", self.run_cli("topic create late --timeout 2s", exit_code=6))
+        self.assertIn("degraded: no controller is active", self.run_cli("status", exit_code=1))
         self.cluster.up()
         self.run_cli("topic create late -r 1")
 
@@ -109,6 +124,8 @@ class DefaultPorts(unittest.TestCase):
         cli(local, "topic create b")
         cli(local, "topic create c --bootstrap localhost:9092")
         cli(local, "topic delete b -y --bootstrap localhost:9094", exit_code=6)
+        cli(local, "topic delete a -y --bootstrap localhost:19092", exit_code=3,
+            BARNABAS_CONTROLLERS=kafka_ports.controllers)
         self.assertEqual((topics(kafka_ports), topics(local)), (["a", "c"], ["b"]))
         local.kill(local.of("broker")[0])
         self.assertEqual(cli(local, "topic list -q --bootstrap localhost:19092"), "b\n")
