@@ -48,6 +48,7 @@ import { notice, stateBadge } from "./widgets.js";
  * @typedef {object} Status
  * @property {string} verdict empty if the user may not describe the cluster
  * @property {string[]} reasons
+ * @property {string[]} [warnings]
  * @property {Cluster | null} cluster
  * @property {Quorum | null} quorum
  * @property {boolean} [partial] `cluster` is from the brokers, and lacks disks, uptimes and versions
@@ -104,7 +105,7 @@ export async function loadStatus(signal) {
 }
 
 /** @param {Status} status */
-export function verdictBanner({ verdict, reasons, quorum, cluster }) {
+export function verdictBanner({ verdict, reasons, warnings = [], quorum, cluster }) {
   if (!verdict)
     return notice(
       "You see the brokers, and the topics that you may describe. Health, disks, the quorum and events need Describe on the cluster.",
@@ -117,12 +118,13 @@ export function verdictBanner({ verdict, reasons, quorum, cluster }) {
       ? "The brokers run without an active controller"
       : `The cluster is ${verdict}`,
   );
+  const lines = [...reasons, ...warnings.map((warning) => `Warning: ${warning}`)];
   const list =
-    reasons.length > 0 &&
+    lines.length > 0 &&
     h(
       "ul",
       {},
-      reasons.map((reason) => h("li", {}, capitalize(reason))),
+      lines.map((line) => h("li", {}, capitalize(line))),
     );
   const hint =
     !quorum &&
@@ -130,7 +132,7 @@ export function verdictBanner({ verdict, reasons, quorum, cluster }) {
     h(
       "p",
       { class: "muted" },
-      "Check that the controllers run at the address given with --controllers. With --bootstrap, the console finds the brokers without them. This page keeps trying.",
+      "Check that the cluster runs at the addresses given with --bootstrap or --controllers. This page keeps trying.",
     );
   return notice(
     [title, list, hint],

@@ -182,7 +182,7 @@ export function pagedList(view, options) {
         "div",
         { class: "stack" },
         options.above?.(data),
-        data.missing && notice(`Some figures are missing: ${data.missing}`),
+        data.missing && notice(`This list is incomplete: ${data.missing}`),
       ),
       h("div", {}, rows),
       pager(data, go),

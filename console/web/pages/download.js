@@ -68,6 +68,7 @@ export function downloadDialog(view, query) {
       throw invalid(
         `a file holds 1 to ${count(MAX_RECORDS)} records; barnabas consume has no limit`,
       );
+    fill(progress);
     const { type, start, line } = FILE_FORMATS[extension];
     const parts = [new Blob([start])];
     const notes = new Set();
@@ -87,10 +88,13 @@ export function downloadDialog(view, query) {
       );
       if (bytes >= MAX_FILE_BYTES) break;
     }
-    save(`${topic}.${extension}`, new Blob(parts, { type }));
+    // Every note is about records that the server could not read.
+    const isPartial = more || truncated > 0 || notes.size > 0;
+    const saved = `Saved ${plural(records, "record")} (${size(bytes)}).`;
+    save(`${topic}${isPartial ? ".partial" : ""}.${extension}`, new Blob(parts, { type }));
     fill(
       progress,
-      notice(`Saved ${plural(records, "record")} (${size(bytes)}).`, "good"),
+      isPartial ? notice(`The file is incomplete. ${saved}`) : notice(saved, "good"),
       more && notice("The download reached a limit before the end of the search."),
       truncated > 0 &&
         notice(`Too large to save whole, and marked as truncated: ${plural(truncated, "record")}.`),

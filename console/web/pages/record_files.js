@@ -7,6 +7,13 @@ import { shownField } from "./record.js";
 /** @import {KafkaRecord} from "./record.js" */
 
 const CSV_COLUMNS = ["key", "value", "key_base64", "value_base64"];
+const FORMULA_START = /^(['\t\r\n]|\s*[=+\-@＝＋－＠])/;
+// Numbers, amounts, dates, times and booleans.
+const CONVERTIBLE = /^([$€£(.]?\d[\d\s.,:/%)e+-]*([ap]m)?|true|false)$/i;
+const MONTH_AND_NUMBER =
+  /^(?=.*\d)[\d /-]*(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6}[\d ,/-]*$/i;
+// A spreadsheet shows these as they are written.
+const PLAIN_NUMBER = /^(?=.{1,11}$)(0|[1-9]\d*)(\.\d*[1-9])?$/;
 
 /** @param {KafkaRecord} record */
 export function isTruncated(record) {
@@ -46,13 +53,14 @@ function contents(record) {
 }
 
 /**
- * A leading apostrophe keeps a spreadsheet from running a formula, or from changing the digits of
- * an id. Text that starts with one gets a second, so a program can always remove the first.
+ * A leading apostrophe keeps a spreadsheet from running a formula, or from making an id a number or
+ * date. Text that starts with one gets a second, so a program can always remove the first.
  * @param {string | null | undefined} text
  */
 function csvCell(text) {
   if (text === null || text === undefined) return "";
-  const needsMark = /^(['\t\r\n]|\s*[=+\-@＝＋－＠]|(0\d+|\d{12,}|\d+e\d+)$)/i.test(text);
+  const isConverted = CONVERTIBLE.test(text.trim()) || MONTH_AND_NUMBER.test(text);
+  const needsMark = FORMULA_START.test(text) || (isConverted && !PLAIN_NUMBER.test(text));
   return `"${needsMark ? "'" : ""}${text.replaceAll('"', '""')}"`;
 }
 

@@ -64,6 +64,12 @@ class Pages(ConsoleTest):
             self.open(path)
             expect(self.main).to_contain_text(text)
 
+    def test_1_the_health_banner_has_the_warnings(self):
+        self.open("")
+        self.assertIn("Warning: a certificate expires", self.page.evaluate(
+            "async (status) => (await import('./lib/status.js')).verdictBanner(status).textContent",
+            {"verdict": "healthy", "reasons": [], "warnings": ["a certificate expires"]}))
+
     def test_2_a_topic_is_created_configured_and_deleted(self):
         self.open("topics")
         self.click("Create topic")
@@ -112,25 +118,31 @@ class Pages(ConsoleTest):
         self.click("Search")
         expect(self.rows).to_have_count(1)
 
-    def download(self, extension):
+    def download(self, name, **fields):
+        extension = name.split(".")[-1]
         self.dialog.get_by_label("Format").select_option(extension)
         with self.page.expect_download() as started:
-            self.submit("Download")
+            self.submit("Download", **fields)
+        self.assertEqual(started.value.suggested_filename, name)
         with open(started.value.path(), encoding="utf-8-sig", newline="") as file:
             return list(csv.DictReader(file) if extension == "csv" else map(json.loads, file))
 
     def test_3_records_are_downloaded_whole_and_deleted_on_a_phone(self):
         self.page.set_viewport_size({"width": 390, "height": 800})
         self.create("saved", 3)
-        texts = ["=1+1", "007", 'ü,"b"\r\nc', "y" * 100_000, *map(str, range(300))]
+        marked = ["=1+1", "007", "1.10", "1-2", "12:30", "1.5e3", "true", "MAR1"]
+        texts = [*marked, "1.5", "order-7", 'ü,"b"\r\nc', "y" * 100_000, *map(str, range(300))]
         self.send("saved", [{"key": b"\xff\xfe", "value": text, "partition": 0} for text in texts]
                   + [{"value": "left out", "partition": 2}])
         self.open("topics/saved?from=oldest")
         self.main.get_by_label("Partitions").press_sequentially("0,1")
         self.click("Download")
-        self.assertEqual([(row["key_base64"], row["value"]) for row in self.download("jsonl")],
+        self.assertEqual([(row["key_base64"], row["value"]) for row in self.download("saved.jsonl")],
                          [("//4=", text) for text in texts])
-        self.assertEqual([row["value"] for row in self.download("csv")], ["'=1+1", "'007", *texts[2:]])
+        self.assertEqual([row["value"] for row in self.download("saved.csv")],
+                         ["'" + text if text in marked else text for text in texts])
+        self.assertEqual(len(self.download("saved.partial.csv", At_most="5")), 5)
+        expect(self.dialog).to_contain_text("The file is incomplete")
         self.page.keyboard.press("Escape")
         self.main.get_by_label("Key type").select_option("integer")
         expect(self.rows.first.locator("code")).to_have_text(["-2", "=1+1"])
