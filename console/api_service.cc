@@ -134,7 +134,7 @@ std::optional<Problem> ApiService::find_outage(const Session& session,
   std::optional<Problem> outage = quorum_.recent_outage();
   if (!outage.has_value()) return quorum_.probe(controllers, limit);
   if (!probing_.exchange(true)) {
-    workers_.post([this, limit, settings = session.settings()] {
+    workers_.post([this, limit, settings = quorum_.with_known_brokers(session.settings())] {
       client::AdminClient own = client::connect_controllers(settings, limit);
       quorum_.probe(own, limit);
       probing_ = false;
@@ -146,11 +146,18 @@ std::optional<Problem> ApiService::find_outage(const Session& session,
 client::WireCluster ApiService::connect_brokers(const Session& session,
                                                 client::AdminClient& controllers,
                                                 std::function<std::optional<Problem>()> outage) {
-  return client::WireCluster(session.settings(),
+  auto bootstrap = [this, &controllers, outage = std::move(outage)] {
+    auto found = quorum_.find_brokers(controllers, outage());
+    // After pin_route(), the session's client no longer tries the default broker by itself.
+    if (!found.ok() && found.problem().exit == ExitCode::kUnauthorised &&
+        cluster_.controllers_are_guessed && !is_rejected_login(found.problem())) {
+      found = std::string(client::kDefaultBootstrap);
+    }
+    return found;
+  };
+  return client::WireCluster(quorum_.with_known_brokers(session.settings()),
                              {.timeout = options_.timeout, .failover = kFailoverWait},
-                             [this, &controllers, outage = std::move(outage)] {
-                               return quorum_.find_brokers(controllers, outage());
-                             });
+                             std::move(bootstrap));
 }
 
 std::optional<Problem> ApiService::authenticate(Session& session, client::AdminClient& controllers,
@@ -182,13 +189,15 @@ http::Response ApiService::log_in(const http::Request& request) {
   }
   if (params.value().problem()) return error_response(400, *params.value().problem());
 
-  const auto session = std::make_shared<Session>(std::move(settings));
   const std::string& address = request.caller.peer.host;
   const Instant now = system_clock().now();
-  if (!throttle_.allows(session->user(), address, now)) {
+  if (!throttle_.allows(settings.sasl.username, address, now)) {
     return refusal(429, "log in", "too many logins have failed", "try again in a minute");
   }
-  const Session::Lease lease = session->take_controllers(options_.timeout, now);
+  pin_route(settings, options_.timeout);
+  const auto session = std::make_shared<Session>(std::move(settings));
+  const Session::Lease lease = session->take_controllers(
+      quorum_.with_known_brokers(session->settings()), options_.timeout, now);
   const auto problem = authenticate(*session, *lease.client, find_outage(*session, *lease.client));
   LOG(INFO) << "login of " << escape_text(session->user()) << " from " << address
             << (problem ? " failed: " + escape_text(problem->came_back) : "");
@@ -210,7 +219,8 @@ http::Response ApiService::log_in(const http::Request& request) {
 http::Response ApiService::call(Handler& handler, const http::Request& request, Session& session) {
   auto params = Params::parse(request.body);
   if (!params.ok()) return error_response(400, params.problem());
-  Session::Lease lease = session.take_controllers(options_.timeout, system_clock().now());
+  const client::ConnectionSettings settings = quorum_.with_known_brokers(session.settings());
+  Session::Lease lease = session.take_controllers(settings, options_.timeout, system_clock().now());
   const auto outage = [&] { return find_outage(session, *lease.client); };
   std::optional<client::AdminClient> disconnected;
   if (session.provisional) {
@@ -225,10 +235,11 @@ http::Response ApiService::call(Handler& handler, const http::Request& request, 
   // New connections for each call: the metadata is current, and so is the check of the password.
   client::WireCluster brokers = connect_brokers(session, controllers, outage);
   const int64_t now_ms = system_clock().wall().time_since_epoch().count();
-  Call call{params.value(),   controllers, brokers,           session.settings(),
+  Call call{params.value(),   controllers, brokers,           settings,
             options_.timeout, now_ms,      options_.read_only};
   call.outage = outage;
   client::Result<std::string> result = handler(call);
+  quorum_.remember_brokers(brokers.pool().nodes());
   LOG_IF(INFO, !call.change.empty())
       << (session.user().empty() ? "a user" : escape_text(session.user())) << " from "
       << request.caller.peer.host << (result.ok() ? " did: " : " failed to: ")

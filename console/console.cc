@@ -41,10 +41,16 @@ http::Response secured(http::Response response) {
   return response;
 }
 
-http::Response routing_error(const http::Request&, int status) {
-  return secured({.status = status,
-                  .body = status == 404 ? "The console has no such page.\n"
-                                        : "The API takes POST, and the pages take GET.\n"});
+http::Response routing_error(const http::Request& request, int status) {
+  http::Response response{.status = 405, .body = "The API takes POST, and the pages take GET.\n"};
+  if (status == 404) {
+    const bool is_api = request.path.starts_with("/api/");
+    if (is_api == request.is_post) {
+      return secured({.status = 404, .body = "The console has no such page.\n"});
+    }
+    response.headers.emplace_back("Allow", is_api ? "POST" : "GET, HEAD");
+  }
+  return secured(std::move(response));
 }
 
 class HttpConsole final : public Console {
@@ -55,7 +61,7 @@ class HttpConsole final : public Console {
         needs_login_(console::needs_login(cluster)),
         api_(options_, std::move(cluster)) {
     site_.hosts.push_back(options_.listen.host);
-    router_.add("POST", "/api/{name}",
+    router_.add("POST", "/api/{name...}",
                 [this](const http::Request& request, const http::PathParams& params,
                        http::Respond respond) {
                   call_api(params.at("name"), request, std::move(respond));

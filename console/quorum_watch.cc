@@ -1,6 +1,10 @@
 #include "console/quorum_watch.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "client/admin_grpc.h"
+#include "client/connection/addresses.h"
 #include "client/find_brokers.h"
 
 namespace barnabas::console {
@@ -33,6 +37,21 @@ client::Result<std::string> QuorumWatch::find_brokers(
   client::Problem problem = found.problem();
   problem.next += "; with --bootstrap HOST:PORT, the console finds the brokers by itself";
   return problem;
+}
+
+void QuorumWatch::remember_brokers(std::vector<client::Node> nodes) {
+  const MutexLock lock(mutex_);
+  if (!nodes.empty()) advertised_ = std::move(nodes);
+}
+
+client::ConnectionSettings QuorumWatch::with_known_brokers(client::ConnectionSettings settings) {
+  const std::vector<std::string> given = client::split_addresses(settings.bootstrap);
+  if (given.empty()) return settings;
+  const MutexLock lock(mutex_);
+  for (const client::Node& node : advertised_) {
+    if (std::ranges::count(given, node.endpoint) == 0) settings.bootstrap += "," + node.endpoint;
+  }
+  return settings;
 }
 
 client::AdminClient disconnected_controllers(const client::Problem& outage) {

@@ -5,8 +5,11 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "client/admin_client.h"
+#include "client/connection/connection_settings.h"
+#include "client/kafka_admin/cluster_port.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 
@@ -27,11 +30,18 @@ class QuorumWatch {
                                            const std::optional<client::Problem>& outage)
       EXCLUDES(mutex_);
 
+  // Takes the brokers of a Metadata response. Ignores an empty list.
+  void remember_brokers(std::vector<client::Node> nodes) EXCLUDES(mutex_);
+  // Appends them to the bootstrap list, if there is one, so that its brokers may stop.
+  client::ConnectionSettings with_known_brokers(client::ConnectionSettings settings)
+      EXCLUDES(mutex_);
+
  private:
   Mutex mutex_;
   std::optional<client::Problem> outage_ GUARDED_BY(mutex_);
   Instant probed_ GUARDED_BY(mutex_);
-  std::string brokers_ GUARDED_BY(mutex_);
+  std::string brokers_ GUARDED_BY(mutex_);                   // from the controllers
+  std::vector<client::Node> advertised_ GUARDED_BY(mutex_);  // from the brokers
 };
 
 // A client that reaches no controller, and fails at once with `outage`.

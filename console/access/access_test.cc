@@ -117,6 +117,27 @@ TEST(Credentials, OfTheOperatorAreDropped) {
   EXPECT_FALSE(needs_login(without_credentials({}, {{"sasl.username", "admin"}}).value()));
 }
 
+TEST(Credentials, RequestsGoOnlyToNodesThatCheckThePassword) {
+  const client::ConnectionSettings addresses{.bootstrap = "broker:9092",
+                                             .controllers = {"controller:9640"},
+                                             .controllers_are_guessed = true};
+  const auto relayed = without_credentials(addresses, {{"security.protocol", "SASL_PLAINTEXT"}});
+  ASSERT_TRUE(relayed.ok()) << relayed.problem().came_back;
+  EXPECT_TRUE(relayed.value().controllers.empty());
+  const auto direct =
+      without_credentials(addresses, {{"controller.security.protocol", "SASL_SSL"}});
+  ASSERT_TRUE(direct.ok()) << direct.problem().came_back;
+  EXPECT_FALSE(direct.value().controllers_are_guessed);
+}
+
+TEST(Credentials, ARejectedLoginCountsAlthoughAnotherBrokerIsDown) {
+  client::Problem problem{client::ExitCode::kUnreachable, "log in", "cannot connect to b:1", "",
+                          ""};
+  EXPECT_FALSE(is_rejected_login(problem));
+  problem.came_back.insert(0, "the login at a:1 failed: SASL_AUTHENTICATION_FAILED 58; ");
+  EXPECT_TRUE(is_rejected_login(problem));
+}
+
 TEST(Credentials, SettingsThatCannotIdentifyUsersAreRefused) {
   const auto refusal = [](std::vector<std::pair<std::string, std::string>> properties) {
     const auto settings = without_credentials({}, std::move(properties));

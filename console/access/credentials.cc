@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/acls/cluster_acls.h"
+#include "client/admin_grpc.h"
 #include "client/connection/security_settings.h"
 #include "client/connection/tls_client.h"
 #include "kafka/errors.h"
@@ -21,6 +22,13 @@ Problem unusable_settings(std::string came_back, std::string cause, std::string 
 
 bool is_cluster_denial(const Problem& problem) {
   return problem.error_code == static_cast<int>(kafka::ErrorCode::kClusterAuthorizationFailed);
+}
+
+// choose_relay() always returns a relay for a bootstrap list without controllers.
+void use_only_relay(client::ConnectionSettings& settings) {
+  if (settings.bootstrap.empty()) settings.bootstrap = client::kDefaultBootstrap;
+  settings.controllers.clear();
+  settings.controllers_are_guessed = true;
 }
 
 }  // namespace
@@ -61,16 +69,32 @@ client::Result<client::ConnectionSettings> without_credentials(
         "every user of the console would have the permissions of that certificate",
         "use a SASL_SSL listener and security.protocol=SASL_SSL, so that users log in themselves");
   }
+  if (needs_login(settings) && !uses_sasl(settings.protocol)) {
+    // These brokers would relay requests without checking the password.
+    settings.controllers_are_guessed = false;
+  }
   if (needs_login(settings) && !settings.controllers_use_tls()) {
-    return unusable_settings(
-        "the brokers need a login, but the controllers do not use TLS",
-        "controllers identify users only over TLS, so they could not apply each user's ACLs",
-        "map CONTROLLER:SASL_SSL on all nodes, and set controller.security.protocol=SASL_SSL here");
+    const bool knows_brokers = settings.controllers_are_guessed || !settings.bootstrap.empty();
+    if (!uses_sasl(settings.protocol) || !knows_brokers) {
+      return unusable_settings(
+          "the brokers need a login, but the controllers do not use TLS",
+          "controllers identify users only over TLS, so they could not apply each user's ACLs",
+          "--bootstrap BROKER:PORT of a SASL listener, so that the brokers relay admin requests");
+    }
+    use_only_relay(settings);
   }
   if (const auto context = client::tls_context(settings.tls); encrypted && !context.ok()) {
     return client::tls_problem(context.status(), "start the console").value_or(Problem{});
   }
   return settings;
+}
+
+void pin_route(client::ConnectionSettings& settings, client::Milliseconds timeout) {
+  if (client::connect_controllers(settings, timeout).relay() != nullptr) {
+    use_only_relay(settings);
+  } else {
+    settings.controllers_are_guessed = false;
+  }
 }
 
 std::optional<Problem> check_login(client::AdminClient& controllers, client::ClusterPort& brokers) {
@@ -82,7 +106,7 @@ std::optional<Problem> check_login(client::AdminClient& controllers, client::Clu
     problem.tried = "log in";
     return problem;
   }
-  if (stored.value().controller.enabled) return std::nullopt;
+  if (stored.value().controller.enabled || controllers.relay() != nullptr) return std::nullopt;
   const auto access = client::read_broker_access(controllers, brokers);
   if (!access.ok() && !is_cluster_denial(access.problem())) return access.problem();
   if (access.ok() && access.value().empty()) {
@@ -101,10 +125,10 @@ bool is_rejected_login(const Problem& problem) {
   // A broker's rejection has no error_code.
   const std::string code =
       client::code_text(static_cast<int>(kafka::ErrorCode::kSaslAuthenticationFailed));
-  return problem.exit == ExitCode::kUnauthorised &&
-         (problem.came_back.starts_with(code) ||
-          (problem.came_back.find("the login at ") != std::string::npos &&
-           problem.came_back.find(code) != std::string::npos));
+  if (problem.came_back.starts_with(code)) return problem.exit == ExitCode::kUnauthorised;
+  // `exit` is that of the last broker in the bootstrap list, which may be down.
+  return problem.came_back.find("the login at ") != std::string::npos &&
+         problem.came_back.find(code) != std::string::npos;
 }
 
 }  // namespace barnabas::console

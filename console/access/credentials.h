@@ -24,8 +24,13 @@ inline bool needs_login(const client::ConnectionSettings& settings) {
   return settings.sasl.mechanism.has_value();
 }
 
-// Checks the credentials of these clients. Also refuses them if only the brokers enforce ACLs,
-// because the console would then let every user change anything through the controllers.
+// Decides once whether clients with these settings reach the controllers directly or through a
+// broker. check_login() holds only for the route that it took: brokers may enforce ACLs that the
+// controllers do not.
+void pin_route(client::ConnectionSettings& settings, client::Milliseconds timeout);
+
+// Checks the credentials of these clients. On the direct route, also refuses them if only the
+// brokers enforce ACLs, because every user could then change anything through the controllers.
 std::optional<client::Problem> check_login(client::AdminClient& controllers,
                                            client::ClusterPort& brokers);
 

@@ -14,11 +14,12 @@ constexpr std::chrono::seconds kMaxClientAge{10};
 
 }  // namespace
 
-Session::Lease Session::take_controllers(client::Milliseconds timeout, Instant now) {
+Session::Lease Session::take_controllers(const client::ConnectionSettings& current,
+                                         client::Milliseconds timeout, Instant now) {
   const MutexLock lock(mutex_);
   std::erase_if(idle_, [&](const Lease& lease) { return now - lease.created > kMaxClientAge; });
   if (idle_.empty()) {
-    return {std::make_unique<client::AdminClient>(client::connect_controllers(settings_, timeout)),
+    return {std::make_unique<client::AdminClient>(client::connect_controllers(current, timeout)),
             now};
   }
   Lease lease = std::move(idle_.back());

@@ -32,12 +32,13 @@ class Session {
   // controllers before it passes check_login().
   std::atomic<bool> provisional = false;
 
-  // A client of the controllers for one request.
+  // A client of the controllers for one request. `current` is settings() with more brokers.
   struct Lease {
     std::unique_ptr<client::AdminClient> client;
     Instant created;
   };
-  Lease take_controllers(client::Milliseconds timeout, Instant now) EXCLUDES(mutex_);
+  Lease take_controllers(const client::ConnectionSettings& current, client::Milliseconds timeout,
+                         Instant now) EXCLUDES(mutex_);
   // Saves its connections for the next request.
   void keep_controllers(Lease lease) EXCLUDES(mutex_);
 

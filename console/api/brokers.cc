@@ -66,7 +66,7 @@ client::Result<std::string> sample_throughput(Call& call) {
       }
     }
   }
-  const client::PartitionLogs logs = client::look_at_logs(call.brokers, led);
+  const client::PartitionLogs logs = client::look_at_logs(call.reachable, led);
   std::map<std::string, LogTotals> totals = {{"all", {}}};  // and by leader
   for (const client::Node& node : pool.nodes()) totals[absl::StrCat(node.id)];
   for (const auto& [partition, log] : logs.logs) {

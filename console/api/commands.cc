@@ -71,9 +71,10 @@ Notes effect_warnings(const client::KeyValues& settings, Notes notes = {}) {
 
 Response show_status(Call& call, CommandOptions& given) {
   if (auto problem = given.begin(/*changes=*/false)) return *problem;
-  if (call.outage()) {
-    // cluster_status() would wait for an active controller.
-    const auto quorum = client::describe_quorum(call.controllers);
+  if (const auto outage = call.outage()) {
+    // cluster_status() would wait for an active controller, and so would any relayed request.
+    const auto quorum =
+        call.controllers.relay() != nullptr ? *outage : client::describe_quorum(call.controllers);
     client::ClusterStatus known;
     if (quorum.ok()) {
       known.quorum = quorum.value();

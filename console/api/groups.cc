@@ -69,7 +69,7 @@ std::optional<client::Problem> keep_readers(client::ClusterPort& brokers, const 
 client::Result<std::vector<client::GroupFacts>> offsets_in(Call& call,
                                                            const std::vector<std::string>& names,
                                                            const std::string& topic) {
-  auto facts = client::gather_offsets(call.brokers, names);
+  auto facts = client::gather_offsets(call.reachable, names);
   if (!facts.ok()) return facts;
   for (client::GroupFacts& group : facts.value()) {
     std::erase_if(group.partitions, [&](const client::PartitionLag& lag) {
@@ -115,7 +115,7 @@ client::Result<std::string> list_groups(Call& call) {
   const bool by_lag = call.params.choice("sort", {"name", "lag"}) == 1;
   const bool with_lag = call.params.flag("lag") || by_lag;
   if (call.params.problem()) return *call.params.problem();
-  auto listed = call.brokers.list_groups();
+  auto listed = call.reachable.list_groups();
   if (!listed.ok()) return listed.problem();
   std::vector<client::GroupListing>& groups = listed.value();
   std::erase_if(groups, [&](const client::GroupListing& group) {
@@ -172,7 +172,7 @@ client::Result<std::string> list_groups(Call& call) {
       return a.value("lag", Json()) > b.value("lag", Json());
     });
   }
-  return paging.json(rows, {{"exact", exact}, {"missing", missing}});
+  return paging.json(rows, {{"exact", exact}, {"missing", call.reachable.missing(missing)}});
 }
 
 client::Result<std::string> describe_group(Call& call) {
@@ -181,7 +181,7 @@ client::Result<std::string> describe_group(Call& call) {
   const bool list_members = call.params.choice("list", {"offsets", "members"}) == 1;
   const bool by_lag = call.params.choice("sort", {"partition", "lag"}) == 1;
   if (call.params.problem()) return *call.params.problem();
-  auto gathered = client::gather_offsets(call.brokers, {name});
+  auto gathered = client::gather_offsets(call.reachable, {name});
   if (!gathered.ok()) return gathered.problem();
   client::GroupFacts& group = gathered.value().front();
   client::GroupView& view = group.view;
@@ -210,6 +210,7 @@ client::Result<std::string> describe_group(Call& call) {
   }
   add_lag_totals(group, object);
   object["exact"] = exact;
+  object["missing"] = call.reachable.missing();
   return paging.json(rows, object);
 }
 

@@ -146,7 +146,7 @@ Json record_json(const ScannedRecord& record) {
 client::Result<std::string> read_messages(Call& call) {
   MessageQuery query = read_message_query(call.params);
   if (call.params.problem()) return *call.params.problem();
-  const auto places = find_places(call.brokers, query);
+  const auto places = find_places(call.reachable, query);
   if (!places.ok()) return places.problem();
 
   Cursor next;

@@ -11,6 +11,7 @@
 #include "client/admin_client.h"
 #include "client/kafka_admin/wire_cluster.h"
 #include "console/api/params.h"
+#include "console/api/reachable_brokers.h"
 
 namespace barnabas::console {
 
@@ -26,6 +27,7 @@ struct Call {
   std::string change = {};  // set by begin_change(), for the log
   // Why no controller is active, if so. A view then asks the brokers.
   std::function<std::optional<client::Problem>()> outage = [] { return std::nullopt; };
+  ReachableBrokers reachable{brokers, connection};  // for views
 
   // Every handler calls this before it changes the cluster. A problem in read-only mode.
   std::optional<client::Problem> begin_change(const std::string& what) {

@@ -66,9 +66,12 @@ client::Result<std::string> list_share_groups(Call& call) {
   const bool by_lag = call.params.choice("sort", {"name", "lag"}) == 1;
   if (call.params.problem()) return *call.params.problem();
   client::ShareAdmin admin(call.brokers);
-  auto listed = admin.list();
+  auto listed = call.reachable.list_groups();
   if (!listed.ok()) return listed.problem();
-  std::erase_if(listed.value(), [&](const auto& group) { return !paging.matches(group.id); });
+  std::erase_if(listed.value(), [&](const auto& group) {
+    return group.type != "share" || !paging.matches(group.id);
+  });
+  std::ranges::sort(listed.value(), {}, &client::GroupListing::id);
   const auto read_lags = [&](const std::vector<std::string>& ids) -> client::Result<GroupLags> {
     const auto read = admin.offsets({ids.begin(), ids.end()});
     if (!read.ok()) return read.problem();
@@ -82,7 +85,7 @@ client::Result<std::string> list_share_groups(Call& call) {
   };
   const std::string unsorted = by_lag ? sort_by_lag(listed.value(), read_lags) : "";
   const auto page = paging.select(listed.value());
-  if (page.empty()) return paging.json({}, {{"missing", ""}});
+  if (page.empty()) return paging.json({}, {{"missing", call.reachable.missing()}});
   std::vector<std::string> names;
   for (const client::GroupListing& group : page) names.push_back(group.id);
   const auto views = admin.describe(names);
@@ -96,7 +99,8 @@ client::Result<std::string> list_share_groups(Call& call) {
                      offsets.ok() ? offsets.value()[names[i]] : client::ShareOffsets(), object);
     rows.push_back(object);
   }
-  return paging.json(rows, {{"missing", offsets.ok() ? unsorted : offsets.problem().came_back}});
+  const std::string missing = offsets.ok() ? unsorted : offsets.problem().came_back;
+  return paging.json(rows, {{"missing", call.reachable.missing(missing)}});
 }
 
 client::Result<std::string> describe_share_group(Call& call) {

@@ -55,7 +55,7 @@ TopicSizes measure_topics(Call& call, std::span<const proto::TopicView*> topics)
       wanted.insert({topic->name(), index});
     }
   }
-  const client::PartitionLogs logs = client::look_at_logs(call.brokers, wanted);
+  const client::PartitionLogs logs = client::look_at_logs(call.reachable, wanted);
   for (const auto& [partition, log] : logs.logs) sizes.totals[partition.topic].add(partition, log);
   if (!logs.missing.empty()) sizes.missing = logs.missing;
   return sizes;
@@ -156,7 +156,7 @@ client::Result<std::string> list_partitions(Call& call) {
   for (const auto* partition : by_logs ? std::span(partitions) : paging.select(partitions)) {
     if (partition->leader() >= 0) led.insert({name, partition->index()});
   }
-  client::PartitionLogs logs = client::look_at_logs(call.brokers, led);
+  client::PartitionLogs logs = client::look_at_logs(call.reachable, led);
   if (by_logs) {
     std::unordered_map<int32_t, LogTotals> totals;
     for (const auto* partition : partitions) {

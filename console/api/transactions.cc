@@ -14,7 +14,7 @@ client::Result<std::string> list_transactions(Call& call) {
   const bool only_open = call.params.flag("open");
   if (call.params.problem()) return *call.params.problem();
   client::TransactionPort& port = call.brokers.transactions();
-  auto listed = port.list({});
+  auto listed = call.reachable.list_transactions();
   if (!listed.ok()) return listed.problem();
   const auto is_open = [](const client::TransactionListing& listing) {
     return client::TransactionView{.state = listing.state}.is_open();
@@ -39,7 +39,7 @@ client::Result<std::string> list_transactions(Call& call) {
                         {"open_ms", client::number_or_null(client::open_ms(view, call.now_ms))},
                         {"timeout_ms", client::number_or_null(view.timeout_ms)}});
   }
-  return paging.json(rows);
+  return paging.json(rows, {{"missing", call.reachable.missing()}});
 }
 
 }  // namespace barnabas::console

@@ -1,5 +1,6 @@
 #include "console/records/filter.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 #include <re2/re2.h>
 
@@ -69,7 +70,7 @@ bool RecordFilter::accepts(std::string_view text, JsonKind kind) const {
   if (kind == JsonKind::kContainer) return false;
   if (test_ == Test::kContains) return contains(text);
   const auto number = decimal_of(text);
-  const auto operand = decimal_of(operand_);
+  const auto operand = decimal_of(std::string(absl::StripAsciiWhitespace(operand_)));
   if (test_ == Test::kEquals || test_ == Test::kDiffers) {
     // 7.0 equals 7, but "007" does not.
     const bool equal =

@@ -67,6 +67,7 @@ TEST(Filter, TestsAJsonField) {
   EXPECT_FALSE(matches("items[0].sku", kEquals, "Yz"));
   EXPECT_TRUE(matches("items[*].price", kEquals, "9.5"));
   EXPECT_TRUE(matches("items.price", kLess, "10"));
+  EXPECT_TRUE(matches("items.price", kLess, " 10 "));
   EXPECT_TRUE(matches("day", kGreater, "2026-02"));
   EXPECT_FALSE(matches("none", kGreater, "2026-02"));
   EXPECT_TRUE(matches("none", kEquals, "null"));

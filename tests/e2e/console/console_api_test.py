@@ -10,8 +10,26 @@ import unittest
 
 import confluent_kafka
 import harness
-from consolecase import BIG, Api, ConsoleTest, clean_environment, encode, start_console, start_secure_dev, values
+from consolecase import (
+    BIG,
+    SETTINGS,
+    Api,
+    ConsoleTest,
+    Server,
+    clean_environment,
+    encode,
+    start_console,
+    start_secure_dev,
+    values,
+)
 from harness import wait_until
+
+own_network = unittest.skipUnless(os.environ.get("BARNABAS_OWN_NETWORK"), "the console tries the default ports")
+
+
+def through_broker(cleanup, address, *settings):
+    flags = [word for setting in settings for word in ("-X", setting)]
+    return Api(Server(cleanup, "console", "--listen", "127.0.0.1:0", "--bootstrap", address, *flags).url)
 
 
 class Views(ConsoleTest):
@@ -200,6 +218,9 @@ class Views(ConsoleTest):
         self.assertEqual(status({"Host": "other.example"}, "GET", "/"), 403)
         self.assertEqual(status({"Content-Type": "text/plain"}), 415)
         self.assertEqual(status({}, "GET"), 405)
+        self.assertEqual(status({}, "GET", "/api/no/call"), 405)
+        self.assertEqual(status({}, "POST", "/no-page"), 405)
+        self.api.call("no/call", 404)
         self.assertEqual(status({}, "GET", "/../BUILD.bazel"), 404)
         self.assertEqual(status({}, "POST", "/api%2Fsession"), 404)
         self.assertEqual(status({}, "GET", "/lib%2Fapi.js"), 404)
@@ -314,6 +335,88 @@ class ControllersWithoutAuthorizer(harness.ClusterTest):
         wait_until("the session ends",
                    lambda: statuses.append(api.request("POST", "/api/users", "{}").status) or 401 in statuses)
         self.assertNotIn(200, statuses)
+
+
+@own_network
+@harness.plaintext_only("it sets up its own security")
+class RelayedLogins(unittest.TestCase):
+    """Only the broker has an authorizer, and a controller is on the default port."""
+
+    def start(self, cluster):
+        cluster.node("controller", 1).port = 9640
+        for node in cluster.nodes:
+            self.addCleanup(cluster.kill, node)
+        cluster.up()
+        cluster.barnabas("topic", "create", "mine", "secret", "-r", 1)
+        cluster.barnabas("acl", "add", "User:bob", "--op", "all", "--topic", "mine")
+        cluster.barnabas("user", "add", "bob", stdin="secret")
+
+    def log_in(self, api):
+        wait_until("the broker knows bob", lambda: api.call("login", user="bob", password="secret"), every=1)
+        api.call("login", 401, user="bob", password="wrong")
+
+    def assert_acls_apply(self, api):
+        wait_until("the ACL applies",
+                   lambda: api.run("config set", {"--topic": "mine", "changes": "retention.ms=-1"}))
+        # A failed call drops its client, so the later ones connect again.
+        for _ in range(3):
+            api.run("topic delete", {"topics": "secret"}, 403)
+        self.assertEqual([row["name"] for row in api.call("topics")["rows"]], ["mine"])
+
+    def test_controllers_need_no_tls(self):
+        cluster, address = harness.Barnabas(1, 1), f"127.0.0.1:{harness.free_ports(1)}"
+        cluster.settings = {"listeners": f"PLAINTEXT://{cluster.bootstrap},SASL_PLAINTEXT://{address}",
+                            "inter.broker.listener.name": "PLAINTEXT", "sasl.enabled.mechanisms": "SCRAM-SHA-512",
+                            "authorizer.class.name": "StandardAuthorizer", "super.users": "User:ANONYMOUS;User:root"}
+        self.start(cluster)
+        api = through_broker(self.addCleanup, address, "security.protocol=SASL_PLAINTEXT")
+        self.log_in(api)
+        self.assert_acls_apply(api)
+        cluster.barnabas("user", "add", "root", stdin="secret")
+        wait_until("the broker knows root", lambda: api.call("login", user="root", password="secret"), every=1)
+        api.run("topic delete", {"topics": "secret"})
+
+    def test_a_session_stays_on_the_relay_when_a_local_controller_returns(self):
+        cluster = harness.Barnabas(3, 1, {}, {"authorizer.class.name": ""})
+        cluster.secure = True
+        self.start(cluster)
+        cluster.kill(cluster.node("controller", 1))
+        cluster.active_controller()
+        with open(cluster.security.client_files()["BARNABAS_CONFIG"], encoding="utf-8") as file:
+            settings = [line.strip() for line in file if line.startswith(("security.", "ssl."))]
+        api = through_broker(self.addCleanup, cluster.bootstrap, *settings)
+        self.log_in(api)
+        self.assert_acls_apply(api)
+        cluster.up()
+        self.assert_acls_apply(api)
+
+
+@own_network
+@harness.plaintext_only("its console has no login")
+class DeadBroker(ConsoleTest):
+    settings = {**SETTINGS, "offsets.topic.num.partitions": "3"}
+
+    def test_views_have_the_other_brokers_without_a_quorum_and_the_bootstrap_broker(self):
+        self.create("spread", 3)
+        self.send("spread", [{"value": b"x", "partition": index} for index in range(3)])
+        for group in "abc":
+            self.commit(group, "spread", [0, 0, 0])
+        dead = self.cluster.leader_node("spread")
+        led = [one["index"] for one in self.cluster.partitions("spread") if one["leader"] != dead.number]
+        api = through_broker(self.addCleanup, f"127.0.0.1:{dead.port}")
+        groups = [row["group"] for row in api.call("groups")["rows"] if row["coordinator"] != dead.number]
+        self.cluster.kill(self.cluster.node("controller", 1))
+        self.cluster.kill(dead)
+
+        page = api.call("messages", topic="spread")
+        self.assertCountEqual([row["partition"] for row in page["rows"]], led)
+        self.assertIn("could not be read", page["notes"][0])
+        self.assertEqual({row["group"]: row["lag"] for row in api.call("groups", lag=True)["rows"]},
+                         dict.fromkeys(groups, len(led)))
+        for name, params in {"groups": {}, "share-groups": {}, "transactions": {}, "group": {"group": groups[0]},
+                             "partitions": {"topic": "spread"}}.items():
+            self.assertIn(f"cannot reach broker {dead.number}", api.call(name, **params)["missing"], name)
+        self.assertIsNone(api.run("status")["quorum"])
 
 
 if __name__ == "__main__":
