@@ -448,7 +448,7 @@ TEST_F(BrokerTest, ItsCountersAreShown) {
   }
   EXPECT_EQ(text.find("board"), std::string::npos) << text;
   Exposition full;
-  observation.collect({true, "bo*", ""}, full);
+  observation.collect({true, {"bo*"}, {}}, full);
   for (const char* line : {
            "kafka_topic_partitions{topic=\"board\"} 1\n",
            "kafka_topic_partition_current_offset{topic=\"board\",partition=\"0\"} 1\n",
@@ -457,7 +457,7 @@ TEST_F(BrokerTest, ItsCountersAreShown) {
     EXPECT_NE(full.text().find(line), std::string::npos) << line << full.text();
   }
   Exposition other;
-  observation.collect({true, "other", ""}, other);
+  observation.collect({true, {"other"}, {}}, other);
   EXPECT_EQ(other.text().find("board"), std::string::npos) << other.text();
 }
 
