@@ -41,9 +41,11 @@ class ThroughABroker(harness.ClusterTest):
                    "-X", "controller.security.protocol=SSL", **options)
 
     def test_changes_take_effect_and_queries_match_the_controllers(self):
-        for line in ("topic create t -p 2 -r 2", "topic alter t -c retention.ms=86400000 -y", "topic add-partitions t -p 3",
+        for line in ("topic create t -p 2 -r 2", "topic alter t -c retention.ms=86400000 -y",
+                     "topic add-partitions t -p 3",
                      "partition move t -r 3", "quota set --user u producer_byte_rate=1000", "user add u --generate",
-                     "config set --cluster log.cleaner.delete.retention.ms=5000000", "acl add User:u --op read --topic t",
+                     "config set --cluster log.cleaner.delete.retention.ms=5000000",
+                     "acl add User:u --op read --topic t",
                      "node drain 1", "node undrain 1", "node may-restart 1", "upgrade finalize", "topic elect t",
                      "node list", "quorum status", "verify t", "balance --plan"):
             self.run_cli(line)
@@ -59,7 +61,8 @@ class ThroughABroker(harness.ClusterTest):
 
     def test_status_and_doctor_name_what_they_could_not_check(self):
         wait_until("it is healthy", lambda: self.cluster.barnabas("status").stdout, every=0.2)
-        self.assertIn("standby controllers were not checked", str(json.loads(self.run_cli("status --format json"))["warnings"]))
+        self.assertIn("standby controllers were not checked",
+                      str(json.loads(self.run_cli("status --format json"))["warnings"]))
         self.assertIn("standby controllers were not checked", self.run_cli("doctor"))
         self.assertNotIn("not checked", cli(self.cluster, "status --bootstrap", address(self.cluster)))
 
@@ -134,7 +137,8 @@ class DefaultPorts(unittest.TestCase):
 @own_network
 class OnlyTheBrokersHaveRules(harness.ClusterTest):
     controllers, brokers = 1, 1
-    settings = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "delete.topic.enable": "false"}
+    settings = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                "delete.topic.enable": "false"}
 
     def test_the_relay_grants_nothing_that_the_kafka_apis_deny(self):
         def run_cli(line, **options):
@@ -143,8 +147,10 @@ class OnlyTheBrokersHaveRules(harness.ClusterTest):
         self.cluster.barnabas("acl", "add", "User:ANONYMOUS", "--op", "all", "--topic", "mine")
         wait_until("the ACL applies", lambda: run_cli("topic list -q") == "mine\n")
         self.assertNotIn("secret", run_cli("topic export"))
-        for line in ("topic describe secret", "topic create other", "topic alter secret -c retention.ms=1 -y", "events", "status",
-                     "acl list", "acl add User:ANONYMOUS --op all --cluster", "user add u --generate", "node undrain 1"):
+        for line in ("topic describe secret", "topic create other", "topic alter secret -c retention.ms=1 -y",
+                     "events", "status",
+                     "acl list", "acl add User:ANONYMOUS --op all --cluster", "user add u --generate",
+                     "node undrain 1"):
             run_cli(line, exit_code=5)
         run_cli("topic delete mine -y", exit_code=None)
         self.assertEqual(topics(self.cluster), ["mine", "secret"])
@@ -156,16 +162,19 @@ class AnOrdinaryUser(LoginTest):
         # Each step adds to the ACLs of the steps before it.
         steps = [
             ("--op create --topic t", ["topic create t -p 2 -r 2"]),
-            ("--op describe --topic t", ["topic list", "topic describe t", "group list", "share list", "txn list", "doctor"]),
+            ("--op describe --topic t",
+             ["topic list", "topic describe t", "group list", "share list", "txn list", "doctor"]),
             ("--op write --topic t", ["produce t"]),
             ("--op read --topic t", ["consume t -o start -e", "consume t -p 0 -o start -e"]),
             ("--op read --group g", ["group seek g --topic t --to start --execute", "group describe g", "group lag g"]),
             ("--op delete --group g", ["group offset-delete g --topic t:0 -y", "group delete g -y"]),
-            ("--op read --group q", ["share consume q t --idle 1s", "share describe q", "share reset q --topic t --to start"]),
+            ("--op read --group q",
+             ["share consume q t --idle 1s", "share describe q", "share reset q --topic t --to start"]),
             ("--op write --transactional-id x", ["produce t --txn x", "txn describe x"]),
             ("--op alter --topic t", ["topic add-partitions t --add 1"]),
             ("--op describe-configs --topic t", ["config get --topic t", "config describe --topic t", "topic export"]),
-            ("--op alter-configs --topic t", ["topic alter t -c retention.ms=86400000", "config set --topic t --unset retention.ms",
+            ("--op alter-configs --topic t",
+             ["topic alter t -c retention.ms=86400000", "config set --topic t --unset retention.ms",
                                               "topic apply -f -"]),
             ("--op delete --topic t", ["topic trim t --before end", "topic delete t"]),
         ]

@@ -92,7 +92,8 @@ class AfterAFullCrash(harness.ClusterTest):
         self.cluster.kill(broker)
         self.cluster.start(controller)
         wait_until("the controller is active", lambda: self.cluster.barnabas("node", "list"))
-        self.assertIn("broker 1 has not contacted the active controller", self.cluster.asked("status", check=False)["reasons"])
+        self.assertIn("broker 1 has not contacted the active controller",
+                      self.cluster.asked("status", check=False)["reasons"])
         self.cluster.up()
 
 
