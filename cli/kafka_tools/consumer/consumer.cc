@@ -59,13 +59,22 @@ absl::Status Consumer::seek_all_to_end(Time timeout) {
   }
 }
 
+absl::Status Consumer::restart_recreated_topics() {
+  const bool refreshed =
+      std::exchange(checked_metadata_version_, metadata_.version()) != metadata_.version();
+  if (!refreshed || !fetcher_.reset_recreated_topics()) return absl::OkStatus();
+  return resolve_positions(options_, network_, metadata_, positions_);
+}
+
 absl::StatusOr<std::vector<ConsumerRecord>> Consumer::poll(int64_t max_records, Time timeout) {
   const std::lock_guard lock(mutex_);
   const auto limit = static_cast<size_t>(std::min<int64_t>(max_records, options_.max_poll_records));
   network_.limit_waits(steady_now() + std::min(timeout, kForever), /*interruptible=*/true);
   for (;;) {
     RETURN_IF_ERROR(metadata_.refresh_if_due());
+    RETURN_IF_ERROR(restart_recreated_topics());  // before a rebalance commits the old offsets
     if (membership_ != nullptr) RETURN_IF_ERROR(membership_->maintain());
+    RETURN_IF_ERROR(restart_recreated_topics());  // a rebalance also refreshes the metadata
     RETURN_IF_ERROR(resolve_positions(options_, network_, metadata_, positions_));
     RETURN_IF_ERROR(fetcher_.collect_responses());
     const size_t buffered = buffer_.brokers();
@@ -87,7 +96,7 @@ absl::Status Consumer::commit(const std::map<TopicPartition, int64_t>& offsets) 
   const std::lock_guard lock(mutex_);
   FetchPositions chosen;
   for (const auto& [partition, offset] : offsets) {
-    chosen[partition] = {FetchPosition::Source::kKnown, offset};
+    chosen[partition] = {FetchPosition::Source::kKnown, offset, positions_.at(partition).epoch};
   }
   network_.limit_waits(steady_now() + kCommitTimeout, /*interruptible=*/false);
   return membership_->commit(chosen);

@@ -32,6 +32,7 @@ class Consumer {
   absl::Status commit(const std::map<TopicPartition, int64_t>& offsets);
 
  private:
+  absl::Status restart_recreated_topics();
   // Sends heartbeats between polls, for example while stdout blocks.
   void keep_alive(const std::stop_token& stop);
 
@@ -43,6 +44,7 @@ class Consumer {
   FetchBuffer buffer_{options_.check_crcs};
   Fetcher fetcher_{options_, network_, metadata_, positions_, buffer_};
   std::unique_ptr<Membership> membership_;
+  int64_t checked_metadata_version_ = 0;
   client::Deadline last_poll_ = steady_now();
   std::jthread heartbeats_;
 };

@@ -31,6 +31,8 @@ absl::Status FetchBuffer::add(int32_t broker, const TopicPartition& partition, i
   chunk.end = client::visit_batches(chunk.fetched, hidden, [&](const kafka::BatchView& batch) {
     chunk.batches.push_back(batch);
   });
+  kafka::BatchStream stream(chunk.fetched.batches);
+  while (const auto batch = stream.next()) chunk.end_epoch = batch->leader_epoch().value();
   return absl::OkStatus();
 }
 
@@ -78,7 +80,7 @@ absl::StatusOr<std::vector<ConsumerRecord>> FetchBuffer::take(size_t max_records
     if (chunk.records.empty() && chunk.batches.empty()) {
       if (chunk.end > position.offset) {  // skipped batches, which may be of a later epoch
         position.offset = chunk.end;
-        position.epoch = -1;
+        position.epoch = chunk.end_epoch;
       }
       drop_front();
     } else if (out.size() >= max_records || bytes >= kMaxPollBytes) {

@@ -38,6 +38,7 @@ class FetchBuffer {
     TopicPartition partition;
     int64_t next = 0;
     int64_t end = 0;
+    int32_t end_epoch = -1;  // of the last batch, which may be a marker
     client::FetchedBatches fetched;
     std::deque<kafka::BatchView> batches;  // without markers and aborted batches
     // Of the batch that is being read.

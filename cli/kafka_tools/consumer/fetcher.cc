@@ -4,20 +4,29 @@
 
 namespace barnabas::cli::kafka_tools {
 
+bool Fetcher::reset_recreated_topics() {
+  bool any = false;
+  for (auto& [partition, position] : positions_) {
+    const auto topic = metadata_.topics().find(partition.topic);
+    if (topic == metadata_.topics().end() || position.topic_id.is_none() ||
+        position.topic_id == topic->second.id)
+      continue;
+    network_.warn("topic " + partition.topic + " was recreated");
+    position = {FetchPosition::Source::kResetPolicy};
+    any = true;
+  }
+  return any;
+}
+
 void Fetcher::send_fetches() {
-  constexpr int16_t kFetchVersion = 12;  // the newest with topic names
-  using Wanted = std::pair<const TopicPartition*, kafka::FetchRequest::FetchPartition>;
   std::map<int32_t, std::vector<Wanted>> by_broker;
   const client::Deadline now = steady_now();
   for (auto& [partition, position] : positions_) {
     if (!position.known() || now < position.retry_at) continue;
     const auto* leader = metadata_.find_leader(partition);
     if (leader == nullptr) continue;
-    const Uuid before = std::exchange(position.topic_id, leader->topic_id);
-    if (!before.is_none() && before != leader->topic_id) {  // the topic was recreated
-      position = {FetchPosition::Source::kResetPolicy};
-      continue;
-    }
+    position.topic_id = leader->topic_id;
+    use_topic_ids_ &= !leader->topic_id.is_none();
     if (!network_.brokers().contains(position.read_replica)) position.read_replica = -1;
     const int32_t broker = position.read_replica < 0 ? leader->id : position.read_replica;
     if (flights_.contains(broker) || buffer_.holds_data_of(broker)) continue;
@@ -32,27 +41,36 @@ void Fetcher::send_fetches() {
       wanted.last_fetched_epoch = position.epoch;
     by_broker[broker].emplace_back(&partition, wanted);
   }
-  for (auto& [broker, partitions] : by_broker) {
-    std::ranges::rotate(partitions,
-                        std::ranges::upper_bound(partitions, last_served_[broker], {},
-                                                 [](const Wanted& one) { return *one.first; }));
-    kafka::FetchRequest request;
-    request.max_wait_ms = static_cast<int32_t>(options_.fetch_max_wait.count());
-    request.min_bytes = options_.fetch_min_bytes;
-    request.max_bytes = std::max(options_.fetch_max_bytes, 1);
-    request.isolation_level = options_.read_committed ? 1 : 0;
-    if (options_.rack.has_value()) request.rack_id = *options_.rack;
-    Flight& flight = flights_[broker];
-    for (const auto& [partition, wanted] : partitions) {
-      if (request.topics.empty() || request.topics.back().topic != partition->topic) {
-        request.topics.emplace_back().topic = partition->topic;
-      }
-      request.topics.back().partitions.push_back(wanted);
-      flight.offsets[*partition] = wanted.fetch_offset;
+  for (auto& [broker, partitions] : by_broker) send_fetch(broker, partitions);
+}
+
+// By name, a fetch would read a recreated topic from the old topic's offset.
+void Fetcher::send_fetch(int32_t broker, std::vector<Wanted>& partitions) {
+  constexpr int16_t kWithTopicNames = 12;
+  constexpr int16_t kWithTopicIds = 13;
+  std::ranges::rotate(partitions,
+                      std::ranges::upper_bound(partitions, last_served_[broker], {},
+                                               [](const Wanted& one) { return *one.first; }));
+  kafka::FetchRequest request;
+  request.max_wait_ms = static_cast<int32_t>(options_.fetch_max_wait.count());
+  request.min_bytes = options_.fetch_min_bytes;
+  request.max_bytes = std::max(options_.fetch_max_bytes, 1);
+  request.isolation_level = options_.read_committed ? 1 : 0;
+  if (options_.rack.has_value()) request.rack_id = *options_.rack;
+  Flight& flight = flights_[broker];
+  for (const auto& [partition, wanted] : partitions) {
+    if (request.topics.empty() || request.topics.back().topic != partition->topic) {
+      auto& topic = request.topics.emplace_back();
+      topic.topic = partition->topic;
+      topic.topic_id = positions_.at(*partition).topic_id;
+      if (use_topic_ids_) flight.names[topic.topic_id] = partition->topic;
     }
-    flight.response = network_.start(network_.brokers().at(broker), request, kFetchVersion,
-                                     options_.fetch_max_wait);
+    request.topics.back().partitions.push_back(wanted);
+    flight.offsets[*partition] = wanted.fetch_offset;
   }
+  flight.response =
+      network_.start(network_.brokers().at(broker), request,
+                     use_topic_ids_ ? kWithTopicIds : kWithTopicNames, options_.fetch_max_wait);
 }
 
 absl::Status Fetcher::collect_responses() {
@@ -95,8 +113,11 @@ absl::Status Fetcher::collect(int32_t broker, Flight& flight) {
     if (FetchPosition* position = position_in(flight, partition)) position->retry_at = resume;
   }
   for (const auto& topic : response->body.responses) {
+    use_topic_ids_ &= !topic.topic_id.is_none();  // Kafka 2.8 and 3.0 have ids only in Metadata
+    const std::string name =
+        flight.names.empty() ? std::string(topic.topic) : flight.names[topic.topic_id];
     for (const auto& data : topic.partitions) {
-      const TopicPartition partition{std::string(topic.topic), data.partition_index};
+      const TopicPartition partition{name, data.partition_index};
       FetchPosition* position = position_in(flight, partition);
       if (position != nullptr) RETURN_IF_ERROR(accept(broker, partition, *position, data));
     }
@@ -113,19 +134,21 @@ absl::Status Fetcher::accept(int32_t broker, const TopicPartition& partition,
   const int64_t end = data.diverging_epoch.end_offset;
   const bool truncated = code == 0 && end >= 0 && end < position.offset;
   if (is_worth_retrying(code) || is_error(code, kafka::ErrorCode::kUnknownTopicOrPartition) ||
+      is_error(code, kafka::ErrorCode::kUnknownTopicId) ||
+      is_error(code, kafka::ErrorCode::kInconsistentTopicId) ||
       (out_of_range && position.read_replica >= 0)) {
     retry_at_leader(position);
+  } else if ((out_of_range && position.epoch >= 0) || (code == 0 && end >= position.offset)) {
+    position.epoch = -1;  // the leader does not know the epoch, but the offset may be valid
   } else if (out_of_range || truncated) {
     network_.warn(absl::StrCat("offset ", position.offset, " of ", partition.topic, "-",
                                partition.partition,
                                truncated ? " was truncated" : " is out of range"));
     position = truncated && options_.reset != OffsetReset::kNone
-                   ? FetchPosition{kKnown, end}
+                   ? FetchPosition{kKnown, end, data.diverging_epoch.epoch, position.topic_id}
                    : FetchPosition{kResetPolicy, position.offset};
   } else if (code != 0) {
     return topic_error(code, partition.topic);
-  } else if (end >= 0) {
-    position.epoch = -1;
   } else if (data.records.has_value() && !data.records->view().empty()) {
     client::FetchedBatches fetched{0, std::string(data.records->view())};
     if (options_.read_committed && data.aborted_transactions.has_value()) {

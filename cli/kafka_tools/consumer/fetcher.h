@@ -17,6 +17,8 @@ class Fetcher {
         positions_(positions),
         buffer_(buffer) {}
 
+  // Call it after each metadata refresh. Returns whether a position was reset.
+  bool reset_recreated_topics();
   // Neither waits.
   void send_fetches();
   absl::Status collect_responses();
@@ -24,9 +26,13 @@ class Fetcher {
  private:
   struct Flight {
     std::map<TopicPartition, int64_t> offsets;
+    std::map<Uuid, std::string> names;  // empty if the request has topic names
     std::future<ResponseTo<kafka::FetchRequest>> response;
   };
 
+  using Wanted = std::pair<const TopicPartition*, kafka::FetchRequest::FetchPartition>;
+
+  void send_fetch(int32_t broker, std::vector<Wanted>& partitions);
   // Null if the partition was revoked or has moved since the request.
   FetchPosition* position_in(const Flight& flight, const TopicPartition& partition);
   absl::Status collect(int32_t broker, Flight& flight);
@@ -40,6 +46,7 @@ class Fetcher {
   FetchPositions& positions_;
   FetchBuffer& buffer_;
   std::map<int32_t, Flight> flights_;
+  bool use_topic_ids_ = true;
   // The next fetch starts after it, so that fetch.max.bytes starves no partition.
   std::map<int32_t, TopicPartition> last_served_;
 };

@@ -6,7 +6,8 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr int16_t kOffsetCommitVersion = 9;  // the newest with topic names
+constexpr int16_t kCommitWithTopicNames = 9;
+constexpr int16_t kCommitWithTopicIds = 10;
 constexpr std::chrono::seconds kFinalCommitTimeout{30};
 constexpr std::chrono::seconds kLeaveTimeout{3};
 
@@ -28,6 +29,13 @@ PartitionSet Membership::owned() const {
   return out;
 }
 
+// The id of the topic that was read, so that a recreated topic does not get its offsets.
+Uuid Membership::topic_id_of(const TopicPartition& partition) const {
+  const Uuid fetched = positions.at(partition).topic_id;
+  const auto topic = metadata.topics().find(partition.topic);
+  return fetched.is_none() && topic != metadata.topics().end() ? topic->second.id : fetched;
+}
+
 absl::Status Membership::commit(const FetchPositions& offsets) {
   kafka::OffsetCommitRequest request;
   request.group_id = options.group;
@@ -37,12 +45,21 @@ absl::Status Membership::commit(const FetchPositions& offsets) {
     auto& one = client::element_for(request.topics, partition);
     one.committed_offset = position.offset;
     one.committed_leader_epoch = position.epoch;
+    if (Uuid& id = request.topics.back().topic_id; id.is_none()) id = topic_id_of(partition);
   }
   if (request.topics.empty()) return absl::OkStatus();
+  const auto has_id = [](const auto& topic) { return !topic.topic_id.is_none(); };
   while (epoch_ >= 0) {
+    const bool by_id = broker_takes_topic_ids_ && std::ranges::all_of(request.topics, has_id);
     request.member_id = member_id_;
     request.generation_id_or_member_epoch = epoch_;
-    ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, kOffsetCommitVersion));
+    ASSIGN_OR_RETURN(
+        const auto response,
+        network.ask_coordinator(request, by_id ? kCommitWithTopicIds : kCommitWithTopicNames));
+    if (by_id && std::ranges::none_of(response.body.topics, has_id)) {  // an older broker
+      broker_takes_topic_ids_ = false;
+      continue;
+    }
     const int code = ConsumerNetwork::first_error(response.body);
     if (code != 0) next_heartbeat_ = {};
     if (!is_error(code, kafka::ErrorCode::kStaleMemberEpoch)) return network.group_error(code);

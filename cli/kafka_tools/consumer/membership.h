@@ -42,8 +42,10 @@ class Membership : protected MemberContext {
 
  private:
   absl::Status auto_commit();
+  Uuid topic_id_of(const TopicPartition& partition) const;
 
   client::Deadline next_commit_;
+  bool broker_takes_topic_ids_ = true;
 };
 
 std::unique_ptr<Membership> classic_membership(const MemberContext& context);

@@ -29,7 +29,7 @@ absl::Status for_each_offset(const Response& response, ConsumerMetadata& metadat
         continue;
       }
       RETURN_IF_ERROR(topic_error(code, found->first.topic));
-      use(one, found->second);
+      use(one, found->first, found->second);
     }
   }
   return absl::OkStatus();
@@ -53,8 +53,14 @@ absl::Status load_committed(const std::string& group, ConsumerNetwork& network,
   ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, kOffsetFetchVersion));
   RETURN_IF_ERROR(network.group_error(response.body.error_code));
   return for_each_offset(
-      response.body, metadata, positions, [](const auto& one, FetchPosition& position) {
+      response.body, metadata, positions,
+      [&](const auto& one, const TopicPartition& partition, FetchPosition& position) {
         position = {one.committed_offset < 0 ? kResetPolicy : kKnown, one.committed_offset};
+        // Detects truncation since the commit. An epoch above the leader's may be another
+        // cluster's.
+        const auto* leader = metadata.find_leader(partition);
+        if (leader != nullptr && one.committed_leader_epoch <= leader->epoch)
+          position.epoch = one.committed_leader_epoch;
       });
 }
 
@@ -102,10 +108,11 @@ absl::Status resolve_positions(const ConsumerOptions& options, ConsumerNetwork& 
       continue;
     }
     // A time after the last record has no offset until another record arrives.
-    RETURN_IF_ERROR(for_each_offset(response->body, metadata, positions,
-                                    [](const auto& one, FetchPosition& position) {
-                                      if (one.offset >= 0) position = {kKnown, one.offset};
-                                    }));
+    RETURN_IF_ERROR(
+        for_each_offset(response->body, metadata, positions,
+                        [](const auto& one, const TopicPartition&, FetchPosition& position) {
+                          if (one.offset >= 0) position = {kKnown, one.offset};
+                        }));
   }
   return absl::OkStatus();
 }
