@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <iostream>
 
 #include "client/connection/security_settings.h"
 #include "common/config/properties.h"
@@ -87,9 +88,9 @@ absl::StatusOr<ClientProperties> Profiles::read(const std::string& name) const {
   if (!std::filesystem::exists(path, error))
     return absl::NotFoundError("no profile is named " + name);
   ASSIGN_OR_RETURN(ClientProperties properties, read_client_properties(path));
-  if (!properties.empty()) return properties;
-  return absl::InvalidArgumentError(
-      absl::StrCat("profile ", name, " is empty: ", path, " has no settings"));
+  if (properties.empty())
+    std::cerr << "warning: profile " << name << " is empty: " << path << " has no settings\n";
+  return properties;
 }
 
 absl::Status Profiles::write(const std::string& name, const ClientProperties& properties) const {

@@ -41,11 +41,23 @@ TEST_F(ClientProperties, BadValuesAndTrustPluginsAreNamed) {
                                            {"check.crcs", "maybe"},
                                            {"auto.offset.reset", "PT1H"},
                                            {"group.protocol", "share"},
-                                           {"group.remote.assignor", "range"},
                                            {"ssl.engine.factory.class", "com.example.Pinned"},
                                            {"ssl.trustmanager.algorithm", "Spiffe"}}) {
     const auto options = consumer({{key, value}, {"security.protocol", "SSL"}});
     EXPECT_NE(options.status().message().find(key), std::string::npos) << key;
+  }
+}
+
+TEST_F(ClientProperties, SettingsThatCannotApplyAreWarnings) {
+  for (const auto& [key, value] : Settings{{"group.remote.assignor", "range"},
+                                           {"session.timeout.ms", "0x800"},
+                                           {"ssl.curves.list", "X25519"},
+                                           {"ssl.engine.factory.class", "com.example.Fast"}}) {
+    const auto options = consumer(
+        {{key, value}, {"security.protocol", "SSL"}, {"ssl.truststore.location", "ca.pem"}});
+    ASSERT_TRUE(options.ok()) << options.status();
+    EXPECT_LT(options->heartbeat_interval, options->session_timeout);
+    EXPECT_NE(warnings.str().find(key), std::string::npos) << key;
   }
 }
 

@@ -126,8 +126,10 @@ absl::StatusOr<Entity> entity_of(const Arguments& arguments,
 
 // Empty if the flags name no more than `entity`.
 std::string entity_mistake(const Arguments& arguments, const Entity& entity) {
+  const bool named_twice = entity.type != kClient && arguments.has(kind_of(entity)) &&
+                           arguments.value("entity-name") == entity.name;
   const int64_t names =
-      std::ssize(arguments.values("entity-name")) +
+      std::ssize(arguments.values("entity-name")) - (named_twice ? 1 : 0) +
       arguments.count({"entity-default", "topic", "group", "broker", "user", "client", "ip",
                        "broker-defaults", "user-defaults", "client-defaults", "ip-defaults"});
   if (std::max(names, int64_t{std::ssize(arguments.values("entity-type"))}) >

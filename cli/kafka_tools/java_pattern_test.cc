@@ -12,6 +12,7 @@ TEST(JavaPattern, MatchesTheWholeTextAsJavaDoes) {
   const std::array<const char*, 3> cases[] = {
       // pattern, match, no match
       {"x-\\d+", "x-22", "x-d"},
+      {"(?P<n>a)", "a", "n"},
       {"a|ab", "ab", "abc"},
       {"(?!__).*(?<!-dlq)", "a", "a-dlq"},
       {"[a-z&&[^aeiou]]+", "xyz", "xa"},
@@ -32,8 +33,7 @@ TEST(JavaPattern, MatchesTheWholeTextAsJavaDoes) {
 }
 
 TEST(JavaPattern, RejectsWhatJavaRejects) {
-  for (const char* text :
-       {"*", "(", "[a", "[]", "a{", "\\", "\\y", "(?P<n>a)", "(*UTF)", "[z-a]"}) {
+  for (const char* text : {"*", "(", "[a", "[]", "a{", "\\", "\\y", "(?|a)", "(*UTF)", "[z-a]"}) {
     EXPECT_FALSE(JavaPattern::compile(text).ok()) << text;
   }
   EXPECT_FALSE(JavaPattern::compile(std::string(100'000, '[')).ok());

@@ -171,6 +171,8 @@ absl::Status remove_topics(WireCluster& cluster, const Arguments& arguments) {
 absl::Status run_topics(const Arguments& arguments, Streams streams) {
   ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
   if (arguments.has("create")) return create(*cluster, arguments, streams);
+  if (arguments.has("replication-factor"))
+    streams.err << "Warning: --replication-factor has no effect without --create\n";
   if (arguments.has("list")) return list_topics(*cluster, arguments, streams);
   if (arguments.has("alter")) return alter_topics(*cluster, arguments);
   if (arguments.has("delete")) return remove_topics(*cluster, arguments);
@@ -199,7 +201,7 @@ std::string topic_flags_conflict(const Arguments& arguments) {
   // An ignored filter would widen a change.
   for (const char* change : {"alter", "delete"}) {
     std::string wrong = arguments.conflict(
-        change, {"replication-factor", "under-replicated-partitions", "unavailable-partitions",
+        change, {"under-replicated-partitions", "unavailable-partitions",
                  "under-min-isr-partitions", "at-min-isr-partitions", "topics-with-overrides"});
     if (!wrong.empty()) return wrong;
   }

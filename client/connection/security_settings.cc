@@ -12,7 +12,7 @@
 namespace barnabas::client {
 namespace {
 
-// Such a plugin decides which brokers are trusted. Ignoring it could trust others.
+// Such a plugin decides which brokers are trusted. The system's CAs must not take its place.
 bool names_trust_plugin(const std::string& key, const std::string& value) {
   const std::string name = absl::AsciiStrToLower(absl::StripAsciiWhitespace(value));
   if (name.empty()) return false;
@@ -51,6 +51,7 @@ absl::Status take_security_settings(std::vector<std::pair<std::string, std::stri
   properties = std::move(others);
   for (const auto& [key, value] : properties) {
     if ((uses_tls(settings.protocol) || settings.controllers_use_tls()) &&
+        settings.tls.truststore.location.empty() && settings.tls.truststore.certificates.empty() &&
         names_trust_plugin(key, value)) {
       return absl::InvalidArgumentError(
           key + ": Java plugins cannot be loaded. Use ssl.truststore.location");

@@ -34,8 +34,8 @@ struct PropertyRule {
 constexpr PropertyRule kPropertyRules[] = {
     {0,
      "bootstrap.controllers key.serializer value.serializer key.deserializer value.deserializer "
-     "metric.reporters security.providers ssl.engine.factory.class ssl.keymanager.algorithm "
-     "ssl.provider ssl.secure.random.implementation ssl.trustmanager.algorithm"},
+     "metric.reporters security.providers ssl.keymanager.algorithm "
+     "ssl.provider ssl.secure.random.implementation"},
     {kOfBoth, "bootstrap.servers client.id interceptor.classes"},
     {kOfBoth, "enable.metrics.push", kBooleanChoices},
     {kOfBoth, "client.dns.lookup", "use_all_dns_ips, resolve_canonical_bootstrap_servers_only"},
@@ -107,8 +107,9 @@ absl::StatusOr<std::string> checked_property(const PropertyRule& rule, const std
   }
   int64_t number = 0;
   if (rule.max == 0) return value;
-  if (absl::SimpleAtoi(value, &number) && number >= rule.min && number <= rule.max)
-    return absl::StrCat(number);
+  const bool hex = absl::StartsWithIgnoreCase(value, "0x");  // librdkafka's
+  const bool parsed = hex ? absl::SimpleHexAtoi(value, &number) : absl::SimpleAtoi(value, &number);
+  if (parsed && number >= rule.min && number <= rule.max) return absl::StrCat(number);
   return invalid_property(
       key, value, absl::StrCat("it must be a whole number from ", rule.min, " to ", rule.max));
 }
@@ -145,7 +146,8 @@ std::string java_property_name(const std::string& key) {
                                        {"message.timeout.ms", "delivery.timeout.ms"},
                                        {"metadata.broker.list", "bootstrap.servers"},
                                        {"queue.buffering.max.ms", "linger.ms"},
-                                       {"request.required.acks", "acks"}};
+                                       {"request.required.acks", "acks"},
+                                       {"topic.auto.offset.reset", "auto.offset.reset"}};
   return names.contains(key) ? names.at(key) : key;
 }
 

@@ -87,7 +87,7 @@ absl::Status run_console_producer(const Arguments& arguments, Streams streams) {
   ToolProducer producer(
       [&](const SendResult& result) { print_failed_send(streams.err, topic, result); });
   watch_interrupts();
-  RETURN_IF_ERROR(producer.open(properties, topic, streams.err));
+  RETURN_IF_ERROR(producer.open(properties, topic, streams.err, ToolProducer::Defaults::kBulk));
   const bool prompt = ::isatty(STDIN_FILENO) == 1;
   const bool sync = arguments.has("sync");
   absl::Status status;

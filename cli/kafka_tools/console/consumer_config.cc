@@ -67,19 +67,43 @@ absl::Status read_assignors(const ClientConfig& config, ConsumerOptions& options
   return absl::OkStatus();
 }
 
-absl::Status check_group_protocol(const ClientConfig& config, const ConsumerOptions& options) {
+// Java's consumer refuses these combinations. librdkafka accepts them.
+void settle_group_protocol(const ClientConfig& config, ConsumerOptions& options) {
   if (options.consumer_protocol) {
-    for (const char* key : {kAssignorsKey, "session.timeout.ms", "heartbeat.interval.ms"}) {
+    for (const std::string key : {kAssignorsKey, "session.timeout.ms", "heartbeat.interval.ms"}) {
       if (config.java.contains(key))
-        return invalid_property(key, config.text(key), "it needs group.protocol=classic");
+        options.warn(key + " has no effect with group.protocol=consumer");
     }
-  } else if (options.remote_assignor.has_value()) {
-    return invalid_property("group.remote.assignor", *options.remote_assignor,
-                            "it needs group.protocol=consumer");
-  } else if (options.heartbeat_interval >= options.session_timeout) {
-    return invalid_property("session.timeout.ms", std::to_string(options.session_timeout.count()),
-                            "it must be above heartbeat.interval.ms");
+    return;
   }
+  if (options.remote_assignor.has_value())
+    options.warn("group.remote.assignor has no effect with group.protocol=classic");
+  if (options.heartbeat_interval >= options.session_timeout) {
+    options.heartbeat_interval = options.session_timeout / 3;
+    options.warn("heartbeat.interval.ms was lowered to a third of session.timeout.ms");
+  }
+}
+
+absl::Status read_subscription(const Arguments& arguments, const ClientConfig& config,
+                               ConsumerOptions& options) {
+  options.topic = arguments.value_or("topic", "");
+  options.exclude_internal_topics = !is_switched_off(config, "exclude.internal.topics");
+  std::optional<std::string> pattern = arguments.value("include");
+  if (pattern.value_or(options.topic).empty()) {
+    return absl::InvalidArgumentError("The topic or pattern must not be empty.");
+  }
+  if (options.topic.starts_with('^') && !arguments.has("partition")) {  // as in librdkafka
+    pattern = ".*(?:" + options.topic + ").*";
+    options.exclude_internal_topics = config.text("exclude.internal.topics") == "true";
+  }
+  if (!pattern.has_value()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const JavaPattern wanted, JavaPattern::compile(*pattern));
+  const std::string list =
+      absl::StrReplaceAll(config.text("topic.blacklist", "(?!)"), {{",", "|"}});
+  ASSIGN_OR_RETURN(const JavaPattern unwanted, JavaPattern::compile(".*(?:" + list + ").*"));
+  options.includes = [=](std::string_view name) {
+    return wanted.matches(name) && !unwanted.matches(name);
+  };
   return absl::OkStatus();
 }
 
@@ -92,6 +116,7 @@ void read_consumer_numbers(const ClientConfig& config, ConsumerOptions& options)
       {"metadata.max.age.ms", &options.metadata_max_age},
       {"request.timeout.ms", &options.request_timeout},
       {"session.timeout.ms", &options.session_timeout},
+      {"socket.timeout.ms", &options.request_timeout},
       {"topic.metadata.refresh.interval.ms", &options.metadata_max_age}};
   for (const auto& [key, time] : times) {
     const int64_t ms = std::min<int64_t>(config.number(key, -1), INT32_MAX);
@@ -124,19 +149,12 @@ absl::StatusOr<ConsumerOptions> consumer_options(const Arguments& arguments,
                    client_config(ClientRole::kConsumer, properties, err));
   ConsumerOptions out;
   out.connection = config.connection;
-  out.topic = arguments.value_or("topic", "");
-  if (arguments.value_or("include", out.topic).empty()) {
-    return absl::InvalidArgumentError("The topic or pattern must not be empty.");
+  out.warn = [&err](const std::string& text) { err << "Warning: " << text << std::endl; };
+  for (const auto& [key, value] : config.rdkafka) {
+    if (key.starts_with("ssl.") || key == "broker.address.family" || key == "plugin.library.paths")
+      out.warn(key + " has no effect on a consumer");
   }
-  if (const auto text = arguments.value("include")) {
-    ASSIGN_OR_RETURN(const JavaPattern wanted, JavaPattern::compile(*text));
-    const std::string list =
-        absl::StrReplaceAll(config.text("topic.blacklist", "(?!)"), {{",", "|"}});
-    ASSIGN_OR_RETURN(const JavaPattern unwanted, JavaPattern::compile(".*(?:" + list + ").*"));
-    out.includes = [=](std::string_view name) {
-      return wanted.matches(name) && !unwanted.matches(name);
-    };
-  }
+  RETURN_IF_ERROR(read_subscription(arguments, config, out));
   out.group = config.text("group.id");
   for (const auto& [key, text] : {std::pair("group.instance.id", &out.instance_id),
                                   std::pair("group.remote.assignor", &out.remote_assignor),
@@ -145,7 +163,6 @@ absl::StatusOr<ConsumerOptions> consumer_options(const Arguments& arguments,
   }
   out.consumer_protocol = config.text("group.protocol") == "consumer";
   out.read_committed = config.text("isolation.level") == "read_committed";
-  out.exclude_internal_topics = !is_switched_off(config, "exclude.internal.topics");
   out.auto_create_topics = !is_switched_off(config, "allow.auto.create.topics");
   out.check_crcs = !is_switched_off(config, "check.crcs");
   out.auto_commit = !is_switched_off(config, "enable.auto.commit") &&
@@ -153,13 +170,12 @@ absl::StatusOr<ConsumerOptions> consumer_options(const Arguments& arguments,
   read_consumer_numbers(config, out);
   RETURN_IF_ERROR(read_offset_reset(config, out));
   RETURN_IF_ERROR(read_assignors(config, out, err));
-  RETURN_IF_ERROR(check_group_protocol(config, out));
+  settle_group_protocol(config, out);
   if (uses_tls(out.connection.protocol) &&
       is_switched_off(config, "enable.ssl.certificate.verification")) {
     RETURN_IF_ERROR(skip_certificate_checks(out.connection.tls, err));
   }
   out.interrupted = interrupted;
-  out.warn = [&err](const std::string& text) { err << "Warning: " << text << std::endl; };
   return out;
 }
 

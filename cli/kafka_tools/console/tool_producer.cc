@@ -1,5 +1,6 @@
 #include "cli/kafka_tools/console/tool_producer.h"
 
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
 #include "cli/framework/interrupts.h"
@@ -7,6 +8,7 @@
 #include "cli/output/output.h"
 #include "cli/output/record_layout.h"
 #include "common/random.h"
+#include "kafka/messages/describe_configs.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -31,6 +33,41 @@ int32_t choose_partition(const rd_kafka_topic_t* topic, const void* key, size_t 
   return partition;
 }
 
+// librdkafka cannot split a batch that the broker rejects, so large batches need the topic's
+// limits.
+int64_t bulk_batch_bytes(const client::ConnectionSettings& connection, const std::string& topic) {
+  constexpr int8_t kTopicResourceType = 2;
+  constexpr int64_t kLargestBatchBytes = 1'000'000;
+  kafka::DescribeConfigsRequest request;
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = kTopicResourceType;
+  resource.resource_name = topic;
+  resource.configuration_keys = std::vector<std::string_view>{"max.message.bytes", "segment.bytes"};
+  WireCluster cluster(connection, {.timeout = std::chrono::seconds(1)});
+  const auto response = cluster.pool().ask<kafka::DescribeConfigsResponse>(request);
+  if (!response.ok() || response->body.results.empty() || response->body.results[0].configs.empty())
+    return kDefaultBatchBytes;
+  int64_t bytes = kLargestBatchBytes;
+  for (const auto& config : response->body.results[0].configs) {
+    int64_t limit = 0;
+    if (!absl::SimpleAtoi(std::string(config.value.value_or("")), &limit))
+      return kDefaultBatchBytes;
+    bytes = std::min(bytes, limit / 2);  // the topic's codec may enlarge a batch
+  }
+  return bytes;
+}
+
+ClientConfig with_bulk_defaults(ClientConfig config, const std::string& topic) {
+  constexpr int64_t kBufferBytes = 128 << 20;  // holds the largest record
+  constexpr int64_t kDeliveryTimeoutMs = 300'000;
+  const int64_t linger_ms = std::min<int64_t>(config.number("linger.ms", 0), INT32_MAX);
+  config.java.emplace("buffer.memory", absl::StrCat(kBufferBytes));
+  config.java.emplace("delivery.timeout.ms", absl::StrCat(kDeliveryTimeoutMs + linger_ms));
+  if (!config.java.contains("batch.size"))
+    config.java["batch.size"] = absl::StrCat(bulk_batch_bytes(config.connection, topic));
+  return config;
+}
+
 }  // namespace
 
 std::string SendResult::exception() const {
@@ -45,7 +82,7 @@ std::string SendResult::exception() const {
 }
 
 absl::Status ToolProducer::open(const JavaProperties& properties, const std::string& topic,
-                                std::ostream& err) {
+                                std::ostream& err, Defaults profile) {
   ASSIGN_OR_RETURN(const ClientConfig config,
                    client_config(ClientRole::kProducer, properties, err));
   if (config.java.contains("transactional.id")) {
@@ -56,8 +93,11 @@ absl::Status ToolProducer::open(const JavaProperties& properties, const std::str
                        !config.rdkafka.contains("sticky.partitioning.linger.ms");
   client::Properties defaults;
   if (as_java) defaults.emplace_back("sticky.partitioning.linger.ms", "0");
-  auto opened = client::open_kafka(RD_KAFKA_PRODUCER, producer_stream(config, topic, err), defaults,
-                                   this, on_delivery);
+  const bool bulk = profile == Defaults::kBulk;
+  limits_buffer_wait_ = !bulk || config.java.contains("max.block.ms");
+  const auto stream =
+      producer_stream(bulk ? with_bulk_defaults(config, topic) : config, topic, err);
+  auto opened = client::open_kafka(RD_KAFKA_PRODUCER, stream, defaults, this, on_delivery);
   if (!opened.ok()) return absl::InvalidArgumentError(to_text(opened.problem()));
   handle_ = std::move(opened.value());
   rd_kafka_topic_conf_t* conf = rd_kafka_default_topic_conf_dup(handle());
@@ -136,7 +176,8 @@ void ToolProducer::send(const ProducerRecord& record) {
     next_lookup_ = Deadline::clock::now() + kFailedLookupLifetime;
   }
   rd_kafka_resp_err_t error = topic_error_;
-  if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = enqueue(record, now + max_block_);
+  if (error == RD_KAFKA_RESP_ERR_NO_ERROR)
+    error = enqueue(record, limits_buffer_wait_ ? now + max_block_ : Deadline::max());
   if (error != RD_KAFKA_RESP_ERR_NO_ERROR) finish({error, record.key, record.value});
   poll(0);
 }

@@ -34,7 +34,11 @@ class ToolProducer {
   ToolProducer(const ToolProducer&) = delete;
   ToolProducer& operator=(const ToolProducer&) = delete;
 
-  absl::Status open(const JavaProperties& properties, const std::string& topic, std::ostream& err);
+  // kBulk has larger batches, a larger buffer and longer timeouts.
+  enum class Defaults { kJava, kBulk };
+
+  absl::Status open(const JavaProperties& properties, const std::string& topic, std::ostream& err,
+                    Defaults profile = Defaults::kJava);
   // Waits up to max.block.ms for the topic and for space in the buffer.
   void send(const ProducerRecord& record);
   void poll(int timeout_ms) { rd_kafka_poll(handle(), timeout_ms); }
@@ -56,6 +60,7 @@ class ToolProducer {
   std::unique_ptr<rd_kafka_topic_t, decltype(&rd_kafka_topic_destroy)> topic_{
       nullptr, rd_kafka_topic_destroy};
   std::chrono::milliseconds max_block_{};
+  bool limits_buffer_wait_ = true;
   rd_kafka_resp_err_t topic_error_ = RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC;
   Deadline next_lookup_;
   int64_t failed_ = 0;

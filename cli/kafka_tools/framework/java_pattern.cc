@@ -99,7 +99,7 @@ class PatternTranslator {
   }
 
   std::string group_start() {
-    static const RE2 kind("([=!>]|<[=!]|<[a-zA-Z][a-zA-Z0-9]*>)");
+    static const RE2 kind("([=!>]|<[=!]|P?<[a-zA-Z][a-zA-Z0-9]*>)");
     static const RE2 flags("([idmsuxU]*)(-[idmsuxU]*)?([:)])");
     std::string on, off, end;
     if (RE2::Consume(&rest_, kind, &end)) return "(?" + end;

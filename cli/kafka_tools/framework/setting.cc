@@ -1,6 +1,7 @@
 #include "cli/kafka_tools/framework/setting.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
@@ -42,6 +43,15 @@ std::optional<int> Invocation::read(const std::vector<std::string>& words, size_
   }
   if (rest().size() <= commands) return std::nullopt;
   if (commands > 0) return misuse(rest()[commands] + " is neither a flag nor a flag's value");
+  // Ignoring these would turn a dry run into a change.
+  for (const std::string& word : rest()) {
+    if (absl::EqualsIgnoreCase(word, "false"))
+      return misuse("To turn an option off, leave it out: 'false' is not its value");
+    for (const char* dash : {"\u2010", "\u2011", "\u2013", "\u2014", "\u2212"}) {
+      if (word.starts_with(dash))
+        return misuse(absl::StrCat("Replace the typographic dash '", dash, "' with --"));
+    }
+  }
   // The word is not shown: it may be the rest of an unquoted password.
   streams_.err << "Warning: argument " << std::ranges::find(words, rest()[0]) - words.begin() + 1
                << " is neither a flag nor a flag's value, and is ignored\n";
@@ -144,6 +154,7 @@ absl::Status status_of(const client::Problem& problem) {
 absl::StatusOr<NamePattern> NamePattern::compile(const std::string& pattern) {
   std::string text =
       absl::StrReplaceAll(absl::StripAsciiWhitespace(pattern), {{",", "|"}, {" ", ""}});
+  absl::StrReplaceAll({{"\"|\"", "|"}, {"'|'", "|"}}, &text);  // a list of quoted names
   text.erase(0, text.find_first_not_of("\"'"));
   text.erase(text.find_last_not_of("\"'") + 1);
   ASSIGN_OR_RETURN(JavaPattern compiled, JavaPattern::compile(text));

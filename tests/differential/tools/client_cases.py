@@ -4,7 +4,7 @@ import json
 import re
 import struct
 
-from case import Case, Suite, failing, unordered
+from case import Case, Suite, failing, tolerated, unordered
 from confluent_kafka import Producer
 from steps import allow, commit, topic
 
@@ -154,9 +154,11 @@ CONSUMER = Suite("kafka-console-consumer", TOOLS + "consumer.ConsoleConsumer", [
              f"{ALL} --formatter com.example.Mine", f"{ALL} --isolation-level some",
              f"{ALL} --group a {props('group.id=b')}",
              *(f"{ALL} {props(words)}" for words in (
-                 "auto.offset.reset=latest", "group.protocol=other", "group.protocol=consumer session.timeout.ms=9000",
-                 "group.remote.assignor=range", "fetch.max.bytes=4294967297", "max.poll.records=0",
-                 "session.timeout.ms=3000"))),
+                 "auto.offset.reset=latest", "group.protocol=other", "fetch.max.bytes=4294967297",
+                 "max.poll.records=0"))),
+    *tolerated(*(f"{FIRST} {props(words)}" for words in (
+        "auto.offset.reset=latest", "group.protocol=consumer session.timeout.ms=9000", "group.remote.assignor=range",
+        "session.timeout.ms=3000"))),
 ], setup=[topic("t", records=3), commit("first", "t", 1), "kafka-console-share-consumer --topic t --timeout-ms 3000",
           topic("txn"), transactions, *(record(f"x-{name}", name) for name in ("1", "22", "d", "test")),
           record("windows", None, key=b"k" + struct.pack(">qq", 9, 5), headers=[("a", b"1"), ("b", None)])],

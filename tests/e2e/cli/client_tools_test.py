@@ -1,12 +1,14 @@
 """The consumer of the drop-in tools in rebalances and failovers, seen through the verifiable clients."""
 
 import json
+import signal
 import subprocess
 import threading
+from pathlib import Path
 
 import harness
 from clicase import CliTest
-from confluent_kafka import Consumer
+from confluent_kafka import Consumer, Producer
 
 
 class Member:
@@ -101,6 +103,72 @@ class ClientTools(CliTest):
             sent = self.send(name, 0)
             printed = first.communicate(timeout=60)[0] + self.tool("kafka-console-consumer", *read)
             self.assertEqual(sorted(printed.split()), sorted(sent))
+
+    def test_reads_a_recreated_topic_from_its_start(self):
+        for name, replicas in (("again-classic", "1"), ("wider-classic", "1,1"), ("wider-consumer", "1,1")):
+            self.tool("kafka-topics", "--create", "--topic", name, "--replica-assignment", "1")
+            self.tool("kafka-console-producer", "--topic", name, stdin="old\n")
+            member = self.member(name, "--enable-autocommit", "--group-protocol", name.split("-")[1])
+            harness.wait_until("it has read the old topic", lambda one=member: one.values)
+            member.process.send_signal(signal.SIGSTOP)
+            # Ends the pending fetch, which would report the deletion.
+            self.tool("kafka-console-producer", "--topic", name, stdin="old\n")
+            self.tool("kafka-topics", "--delete", "--topic", name)
+            self.tool("kafka-topics", "--create", "--topic", name, "--replica-assignment", replicas)
+            sent = set(self.send(name, "new"))
+            member.process.send_signal(signal.SIGCONT)
+            harness.wait_until("it has read the new topic", lambda one=member, sent=sent: sent <= set(one.values))
+
+    def test_a_group_resumes_where_an_unclean_election_cut_the_log(self):
+        self.tool("kafka-topics", "--create", "--topic", "cut", "--replica-assignment", "1:2",
+                  "--config", "unclean.leader.election.enable=true", "--config", "min.insync.replicas=1")
+        read = ["kafka-console-consumer", "--topic", "cut", "--group", "cut", "--from-beginning", "--timeout-ms", 30000]
+        self.send("cut", "kept")
+        self.tool(*read, "--max-messages", 60)
+        producer = Producer({"bootstrap.servers": self.cluster.bootstrap, "transactional.id": "cut"})
+        producer.init_transactions(30)
+        first, second = (self.cluster.node("broker", number) for number in (1, 2))
+        self.addCleanup(self.heal)
+        self.cluster.kill(second)
+        producer.begin_transaction()
+        producer.produce("cut", "lost")
+        producer.commit_transaction(60)
+        self.assertEqual(self.tool(*read, "--max-messages", 1, "--isolation-level", "read_committed"), "lost\n")
+        self.cluster.kill(first)
+        self.cluster.restart(second)
+        self.cluster.wait_new_leader("cut", 1)
+        self.cluster.restart(first)
+        sent = self.send("cut", "new")
+        self.assertEqual(self.tool(*read, "--max-messages", 60).split(), sent)
+
+    def test_the_console_producer_fits_its_batches_and_buffer_to_the_topic(self):
+        for name, limit, size, count in (("narrow", 5000, 100, 2000), ("wide", 40_000_000, 34_000_000, 1)):
+            self.cluster.create(name, replicas=1, max_message_bytes=limit)
+            self.tool("kafka-console-producer", "--topic", name, stdin=("x" * size + "\n") * count)
+            self.assertEqual(self.tool("kafka-get-offsets", "--topic", name), f"{name}:0:{count}\n")
+
+    def test_accepts_more_command_lines_than_apache(self):
+        self.create("lenient")
+        self.send("lenient", 0)
+        for line in ("--topic ^leni --from-beginning",
+                     "--topic lenient --command-property topic.auto.offset.reset=earliest",
+                     "--topic lenient --group lenient --from-beginning --command-property auto.offset.reset=latest"):
+            self.assertEqual(self.tool("kafka-console-consumer", *line.split(), "--max-messages", 1), "0.0\n")
+        self.assertEqual(self.tool("kafka-topics", "--list", "--topic", '"lenient", "other"'), "lenient\n")
+        self.tool("kafka-configs", "--describe", "--topic", "lenient", "--entity-name", "lenient")
+
+    def test_a_mistyped_dry_run_changes_nothing(self):
+        self.create("app-store-changelog")
+        for words in (["\u2013dry-run"], ["--force", "false"]):
+            self.tool("kafka-streams-application-reset", "--application-id", "app", *words, exit_code=1)
+        self.assertIn("app-store-changelog", self.tool("kafka-topics", "--list"))
+
+    def test_an_empty_profile_is_a_warning(self):
+        profiles = Path(self.cluster.directory, "barnabas", "profiles")
+        profiles.mkdir(parents=True)
+        (profiles / "blank.properties").touch()
+        self.run_cli("profile", "use", "blank", environment={"XDG_CONFIG_HOME": self.cluster.directory})
+        self.assertIn("profile blank is empty", self.said)
 
     def test_the_verifiable_producer_reports_each_record(self):
         self.create("numbers")
