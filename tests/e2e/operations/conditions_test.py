@@ -1,6 +1,7 @@
 """What a node would only log reaches `status`, `doctor` and its metrics."""
 
 import os
+import signal
 import urllib.request
 
 import harness
@@ -89,12 +90,13 @@ class AfterAFullCrash(harness.ClusterTest):
     def test_a_registration_from_before_the_crash_is_not_healthy(self):
         controller, broker = self.cluster.of("controller")[0], self.cluster.of("broker")[0]
         self.cluster.kill(controller)
-        self.cluster.kill(broker)
+        self.cluster.signal(broker, signal.SIGSTOP)  # a probe of its port would soon fence a dead one
         self.cluster.start(controller)
         wait_until("the controller is active", lambda: self.cluster.barnabas("node", "list"))
         self.assertIn("broker 1 has not contacted the active controller",
                       self.cluster.asked("status", check=False)["reasons"])
-        self.cluster.up()
+        self.cluster.signal(broker, signal.SIGCONT)
+        wait_until("it is healthy", lambda: self.cluster.barnabas("status").stdout, every=0.2)
 
 
 if __name__ == "__main__":
