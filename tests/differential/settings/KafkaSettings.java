@@ -20,9 +20,11 @@ public class KafkaSettings {
     Properties base = Utils.loadProps(arguments[0]);
     Map<String, Object> table = new TreeMap<>();
     for (ConfigDef.ConfigKey key : KafkaConfig.configDef().configKeys().values()) {
-      String fallback = key.hasDefault() ? ConfigDef.convertToString(key.defaultValue, key.type) : null;
+      String fallback =
+          key.hasDefault() ? ConfigDef.convertToString(key.defaultValue, key.type) : null;
       Set<String> values = new LinkedHashSet<>();
-      if (fallback != null) values.add(fallback);
+      if (fallback != null)
+        values.add(fallback);
       values.addAll(namedBy(key.validator));
       values.addAll(List.of(arguments).subList(1, arguments.length));
       values.removeIf(value -> !accepts(base, key, value));
@@ -37,7 +39,8 @@ public class KafkaSettings {
   static List<String> namedBy(ConfigDef.Validator validator) {
     List<String> values = new ArrayList<>();
     String text = String.valueOf(validator);
-    if (!text.contains("[")) return values;
+    if (!text.contains("["))
+      return values;
     for (String part : text.substring(text.indexOf('[') + 1, text.lastIndexOf(']')).split(", ?")) {
       values.addAll(List.of(part, part.toLowerCase(Locale.ROOT), part.toUpperCase(Locale.ROOT)));
     }
