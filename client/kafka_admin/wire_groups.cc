@@ -7,6 +7,7 @@
 
 #include "client/kafka_admin/consumer_group_views.h"
 #include "client/kafka_admin/group_messages.h"
+#include "client/kafka_admin/listings.h"
 #include "client/kafka_admin/wire_cluster.h"
 #include "common/status.h"
 #include "kafka/errors.h"
@@ -45,35 +46,33 @@ GroupView view_of(const kafka::DescribeGroupsResponse::DescribedGroup& group, co
 
 }  // namespace
 
-Result<std::vector<GroupListing>> WireCluster::list_groups() {
+Result<std::vector<GroupListing>> list_groups_on(BrokerPool& pool, const std::vector<Node>& nodes) {
   const std::string tried = "list groups";
-  const Deadline until = pool_.failover_deadline();
-  for (;;) {
-    if (auto problem = pool_.refresh({}, tried)) return *problem;
-    const bool last = std::chrono::steady_clock::now() >= until;
-    std::vector<GroupListing> found;
-    std::optional<Problem> problem;
-    for (const Node& node : pool_.nodes()) {
-      const int32_t id = node.id;
-      const auto answer = pool_.call<kafka::ListGroupsResponse>(pool_.node(id, tried),
-                                                                kafka::ListGroupsRequest{}, tried);
-      if (!answer.ok()) {
-        problem = answer.problem();
-        break;
-      }
-      if (const int code = answer.value().body.error_code; code != 0) {
-        problem = problem_of(code, "", tried, "");
-        if (passes(code)) problem->exit = ExitCode::kUnreachable;
-        break;
-      }
-      for (const auto& group : answer.value().body.groups) {
-        found.push_back({std::string(group.group_id), std::string(group.group_state),
-                         std::string(group.protocol_type), std::string(group.group_type), id});
-      }
+  std::vector<GroupListing> found;
+  for (const Node& node : nodes) {
+    const auto answer = pool.call<kafka::ListGroupsResponse>(pool.node(node.id, tried),
+                                                             kafka::ListGroupsRequest{}, tried);
+    if (!answer.ok()) return answer.problem();
+    if (const int code = answer.value().body.error_code; code != 0) {
+      Problem problem = problem_of(code, "", tried, "");
+      if (passes(code)) problem.exit = ExitCode::kUnreachable;
+      return problem;
     }
-    if (!problem.has_value()) return found;
-    if (last || problem->exit != ExitCode::kUnreachable) return *problem;
-    pool_.pause();
+    for (const auto& group : answer.value().body.groups) {
+      found.push_back({std::string(group.group_id), std::string(group.group_state),
+                       std::string(group.protocol_type), std::string(group.group_type), node.id});
+    }
+  }
+  return found;
+}
+
+Result<std::vector<GroupListing>> WireCluster::list_groups() {
+  const Deadline until = pool_.failover_deadline();
+  for (;; pool_.pause()) {
+    if (auto problem = pool_.refresh({}, "list groups")) return *problem;
+    const bool last = std::chrono::steady_clock::now() >= until;
+    auto found = list_groups_on(pool_, pool_.nodes());
+    if (found.ok() || last || found.problem().exit != ExitCode::kUnreachable) return found;
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "client/kafka_admin/listings.h"
 #include "kafka/errors.h"
 #include "kafka/messages/describe_producers.h"
 #include "kafka/messages/describe_transactions.h"
@@ -54,6 +55,31 @@ absl::StatusOr<std::set<TopicPartition>> describe_producers(
 
 }  // namespace
 
+Result<std::vector<TransactionListing>> list_transactions_on(BrokerPool& pool,
+                                                             const std::vector<Node>& nodes,
+                                                             const TransactionFilter& filter) {
+  const std::string tried = "list transactions";
+  kafka::ListTransactionsRequest request;
+  request.state_filters.assign(filter.states.begin(), filter.states.end());
+  request.producer_id_filters = filter.producer_ids;
+  request.duration_filter = std::max<int64_t>(filter.longer_than_ms, -1);
+  if (filter.pattern.has_value()) request.transactional_id_pattern = *filter.pattern;
+  std::vector<TransactionListing> found;
+  for (const Node& node : nodes) {
+    const auto response =
+        pool.call<kafka::ListTransactionsResponse>(pool.node(node.id, tried), request, tried);
+    if (!response.ok()) return response.problem();
+    const auto& body = response.value().body;
+    if (body.error_code != 0) return problem_of(body.error_code, "", tried, "");
+    for (const auto& one : body.transaction_states) {
+      found.push_back({std::string(one.transactional_id), one.producer_id,
+                       std::string(one.transaction_state), node.id});
+    }
+  }
+  std::ranges::sort(found, {}, &TransactionListing::id);
+  return found;
+}
+
 Result<std::vector<TransactionListing>> WireTransactions::list_once(
     const TransactionFilter& filter) {
   const std::string tried = "list transactions";
@@ -63,30 +89,14 @@ Result<std::vector<TransactionListing>> WireTransactions::list_once(
   };
   if (auto problem = pool_.refresh({kTransactionStateTopic}, tried)) return *problem;
   const std::vector<int32_t> before = coordinators();
-  kafka::ListTransactionsRequest request;
-  request.state_filters.assign(filter.states.begin(), filter.states.end());
-  request.producer_id_filters = filter.producer_ids;
-  request.duration_filter = std::max<int64_t>(filter.longer_than_ms, -1);
-  if (filter.pattern.has_value()) request.transactional_id_pattern = *filter.pattern;
-  std::vector<TransactionListing> found;
-  for (const Node& node : pool_.nodes()) {
-    const auto response =
-        pool_.call<kafka::ListTransactionsResponse>(pool_.node(node.id, tried), request, tried);
-    if (!response.ok()) return response.problem();
-    const auto& body = response.value().body;
-    if (body.error_code != 0) return problem_of(body.error_code, "", tried, "");
-    for (const auto& one : body.transaction_states) {
-      found.push_back({std::string(one.transactional_id), one.producer_id,
-                       std::string(one.transaction_state), node.id});
-    }
-  }
+  auto found = list_transactions_on(pool_, pool_.nodes(), filter);
+  if (!found.ok()) return found;
   // No broker lists the ids of a partition that has no leader, or that moved between two requests.
   if (auto problem = pool_.refresh({kTransactionStateTopic}, tried)) return *problem;
   if (coordinators() != before || std::ranges::count(before, -1) > 0) {
     return problem_of(static_cast<int>(ErrorCode::kCoordinatorNotAvailable),
                       "a partition of __transaction_state has no stable leader", tried, "");
   }
-  std::ranges::sort(found, {}, &TransactionListing::id);
   return found;
 }
 

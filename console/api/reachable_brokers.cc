@@ -6,9 +6,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include "client/kafka_admin/listings.h"
 #include "kafka/errors.h"
-#include "kafka/messages/list_groups.h"
-#include "kafka/messages/list_transactions.h"
 
 namespace barnabas::console {
 
@@ -43,52 +42,22 @@ bool ReachableBrokers::exclude_unreachable(const client::Problem& problem) {
   return true;
 }
 
-template <class Response, class Request, class Visit>
-std::optional<client::Problem> ReachableBrokers::ask_each(const Request& request,
-                                                          const std::string& tried, Visit visit) {
-  client::BrokerPool& pool = all_.pool();
-  for (const client::Node& node : pool.nodes()) {
-    if (excluded_.contains(node.id)) continue;
-    const auto response = pool.call<Response>(pool.node(node.id, tried), request, tried);
-    if (!response.ok()) return response.problem();
-    const Response& body = response.value().body;
-    if (body.error_code != 0) return client::problem_of(body.error_code, "", tried, "");
-    visit(node.id, body);
-  }
-  return std::nullopt;
+std::vector<client::Node> ReachableBrokers::remaining() const {
+  std::vector<client::Node> nodes = all_.pool().nodes();
+  std::erase_if(nodes, [this](const client::Node& node) { return excluded_.contains(node.id); });
+  return nodes;
 }
 
 client::Result<std::vector<client::GroupListing>> ReachableBrokers::list_groups() {
   auto whole = all_.list_groups();
   if (whole.ok() || !exclude_unreachable(whole.problem())) return whole;
-  std::vector<client::GroupListing> found;
-  const auto problem = ask_each<kafka::ListGroupsResponse>(
-      kafka::ListGroupsRequest(), "list groups", [&](int32_t node, const auto& response) {
-        for (const auto& group : response.groups) {
-          found.push_back({std::string(group.group_id), std::string(group.group_state),
-                           std::string(group.protocol_type), std::string(group.group_type), node});
-        }
-      });
-  if (problem.has_value()) return *problem;
-  return found;
+  return client::list_groups_on(all_.pool(), remaining());
 }
 
 client::Result<std::vector<client::TransactionListing>> ReachableBrokers::list_transactions() {
   auto whole = all_.transactions().list({});
   if (whole.ok() || !exclude_unreachable(whole.problem())) return whole;
-  kafka::ListTransactionsRequest request;
-  request.duration_filter = -1;
-  std::vector<client::TransactionListing> found;
-  const auto problem = ask_each<kafka::ListTransactionsResponse>(
-      request, "list transactions", [&](int32_t node, const auto& response) {
-        for (const auto& one : response.transaction_states) {
-          found.push_back({std::string(one.transactional_id), one.producer_id,
-                           std::string(one.transaction_state), node});
-        }
-      });
-  if (problem.has_value()) return *problem;
-  std::ranges::sort(found, {}, &client::TransactionListing::id);
-  return found;
+  return client::list_transactions_on(all_.pool(), remaining(), {});
 }
 
 client::Result<ReachableBrokers::ByPartition<client::OffsetAnswer>> ReachableBrokers::offsets(

@@ -80,9 +80,7 @@ class ReachableBrokers final : public client::ClusterPort {
  private:
   // After a request has failed with `problem`. Returns whether to repeat it with fewer brokers.
   bool exclude_unreachable(const client::Problem& problem);
-  template <class Response, class Request, class Visit>
-  std::optional<client::Problem> ask_each(const Request& request, const std::string& tried,
-                                          Visit visit);
+  std::vector<client::Node> remaining() const;
 
   client::WireCluster& all_;
   const client::ConnectionSettings& settings_;
