@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "common/transport.h"
+
 namespace barnabas::cli {
 namespace {
 
@@ -90,8 +92,8 @@ TEST(Speaker, IsKnownByItsFirstBytes) {
 }
 
 TEST(LoopbackHosts, ANameThatStartsWith127IsNotLoopback) {
-  EXPECT_TRUE(is_loopback_host("127.0.0.2"));
-  EXPECT_FALSE(is_loopback_host("127.example.org"));
+  EXPECT_TRUE(is_loopback_address("127.0.0.2"));
+  EXPECT_FALSE(is_loopback_address("127.example.org"));
 }
 
 }  // namespace

@@ -36,6 +36,7 @@
 #include "client/health/elections.h"
 #include "client/health/health.h"
 #include "client/kafka_admin/wire_cluster.h"
+#include "common/transport.h"
 #include "kafka/api_table.h"
 #include "metadata/feature_levels.h"
 #include "security/sasl/mechanism.h"
@@ -193,7 +194,7 @@ class Doctor {
   }
 
   int examine_cluster(Connection& broker) {
-    const bool by_loopback = is_loopback_host(broker.wire().local().host);
+    const bool by_loopback = is_loopback_address(broker.wire().local().host);
     ClusterView view;
     const Answered answered = ask_metadata(broker, step_deadline(), view);
     if (!answered.ok()) {

@@ -27,8 +27,6 @@ std::string mend_advertised(const Attempt& attempt) {
 
 }  // namespace
 
-bool is_loopback_host(const std::string& host) { return is_loopback_address(host); }
-
 bool is_container_id(const std::string& host) {
   return host.size() == 12 && host.find_first_not_of("0123456789abcdef") == std::string::npos;
 }
@@ -41,7 +39,7 @@ std::optional<Advice> advise_senseless(const Attempt& attempt) {
                                " is the address that it listens on, not one to connect to"),
                   mend_advertised(attempt)};
   }
-  if (is_loopback_host(host) && !attempt.reached_by_loopback) {
+  if (is_loopback_address(host) && !attempt.reached_by_loopback) {
     return Advice{absl::StrCat(host, " is this machine, to every client; the broker is at ",
                                attempt.given.host),
                   absl::StrCat("advertised.listeners on ", node_of(attempt),

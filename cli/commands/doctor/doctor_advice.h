@@ -24,7 +24,6 @@ struct Attempt {
   bool reached_by_loopback;  // ... on this machine
 };
 
-bool is_loopback_host(const std::string& host);
 // Twelve hexadecimal digits: what Docker calls a container.
 bool is_container_id(const std::string& host);
 
