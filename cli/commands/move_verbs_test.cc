@@ -47,6 +47,17 @@ TEST_F(MoveVerbsTest, APlanShowsBeforeAndAfterAndChangesNothing) {
   EXPECT_EQ(asked[AdminRequest::kAlterReassignments], 0);
 }
 
+TEST_F(MoveVerbsTest, APlanSaysWhenReplicaCountsStayUneven) {
+  given(AdminRequest::kPlanBalance, R"(plan_balance {
+    brokers { id: 1 after { replicas: 9 } } brokers { id: 2 after { replicas: 8 } }
+    brokers { id: 3 excluded: "drained" } })");
+  EXPECT_EQ(run({"balance", "--plan"}), 0);
+  EXPECT_THAT(err.str(), testing::Not(HasSubstr("uneven")));
+  answers[AdminRequest::kPlanBalance].mutable_plan_balance()->mutable_brokers(2)->clear_excluded();
+  EXPECT_EQ(run({"balance", "--plan"}), 0);
+  EXPECT_THAT(err.str(), HasSubstr("replica counts stay uneven, from 0 to 9"));
+}
+
 TEST_F(MoveVerbsTest, ABalanceWaitsForSizesAndQueuesThePlanThatItShowed) {
   const proto::AdminAnswer plan = answers[AdminRequest::kPlanBalance];
   given(AdminRequest::kPlanBalance, "error { code: 89 }");

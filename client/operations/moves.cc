@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <set>
+#include <vector>
 
 #include "client/operations/replication_factor.h"
 #include "client/text/words.h"
@@ -140,6 +141,19 @@ std::string in_progress_note(const proto::PlanBalanceAnswer& plan) {
   if (plan.moves_in_progress() <= 0) return "";
   return counted(plan.moves_in_progress(), "move is", "moves are") +
          " in progress, and counted as done";
+}
+
+std::string uneven_note(const proto::PlanBalanceAnswer& plan) {
+  std::vector<int32_t> counts;
+  for (const proto::PlannedBroker& broker : plan.brokers()) {
+    if (broker.excluded().empty()) counts.push_back(broker.after().replicas());
+  }
+  if (counts.empty()) return "";
+  const auto [fewest, most] = std::ranges::minmax(counts);
+  if (most - fewest <= 1) return "";
+  return absl::StrCat("replica counts stay uneven, from ", fewest, " to ", most,
+                      ": the plan is limited by free disk space (balance.disk.reserve.bytes), "
+                      "racks, or partitions that are moving or have no leader");
 }
 
 Result<SubmittedMoves> start_balance(const MoveRequests& requests,

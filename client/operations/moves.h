@@ -41,6 +41,8 @@ inline constexpr const char* kBalanceStarted =
 Result<proto::PlanBalanceAnswer> plan_balance(const MoveRequests& requests);
 // Empty if no move is in progress.
 std::string in_progress_note(const proto::PlanBalanceAnswer& plan);
+// Empty if the plan levels the replica counts.
+std::string uneven_note(const proto::PlanBalanceAnswer& plan);
 // `throttle` also applies to the moves in progress.
 Result<SubmittedMoves> start_balance(const MoveRequests& requests,
                                      const proto::PlanBalanceAnswer& plan,

@@ -326,7 +326,8 @@ Response balance_plan(Call& call, CommandOptions& given) {
   const client::Patience patience = client::real_patience();
   const auto plan = client::plan_balance({call.controllers, patience, call.timeout});
   if (!plan.ok()) return plan.problem();
-  return respond(client::message_json(plan.value()), {client::in_progress_note(plan.value())});
+  return respond(client::message_json(plan.value()),
+                 {client::in_progress_note(plan.value()), client::uneven_note(plan.value())});
 }
 
 Response balance(Call& call, CommandOptions& given) {

@@ -74,6 +74,7 @@ int balance(const Context& context, const BalanceOptions& options, const MoveOpt
   const proto::PlanBalanceAnswer& plan = answer.value();
   print_plan(output, plan);
   if (plan.moves_in_progress() > 0) output.note(client::in_progress_note(plan));
+  if (const std::string note = client::uneven_note(plan); !note.empty()) output.note(note);
   if (options.plan_only || (plan.moves().empty() && plan.moves_in_progress() == 0)) return 0;
   if (!plan.moves().empty() && !options.yes) {
     if (auto refusal = confirm(output, "balance the cluster")) {
