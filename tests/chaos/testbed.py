@@ -84,6 +84,7 @@ class Testbed(harness.Barnabas):
                          "group.initial.rebalance.delay.ms": 0, "log.cleaner.backoff.ms": 1000,
                          "group.consumer.session.timeout.ms": 6000, "group.consumer.heartbeat.interval.ms": 500}
         self.controller_settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,
+                                    "balance.disk.reserve.bytes": 0,
                                     "metadata.log.max.record.bytes.between.snapshots": 65536}
         self.network: Network | None = None
         self.logins: NodeLogins | None = None

@@ -14,6 +14,8 @@ PRECONDITION, TIMED_OUT = 8, 7
 class MovesCase(clicase.CliTest):
     controllers = 1
     settings = {**clicase.CliTest.settings, "offsets.topic.num.partitions": 3}
+    # The default reserve would make each plan depend on this machine's free disk space.
+    controller_settings = {"balance.disk.reserve.bytes": 0}
 
     def fill(self, topic, records=200):
         self.run_cli("produce", topic, "-z", "none", stdin=("x" * 1000 + "\n") * records)
