@@ -1,5 +1,6 @@
 """Starts, watches and stops the workloads' client processes."""
 
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -31,7 +32,7 @@ class Clients:
         with open(self.log_path(workload.name), "ab") as output:
             self.running[workload.name] = subprocess.Popen(
                 [*DIES_WITH_SUITE, *program, *map(str, words)], stdin=subprocess.PIPE, stdout=output, stderr=output,
-                start_new_session=True)
+                env={**os.environ, "BARNABAS_BIN": self.bed.bin}, start_new_session=True)
 
     def note_exits(self) -> None:
         for name, child in list(self.running.items()):

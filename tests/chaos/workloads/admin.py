@@ -1,10 +1,14 @@
 """Admin operations: creates a topic, adds a partition, changes a config, and usually deletes the topic.
 
 On a secured cluster it also adds an ACL for the topic, and deletes it before the topic.
+Every third topic is changed by `barnabas` commands that brokers relay, and gets no ACL.
 """
 
 import itertools
+import os
+import subprocess
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import history
@@ -31,8 +35,11 @@ PREFIX, CONFIG = "admin-", "retention.bytes"
 FIRST, SECOND = "1000000", "2000000"
 PAUSE_SECONDS = 0.3
 REQUEST_SECONDS = 5
-KEEP_EVERY = 5
-Step = tuple[dict[str, Any] | None, Callable[[], dict[Any, Any]]]
+KEEP_EVERY, RELAY_EVERY = 5, 3
+# The cluster must never say that a new name exists, as it would if it applied a retry twice.
+ALREADY_EXISTS, NOT_AUTHORISED = 4, 5
+# The state after a change, and the call that makes it and tells whether it was acknowledged.
+Step = tuple[dict[str, Any] | None, Callable[[], bool]]
 
 
 def acl_of(topic: str | None) -> tuple[Any, ...]:
@@ -45,23 +52,53 @@ def is_secured(context: Context) -> bool:
     return "sasl.username" in context.config()
 
 
-def steps(admin: AdminClient, topic: str, secured: bool) -> list[Step]:
-    """The state after each change, and the request that makes it."""
+def succeeds(futures: dict[Any, Any]) -> bool:
+    try:
+        for future in futures.values():
+            future.result()
+    except KafkaException:
+        return False
+    return True
+
+
+def api_steps(admin: AdminClient, topic: str, secured: bool) -> list[Step]:
     entry = ConfigEntry(CONFIG, SECOND, incremental_operation=AlterConfigOpType.SET)
     limit = {"request_timeout": REQUEST_SECONDS}
     acl_steps: list[Step] = [
         ({"partitions": 2, CONFIG: SECOND, "acl": True},
-         lambda: admin.create_acls([AclBinding(*acl_of(topic))], **limit)),
-        ({"partitions": 2, CONFIG: SECOND}, lambda: admin.delete_acls([AclBindingFilter(*acl_of(topic))], **limit)),
+         lambda: succeeds(admin.create_acls([AclBinding(*acl_of(topic))], **limit))),
+        ({"partitions": 2, CONFIG: SECOND},
+         lambda: succeeds(admin.delete_acls([AclBindingFilter(*acl_of(topic))], **limit))),
     ]
     return [
         ({"partitions": 1, CONFIG: FIRST},
-         lambda: admin.create_topics([NewTopic(topic, 1, 3, config={CONFIG: FIRST})], **limit)),
-        ({"partitions": 2, CONFIG: FIRST}, lambda: admin.create_partitions([NewPartitions(topic, 2)], **limit)),
-        ({"partitions": 2, CONFIG: SECOND}, lambda: admin.incremental_alter_configs(
-            [ConfigResource("topic", topic, incremental_configs=[entry])], **limit)),
+         lambda: succeeds(admin.create_topics([NewTopic(topic, 1, 3, config={CONFIG: FIRST})], **limit))),
+        ({"partitions": 2, CONFIG: FIRST},
+         lambda: succeeds(admin.create_partitions([NewPartitions(topic, 2)], **limit))),
+        ({"partitions": 2, CONFIG: SECOND}, lambda: succeeds(admin.incremental_alter_configs(
+            [ConfigResource("topic", topic, incremental_configs=[entry])], **limit))),
         *(acl_steps if secured else []),
-        (None, lambda: admin.delete_topics([topic], **limit)),
+        (None, lambda: succeeds(admin.delete_topics([topic], **limit))),
+    ]
+
+
+def relayed_steps(context: Context, topic: str) -> list[Step]:
+    login = context.history.parent / "clients" / "kcat.conf"
+
+    def run(*words: str) -> bool:
+        ran = subprocess.run(
+            [Path(os.environ["BARNABAS_BIN"]) / "barnabas", "topic", *words, "--bootstrap", context.bootstrap,
+             "--command-config", login if login.exists() else os.devnull, "--timeout", f"{REQUEST_SECONDS}s"],
+            stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+        if ran.returncode in (ALREADY_EXISTS, NOT_AUTHORISED) or ran.returncode < 0:
+            raise KafkaException(f"barnabas topic {' '.join(words)}: status {ran.returncode}: {ran.stderr}")
+        return ran.returncode == 0
+
+    return [
+        ({"partitions": 1, CONFIG: FIRST}, lambda: run("create", topic, "-p1", "-r3", "-c", f"{CONFIG}={FIRST}")),
+        ({"partitions": 2, CONFIG: FIRST}, lambda: run("add-partitions", topic, "-p2")),
+        ({"partitions": 2, CONFIG: SECOND}, lambda: run("alter", topic, "--yes", "-c", f"{CONFIG}={SECOND}")),
+        (None, lambda: run("delete", topic, "--yes")),
     ]
 
 
@@ -69,16 +106,15 @@ def change_topics(context: Context) -> None:
     admin = AdminClient({**context.config(), "log_level": 4})
     for number in itertools.count():
         topic = f"{PREFIX}{number}"
+        relayed = number % RELAY_EVERY == 1
+        steps = relayed_steps(context, topic) if relayed else api_steps(admin, topic, is_secured(context))
         # A topic that is kept stops one or two steps before the end, in turn.
         left_out = 0 if number % KEEP_EVERY else 2 - number % 2
-        for state, request in steps(admin, topic, is_secured(context))[:-left_out or None]:
+        for state, change in steps[:-left_out or None]:
             if context.stopping.wait(PAUSE_SECONDS):
                 return
             history.add_event(context.history, "admin", "change sent", topic=topic, state=state)
-            try:
-                for future in request().values():
-                    future.result()
-            except KafkaException:
+            if not change():
                 break  # the change may still take effect, so this topic gets no further change
             history.add_event(context.history, "admin", "change acked", topic=topic, state=state)
 
