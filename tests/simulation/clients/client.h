@@ -32,7 +32,7 @@
 #include "kafka/messages/metadata.h"
 #include "kafka/messages/produce.h"
 #include "kafka/wire/message_writer.h"
-#include "tests/simulation/clients/kafka_link.h"
+#include "tests/simulation/cluster/kafka_link.h"
 
 namespace barnabas::simulation {
 

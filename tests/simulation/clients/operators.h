@@ -53,6 +53,7 @@ class Operators {
   std::string unfinished() const;
   uint64_t done(Operation operation) const { return done_[static_cast<size_t>(operation)]; }
   uint64_t done() const;
+  uint64_t relayed_answers() const { return calls_.relayed_answers(); }
 
  private:
   // What brings the voter back whose disk was wiped: the new one is added, then the old one

@@ -7,6 +7,9 @@
 #include <utility>
 
 #include "kafka/errors.h"
+#include "kafka/extensions/admin_relay.h"
+#include "kafka/messages/describe_cluster.h"
+#include "kafka/wire/message_writer.h"
 
 namespace barnabas::simulation {
 namespace {
@@ -75,6 +78,7 @@ void AdminCalls::call(proto::AdminRequest request, Answered answered) {
   request_.set_client(client_);
   request_.set_sequence(++sequence_);
   attempts_ = 0;
+  relayed_ = may_relay() && random_->chance(50);
   answered_ = std::move(answered);
   attempt();
 }
@@ -84,9 +88,50 @@ void AdminCalls::call_again(Answered answered) {
   attempt();
 }
 
+bool AdminCalls::may_relay() const {
+  if (!cluster_.options().relay) return false;
+  // On a secured cluster, Kafka clients have rights on topics only.
+  if (cluster_.options().secure) {
+    return request_.has_create_topics() || request_.has_delete_topics() ||
+           request_.has_create_partitions() || request_.has_alter_configs();
+  }
+  // A change of the quorum may be needed before any broker serves.
+  return !request_.has_transfer_leadership() && !request_.has_add_voter() &&
+         !request_.has_remove_voter();
+}
+
+void AdminCalls::attempt_through_broker(uint64_t attempt) {
+  using Request = kafka::DescribeClusterRequest;
+  const std::string bytes = request_.SerializeAsString();
+  Request request;
+  request.unknown_tags.add({kafka::kAdminRelayTag, bytes});
+  kafka::MessageWriter out;
+  CHECK(request.write(out, Request::kMaxVersion).ok());
+  const std::vector<Endpoint> brokers = cluster_.bootstrap();
+  std::unique_ptr<KafkaLink>& link = relays_[attempt];
+  link = std::make_unique<KafkaLink>(transport_, loop_, brokers[random_->below(brokers.size())]);
+  const bool lost = random_->chance(kLostPercent);
+  link->call(Request::kApiKey, Request::kMaxVersion, out.finish(), kPatience,
+             [this, attempt, lost](const absl::StatusOr<Buffer>& body) {
+               relays_.erase(attempt);
+               again_later(attempt, kBackoff);
+               if (!body.ok()) trouble_ = std::string(body.status().message());
+               if (!body.ok() || lost) return;
+               ByteReader in(body->view());
+               kafka::DescribeClusterResponse response;
+               CHECK(response.read(in, Request::kMaxVersion).ok());
+               const auto relayed = kafka::relayed_bytes(response.unknown_tags);
+               proto::AdminAnswer answer;
+               CHECK(relayed.has_value() && answer.ParseFromString(std::string(*relayed)));
+               ++relayed_answers_;
+               heard(attempt, answer);
+             });
+}
+
 void AdminCalls::attempt() {
   const uint64_t attempt = ++last_attempt_;
   ++attempts_;
+  if (relayed_) return attempt_through_broker(attempt);
   // Whoever is believed to be active; sometimes just anybody.
   std::string to = cluster_.active_controller_name();
   if (to.empty() || random_->chance(20)) {

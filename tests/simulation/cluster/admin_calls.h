@@ -5,6 +5,9 @@
 // A process on a machine of its own: requests and answers are delayed, cut off and broken with
 // their links, as all that the network carries, and copies of a request may come after a later
 // attempt. Some answers get lost besides, also those that say "done" (F10). One request at a time.
+//
+// With ClusterOptions::relay, half of the requests go through brokers, each attempt to a random
+// one.
 
 #pragma once
 
@@ -18,6 +21,7 @@
 #include "proto/admin.pb.h"
 #include "tests/simulation/checks/answers_once.h"
 #include "tests/simulation/cluster/cluster.h"
+#include "tests/simulation/cluster/kafka_link.h"
 
 namespace barnabas::simulation {
 
@@ -37,12 +41,15 @@ class AdminCalls {
   // Where it asks from.
   const std::string& node() const { return node_; }
   uint64_t attempts() const { return last_attempt_; }
+  uint64_t relayed_answers() const { return relayed_answers_; }
   uint64_t compared() const { return once_.count(); }
 
  private:
   struct Attempt;
 
+  bool may_relay() const;
   void attempt();
+  void attempt_through_broker(uint64_t attempt);
   // Is it one of the request that waits for its answer?
   bool matters(uint64_t attempt) const {
     return attempt + attempts_ > last_attempt_ && answered_ != nullptr;
@@ -59,9 +66,12 @@ class AdminCalls {
   SimExecutor& loop_;
   SimTransport transport_;
   std::map<uint64_t, std::unique_ptr<Attempt>> under_way_;
+  std::map<uint64_t, std::unique_ptr<KafkaLink>> relays_;
+  bool relayed_ = false;  // this request
   uint64_t sequence_ = 0;
   uint64_t attempts_ = 0;  // of this request
   uint64_t last_attempt_ = 0;
+  uint64_t relayed_answers_ = 0;
   proto::AdminRequest request_;
   Answered answered_;
   std::string trouble_;

@@ -42,6 +42,7 @@ struct ClusterOptions {
   int32_t clock_drift_ppm = 0;
   Duration clock_offset{0};
   bool secure = false;  // security.h
+  bool relay = false;   // some admin requests go through brokers (admin_calls.h)
   int32_t level = 0;    // metadata.version; 0: the newest
 };
 

@@ -252,6 +252,7 @@ SwarmOptions draw(uint64_t seed) {
   draw_combinations(*seeded_random(seed)->fork("combinations"), out);
   draw_damage(*seeded_random(seed)->fork("damage"), out);
   cluster.secure = seeded_random(seed)->fork("security")->chance(30);
+  cluster.relay = seeded_random(seed)->fork("admin relay")->chance(40);
   // Whoever moves the leadership asks until it has moved; to a voter that is gone it never does,
   // and the same operator would have to replace that one first.
   if (std::count(out.faults.begin(), out.faults.end(), Fault::kWipeController) > 0) {
@@ -311,11 +312,11 @@ std::string to_string(const SwarmOptions& options) {
   const NetworkOptions& network = options.cluster.network;
   return absl::StrCat(
       "controllers ", options.cluster.controllers, ", brokers ", options.cluster.brokers,
-      options.cluster.secure ? ", secure" : "", ", sync ", options.cluster.sync_latency.count(),
-      " us, latency to ", network.max_latency.count(), " us, slow ", network.slow_percent,
-      " %, breaks ", network.breaks_per_million_frames, " per million, replica lag ",
-      in_ms(options.cluster.broker.replica_lag_max), " ms, flush lag ",
-      in_ms(options.cluster.broker.flush_lag_max), " ms, snapshot after ",
+      options.cluster.secure ? ", secure" : "", options.cluster.relay ? ", relay" : "", ", sync ",
+      options.cluster.sync_latency.count(), " us, latency to ", network.max_latency.count(),
+      " us, slow ", network.slow_percent, " %, breaks ", network.breaks_per_million_frames,
+      " per million, replica lag ", in_ms(options.cluster.broker.replica_lag_max),
+      " ms, flush lag ", in_ms(options.cluster.broker.flush_lag_max), " ms, snapshot after ",
       options.cluster.snapshot_after_bytes, " bytes; topics ", options.workload.topics, " x ",
       options.workload.partitions, ", producers ", options.workload.producers, ", min ISR ",
       options.workload.min_in_sync, ", batch every ", in_ms(options.workload.pause_between_batches),

@@ -23,7 +23,8 @@ Verdict run(const Plant& plant, uint64_t seed, const char* mistake) {
   FLAGS_minloglevel = google::GLOG_FATAL;
   Trial trial;
   trial.options = draw(seed);
-  trial.options.cluster.secure = false;  // as when the plants' settings were chosen
+  // As when the plants' settings were chosen.
+  trial.options.cluster.secure = trial.options.cluster.relay = false;
   const absl::Status applied = apply_settings(plant.settings, trial.options);
   EXPECT_TRUE(applied.ok()) << applied;
   trial.mistake = mistake;

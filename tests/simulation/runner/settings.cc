@@ -80,6 +80,8 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) { o.cluster.level = static_cast<int32_t>(v); })},
       {"secure", "1: logins between nodes, ACLs and quotas",
        number([](int64_t v, SwarmOptions& o) { o.cluster.secure = v != 0; })},
+      {"relay", "1: operators also send their requests through brokers",
+       number([](int64_t v, SwarmOptions& o) { o.cluster.relay = v != 0; })},
       {"topics", "how many stay",
        number([](int64_t v, SwarmOptions& o) { o.workload.topics = static_cast<int>(v); })},
       {"partitions", "of each topic",

@@ -54,6 +54,18 @@ TEST_F(OperatorScenario, S3_CommandsTakeEffectOnceAcrossFailOvers) {
   EXPECT_GT(run.workload().operators().done(Operation::kCreateOnce), 3U);
 }
 
+TEST_F(OperatorScenario, S3_RelayedCommandsTakeEffectOnceAcrossFailOvers) {
+  for (const bool secure : {false, true}) {
+    SwarmOptions options = with_operators(55, {Operation::kCreateOnce});
+    options.cluster.relay = true;
+    options.cluster.secure = secure;
+    simulation::Run run(std::move(options));
+    work_through_fail_overs(run, 15);
+    EXPECT_GT(run.workload().operators().done(Operation::kCreateOnce), 3U);
+    EXPECT_GT(run.workload().operators().relayed_answers(), 3U);
+  }
+}
+
 TEST_F(OperatorScenario, DrainsAndElectionsAndSettingsThroughFailOvers) {
   simulation::Run run(with_operators(52, {Operation::kDrain, Operation::kElectPreferred,
                                           Operation::kMinInSync, Operation::kAddPartitions}));

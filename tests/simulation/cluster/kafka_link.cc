@@ -1,4 +1,4 @@
-#include "tests/simulation/clients/kafka_link.h"
+#include "tests/simulation/cluster/kafka_link.h"
 
 #include <absl/strings/str_cat.h>
 
