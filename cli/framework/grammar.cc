@@ -203,15 +203,24 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
       choose_client_properties(raw_.command_config, raw_.profile, reads_files ? environment : none);
   if (!chosen.ok()) return refusal(chosen.status());
   ClientProperties& all = common.given_properties = std::move(chosen->properties);
-  for (const auto& [key, variable, value] :
-       {std::tuple("bootstrap.controllers", "BARNABAS_CONTROLLERS", &raw_.controllers),
-        std::tuple("bootstrap.servers", "BARNABAS_BROKERS", &raw_.bootstrap)}) {
-    if (!value->empty()) all.emplace_back(key, *value);
-    const auto in_file = std::ranges::find(all, key, &ClientProperties::value_type::first);
-    if (value->empty() && in_file != all.end() && (chosen->by_flag || !environment(variable))) {
-      *value = in_file->second;
+  enum class Rank { kAbsent, kOtherFile, kVariable, kNamedFile, kFlag };
+  const auto take_address = [&](const char* key, const char* variable, std::string& value) {
+    if (!value.empty()) {
+      all.emplace_back(key, value);
+      return Rank::kFlag;
     }
-  }
+    const auto in_file = std::ranges::find(all, key, &ClientProperties::value_type::first);
+    if (in_file != all.end() && (chosen->by_flag || !environment(variable))) {
+      value = in_file->second;
+      if (!value.empty()) return chosen->by_flag ? Rank::kNamedFile : Rank::kOtherFile;
+    }
+    return environment(variable).value_or("").empty() ? Rank::kAbsent : Rank::kVariable;
+  };
+  const Rank controllers =
+      take_address("bootstrap.controllers", "BARNABAS_CONTROLLERS", raw_.controllers);
+  const Rank brokers = take_address("bootstrap.servers", "BARNABAS_BROKERS", raw_.bootstrap);
+  // Controllers from a lower source may belong to another cluster than the brokers.
+  common.connection.controllers_are_guessed = controllers == Rank::kAbsent || controllers < brokers;
   all.insert(all.end(), common.properties.begin(), common.properties.end());
   for (const auto& [key, value] : all) {
     if (key == "client.id") common.connection.client_id = value;
@@ -244,11 +253,7 @@ std::optional<Problem> Grammar::finish_common(const Environment& environment) {
   } else {
     line_.common.timeout = line_.command->default_timeout;
   }
-  // The controllers of a profile or a variable may belong to another cluster than --bootstrap.
-  const bool typed_only_brokers = !raw_.bootstrap.empty() && raw_.controllers.empty();
   if (auto problem = read_client_settings(environment)) return problem;
-  line_.common.connection.controllers_are_guessed =
-      typed_only_brokers || (raw_.controllers.empty() && !environment("BARNABAS_CONTROLLERS"));
   if (raw_.controllers.empty()) {
     raw_.controllers = environment("BARNABAS_CONTROLLERS").value_or(kDefaultControllers);
   }

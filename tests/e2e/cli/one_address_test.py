@@ -6,6 +6,7 @@ import socket
 import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import harness
 from confluent_kafka.admin import AdminClient
@@ -129,6 +130,13 @@ class DefaultPorts(unittest.TestCase):
         cli(local, "topic delete b -y --bootstrap localhost:9094", exit_code=6)
         cli(local, "topic delete a -y --bootstrap localhost:19092", exit_code=3,
             BARNABAS_CONTROLLERS=kafka_ports.controllers)
+        only_brokers, only_controllers = (Path(local.directory, name) for name in ("brokers", "controllers"))
+        only_brokers.write_text("bootstrap.servers=localhost:19092\n")
+        only_controllers.write_text(f"bootstrap.controllers={kafka_ports.controllers}\n")
+        cli(local, "topic delete a -y --command-config", only_brokers, exit_code=3,
+            BARNABAS_CONTROLLERS=kafka_ports.controllers)
+        cli(local, "topic delete a -y", exit_code=3, BARNABAS_BROKERS="localhost:19092",
+            BARNABAS_CONFIG=str(only_controllers))
         self.assertEqual((topics(kafka_ports), topics(local)), (["a", "c"], ["b"]))
         local.kill(local.of("broker")[0])
         self.assertEqual(cli(local, "topic list -q --bootstrap localhost:19092"), "b\n")
