@@ -73,14 +73,8 @@ absl::StatusOr<ConsumerOptions> console_options(const Arguments& arguments, std:
   properties.emplace("client.id", "console-consumer");
   apply_flags(arguments, {{"isolation-level", "isolation.level"}}, properties);
   ASSIGN_OR_RETURN(ConsumerOptions options, consumer_options(arguments, properties, err));
-  if (arguments.has("from-beginning") && !arguments.has("partition") &&
-      options.reset != OffsetReset::kEarliest) {
-    const std::string setting = "auto.offset.reset=" + properties["auto.offset.reset"];
-    if (!group.has_value()) {
-      return absl::InvalidArgumentError("--from-beginning contradicts " + setting +
-                                        ". Remove one of them.");
-    }
-    options.warn("--from-beginning overrides " + setting);
+  if (arguments.has("from-beginning") && options.reset != OffsetReset::kEarliest) {
+    options.warn("--from-beginning overrides auto.offset.reset=" + properties["auto.offset.reset"]);
     options.reset = OffsetReset::kEarliest;
   }
   return options;

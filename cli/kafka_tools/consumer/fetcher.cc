@@ -12,7 +12,10 @@ bool Fetcher::reset_recreated_topics() {
         position.topic_id == topic->second.id)
       continue;
     network_.warn("topic " + partition.topic + " was recreated");
-    position = {FetchPosition::Source::kResetPolicy};
+    // All its records came after this consumer had started, so "latest" must not skip them.
+    position = options_.reset == OffsetReset::kLatest
+                   ? FetchPosition{FetchPosition::Source::kTimestamp, client::kAtStart}
+                   : FetchPosition{FetchPosition::Source::kResetPolicy};
     any = true;
   }
   return any;

@@ -154,8 +154,8 @@ CONSUMER = Suite("kafka-console-consumer", TOOLS + "consumer.ConsoleConsumer", [
              f"{ALL} --formatter com.example.Mine", f"{ALL} --isolation-level some",
              f"{ALL} --group a {props('group.id=b')}",
              *(f"{ALL} {props(words)}" for words in (
-                 "auto.offset.reset=latest", "group.protocol=other", "fetch.max.bytes=4294967297",
-                 "max.poll.records=0"))),
+                 "group.protocol=other", "fetch.max.bytes=4294967297", "max.poll.records=0"))),
+    *tolerated(f"{ALL} {props('auto.offset.reset=latest')}"),
     *tolerated(*(f"{FIRST} {props(words)}" for words in (
         "auto.offset.reset=latest", "group.protocol=consumer session.timeout.ms=9000", "group.remote.assignor=range",
         "session.timeout.ms=3000"))),

@@ -119,6 +119,20 @@ class ClientTools(CliTest):
             member.process.send_signal(signal.SIGCONT)
             harness.wait_until("it has read the new topic", lambda one=member, sent=sent: sent <= set(one.values))
 
+    def test_one_partition_of_a_recreated_topic_is_read_from_its_start(self):
+        create = ("kafka-topics", "--create", "--topic", "again", "--replica-assignment", "1")
+        self.tool(*create)
+        self.tool("kafka-console-producer", "--topic", "again", stdin="old\n")
+        reader = self.spawn("kafka-console-consumer", "--topic", "again", "--partition", "0", "--offset", "earliest",
+                            "--timeout-ms", "30000")
+        self.assertEqual(reader.stdout.readline(), "old\n")
+        reader.send_signal(signal.SIGSTOP)
+        self.tool("kafka-topics", "--delete", "--topic", "again")
+        self.tool(*create)
+        sent = self.send("again", "new")
+        reader.send_signal(signal.SIGCONT)
+        self.assertEqual([reader.stdout.readline().strip() for _ in sent], sent)
+
     def test_a_group_resumes_where_an_unclean_election_cut_the_log(self):
         self.tool("kafka-topics", "--create", "--topic", "cut", "--replica-assignment", "1:2",
                   "--config", "unclean.leader.election.enable=true", "--config", "min.insync.replicas=1")
@@ -152,6 +166,7 @@ class ClientTools(CliTest):
         self.send("lenient", 0)
         for line in ("--topic ^leni --from-beginning",
                      "--topic lenient --command-property topic.auto.offset.reset=earliest",
+                     "--topic lenient --from-beginning --command-property auto.offset.reset=latest",
                      "--topic lenient --group lenient --from-beginning --command-property auto.offset.reset=latest"):
             self.assertEqual(self.tool("kafka-console-consumer", *line.split(), "--max-messages", 1), "0.0\n")
         self.assertEqual(self.tool("kafka-topics", "--list", "--topic", '"lenient", "other"'), "lenient\n")
