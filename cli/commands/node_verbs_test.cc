@@ -118,6 +118,11 @@ TEST_F(NodeVerbs, DrainCountsThePartitionsThatAclsHide) {
     return node_drain(client, output(), {2, true}, patience, Milliseconds(5000));
   };
   EXPECT_EQ(drain(), code(ExitCode::kTimedOut));
+  given(Request::kMayRestart, "may_restart { allowed: true warnings: 'its only replica' }");
+  const Milliseconds start = now;
+  EXPECT_EQ(drain(), code(ExitCode::kPrecondition));
+  EXPECT_LT(now - start, Milliseconds(5000));
+  given(Request::kMayRestart, "may_restart { allowed: true }");
   broker(0).set_leaders(0);
   EXPECT_EQ(drain(), 0);
   given(Request::kMayRestart, "may_restart { allowed: true warnings: 'no spare replica' }");

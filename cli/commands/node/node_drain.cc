@@ -189,26 +189,37 @@ int end_needed(const Output& output, const NodeOptions& options, const std::vect
                     options.node)});
 }
 
-// The controller also sees the topics and settings that ACLs hide from this user.
+// Why the node should not stop, or empty. The controller also sees the topics and settings that
+// ACLs hide from this user.
+Result<std::string> objections_to_stop(AdminClient& client, int32_t node,
+                                       const std::string& tried) {
+  proto::AdminRequest request;
+  request.mutable_may_restart()->set_id(node);
+  request.mutable_may_restart()->set_role(proto::MayRestartRequest::BROKER);
+  const auto response = client.call(request, tried);
+  if (!response.ok()) return response.problem();
+  const proto::MayRestartAnswer& verdict = response.value().may_restart();
+  return absl::StrJoin(verdict.reasons().empty() ? verdict.warnings() : verdict.reasons(), "; ");
+}
+
+int end_objected(const Output& output, int32_t node, int32_t leaders,
+                 const std::string& objections) {
+  if (output.data()) print_json(output, node, true, leaders, {});
+  return output.fail({ExitCode::kPrecondition, absl::StrCat("make node ", node, " free to stop"),
+                      objections, "other replicas are missing or behind, or there is none to spare",
+                      absl::StrCat("barnabas node may-restart ", node)});
+}
+
 int confirm_drained(AdminClient& client, const Output& output, const NodeOptions& options,
                     const Patience& patience, Milliseconds deadline) {
   const std::string tried = absl::StrCat("make node ", options.node, " free to stop");
-  proto::AdminRequest request;
-  request.mutable_may_restart()->set_id(options.node);
-  request.mutable_may_restart()->set_role(proto::MayRestartRequest::BROKER);
   deadline = std::min(deadline, patience.now() + kLateHeartbeat);
   while (true) {
-    const auto response = client.call(request, tried);
-    if (!response.ok()) return output.fail(response.problem());
-    const proto::MayRestartAnswer& verdict = response.value().may_restart();
-    const auto& objections = verdict.reasons().empty() ? verdict.warnings() : verdict.reasons();
-    if (objections.empty()) return end(output, options, 0, {}, ExitCode::kOk, {});
-    if (patience.now() >= deadline) {
-      if (output.data()) print_json(output, options.node, true, 0, {});
-      return output.fail({ExitCode::kPrecondition, tried, absl::StrJoin(objections, "; "),
-                          "other replicas are missing or behind, or there is none to spare",
-                          absl::StrCat("barnabas node may-restart ", options.node)});
-    }
+    const auto objections = objections_to_stop(client, options.node, tried);
+    if (!objections.ok()) return output.fail(objections.problem());
+    if (objections.value().empty()) return end(output, options, 0, {}, ExitCode::kOk, {});
+    if (patience.now() >= deadline)
+      return end_objected(output, options.node, 0, objections.value());
     patience.wait(kLook);
   }
 }
@@ -222,6 +233,7 @@ int node_drain(AdminClient& client, const Output& output, const NodeOptions& opt
   if (!asked.ok()) return output.fail(asked.problem());
   const Milliseconds start = patience.now();
   Milliseconds moved = start;
+  Milliseconds last_change = start;
   Milliseconds word = start + kWord;
   const int32_t first = asked.value();
   for (int32_t last = first;;) {
@@ -230,7 +242,7 @@ int node_drain(AdminClient& client, const Output& output, const NodeOptions& opt
     const int32_t leaders = std::max(seen.value().leaders, 0);
     const Milliseconds now = patience.now();
     if (!options.wait) return end(output, options, leaders, {}, ExitCode::kOk, now - start);
-    if (leaders != last) moved = now;
+    if (leaders != last) moved = last_change = now;
     last = leaders;
     const bool late = now - start >= timeout;
     if (leaders == 0) {
@@ -250,6 +262,13 @@ int node_drain(AdminClient& client, const Output& output, const NodeOptions& opt
                    now - start);
       }
       // ACLs may hide the partitions that it leads.
+      if (left == 0 && (late || now - last_change >= kLateHeartbeat)) {
+        const auto objections = objections_to_stop(client, options.node, tried);
+        if (!objections.ok()) return output.fail(objections.problem());
+        if (!objections.value().empty()) {
+          return end_objected(output, options.node, leaders, objections.value());
+        }
+      }
       if (late) return end(output, options, leaders, {}, ExitCode::kTimedOut, now - start);
       moved = now;
     }
