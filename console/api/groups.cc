@@ -46,6 +46,7 @@ void add_lag_totals(const client::GroupFacts& group, Json& object) {
   object["members"] = group.view.members.size();
   object["partitions"] = group.partitions.size();
   object["lag"] = client::number_or_null(group.lag());
+  object["lower_bound"] = !group.unknown_partitions().empty();
   const bool untimed = group.lag() > 0 && group.lag_ms() == 0;
   object["lag_ms"] = client::number_or_null(untimed ? client::kUnknown : group.lag_ms());
 }

@@ -20,7 +20,7 @@ import {
   stateBadge,
   stats,
 } from "../lib/widgets.js";
-import { lagAge, protocolName } from "./groups.js";
+import { lagAge, lagCount, protocolName } from "./groups.js";
 
 /** @import {Page} from "../lib/api.js" */
 /** @import {Amount} from "../lib/format.js" */
@@ -39,6 +39,7 @@ import { lagAge, protocolName } from "./groups.js";
  * @property {Amount} lag
  * @property {Amount} lag_ms
  * @property {boolean} exact
+ * @property {boolean} lower_bound
  * @property {{text: string, at_ms: Int64}} [last_rebalance]
  */
 
@@ -96,8 +97,8 @@ function summaryOf(group) {
       ["State", stateBadge(group.state)],
       ["Protocol", protocolName(group.type)],
       ["Members", count(group.members)],
-      ["Lag", count(group.lag)],
-      ["Behind", lagAge(group.lag_ms, group.exact)],
+      ["Lag", lagCount(group)],
+      ["Behind", lagAge(group.lag_ms, group.exact && !group.lower_bound)],
     ]),
     h("p", { class: "muted" }, facts.filter(Boolean).join(" · ")),
   ];
@@ -118,8 +119,8 @@ export function groupPage(view) {
     loaded(/** @type {Page<Offset & Member> & Summary} */ data) {
       members = data.members;
       patch(summary, summaryOf(data));
-      records.add(data.lag);
-      seconds.add(data.lag_ms === null ? null : Number(data.lag_ms) / 1000);
+      records.add(data.lower_bound ? null : data.lag);
+      seconds.add(data.lower_bound || data.lag_ms === null ? null : Number(data.lag_ms) / 1000);
     },
     table: ({ rows, type }) =>
       tab.current === "members" ? membersTable(rows, type === "consumer") : offsetsTable(rows),

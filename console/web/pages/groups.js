@@ -6,7 +6,7 @@ import { emptyState, link, pageHeader, stateBadge } from "../lib/widgets.js";
 /** @import {Page} from "../lib/api.js" */
 /** @import {Amount} from "../lib/format.js" */
 /** @import {View} from "../lib/view.js" */
-/** @typedef {{group: string, state: string, type: string, coordinator: number, members: Amount, partitions: Amount, lag: Amount, lag_ms: Amount}} Group */
+/** @typedef {{group: string, state: string, type: string, coordinator: number, members: Amount, partitions: Amount, lag: Amount, lag_ms: Amount, lower_bound?: boolean}} Group */
 
 /**
  * The age of the oldest unread record. If the server timed only some partitions, it is a minimum.
@@ -15,6 +15,14 @@ import { emptyState, link, pageHeader, stateBadge } from "../lib/widgets.js";
  */
 export function lagAge(ms, exact) {
   return (exact || !ms ? "" : "≥ ") + duration(ms);
+}
+
+/**
+ * The lag in records. If the offsets of some partitions could not be read, it is a minimum.
+ * @param {{lag: Amount, lower_bound?: boolean}} group
+ */
+export function lagCount({ lag, lower_bound }) {
+  return (lower_bound && lag !== null ? "≥ " : "") + count(lag);
 }
 
 /** @param {string} type */
@@ -39,8 +47,8 @@ export function groupList(view, topic) {
         ["Coordinator", ({ coordinator }) => `Broker ${coordinator}`],
         ["Members", ({ members }) => count(members), "number"],
         ["Partitions", ({ partitions }) => count(partitions), "number"],
-        ["Lag", ({ lag }) => count(lag), "number"],
-        ["Behind", ({ lag_ms }) => lagAge(lag_ms, exact), "number"],
+        ["Lag", lagCount, "number"],
+        ["Behind", ({ lag_ms, lower_bound }) => lagAge(lag_ms, exact && !lower_bound), "number"],
       ]),
     empty: () =>
       topic

@@ -413,6 +413,7 @@ class DeadBroker(ConsoleTest):
         self.assertIn("could not be read", page["notes"][0])
         self.assertEqual({row["group"]: row["lag"] for row in api.call("groups", lag=True)["rows"]},
                          dict.fromkeys(groups, len(led)))
+        self.assertTrue(api.call("group", group=groups[0])["lower_bound"])
         for name, params in {"groups": {}, "share-groups": {}, "transactions": {}, "group": {"group": groups[0]},
                              "partitions": {"topic": "spread"}}.items():
             self.assertIn(f"cannot reach broker {dead.number}", api.call(name, **params)["missing"], name)
