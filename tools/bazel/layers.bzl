@@ -11,10 +11,10 @@ security/ builds on common/. The transports in common/ (net, http and grpc) use 
 # folder gets a place here; `testing` folders need none.
 _FOLDERS = {
     "common": ["", "config", "metrics", "limits", "net", "process", "http", "grpc"],
-    "security": ["acl", "tls", "audit", "sasl"],
+    "security": ["acl", "tls", "web", "audit", "sasl"],
     "proto": [""],
     "kafka": ["", "wire", "messages", "records", "extensions", "vectors"],
-    "storage": ["disk", "directory", "kv", "journal", "log/segment", "log/state", "log", "format"],
+    "storage": ["disk", "directory", "kv", "journal", "log/segment", "log/state", "log", "format", "remote", "remote/s3"],
     "raft": ["core", "formation", "store", "transport", "node"],
     "metadata": [""],
     "controller": [
@@ -124,6 +124,7 @@ _USERS = {
     "common": ["security", "kafka", "storage", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "security": ["common/http", "common/grpc", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "security/tls": ["common/net"],
+    "security/web": ["storage/remote"],
     "proto": ["raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "kafka": ["controller/rpc", "broker", "client", "cli", "console"],
     "controller/recovery": ["cli"],
