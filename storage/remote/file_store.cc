@@ -1,0 +1,144 @@
+#include "storage/remote/file_store.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <atomic>
+#include <set>
+#include <utility>
+
+#include "common/status.h"
+#include "common/uuid.h"
+
+namespace barnabas::storage {
+namespace {
+
+// Keeps the codes that mean the same for a disk and a store.
+absl::Status store_error(const absl::Status& status) {
+  if (status.ok() || absl::IsResourceExhausted(status) || absl::IsPermissionDenied(status) ||
+      absl::IsAborted(status)) {
+    return status;
+  }
+  return absl::UnavailableError(status.message());
+}
+
+std::string folder_of(const std::string& key) { return key.substr(0, key.rfind('/') + 1); }
+
+class FileStore final : public ObjectStore {
+ public:
+  FileStore(Disk& disk, std::string directory, Random& random)
+      : disk_(disk), root_(std::move(directory)), writer_(Uuid::make(random)) {
+    while (root_.size() > 1 && root_.ends_with('/')) root_.pop_back();
+  }
+
+  std::string url() const override { return absl::StrCat("file://", path_of("")); }
+
+ private:
+  std::string path_of(const std::string& key) const {
+    return absl::StrCat(root_, root_ == "/" ? "" : "/", key);
+  }
+
+  absl::Status check_root() const {
+    if (disk_.exists(root_)) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat("the directory ", root_, " is missing; create or mount it"));
+  }
+
+  absl::Status put_object(const std::string& key, const ObjectBody& body) override {
+    RETURN_IF_ERROR(check_root());
+    // The name is a key, so that a listing finds the file after a crash. It is unique, so that an
+    // attempt that hung cannot rename the incomplete file of a later one.
+    const std::string partial =
+        path_of(absl::StrCat(folder_of(key), writer_.text(), "-", ++attempts_, ".partial"));
+    const absl::Status status = write_and_rename(partial, key, body);
+    if (!status.ok()) disk_.unlink(partial).IgnoreError();
+    return store_error(status);
+  }
+
+  absl::Status write_and_rename(const std::string& partial, const std::string& key,
+                                const ObjectBody& body) {
+    RETURN_IF_ERROR(disk_.make_directories(parent_directory(partial)));
+    ASSIGN_OR_RETURN(const FilePtr file, disk_.open(partial, OpenMode::kCreate));
+    RETURN_IF_ERROR(body.for_each_piece(
+        [&](uint64_t at, std::string_view piece) { return file->write(at, {piece}); }));
+    RETURN_IF_ERROR(disk_.sync_and_wait({.files = {file}, .directories = {}}));
+    file->evict_from_page_cache(0, body.size);
+    RETURN_IF_ERROR(disk_.rename(partial, path_of(key)));
+    SyncSet names{.files = {}, .directories = {root_}};
+    for (size_t slash = key.find('/'); slash != key.npos; slash = key.find('/', slash + 1)) {
+      names.directories.push_back(path_of(key.substr(0, slash)));
+    }
+    return disk_.sync_and_wait(names);
+  }
+
+  absl::StatusOr<std::string> get_range(const std::string& key, uint64_t at, size_t size) override {
+    const absl::StatusOr<FilePtr> file = disk_.open(path_of(key), OpenMode::kRead);
+    if (absl::IsNotFound(file.status())) {
+      RETURN_IF_ERROR(check_root());
+      return absl::NotFoundError("it does not exist");
+    }
+    if (!file.ok()) return store_error(file.status());
+    std::string bytes(size, '\0');
+    const absl::StatusOr<size_t> got = (*file)->read(at, absl::MakeSpan(bytes));
+    if (!got.ok()) return store_error(got.status());
+    bytes.resize(*got);
+    return bytes;
+  }
+
+  absl::StatusOr<ObjectPage> list_page(const std::string& folder,
+                                       const std::string& token) override {
+    ObjectPage page;
+    RETURN_IF_ERROR(store_error(collect(folder, token, page.objects)));
+    RETURN_IF_ERROR(check_root());
+    if (page.objects.size() == kMaxObjectsPerCall) page.next = page.objects.back().key;
+    return page;
+  }
+
+  // Adds the keys above `after` in order, until the page is full.
+  absl::Status collect(const std::string& folder, const std::string& after,
+                       std::vector<ObjectEntry>& out) {
+    const auto names = disk_.list(path_of(folder));
+    if (!names.ok()) return absl::IsNotFound(names.status()) ? absl::OkStatus() : names.status();
+    std::set<std::string> entries;
+    for (const std::string& name : *names) {
+      if (is_object_key(folder + name)) entries.insert(folder + name);
+      if (is_object_folder(folder + name + "/")) entries.insert(folder + name + "/");
+    }
+    for (const std::string& entry : entries) {
+      if (out.size() == kMaxObjectsPerCall) break;
+      if (entry.ends_with('/')) {
+        if (entry > after || after.starts_with(entry)) RETURN_IF_ERROR(collect(entry, after, out));
+      } else if (entry > after) {
+        const absl::StatusOr<FilePtr> file = disk_.open(path_of(entry), OpenMode::kRead);
+        if (absl::IsNotFound(file.status())) continue;
+        RETURN_IF_ERROR(file.status());
+        out.push_back({entry, (*file)->size()});
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status remove_objects(const std::vector<std::string>& keys) override {
+    std::set<std::string> folders;
+    for (const std::string& key : keys) {
+      RETURN_IF_ERROR(store_error(unlink_if_exists(disk_, path_of(key))));
+      folders.insert(parent_directory(path_of(key)));
+    }
+    RETURN_IF_ERROR(check_root());
+    return store_error(
+        disk_.sync_and_wait({.files = {}, .directories = {folders.begin(), folders.end()}}));
+  }
+
+  Disk& disk_;
+  std::string root_;
+  const Uuid writer_;
+  std::atomic<uint64_t> attempts_{0};
+};
+
+}  // namespace
+
+std::unique_ptr<ObjectStore> make_file_store(Disk& disk, std::string directory, Random& random) {
+  return std::make_unique<FileStore>(disk, std::move(directory), random);
+}
+
+}  // namespace barnabas::storage

@@ -1,0 +1,36 @@
+// The places that credentials come from, found by the variables of the AWS SDKs.
+
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <map>
+#include <string>
+
+#include "security/web/client.h"
+#include "storage/disk/disk.h"
+#include "storage/remote/s3/credentials.h"
+
+namespace barnabas::storage::s3 {
+
+inline constexpr size_t kMaxCredentialFileBytes = size_t{1} << 20;
+inline constexpr Duration kCredentialRequestLimit = std::chrono::seconds(5);
+
+using Environment = std::map<std::string, std::string>;
+
+// In the order of precedence.
+enum class Source { kEnvironment, kWebIdentity, kProfile, kContainer, kInstance };
+
+// The first source that is configured, even if only in part. Sends no request. A source that fails
+// is never replaced by a later one, which would be another identity.
+absl::StatusOr<Source> choose_source(const Environment& environment, Disk& disk);
+
+// Reads the source's files again. Every error is kUnauthenticated, and has no secret.
+absl::StatusOr<Credentials> load_credentials(Source source, const Environment& environment,
+                                             const std::string& region, Disk& disk,
+                                             web::Client& client);
+
+// "amazonaws.com", or the domain of the region's own partition.
+std::string aws_domain(const std::string& region);
+
+}  // namespace barnabas::storage::s3
