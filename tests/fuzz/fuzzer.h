@@ -19,12 +19,13 @@ struct Fuzzer {
 };
 
 extern const Fuzzer kRequests, kHandlers, kBatches, kDecompression, kJournal, kSegments, kIndexes,
-    kProducerSnapshots, kRaftFiles, kProperties, kLogins, kCertificates, kHttp;
+    kProducerSnapshots, kRaftFiles, kProperties, kLogins, kCertificates, kHttp, kS3;
 
 inline constexpr const Fuzzer* kFuzzers[] = {
-    &kRequests, &kHandlers,          &kBatches,   &kDecompression, &kJournal, &kSegments,
-    &kIndexes,  &kProducerSnapshots, &kRaftFiles, &kProperties,    &kLogins,  &kCertificates,
-    &kHttp,
+    &kRequests,  &kHandlers,   &kBatches, &kDecompression,
+    &kJournal,   &kSegments,   &kIndexes, &kProducerSnapshots,
+    &kRaftFiles, &kProperties, &kLogins,  &kCertificates,
+    &kHttp,      &kS3,
 };
 
 }  // namespace barnabas::fuzz
