@@ -2,6 +2,7 @@
 
 #include <absl/cleanup/cleanup.h>
 #include <absl/strings/ascii.h>
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <curl/curl.h>
 #include <dlfcn.h>
@@ -91,6 +92,10 @@ struct Exchange {
     if (size > self.request.max_response_bytes - self.response.body.size()) {
       return self.too_large("body", self.request.max_response_bytes);
     }
+    if (size_t length = 0; self.response.body.empty() &&
+                           absl::SimpleAtoi(self.response.header("content-length"), &length)) {
+      self.response.body.reserve(std::min(length, self.request.max_response_bytes));
+    }
     self.response.body.append(data, size);
     return size;
   }
@@ -150,6 +155,10 @@ class CurlClient final : public Client {
 
     const CURLcode result = curl().perform(handle);
     RETURN_IF_ERROR(exchange.failure);
+    // libcurl would quote the variable, with any password.
+    if (std::string_view(error).starts_with("Unsupported proxy")) {
+      return absl::UnavailableError("http_proxy, https_proxy or all_proxy is not a proxy's URL");
+    }
     if (result != CURLE_OK) {
       return absl::UnavailableError(*error != '\0' ? escape_text(error)
                                                    : absl::StrCat("libcurl error ", result));
@@ -204,7 +213,7 @@ class CurlClient final : public Client {
     // A proxy would see a loopback request in the clear.
     if (request.direct || is_loopback_address(request.url.host())) set(CURLOPT_PROXY, "");
     set(CURLOPT_CONNECTTIMEOUT, stall_seconds_);
-    set(CURLOPT_LOW_SPEED_TIME, stall_seconds_);
+    set(CURLOPT_LOW_SPEED_TIME, request.may_stall ? 0L : stall_seconds_);
     set(CURLOPT_LOW_SPEED_LIMIT, long{kMinBytesPerSecond});
     set(CURLOPT_TIMEOUT_MS,
         long{std::chrono::ceil<std::chrono::milliseconds>(request.time_limit).count()});

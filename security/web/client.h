@@ -1,4 +1,5 @@
-// A blocking HTTP client. It follows no redirect and repeats no request.
+// A blocking HTTP client. It follows no redirect, and repeats a request only if a kept connection
+// turns out to be closed.
 //
 // URLs come from a node's settings or environment, never from a client's request.
 
@@ -34,7 +35,8 @@ struct Request {
   std::function<absl::Status(uint64_t at, absl::Span<char> into)> read_body = nullptr;
   size_t max_response_bytes = size_t{1} << 20;
   Duration time_limit = Duration::zero();  // for the whole exchange; 0: only the stall limit
-  bool direct = false;                     // ignores the environment's proxy, as loopback does
+  bool may_stall = false;  // the server works in silence, so only time_limit applies
+  bool direct = false;     // ignores the environment's proxy, as loopback does
 
   void set_body(std::string bytes);
 };
@@ -64,7 +66,8 @@ struct ClientOptions {
   TlsSettings tls = {};  // only its stores count; without a trust store, the system's CAs
   // For a connection, and for any period below kMinBytesPerSecond.
   std::chrono::seconds stall_limit{15};
-  const std::atomic<bool>* cancelled = nullptr;  // ends requests within about a second
+  // Ends requests within about a second. Like the limits, it waits for a name lookup to return.
+  const std::atomic<bool>* cancelled = nullptr;
 };
 
 // Keeps connections open between requests. Fails if libcurl or the stores cannot be loaded.

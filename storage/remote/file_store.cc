@@ -9,25 +9,29 @@
 
 #include "common/status.h"
 #include "common/uuid.h"
+#include "storage/disk/error_policy.h"
 
 namespace barnabas::storage {
 namespace {
 
+constexpr size_t kSuffixBytes = 52;  // the most that an incomplete file adds to its object's name
+
 // Keeps the codes that mean the same for a disk and a store.
 absl::Status store_error(const absl::Status& status) {
-  if (status.ok() || absl::IsResourceExhausted(status) || absl::IsPermissionDenied(status) ||
+  if (status.ok() || lacks_room(status) || absl::IsPermissionDenied(status) ||
       absl::IsAborted(status)) {
     return status;
   }
-  return absl::UnavailableError(status.message());
+  // The advice after a failed sync is meant for a data directory.
+  return absl::UnavailableError(status.message().substr(0, status.message().find("; usual cause")));
 }
 
 std::string folder_of(const std::string& key) { return key.substr(0, key.rfind('/') + 1); }
 
 class FileStore final : public ObjectStore {
  public:
-  FileStore(Disk& disk, std::string directory, Random& random)
-      : disk_(disk), root_(std::move(directory)), writer_(Uuid::make(random)) {
+  FileStore(MakeDisk make_disk, std::string directory, Random& random)
+      : make_disk_(std::move(make_disk)), root_(std::move(directory)), writer_(Uuid::make(random)) {
     while (root_.size() > 1 && root_.ends_with('/')) root_.pop_back();
   }
 
@@ -39,7 +43,7 @@ class FileStore final : public ObjectStore {
   }
 
   absl::Status check_root() const {
-    if (disk_.exists(root_)) return absl::OkStatus();
+    if (reader_->exists(root_)) return absl::OkStatus();
     return absl::FailedPreconditionError(
         absl::StrCat("the directory ", root_, " is missing; create or mount it"));
   }
@@ -48,31 +52,33 @@ class FileStore final : public ObjectStore {
     RETURN_IF_ERROR(check_root());
     // The name is a key, so that a listing finds the file after a crash. It is unique, so that an
     // attempt that hung cannot rename the incomplete file of a later one.
-    const std::string partial =
-        path_of(absl::StrCat(folder_of(key), writer_.text(), "-", ++attempts_, ".partial"));
-    const absl::Status status = write_and_rename(partial, key, body);
-    if (!status.ok()) disk_.unlink(partial).IgnoreError();
+    const std::string name = key.substr(folder_of(key).size(), kMaxObjectNameBytes - kSuffixBytes);
+    const std::string partial = path_of(
+        absl::StrCat(folder_of(key), name, ".", writer_.text(), "-", ++attempts_, ".partial"));
+    const std::shared_ptr<Disk> disk = make_disk_();
+    const absl::Status status = write_and_rename(*disk, partial, key, body);
+    if (!status.ok()) disk->unlink(partial).IgnoreError();
     return store_error(status);
   }
 
-  absl::Status write_and_rename(const std::string& partial, const std::string& key,
+  absl::Status write_and_rename(Disk& disk, const std::string& partial, const std::string& key,
                                 const ObjectBody& body) {
-    RETURN_IF_ERROR(disk_.make_directories(parent_directory(partial)));
-    ASSIGN_OR_RETURN(const FilePtr file, disk_.open(partial, OpenMode::kCreate));
+    RETURN_IF_ERROR(disk.make_directories(parent_directory(partial)));
+    ASSIGN_OR_RETURN(const FilePtr file, disk.open(partial, OpenMode::kCreate));
     RETURN_IF_ERROR(body.for_each_piece(
         [&](uint64_t at, std::string_view piece) { return file->write(at, {piece}); }));
-    RETURN_IF_ERROR(disk_.sync_and_wait({.files = {file}, .directories = {}}));
+    RETURN_IF_ERROR(disk.sync_and_wait({.files = {file}, .directories = {}}));
     file->evict_from_page_cache(0, body.size);
-    RETURN_IF_ERROR(disk_.rename(partial, path_of(key)));
+    RETURN_IF_ERROR(disk.rename(partial, path_of(key)));
     SyncSet names{.files = {}, .directories = {root_}};
     for (size_t slash = key.find('/'); slash != key.npos; slash = key.find('/', slash + 1)) {
       names.directories.push_back(path_of(key.substr(0, slash)));
     }
-    return disk_.sync_and_wait(names);
+    return disk.sync_and_wait(names);
   }
 
   absl::StatusOr<std::string> get_range(const std::string& key, uint64_t at, size_t size) override {
-    const absl::StatusOr<FilePtr> file = disk_.open(path_of(key), OpenMode::kRead);
+    const absl::StatusOr<FilePtr> file = reader_->open(path_of(key), OpenMode::kRead);
     if (absl::IsNotFound(file.status())) {
       RETURN_IF_ERROR(check_root());
       return absl::NotFoundError("it does not exist");
@@ -97,8 +103,14 @@ class FileStore final : public ObjectStore {
   // Adds the keys above `after` in order, until the page is full.
   absl::Status collect(const std::string& folder, const std::string& after,
                        std::vector<ObjectEntry>& out) {
-    const auto names = disk_.list(path_of(folder));
-    if (!names.ok()) return absl::IsNotFound(names.status()) ? absl::OkStatus() : names.status();
+    const auto names = reader_->list(path_of(folder));
+    if (!names.ok()) {
+      // Another program's file can have the name of a folder.
+      const std::string path = path_of(folder);
+      const bool is_file =
+          reader_->exists(path.substr(0, path.size() - 1)) && !reader_->exists(path);
+      return absl::IsNotFound(names.status()) || is_file ? absl::OkStatus() : names.status();
+    }
     std::set<std::string> entries;
     for (const std::string& name : *names) {
       if (is_object_key(folder + name)) entries.insert(folder + name);
@@ -108,8 +120,8 @@ class FileStore final : public ObjectStore {
       if (out.size() == kMaxObjectsPerCall) break;
       if (entry.ends_with('/')) {
         if (entry > after || after.starts_with(entry)) RETURN_IF_ERROR(collect(entry, after, out));
-      } else if (entry > after) {
-        const absl::StatusOr<FilePtr> file = disk_.open(path_of(entry), OpenMode::kRead);
+      } else if (entry > after && !reader_->list(path_of(entry)).ok()) {
+        const absl::StatusOr<FilePtr> file = reader_->open(path_of(entry), OpenMode::kRead);
         if (absl::IsNotFound(file.status())) continue;
         RETURN_IF_ERROR(file.status());
         out.push_back({entry, (*file)->size()});
@@ -119,17 +131,19 @@ class FileStore final : public ObjectStore {
   }
 
   absl::Status remove_objects(const std::vector<std::string>& keys) override {
+    const std::shared_ptr<Disk> disk = make_disk_();
     std::set<std::string> folders;
     for (const std::string& key : keys) {
-      RETURN_IF_ERROR(store_error(unlink_if_exists(disk_, path_of(key))));
+      RETURN_IF_ERROR(store_error(unlink_if_exists(*disk, path_of(key))));
       folders.insert(parent_directory(path_of(key)));
     }
     RETURN_IF_ERROR(check_root());
     return store_error(
-        disk_.sync_and_wait({.files = {}, .directories = {folders.begin(), folders.end()}}));
+        disk->sync_and_wait({.files = {}, .directories = {folders.begin(), folders.end()}}));
   }
 
-  Disk& disk_;
+  const MakeDisk make_disk_;
+  const std::shared_ptr<Disk> reader_ = make_disk_();
   std::string root_;
   const Uuid writer_;
   std::atomic<uint64_t> attempts_{0};
@@ -137,8 +151,9 @@ class FileStore final : public ObjectStore {
 
 }  // namespace
 
-std::unique_ptr<ObjectStore> make_file_store(Disk& disk, std::string directory, Random& random) {
-  return std::make_unique<FileStore>(disk, std::move(directory), random);
+std::unique_ptr<ObjectStore> make_file_store(MakeDisk make_disk, std::string directory,
+                                             Random& random) {
+  return std::make_unique<FileStore>(std::move(make_disk), std::move(directory), random);
 }
 
 }  // namespace barnabas::storage

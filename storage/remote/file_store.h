@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -12,8 +13,12 @@
 
 namespace barnabas::storage {
 
-// Like a bucket, `directory` is never created here. While it is missing, calls fail with
-// kFailedPrecondition, so an absent mount neither takes objects nor reports them as deleted.
-std::unique_ptr<ObjectStore> make_file_store(Disk& disk, std::string directory, Random& random);
+// A Disk refuses every sync after one has failed, and a full share fails at the sync. So each call
+// that writes gets a Disk of its own. That is safe, because a retry writes a new file.
+using MakeDisk = std::function<std::shared_ptr<Disk>()>;
+
+// Like a bucket, `directory` must exist. OwnedStore tells an empty mount point from an empty store.
+std::unique_ptr<ObjectStore> make_file_store(MakeDisk make_disk, std::string directory,
+                                             Random& random);
 
 }  // namespace barnabas::storage

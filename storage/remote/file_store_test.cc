@@ -20,25 +20,41 @@ class FileStoreTest : public testing::Test {
     EXPECT_TRUE(sync_directory(disk_, "/").ok());
   }
 
-  MemoryDisk disk_;
+  const MakeDisk same_disk_ = [disk = std::make_shared<MemoryDisk>()] { return disk; };
+  MemoryDisk& disk_ = static_cast<MemoryDisk&>(*same_disk_());
   std::unique_ptr<Random> random_ = seeded_random(1);
-  std::unique_ptr<ObjectStore> store_ = make_file_store(disk_, "/store/", *random_);
+  std::unique_ptr<ObjectStore> store_ = make_file_store(same_disk_, "/store/", *random_);
 };
 
 TEST_F(FileStoreTest, RandomCallsMatchAMap) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     const std::string directory = absl::StrCat("/store/", seed);
     ASSERT_TRUE(disk_.make_directories(directory).ok());
-    check_random_calls(*make_file_store(disk_, directory, *random_), seed);
+    check_random_calls(*make_file_store(same_disk_, directory, *random_), seed);
   }
 }
 
-TEST_F(FileStoreTest, RandomCallsMatchAMapOnARealDisk) {
-  PosixDisk disk;
-  const std::string directory = testing::TempDir() + "/" + Uuid::make(*system_random()).text();
-  ASSERT_TRUE(disk.make_directories(directory).ok());
-  check_random_calls(*make_file_store(disk, directory, *random_), 1);
-  EXPECT_TRUE(disk.remove_directory(directory).ok());
+class RealFileStoreTest : public testing::Test {
+ protected:
+  RealFileStoreTest() { EXPECT_TRUE(disk_.make_directories(root_).ok()); }
+  ~RealFileStoreTest() override { EXPECT_TRUE(disk_.remove_directory(root_).ok()); }
+
+  PosixDisk disk_;
+  const std::string root_ = testing::TempDir() + "/" + Uuid::make(*system_random()).text();
+  const std::unique_ptr<ObjectStore> store_ =
+      make_file_store([] { return std::make_shared<PosixDisk>(); }, root_, *seeded_random(1));
+};
+
+TEST_F(RealFileStoreTest, RandomCallsMatchAMap) { check_random_calls(*store_, 1); }
+
+TEST_F(RealFileStoreTest, FilesAndFoldersOfOtherProgramsAreSkipped) {
+  for (const char* name : {"/lost+found", "/backup.old"}) {
+    ASSERT_TRUE(disk_.make_directories(root_ + name).ok());
+  }
+  for (const char* name : {"/.nfs0001", "/a b.log", "/README", "/a.log"}) {
+    ASSERT_TRUE(write_file(disk_, root_ + name, "x").ok());
+  }
+  EXPECT_TRUE(list_all(*store_) == (std::vector<ObjectEntry>{{"a.log", 1}}));
 }
 
 TEST_F(FileStoreTest, ListsAndRemovesManyObjects) { check_many_objects(*store_); }
@@ -72,7 +88,7 @@ TEST_F(FileStoreTest, APowerCutLeavesAWholeObjectOrNoneAndKeepsWhatWasAcknowledg
 }
 
 TEST_F(FileStoreTest, AMissingDirectoryIsNeitherCreatedNorTakenForEmpty) {
-  const auto store = make_file_store(disk_, "/mnt/absent", *random_);
+  const auto store = make_file_store(same_disk_, "/mnt/absent", *random_);
   for (const absl::Status& status :
        {store->put("a/b.log", ObjectBody::of("x")), store->get("a/b.log", 0, 1).status(),
         store->list("a/").status(), store->remove({"a/b.log"})}) {
@@ -92,14 +108,6 @@ TEST_F(FileStoreTest, DiskErrorsSayNothingAboutAnObject) {
   EXPECT_TRUE(
       absl::IsResourceExhausted(store_->put("c.log", ObjectBody::of(std::string(20'000, 'x')))));
   EXPECT_EQ(list_all(*store_).size(), 1U);
-}
-
-TEST_F(FileStoreTest, FilesOfOtherProgramsAreSkipped) {
-  ASSERT_TRUE(disk_.make_directories("/store/lost+found").ok());
-  for (const char* name : {"/store/.nfs0001", "/store/a b.log", "/store/README", "/store/a.log"}) {
-    ASSERT_TRUE(write_file(disk_, name, "x").ok());
-  }
-  EXPECT_TRUE(list_all(*store_) == (std::vector<ObjectEntry>{{"a.log", 1}}));
 }
 
 TEST_F(FileStoreTest, BadArgumentsChangeNothing) {

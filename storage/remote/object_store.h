@@ -14,7 +14,8 @@
 //   kInvalidArgument     the caller broke a rule of this header
 //
 // Only the first two say anything about an object. A put() or remove() that fails may have taken
-// effect, or take effect later. Messages name the object and the cause, and never a secret.
+// effect, or take effect later. Use a store through OwnedStore. Messages name the object and the
+// cause, and never a secret.
 
 #pragma once
 
@@ -71,8 +72,8 @@ class ObjectStore {
   virtual ~ObjectStore() = default;
 
   // After success, the whole object is durable and visible. A reader never sees a part of it. The
-  // body is not empty, and is the same in every put() of one key. A failed put() may leave another
-  // object in the same folder, which list() shows and remove() takes.
+  // body is not empty, and is the same in every put() of one key. A failed put() may leave an
+  // object whose key begins like `key` and ends with ".partial".
   absl::Status put(const std::string& key, const ObjectBody& body);
   // Exactly `size` bytes, at least one.
   absl::StatusOr<std::string> get(const std::string& key, uint64_t at, size_t size);

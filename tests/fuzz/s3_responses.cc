@@ -17,6 +17,7 @@ Seeds s3_seeds() {
       "<Contents><Key>p/a/k%3D1.log</Key><Size>12</Size></Contents></ListBucketResult>",
       "<DeleteResult><Error><Key>p/a.log</Key><Code>NoSuchKey</Code></Error></DeleteResult>",
       "<?xml version=\"1.0\"?><Error><Code>NoSuchKey</Code><Message>SECRET</Message></Error>",
+      "bytes 2-4/5",
       "[default] # a\naws_access_key_id = id\ns3 =\n  a = b\n[profile p]\nregion=r\n"};
 }
 
@@ -35,9 +36,11 @@ bool run_s3(std::string_view input) {
     const std::string message(status.message());
     CHECK(is_safe_text(message) && message.find(used.secret_key) == message.npos);
   }
+  const auto range = s3::parse_range({206, {{"content-range", success.body}}, "abc"}, 2, 4, used);
+  CHECK(!range.ok() || success.body.ends_with("5"));  // three bytes only at the object's end
   const s3::Profile profile = s3::parse_profile("default", input, input);
   for (const auto& [key, value] : profile) CHECK(!value.empty());
-  return page.ok() || deleted.ok() || absl::IsNotFound(read) || !profile.empty();
+  return range.ok() || page.ok() || deleted.ok() || absl::IsNotFound(read) || !profile.empty();
 }
 
 }  // namespace

@@ -6,7 +6,9 @@
 
 #include <cstdlib>
 
+#include "common/random.h"
 #include "common/transport.h"
+#include "storage/remote/owned_store.h"
 #include "storage/remote/s3/s3_store.h"
 #include "storage/remote/s3/signature.h"
 #include "storage/remote/testing/contract.h"
@@ -100,6 +102,15 @@ TEST_F(Bucket, AMissingBucketIsNeitherEmptyNorAMissingObject) {
        {open()->get("a.log", 0, 1).status(), open()->list("").status()}) {
     EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
   }
+}
+
+TEST_F(Bucket, AClaimFindsAnEndpointThatRepeatsTheBucket) {
+  const Uuid owner = Uuid::make(*seeded_random(1));
+  EXPECT_EQ(OwnedStore(*open(), owner).claim(), absl::OkStatus());
+  EXPECT_EQ(OwnedStore(*open(), owner).check(), absl::OkStatus());
+  settings_.endpoint += "/checks";
+  EXPECT_FALSE(OwnedStore(*open(), owner).claim().ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(OwnedStore(*open(), owner).check()));
 }
 
 TEST_F(Bucket, EncryptedObjectsAreReadInRanges) {

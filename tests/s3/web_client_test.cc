@@ -122,10 +122,15 @@ TEST_F(WebClient, ARequestEndsAtItsTimeLimitOrWhenItIsCancelled) {
   EXPECT_TRUE(absl::IsCancelled(client_->send(to("/cancel")).status()));
 }
 
-TEST_F(WebClient, LoopbackRequestsSkipTheEnvironmentsProxy) {
+TEST_F(WebClient, LoopbackSkipsTheProxyAndABadOneIsNotQuoted) {
   ::setenv("http_proxy", "unknown-scheme://127.0.0.1", 1);
   start();
   EXPECT_TRUE(client_->send(to("/")).ok());
+  ::setenv("http_proxy", "unknown-scheme://user:hunter2@127.0.0.1", 1);
+  Request proxied = to("/");
+  proxied.url.authority.replace(0, 9, "proxied.localhost");  // libcurl takes it for loopback
+  EXPECT_THAT(client_->send(proxied).status().ToString(),
+              testing::AllOf(HasSubstr("is not a proxy's URL"), Not(HasSubstr("hunter2"))));
   server_.reset();
   ::unsetenv("http_proxy");
 }

@@ -128,6 +128,9 @@ class SourceReader {
     for (const char* name : {"AWS_ROLE_ARN", "AWS_WEB_IDENTITY_TOKEN_FILE"}) {
       if (variable(name).empty()) return source_error(absl::StrCat(name, " is missing"));
     }
+    if (region.empty() && variable("AWS_ENDPOINT_URL_STS").empty()) {
+      return source_error("a store that is not Amazon's needs AWS_ENDPOINT_URL_STS");
+    }
     ASSIGN_OR_RETURN(const std::string token,
                      read_token(disk_, variable("AWS_WEB_IDENTITY_TOKEN_FILE")));
     web::Request request{.method = "POST",
@@ -136,6 +139,9 @@ class SourceReader {
     ASSIGN_OR_RETURN(request.url,
                      url_in("AWS_ENDPOINT_URL_STS",
                             absl::StrCat("https://sts.", region, ".", aws_domain(region))));
+    if (!request.url.secure && !is_loopback_address(request.url.host())) {
+      return source_error("an endpoint on another machine must use https");
+    }
     request.set_body(
         web::encode_query({{"Action", "AssumeRoleWithWebIdentity"},
                            {"Version", "2011-06-15"},
@@ -227,8 +233,11 @@ class SourceReader {
 absl::StatusOr<Credentials> from_source(const std::string& source,
                                         absl::StatusOr<Credentials> loaded) {
   if (loaded.ok()) return loaded;
-  return source_error(escape_text(
-      absl::StrCat("cannot get credentials from ", source, ": ", loaded.status().message())));
+  const absl::Status& status = loaded.status();
+  const bool is_passing = absl::IsUnavailable(status) || absl::IsCancelled(status);
+  return absl::Status(
+      is_passing ? status.code() : absl::StatusCode::kUnauthenticated,
+      escape_text(absl::StrCat("cannot get credentials from ", source, ": ", status.message())));
 }
 
 }  // namespace

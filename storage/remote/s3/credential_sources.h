@@ -25,7 +25,9 @@ enum class Source { kEnvironment, kWebIdentity, kProfile, kContainer, kInstance 
 // is never replaced by a later one, which would be another identity.
 absl::StatusOr<Source> choose_source(const Environment& environment, Disk& disk);
 
-// Reads the source's files again. Every error is kUnauthenticated, and has no secret.
+// Reads the source's files again. `region` is Amazon's, or empty for another provider. An error has
+// no secret. It is kUnavailable if an endpoint does not respond, kCancelled, or else
+// kUnauthenticated.
 absl::StatusOr<Credentials> load_credentials(Source source, const Environment& environment,
                                              const std::string& region, Disk& disk,
                                              web::Client& client);

@@ -112,6 +112,16 @@ TEST_F(CredentialSources, AWebIdentityRereadsItsTokenAndHidesIt) {
                   "<ErrorResponse><Error><Code>InvalidIdentityToken</Code>"
                   "<Message>bad second.jwt</Message></Error></ErrorResponse>");
   EXPECT_THAT(load(Source::kWebIdentity), HasSubstr("InvalidIdentityToken: bad [hidden]"));
+  const auto for_another_provider = [&] {
+    return load_credentials(Source::kWebIdentity, environment_, "", disk_, client_).status();
+  };
+  client_.responses.emplace_back(absl::UnavailableError("refused"));
+  EXPECT_TRUE(absl::IsUnavailable(for_another_provider()));
+  environment_["AWS_ENDPOINT_URL_STS"] = "http://sts.test";
+  EXPECT_THAT(load(Source::kWebIdentity), HasSubstr("must use https"));
+  environment_.erase("AWS_ENDPOINT_URL_STS");
+  EXPECT_THAT(for_another_provider().ToString(), HasSubstr("needs AWS_ENDPOINT_URL_STS"));
+  EXPECT_EQ(client_.requests.size(), 3U);
 }
 
 TEST_F(CredentialSources, TheContainerEndpointGetsItsTokenWithoutAProxy) {

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/status.h"
 #include "storage/remote/s3/xml.h"
 
 namespace barnabas::storage::s3 {
@@ -102,7 +103,7 @@ absl::StatusOr<std::string> parse_range(web::Response response, uint64_t at, siz
   if (response.status == 404 && error_code_of(response) == "NoSuchKey") {
     return absl::NotFoundError("it does not exist");
   }
-  if (response.status == 416) return std::string();
+  if (response.status == 416 && error_code_of(response) == "InvalidRange") return std::string();
   // A server may respond to a range that covers the object as if it had none.
   if (response.status == 200 && !response.header("etag").empty() && at == 0 &&
       response.body.size() == size) {
@@ -151,7 +152,8 @@ absl::Status parse_deletion(const web::Response& response, const Credentials& us
   if (response.status != 200 || root.name.empty()) return error_of(response, used);
   for (const Element& entry : root.children) {
     if (entry.name == "Error" && entry["Code"].text != "NoSuchKey") {
-      return status_of(entry, response, used);
+      return annotate(status_of(entry, response, used),
+                      quote_server(entry["Key"].text, {used.secret_key, used.session_token}));
     }
   }
   return absl::OkStatus();

@@ -133,6 +133,8 @@ class S3Store final : public ObjectStore {
   absl::StatusOr<Reply> send(web::Request request, const std::string& payload_hash) {
     ASSIGN_OR_RETURN(Credentials used, credentials_.get());
     sign(request, payload_hash, used, settings_.region, clock_.wall());
+    const uint64_t bytes = std::max<uint64_t>(request.body_size, request.max_response_bytes);
+    request.time_limit = kRequestLimit + std::chrono::seconds(bytes / kMinTransferRate);
     request.max_response_bytes = std::max(request.max_response_bytes, kMaxDocumentBytes);
     absl::StatusOr<web::Response> response = client_.send(request);
     if (absl::IsOutOfRange(response.status())) {
@@ -160,8 +162,7 @@ class S3Store final : public ObjectStore {
     }
     ASSIGN_OR_RETURN(const Reply reply, send(std::move(request), kUnsignedPayload));
     const web::Response& response = reply.response;
-    if (response.status != 200 || response.header("etag").empty() ||
-        !error_code_of(response).empty()) {
+    if (response.status != 200 || response.header("etag").empty() || !response.body.empty()) {
       return reply.error();
     }
     if (!settings_.encryption.empty() &&
@@ -207,9 +208,14 @@ class S3Store final : public ObjectStore {
     document += "</Delete>";
     const ObjectBody body = ObjectBody::of(document);
     web::Request request = bucket_request("POST", {{"delete", ""}});
+    request.may_stall = true;
     RETURN_IF_ERROR(attach_body(request, body, "application/xml"));
     ASSIGN_OR_RETURN(const Reply reply, send(std::move(request), sha256_hex(document)));
-    if (error_code_of(reply.response) == "NotImplemented") return remove_one_by_one(keys);
+    const std::string code = error_code_of(reply.response);
+    if (code == "NotImplemented" || code == "InvalidArgument" || reply.response.status == 405 ||
+        reply.response.status == 501) {
+      return remove_one_by_one(keys);
+    }
     return parse_deletion(reply.response, reply.used);
   }
 

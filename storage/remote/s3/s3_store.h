@@ -17,6 +17,9 @@ namespace barnabas::storage::s3 {
 
 inline constexpr size_t kMaxPrefixBytes = 256;
 inline constexpr size_t kMaxDocumentBytes = size_t{4} << 20;  // a listing or an error
+// A request may take kRequestLimit, and a second more for each kMinTransferRate bytes.
+inline constexpr Duration kRequestLimit = std::chrono::seconds(60);
+inline constexpr uint64_t kMinTransferRate = 128 << 10;
 
 struct Settings {
   std::string url;            // s3://BUCKET or s3://BUCKET/PREFIX

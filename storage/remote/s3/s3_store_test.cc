@@ -122,6 +122,7 @@ TEST_F(S3StoreTest, APutSignsItsChecksumAndToken) {
   EXPECT_EQ(put(), absl::OkStatus());
   web::Headers& headers = client_.requests[0].headers;
   EXPECT_EQ(client_.bodies[0], "hello");
+  EXPECT_GE(client_.requests[0].time_limit, kRequestLimit);
   EXPECT_EQ(headers["content-md5"], "XUFAKrxLKna5cZ2REBfFkg==");
   EXPECT_THAT(headers["authorization"], HasSubstr("SignedHeaders=content-md5;"));
   EXPECT_THAT(headers["authorization"], HasSubstr(";x-amz-security-token,"));
@@ -144,6 +145,7 @@ TEST_F(S3StoreTest, NoFailureLooksLikeASuccessOrAnAbsentObject) {
   const std::pair<absl::StatusOr<web::Response>, absl::StatusCode> cases[] = {
       {web::Response{200, {}, page}, kUnavailable},
       {web::Response{200, {}, "hello"}, kUnavailable},
+      {web::Response{200, {{"etag", "1"}}, page}, kUnavailable},
       {web::Response{200, {{"etag", "1"}}, error_document("InternalError")}, kUnavailable},
       {web::Response{204}, kUnavailable},
       {web::Response{301, {}, error_document("PermanentRedirect")}, kFailedPrecondition},
@@ -153,6 +155,7 @@ TEST_F(S3StoreTest, NoFailureLooksLikeASuccessOrAnAbsentObject) {
       {web::Response{403, {}, error_document("RequestTimeTooSkewed")}, kFailedPrecondition},
       {web::Response{404, {}, page}, kFailedPrecondition},
       {web::Response{404, {}, error_document("NoSuchBucket")}, kFailedPrecondition},
+      {web::Response{416, {}, page}, kFailedPrecondition},
       {web::Response{429}, kUnavailable},
       {web::Response{500, {}, error_document("NoSuchKey")}, kUnavailable},
       {web::Response{503, {}, error_document("SlowDown")}, kUnavailable},
@@ -175,7 +178,7 @@ TEST_F(S3StoreTest, OnlyTheRangeThatWasAskedForIsReturned) {
   EXPECT_EQ(get(206, "bytes 2-4/9", "cde").value(), "cde");
   EXPECT_EQ(client_.requests[0].headers["range"], "bytes=2-4");
   EXPECT_EQ(get(206, "bytes 2-3/4", "cd").status().code(), kOutOfRange);
-  EXPECT_EQ(get(416, "bytes */2", "").status().code(), kOutOfRange);
+  EXPECT_EQ(get(416, "", error_document("InvalidRange")).status().code(), kOutOfRange);
   EXPECT_EQ(get(404, "", error_document("NoSuchKey")).status().code(), kNotFound);
   for (const auto& got : {get(200, "", "abc"), get(206, "", "cde"), get(206, "bytes 0-2/9", "abc"),
                           get(206, "bytes 2-3/9", "cd"), get(206, "bytes 2-4/9", "cd"),
