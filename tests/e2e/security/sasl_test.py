@@ -74,9 +74,10 @@ class Logins(LoginTest):
             self.assertIn("SASL_AUTHENTICATION_FAILED",
                           self.run_cli(*words, "--command-config", wrong, exit_code=UNAUTHORISED))
         anonymous = ["--command-config", self.java_settings("anonymous", "PLAIN", security_protocol="SSL")]
-        for words in (["doctor"], ["consume", "any"]):
+        for words in (["doctor"], ["consume", "any"], ["topic", "list"]):
             self.assertIn("requires a SASL login", self.run_cli(*words, *anonymous, exit_code=UNAUTHORISED))
-        self.assertIn("requires a password", self.run_cli("topic", "list", *anonymous, exit_code=UNAUTHORISED))
+        self.assertIn("requires a password", self.run_cli("topic", "list", *anonymous, "--controllers",
+                                                          self.cluster.controllers, exit_code=UNAUTHORISED))
         self.assertIn("Kerberos", self.run_cli("doctor", "--command-config", self.java_settings("k", "GSSAPI"),
                                                exit_code=2))
         wait_until("the audit log has the failure", lambda: any(
