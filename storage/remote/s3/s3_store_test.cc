@@ -182,7 +182,7 @@ TEST_F(S3StoreTest, OnlyTheRangeThatWasAskedForIsReturned) {
   EXPECT_EQ(get(404, "", error_document("NoSuchKey")).status().code(), kNotFound);
   for (const auto& got : {get(200, "", "abc"), get(206, "", "cde"), get(206, "bytes 0-2/9", "abc"),
                           get(206, "bytes 2-3/9", "cd"), get(206, "bytes 2-4/9", "cd"),
-                          get(206, "bytes 2-1/2", "")}) {
+                          get(206, "bytes 3-4/9", "de"), get(206, "bytes 2-1/2", "")}) {
     EXPECT_EQ(got.status().code(), kUnavailable) << got.status();
   }
 }
