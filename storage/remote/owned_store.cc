@@ -20,7 +20,7 @@ absl::Status OwnedStore::claim() {
   ASSIGN_OR_RETURN(const ObjectPage page, store_.list(folder));
   if (page.objects.empty()) return broken("does not list what was written");
   RETURN_IF_ERROR(store_.remove({probe}));
-  const absl::Status removed = store_.get(probe, 0, 1).status();
+  absl::Status removed = store_.get(probe, 0, 1).status();
   if (removed.ok()) return broken("keeps what was deleted");
   if (!absl::IsNotFound(removed)) return removed;
   return store_.put(marker(), ObjectBody::of(owner_));
