@@ -61,8 +61,9 @@ class Servers(unittest.TestCase):
                             *(f"{flag}={self.port + index}" for index, flag in enumerate(ports))],
                    {"AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": SECRET_KEY,
                     "WEED_S3_SSE_KEY": secrets.token_hex(16)})
-        # The S3 port opens before the master has a volume to write to.
-        self.check((self.endpoint, 403), (f"http://127.0.0.1:{self.port + 2}/dir/assign", 200))
+        # The S3 port opens before the filer can store a file.
+        upload = urllib.request.Request(f"http://127.0.0.1:{self.port + 6}/ready", data=bytes(100_000), method="PUT")
+        self.check((self.endpoint, 403), (upload, 201))
 
     def test_minio(self):
         self.start("minio", ["server", "--address", f"127.0.0.1:{self.port}", "data"],
