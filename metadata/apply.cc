@@ -230,6 +230,7 @@ class Applier {
     if (record.has_uncompared_epoch()) {
       changed.uncompared_epoch = LeaderEpoch{record.uncompared_epoch()};
     }
+    change_tier(record, changed.tier);
     check(at, changed);
     delta_.partitions.insert(delta_.partitions.end(), at);
   }
@@ -292,6 +293,7 @@ class Applier {
         << "entry " << index_ << ": " << at.topic << "-" << at.index << " has no replicas";
     CHECK_EQ(partition.directories.size(), partition.replicas.size()) << "entry " << index_;
     CHECK_LT(partition.adding.size(), partition.replicas.size()) << "entry " << index_;
+    if (partition.tier) CHECK_LE(partition.tier->start, partition.tier->end) << "entry " << index_;
     for (BrokerId member : partition.in_sync) {
       CHECK(partition.has_replica(member))
           << "entry " << index_ << ": broker " << member << " is in sync but no replica";

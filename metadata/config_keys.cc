@@ -393,6 +393,13 @@ TopicSettings topic_settings(const ConfigMap& own, const ConfigMap& defaults) {
   settings.durability = replicated ? Durability::kReplicated : Durability::kDurable;
   settings.strict_validation = read.text("produce.validation") == "strict";
   settings.index_interval_bytes = read.small_number("index.interval.bytes");
+  settings.tiered = read.flag("remote.storage.enable");
+  settings.copy_disabled = read.flag("remote.log.copy.disable");
+  settings.delete_on_disable = read.flag("remote.log.delete.on.disable");
+  settings.local_retention_ms = read.number("local.retention.ms");
+  settings.local_retention_bytes = read.number("local.retention.bytes");
+  // A tiered topic cannot set cleanup.policy=compact, but a default may.
+  settings.compacted &= !settings.tiered;
   return settings;
 }
 

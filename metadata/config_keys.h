@@ -76,6 +76,8 @@ const ConfigKey* find_static_broker_key(std::string_view name);
 absl::Span<const ConfigKey> controller_keys();
 const ConfigKey* find_controller_key(std::string_view name);
 
+inline constexpr int64_t kAsTotalRetention = -2;  // of local.retention.ms and .bytes
+
 // The effective settings of a topic: its own, else the defaults that default_layers.h resolves.
 struct TopicSettings {
   int32_t min_in_sync_replicas = 1;
@@ -103,6 +105,11 @@ struct TopicSettings {
   int32_t index_interval_bytes = 4096;
   int64_t flush_messages = INT64_MAX;
   int64_t flush_ms = INT64_MAX;
+  bool tiered = false;             // remote.storage.enable
+  bool copy_disabled = false;      // remote.log.copy.disable
+  bool delete_on_disable = false;  // remote.log.delete.on.disable
+  int64_t local_retention_ms = kAsTotalRetention;
+  int64_t local_retention_bytes = kAsTotalRetention;
 
   bool operator==(const TopicSettings&) const = default;
 };

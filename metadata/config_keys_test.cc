@@ -88,7 +88,7 @@ TEST(ConfigKeys, AValueOutsideItsRangeIsRefusedWithTheRange) {
   EXPECT_FALSE(check_topic_config("acks.durability", "sometimes").ok());
   EXPECT_FALSE(check_topic_config("cleanup.policy", "delete,eat").ok());
   EXPECT_TRUE(check_topic_config("cleanup.policy", "compact, delete").ok());
-  EXPECT_FALSE(check_topic_config("remote.storage.enable", "true").ok());
+  EXPECT_TRUE(check_topic_config("remote.storage.enable", "true").ok());
   EXPECT_TRUE(check_topic_config("remote.storage.enable", "FALSE").ok());
   EXPECT_TRUE(check_topic_config("preallocate", "TRUE").ok());
 }

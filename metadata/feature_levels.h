@@ -27,10 +27,12 @@ enum class Level : int32_t {
   kShareGroups = 7,
   // Data files have checksums, brokers report their logs for elections, and offsets have topic ids.
   kVerifiedData = 8,
+  // Topics keep records in an object store.
+  kTieredStorage = 9,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);
-inline constexpr int32_t kNewestMetadataVersion = static_cast<int32_t>(Level::kVerifiedData);
+inline constexpr int32_t kNewestMetadataVersion = static_cast<int32_t>(Level::kTieredStorage);
 
 inline bool is_finalized(const Image& image, Level level) {
   return image.feature_level(kMetadataVersion) >= static_cast<int32_t>(level);

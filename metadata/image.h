@@ -91,7 +91,8 @@ enum class ResourceType {
   kGroup = 32,
   kBrokerFile = 100,
   kClientQuota = 101,
-  kRetiredBroker = 104
+  kRetiredBroker = 104,
+  kTieredStore = 105
 };
 using ConfigMap = std::map<std::string, std::string>;
 

@@ -78,6 +78,42 @@ void write_partition(const TopicPartition& id, const PartitionImage& partition,
   record.set_move_throttle(partition.move_throttle);
   add_brokers(partition.unconfirmed, record.mutable_unconfirmed());
   record.set_uncompared_epoch(partition.uncompared_epoch.value());
+  if (partition.tier) *record.mutable_tier() = tier_record(*partition.tier);
+}
+
+proto::Tier tier_record(const TierState& tier) {
+  proto::Tier record;
+  record.set_generation(tier.generation);
+  record.set_version(tier.version);
+  record.set_manifest(tier.manifest);
+  record.set_manifest_bytes(tier.manifest_bytes);
+  record.set_start(tier.start.value());
+  record.set_end(tier.end.value());
+  record.set_last_epoch(tier.last_epoch.value());
+  record.set_bytes(tier.bytes);
+  record.set_newest_ms(tier.newest_ms);
+  record.set_foreign_end(tier.foreign_end.value());
+  record.set_import_from(tier.import_from);
+  return record;
+}
+
+TierState tier_of(const proto::Tier& record) {
+  return {.generation = record.generation(),
+          .version = record.version(),
+          .manifest = record.manifest(),
+          .manifest_bytes = record.manifest_bytes(),
+          .start = Offset{record.start()},
+          .end = Offset{record.end()},
+          .last_epoch = LeaderEpoch{record.last_epoch()},
+          .bytes = record.bytes(),
+          .newest_ms = record.newest_ms(),
+          .foreign_end = Offset{record.foreign_end()},
+          .import_from = record.import_from()};
+}
+
+void change_tier(const proto::PartitionChange& change, Tier& tier) {
+  if (change.has_tier()) tier = Tier(tier_of(change.tier()));
+  if (change.remove_tier()) tier = {};
 }
 
 proto::Partition partition_record(const TopicPartition& id, const PartitionImage& partition) {
@@ -106,6 +142,7 @@ PartitionImage partition_of(const proto::Partition& record) {
       .move_throttle = record.move_throttle(),
       .unconfirmed = brokers_of(record.unconfirmed()),
       .uncompared_epoch = LeaderEpoch{record.uncompared_epoch()},
+      .tier = record.has_tier() ? Tier(tier_of(record.tier())) : Tier(),
   };
 }
 

@@ -24,6 +24,9 @@ void write_partition(const TopicPartition& id, const PartitionImage& partition,
                      proto::Partition* into);
 proto::Partition partition_record(const TopicPartition& id, const PartitionImage& partition);
 PartitionImage partition_of(const proto::Partition& record);
+proto::Tier tier_record(const TierState& tier);
+TierState tier_of(const proto::Tier& record);
+void change_tier(const proto::PartitionChange& change, Tier& tier);
 
 proto::RegisterBroker broker_record(const BrokerImage& broker);
 // `index` is the broker's epoch where the record does not name one.

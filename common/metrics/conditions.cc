@@ -8,7 +8,8 @@
 
 namespace barnabas {
 
-static_assert(std::size(kConditionTypes) == static_cast<size_t>(Condition::kClientsRefused) + 1);
+static_assert(std::size(kConditionTypes) ==
+              static_cast<size_t>(Condition::kTieredObjectDamaged) + 1);
 
 const ConditionType* find_condition_type(std::string_view name) {
   for (const ConditionType& type : kConditionTypes) {

@@ -46,6 +46,9 @@ enum class Condition : uint8_t {
   kCredentialsReadable,
   kClientMemoryHigh,
   kClientsRefused,
+  kTieredStoreFailing,
+  kTieredStoreMismatch,
+  kTieredObjectDamaged,
 };
 
 enum class Severity : uint8_t {
@@ -131,6 +134,16 @@ inline constexpr ConditionType kConditionTypes[] = {
      "the node closes that user's connections, or refuses its new groups and offsets",
      "look at that user's clients, or raise client.memory.per.user.max.bytes and "
      "client.memory.max.bytes"},
+    {"tiered_store_failing", Severity::kDegraded,
+     "tiered topics grow on the local disk, and reads of tiered records and new replicas wait",
+     "correct what the error names; the broker keeps trying. See docs/guide/tiered-storage.md"},
+    {"tiered_store_mismatch", Severity::kDegraded,
+     "this broker does not have the cluster's object store, so its partitions are not uploaded",
+     "give every broker the same remote.storage.url, and mount a directory on all of them"},
+    {"tiered_object_damaged", Severity::kDegraded,
+     "consumers get CORRUPT_MESSAGE for the records of a missing or damaged object",
+     "barnabas tier verify lists the objects; put them back, or delete the records up to their "
+     "end"},
 };
 
 inline const ConditionType& type_of(Condition condition) {

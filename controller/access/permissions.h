@@ -64,6 +64,7 @@ inline constexpr OperationPermission kRows[] = {
     {Kind::kListEvents, kDescribe},
     {Kind::kBackupMetadata, kAlter},  // a backup contains the SCRAM keys
     {Kind::kResumeCluster, kAlter},
+    {Kind::kRestoreTopics, kAlter},  // it can make any topic in the store readable
 };
 
 }  // namespace operation_permissions

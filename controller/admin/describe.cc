@@ -51,6 +51,16 @@ void describe_partition(const PartitionImage& partition, size_t index, proto::Pa
   view->set_lineage(partition.lineage.value());
   view->set_durability(partition.durability == metadata::Durability::kDurable ? "durable"
                                                                               : "replicated");
+  if (!partition.tier) return;
+  const metadata::TierState& state = *partition.tier;
+  proto::TierView& tier = *view->mutable_tier();
+  tier.set_start(state.start.value());
+  tier.set_end(state.end.value());
+  tier.set_bytes(state.is_empty() ? 0 : state.bytes);
+  tier.set_manifest(state.manifest);
+  tier.set_manifest_bytes(state.manifest_bytes);
+  tier.set_foreign_end(state.foreign_end.value());
+  tier.set_import_from(state.import_from);
 }
 
 void add_waiting_election(const Image& image, const std::string& topic, int32_t index,

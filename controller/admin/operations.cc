@@ -14,6 +14,7 @@
 #include "controller/decide/topics/create_partitions.h"
 #include "controller/decide/topics/create_topics.h"
 #include "controller/decide/topics/delete_topics.h"
+#include "controller/decide/topics/tiers.h"
 
 namespace barnabas::controller {
 namespace {
@@ -50,6 +51,14 @@ proto::Decision handle_create_topics(const ChangeContext& context,
   return context.finish(
       decide_create_topics(context.image, request.create_topics(), context.random, context.limits),
       answer.mutable_create_topics());
+}
+
+proto::Decision handle_restore_topics(const ChangeContext& context,
+                                      const proto::AdminRequest& request,
+                                      proto::AdminAnswer& answer) {
+  return context.finish(decide_restore_topics(context.image, request.restore_topics(),
+                                              context.random, context.limits),
+                        answer.mutable_restore_topics(), answer);
 }
 
 proto::Decision handle_delete_topics(const ChangeContext& context,

@@ -85,6 +85,7 @@ ChangeHandler handle_create_acls;
 ChangeHandler handle_delete_acls;
 QueryHandler handle_describe_acls;
 ChangeHandler handle_resume_cluster;
+ChangeHandler handle_restore_topics;
 QueryHandler handle_may_restart;
 QueryHandler handle_list_events;
 QueryHandler handle_backup_metadata;
@@ -114,6 +115,7 @@ inline constexpr Operation kOperations[] = {
     {.kind = proto::AdminRequest::kDeleteAcls, .change = handle_delete_acls},
     {.kind = proto::AdminRequest::kDescribeAcls, .query = handle_describe_acls},
     {.kind = proto::AdminRequest::kResumeCluster, .change = handle_resume_cluster},
+    {.kind = proto::AdminRequest::kRestoreTopics, .change = handle_restore_topics},
     {.kind = proto::AdminRequest::kMayRestart, .query = handle_may_restart},
     {.kind = proto::AdminRequest::kListEvents, .query = handle_list_events},
     {.kind = proto::AdminRequest::kBackupMetadata, .query = handle_backup_metadata},

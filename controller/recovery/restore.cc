@@ -15,6 +15,7 @@
 #include "metadata/newer_records.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
+#include "metadata/tiered_store.h"
 #include "raft/node/reseed.h"
 #include "raft/store/salvage.h"
 #include "storage/directory/checkpoint_text.h"
@@ -40,9 +41,22 @@ void fence_for_recovery(proto::RegisterBroker& broker, int64_t index) {
   broker.clear_decommission();
 }
 
+// S46: the store may have newer manifests than this metadata knows, and the original cluster may
+// still run. So the partition is imported under a new owner.
+metadata::Tier tier_for_recovery(const metadata::TierState& old, const metadata::TopicPartition& id,
+                                 const std::string& owner) {
+  metadata::TierState next{.generation = old.generation, .start = old.start, .end = old.start};
+  next.import_from = old.import_from;
+  if (!old.awaits_import() && !owner.empty()) {
+    next.import_from = metadata::tier_folder(owner, id, old.generation);
+  }
+  return metadata::Tier(std::move(next));
+}
+
 // Cancels any move: the brokers' reports will show how far it got. The old ISR stays eligible,
 // which matters only if no broker reports a log of the partition.
-void depose_for_recovery(proto::Partition& record) {
+void depose_for_recovery(proto::Partition& record, const std::string& tier_owner) {
+  const metadata::TopicPartition id = metadata::partition_id(record.topic_id(), record.index());
   const metadata::PartitionImage old = metadata::partition_of(record);
   metadata::PartitionImage next;
   next.replicas = old.original_replicas();
@@ -60,8 +74,8 @@ void depose_for_recovery(proto::Partition& record) {
   next.lineage = old.lineage.next();
   next.durability = old.durability;
   next.durability_wanted = old.durability_wanted;
-  record =
-      metadata::partition_record(metadata::partition_id(record.topic_id(), record.index()), next);
+  if (old.tier) next.tier = tier_for_recovery(*old.tier, id, tier_owner);
+  record = metadata::partition_record(id, next);
 }
 
 absl::StatusOr<storage::Properties> read_identity(storage::Disk& disk,
@@ -117,11 +131,12 @@ Backup prepare_recovery(const Backup& source, WallTime now) {
   const int64_t index = beyond_lost_values(source.image.index().value(), now);
   proto::Image out;
   out.set_index(index);
+  const std::string tier_owner = metadata::tier_owner(source.image);
   source.image.for_each_record([&](const proto::Record& known) {
-    if (known.has_requests()) return;
+    if (known.has_requests() || known.config().type() == proto::RESOURCE_TIERED_STORE) return;
     proto::Record& record = *out.add_records() = known;
     if (record.has_register_broker()) fence_for_recovery(*record.mutable_register_broker(), index);
-    if (record.has_partition()) depose_for_recovery(*record.mutable_partition());
+    if (record.has_partition()) depose_for_recovery(*record.mutable_partition(), tier_owner);
   });
   out.add_records()->mutable_producer_ids()->set_next(
       beyond_lost_values(source.image.next_producer_id().value(), now));

@@ -4,6 +4,7 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <cstring>
 #include <limits>
 #include <set>
 #include <utility>
@@ -60,6 +61,16 @@ std::map<Uuid, ReportedTopic> reported_topics(const Inventories& inventories,
     }
   }
   return out;
+}
+
+// A partition that was added after the backup is imported from beside the topic's first one.
+metadata::Tier tier_of_found_partition(const PartitionImage& first, int32_t index) {
+  if (!first.tier) return {};
+  metadata::TierState tier{.generation = first.tier->generation};
+  if (const std::string& from = first.tier->import_from; !from.empty()) {
+    tier.import_from = absl::StrCat(from.substr(0, from.size() - std::strlen("0/")), index, "/");
+  }
+  return metadata::Tier(std::move(tier));
 }
 
 class ResumePlanner {
@@ -273,6 +284,7 @@ class ResumePlanner {
       std::rotate(next.replicas.begin(), next.replicas.begin() + index % std::ssize(next.replicas),
                   next.replicas.end());
       next.durability = next.durability_wanted = durability;
+      if (first > 0) next.tier = tier_of_found_partition(image_.topic(topic)->partitions[0], index);
       if (const auto at = reported.partitions.find(index); at != reported.partitions.end()) {
         resume_from_logs(reported.name, next, at->second);
       } else {

@@ -6,7 +6,9 @@
 #include <vector>
 
 #include "common/log_limit.h"
+#include "common/metrics/conditions.h"
 #include "controller/decide/alter_partition.h"
+#include "controller/decide/change_tiers.h"
 #include "controller/decide/producer_ids.h"
 #include "controller/sessions/large_answers.h"
 #include "metadata/records.h"
@@ -190,6 +192,8 @@ void Sessions::receive(Session& session, const Buffer& frame) {
       return allocate_producer_ids(session, message.allocate_producer_ids());
     case BrokerMessage::kAdmin:
       return forward_admin(session, message.admin());
+    case BrokerMessage::kChangeTiers:
+      return change_tiers(session, message.change_tiers());
     case BrokerMessage::KIND_NOT_SET:
       LOG(WARNING) << session.link->peer() << " sent a message of an unknown kind";
   }
@@ -354,6 +358,18 @@ void Sessions::allocate_producer_ids(Session& session, const proto::AllocateProd
   ControllerMessage response;
   *response.mutable_allocate_producer_ids() = std::move(decided.answer);
   commit_and_send(session.id, decided.decision, std::move(response));
+}
+
+void Sessions::change_tiers(const Session& session, const proto::ChangeTiers& command) {
+  const auto has_other_store = [this](const metadata::BrokerImage& broker) {
+    const std::optional<Brokers::View> view = brokers_.view({broker.id, broker.epoch});
+    return view.has_value() && std::ranges::any_of(view->about.conditions, [](const auto& raised) {
+             return raised.name() == type_of(Condition::kTieredStoreMismatch).name;
+           });
+  };
+  const proto::Decision decision = decide_change_tiers(ledger_.working(), session.who->broker,
+                                                       command, has_other_store, limits_);
+  if (!decision.records().empty()) ledger_.commit(decision, [](Fate) {});
 }
 
 void Sessions::forward_admin(Session& session, const proto::ForwardedAdmin& command) {

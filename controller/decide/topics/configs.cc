@@ -11,6 +11,7 @@
 
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/topics/group_configs.h"
+#include "controller/decide/topics/tiers.h"
 #include "metadata/advertised.h"
 #include "metadata/config_keys.h"
 #include "metadata/dead_letter_settings.h"
@@ -19,6 +20,7 @@
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
 #include "metadata/move_settings.h"
+#include "metadata/tiered_store.h"
 
 namespace barnabas::controller {
 
@@ -208,6 +210,7 @@ Failure check_setting_conflicts(const Image& image, const Resource& resource,
       metadata::check_setting_conflicts(settings(current(image, resource)), settings(values));
   if (status.ok() && of_topic) {
     status = metadata::check_dead_letters_of_topic(image, resource.second, values);
+    status.Update(metadata::check_tier_settings(image, current(image, resource), values));
   } else if (status.ok() && resource == Resource{ResourceType::kBroker, ""}) {
     status = check_inherited_by_dead_letters(image, defaults_after(image, {{resource, values}}));
   }
@@ -266,21 +269,23 @@ class ConfigChangeEffects {
     const TopicSettings is = metadata::topic_settings(after(own), defaults_after_);
     PartitionIntent intent;
     intent.min_in_sync_changed = was.min_in_sync_replicas != is.min_in_sync_replicas;
-    if (!intent.min_in_sync_changed && was.durability == is.durability &&
+    const bool switches_tier = was.tiered != is.tiered;
+    if (!intent.min_in_sync_changed && !switches_tier && was.durability == is.durability &&
         was.unclean_leader_election == is.unclean_leader_election) {
       return;
     }
     const auto eligibility = eligibility_in(image_);
     const metadata::TopicImage& topic = *image_.topic(id);
+    if (switches_tier) add_deleted_tier(image_, topic, decision);
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
       const metadata::PartitionImage& now = topic.partitions[i];
-      const auto change =
-          partition_change({id, PartitionIndex{static_cast<int32_t>(i)}}, now,
-                           rules_of(is, now.replication_factor(), eligibility), intent);
+      auto change = partition_change({id, PartitionIndex{static_cast<int32_t>(i)}}, now,
+                                     rules_of(is, now.replication_factor(), eligibility), intent);
+      if (switches_tier) switch_tier(topic, i, is.tiered, change ? *change : change.emplace());
       if (!change) continue;
       if (room_ == 0) {
         // S19: the ELRs must be cleared in the same decision that changes min ISR.
-        (intent.min_in_sync_changed ? overflow_ : unfinished_) = true;
+        (intent.min_in_sync_changed || switches_tier ? overflow_ : unfinished_) = true;
         return;
       }
       --room_;

@@ -4,6 +4,8 @@
 
 #include <map>
 
+#include "controller/decide/topics/tiers.h"
+
 namespace barnabas::controller {
 
 using metadata::Image;
@@ -60,6 +62,7 @@ Decided<proto::DeleteTopicsAnswer> decide_delete_topics(const Image& image,
     answer->set_name(topic->name);
     answer->set_id(topic->id.bytes());
     out.decision.add_records()->mutable_remove_topic()->set_id(topic->id.bytes());
+    add_deleted_tier(image, *topic, out.decision);
   }
   return out;
 }

@@ -7,6 +7,7 @@
 
 #include "controller/decide/rules/partition_invariants.h"
 #include "controller/decide/rules/partition_sweep.h"
+#include "controller/decide/topics/tiers.h"
 #include "metadata/feature_levels.h"
 #include "metadata/records.h"
 
@@ -95,6 +96,7 @@ void add_partitions(const Image& image, const Uuid& topic, size_t first,
         undrained == partition.in_sync.end() ? partition.in_sync.front() : *undrained;
     partition.durability = settings.durability;
     partition.durability_wanted = settings.durability;
+    if (settings.tiered) partition.tier = tier_of_new_partition(image, topic);
     const metadata::TopicPartition at{topic, PartitionIndex{static_cast<int32_t>(index)}};
     check_new_partition(at, partition);
     *decision.add_records()->mutable_partition() = metadata::partition_record(at, partition);

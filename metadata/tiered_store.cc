@@ -1,0 +1,121 @@
+#include "metadata/tiered_store.h"
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+
+#include "common/status.h"
+#include "metadata/config_keys.h"
+#include "metadata/default_layers.h"
+#include "metadata/feature_levels.h"
+
+namespace barnabas::metadata {
+namespace {
+
+absl::Status check_tiering_is_possible(const Image& image) {
+  if (!is_finalized(image, Level::kTieredStorage)) {
+    return absl::InvalidArgumentError(absl::StrCat("Tiered storage needs metadata.version ",
+                                                   static_cast<int32_t>(Level::kTieredStorage),
+                                                   "; run 'barnabas upgrade finalize' first."));
+  }
+  bool any = false;
+  for (const auto& [id, broker] : image.brokers()) {
+    any |= has_tiered_store(broker);
+    if (broker.fenced || has_tiered_store(broker)) continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat("Tiered storage is disabled on broker ", id.value(),
+                     ". Set remote.log.storage.system.enable=true and remote.storage.url on every "
+                     "broker, and restart them."));
+  }
+  return any ? absl::OkStatus() : absl::InvalidArgumentError("No broker has tiered storage.");
+}
+
+absl::Status check_local_limit(const char* unit, int64_t local, int64_t total, bool copy_disabled) {
+  if (local == kAsTotalRetention || local == total) return absl::OkStatus();
+  if (total >= 0 && (local < 0 || local > total)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "local.retention.", unit, " (", local, ") exceeds retention.", unit, " (", total, ")."));
+  }
+  if (!copy_disabled) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("With remote.log.copy.disable=true, local.retention.", unit,
+                   " must be -2 or equal to retention.", unit, "."));
+}
+
+}  // namespace
+
+std::string tier_owner(const Image& image) {
+  const ConfigMap* values = image.configs(ResourceType::kTieredStore, kTierOwnerResource);
+  return values == nullptr ? std::string() : values->at(kTierOwnerKey);
+}
+
+const ConfigMap& deleted_tiers(const Image& image) {
+  return configs_of(image.all_configs(), ResourceType::kTieredStore, kDeletedTiersResource);
+}
+
+bool has_any_manifest(const Image& image) {
+  for (const auto& [name, id] : image.topics_by_name()) {
+    const PartitionList& partitions = image.topic(id)->partitions;
+    for (size_t i = 0; i < partitions.size() && partitions[i].tier; ++i) {
+      if (!partitions[i].tier->manifest.empty()) return true;
+    }
+  }
+  return false;
+}
+
+std::string tier_folder(const std::string& owner, const Uuid& topic, int32_t generation) {
+  return absl::StrCat(owner, "/", topic.text(), "-", generation, "/");
+}
+
+std::string tier_folder(const std::string& owner, const TopicPartition& id, int32_t generation) {
+  return absl::StrCat(tier_folder(owner, id.topic, generation), id.index.value(), "/");
+}
+
+std::optional<Uuid> owner_of_tier_key(std::string_view key) {
+  const std::string_view text = key.substr(0, key.find('/'));
+  const absl::StatusOr<Uuid> owner = Uuid::parse(text);
+  if (!owner.ok() || owner->text() != text) return std::nullopt;
+  return *owner;
+}
+
+bool is_topic_tier_folder(const std::string& folder) {
+  const std::optional<Uuid> owner = owner_of_tier_key(folder);
+  const size_t id_size = Uuid().text().size();
+  const size_t number_at = 2 * (id_size + 1);
+  if (!owner.has_value() || folder.size() <= number_at) return false;
+  const absl::StatusOr<Uuid> topic = Uuid::parse(folder.substr(id_size + 1, id_size));
+  int32_t generation = 0;
+  return topic.ok() &&
+         absl::SimpleAtoi(folder.substr(number_at, folder.size() - number_at - 1), &generation) &&
+         folder == tier_folder(owner->text(), *topic, generation);
+}
+
+absl::Status check_tier_settings(const Image& image, const ConfigMap& before,
+                                 const ConfigMap& after) {
+  constexpr char kEnable[] = "remote.storage.enable";
+  if (!before.contains(kEnable) && !after.contains(kEnable)) return absl::OkStatus();
+  const ConfigMap defaults = cluster_defaults(image.all_configs());
+  const bool was_tiered = topic_settings(before, defaults).tiered;
+  const TopicSettings next = topic_settings(after, defaults);
+  if (!next.tiered) {
+    if (!was_tiered || next.delete_on_disable) return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        "Disabling tiered storage deletes the records that are only in the object store. To do "
+        "that, also set remote.log.delete.on.disable=true. To keep them and stop uploading, set "
+        "remote.storage.enable=true and remote.log.copy.disable=true.");
+  }
+  if (!was_tiered) RETURN_IF_ERROR(check_tiering_is_possible(image));
+  ConfigMap untiered = after;
+  untiered.erase(kEnable);
+  // A default that changed later must not block other changes.
+  if (topic_settings(untiered, was_tiered ? ConfigMap() : defaults).compacted) {
+    return absl::InvalidArgumentError(
+        "A compacted topic cannot be tiered: remote.storage.enable=true needs "
+        "cleanup.policy=delete.");
+  }
+  RETURN_IF_ERROR(
+      check_local_limit("ms", next.local_retention_ms, next.retention_ms, next.copy_disabled));
+  return check_local_limit("bytes", next.local_retention_bytes, next.retention_bytes,
+                           next.copy_disabled);
+}
+
+}  // namespace barnabas::metadata

@@ -1,0 +1,48 @@
+// The cluster's part of the object store, and the rules for the settings of tiered topics.
+//
+//   OWNER/TOPIC_ID-GENERATION/PARTITION/OBJECT
+//
+// The owner is a random id. A cluster writes and deletes only in its owner's folder.
+
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "metadata/image.h"
+
+namespace barnabas::metadata {
+
+// A broker that has an object store registers this feature. It is never finalized.
+inline constexpr char kTieredStorageFeature[] = "tiered.storage";
+inline bool has_tiered_store(const BrokerImage& broker) {
+  return broker.features.contains(kTieredStorageFeature);
+}
+
+// The kTieredStore resources, which no admin request can change.
+inline constexpr char kTierOwnerResource[] = "owner";
+inline constexpr char kTierOwnerKey[] = "id";
+inline constexpr char kDeletedTiersResource[] = "deleted";  // keys: folders that are to be emptied
+
+// Empty until a broker has claimed its store.
+std::string tier_owner(const Image& image);
+const ConfigMap& deleted_tiers(const Image& image);
+// While no partition refers to the store, a broker may claim another one.
+bool has_any_manifest(const Image& image);
+
+// Both end with '/'.
+std::string tier_folder(const std::string& owner, const Uuid& topic, int32_t generation);
+std::string tier_folder(const std::string& owner, const TopicPartition& id, int32_t generation);
+// The owner of a key or a folder.
+std::optional<Uuid> owner_of_tier_key(std::string_view key);
+// Whether tier_folder() can return this for a topic.
+bool is_topic_tier_folder(const std::string& folder);
+
+// Checks a change of the settings that a topic has itself. `before` is empty for a new topic.
+absl::Status check_tier_settings(const Image& image, const ConfigMap& before,
+                                 const ConfigMap& after);
+
+}  // namespace barnabas::metadata
