@@ -277,6 +277,7 @@ BrokerConfig check_config(const Properties& properties, int cores,
   warn_if_replication_is_denied(reader, out);
   out.transactions = read_transaction_settings(reader);
   out.shares = read_share_settings(reader);
+  out.tier = read_tier_settings(reader);
   out.skip_bad_records = out.transactions.skip_bad_records = out.shares.skip_bad_records =
       reader.boolean("coordinator.skip.bad.records", false);
   out.topic_defaults = metadata::read_topic_defaults(reader, out.topic_default_lines);

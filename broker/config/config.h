@@ -19,6 +19,7 @@
 #include "broker/config/client_limits.h"
 #include "broker/config/host_facts.h"
 #include "broker/config/share_settings.h"
+#include "broker/config/tier_settings.h"
 #include "broker/config/transaction_settings.h"
 #include "common/clock.h"
 #include "common/config/access_config.h"
@@ -123,6 +124,7 @@ struct BrokerConfig {
 
   TransactionSettings transactions;
   ShareSettings shares;
+  TierSettings tier;
 
   // By their broker-level keys. Values that were set at runtime override them.
   metadata::ConfigMap topic_defaults;

@@ -80,7 +80,7 @@ std::optional<int64_t> GroupCollector::age(const group::OffsetFacts& committed,
   next.seen = true;
   if (committed.offset >= partition.view.high_watermark.value()) return 0;
   // If retention has deleted the committed offset, the next record is at the log start offset.
-  const Offset first = std::max(Offset{committed.offset}, partition.view.log_start);
+  const Offset first = std::max(Offset{committed.offset}, partition.view.earliest());
   if (next.offset != first.value() || next.timestamp_ms < 0) {
     if (++reads > kMaxReads) return std::nullopt;
     const auto replica = replicas.find(partition.id);
@@ -139,7 +139,7 @@ void GroupCollector::collect(const group::CoordinatorFacts& groups,
       continue;
     }
     const bool is_here = here != by_name.end();
-    const Offset start = is_here ? here->second->view.log_start : told->second.log_start;
+    const Offset start = is_here ? here->second->view.earliest() : told->second.log_start;
     const Offset end = is_here ? here->second->view.high_watermark : told->second.high_watermark;
     const int64_t lag =
         std::max<int64_t>(end.value() - std::max(committed.offset, start.value()), 0);

@@ -192,6 +192,7 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
   if (image_is_usable_) recorded_level_.update(image, directory_->data(), files_);
   partitions_->apply(image, delta, epoch_, image_is_usable_);
   if (image_is_usable_) log_reporter_.image_changed(image, delta);
+  if (image_is_usable_) tier_->image_changed(*partitions_, image, delta);
   if (own && image.broker(config_.node) == nullptr &&
       metadata::is_retired_directory(image, config_.node,
                                      directory_->data().identity().directory_id)) {
@@ -363,6 +364,7 @@ void Broker::tick() {
   seams_.conditions->set(Condition::kLevelNotRecorded, "", recorded_level_.trouble());
   partitions_->tick();
   shares_->tick();
+  tier_->tick();
   catalog_.save();
   seams_.conditions->set(Condition::kUpkeepFailing, "catalog", catalog_.trouble());
   look_for_damaged_files(seams_.metadata_loop.now());
@@ -395,6 +397,7 @@ void Broker::close_connections() {
   groups_->stop();
   transactions_->stop();
   shares_->stop();
+  tier_->stop();
   if (scrubber_ != nullptr) scrubber_->stop();
   server_->stop(seams_.metadata_loop, [this, alive = std::weak_ptr<char>(alive_)] {
     if (alive.lock() != nullptr) close_logs();
@@ -414,6 +417,7 @@ void Broker::close_logs() {
 void Broker::end(absl::Status why) {
   if (phase_ == Phase::kEnded) return;
   phase_ = Phase::kEnded;
+  tier_->stop();
   if (scrubber_ != nullptr) scrubber_->stop();
   LOG(ERROR) << "broker " << config_.node << " ends: " << why.message();
   events_.ended(std::move(why));

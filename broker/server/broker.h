@@ -39,6 +39,7 @@
 #include "broker/server/recorded_level.h"
 #include "broker/server/topic_catalog.h"
 #include "broker/session/session.h"
+#include "broker/tier/service.h"
 #include "broker/transaction/service/service.h"
 #include "common/executor.h"
 #include "common/limits/fair_runner.h"
@@ -76,6 +77,7 @@ struct BrokerSeams {
   std::shared_ptr<const MemoryBudget> memory = nullptr;  // nullptr: nothing is charged
   // Called once a second: whether work, and not the disk, has held up a loop since the last call.
   std::function<bool()> was_busy = [] { return false; };
+  tier::TierSeams tier{};
 };
 
 struct BrokerEvents {
@@ -106,6 +108,7 @@ class Broker final : public SessionEvents {
   group::Coordinator& groups() { return *groups_; }
   transaction::Coordinator& transactions() { return transactions_->coordinator(); }
   share::Service& shares() { return *shares_; }
+  const tier::Service& tier() const { return *tier_; }
   RemoteOffsets& remote_offsets() { return *remote_offsets_; }
   // nullptr without a background loop.
   scrub::Scrubber* scrubber() { return scrubber_.get(); }
@@ -182,6 +185,7 @@ class Broker final : public SessionEvents {
   TopicCatalog catalog_{seams_.disk, config_.directory, files_};
   std::unique_ptr<Session> session_;
   std::unique_ptr<scrub::Scrubber> scrubber_;
+  std::unique_ptr<tier::Service> tier_;
   std::unique_ptr<partition::Partitions> partitions_;
   std::unique_ptr<api::FetchSessions> fetch_sessions_;
   std::unique_ptr<api::ProducerIds> producer_ids_;

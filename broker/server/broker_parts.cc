@@ -59,6 +59,7 @@ void Broker::make_parts() {
   session.last_epoch = data.last_broker_epoch();
   session.clean_stop = data.was_clean();
   session.software = kVersion;
+  session.has_tiered_store = seams_.tier.objects != nullptr;
   session.conditions = seams_.conditions;
   session.inventory = [this](proto::Inventory& out) {
     take_inventory(*partitions_, out);
@@ -114,6 +115,12 @@ void Broker::make_parts() {
                                              config_.inter_broker_listener),
         *loop);
   }
+  tier_ = std::make_unique<tier::Service>(
+      tier::Service::Parts{
+          config_.node, config_.tier, options_.cluster_id, seams_.tier, seams_.metadata_loop,
+          *seams_.conditions, *disk,
+          [this](proto::ChangeTiers changes) { session_->change_tiers(std::move(changes)); }},
+      *random_);
   partition::PartitionsOptions partitions{
       partition::PartitionEnvironment{config_.node, seams_.metadata_loop.clock(),
                                       directory_->flusher(), *session_},
@@ -125,6 +132,8 @@ void Broker::make_parts() {
   partitions.environment.disk_room = &disk->room;
   partitions.environment.damage = scrubber_.get();
   partitions.environment.disk = &seams_.disk;
+  partitions.environment.tier_loader = &tier_->loader();
+  partitions.environment.tier_starts = tier_.get();
   partitions.environment.tail_kept = &disk->tail_kept;
   partitions.environment.transactions_enabled = &recorded_level_.transactions();
   partitions.environment.rescan_bytes =
@@ -149,6 +158,7 @@ void Broker::make_parts() {
   partitions.opened = [this](const metadata::Delta& delta) {
     if (phase_ == Phase::kEnded) return;
     log_reporter_.image_changed(session_->image(), delta);
+    tier_->image_changed(*partitions_, session_->image(), delta);
     groups_->image_changed(session_->image(), delta, /*registered=*/true);
     transactions().image_changed(session_->image(), delta, /*registered=*/true);
     shares_->image_changed(session_->image(), delta, /*registered=*/true);

@@ -20,6 +20,7 @@ void BrokerObservation::show(Broker& broker) {
   {
     MutexLock lock(mutex_);
     scrubber_ = broker.scrubber();
+    tier_ = &broker.tier().health();
     metrics_ = std::make_shared<BrokerMetrics>(
         MetricsSources{self_, broker.metrics(), broker.disk_state(), broker.session(),
                        broker.partitions(), broker.flushes(), broker.groups(),
@@ -61,6 +62,7 @@ void BrokerObservation::collect(const http::MetricsQuery& query, Exposition& int
     facts = facts_;
     metrics = metrics_;
     if (scrubber_ != nullptr) scrubber_->report().collect(into);
+    if (tier_ != nullptr) tier_->collect(into);
   }
   if (metrics != nullptr) metrics->collect(facts, query, system_clock().now(), into);
 }

@@ -25,6 +25,8 @@ constexpr size_t kReservedDescriptors = 8192;
 constexpr size_t kAdvisedFiles = 2 * kReservedDescriptors;
 // Limits how many uncached reads wait for the disk at the same time.
 constexpr int kReadThreads = 8;
+// Lower than the network threads, but uploads must keep up with producers on a busy machine.
+constexpr int kStoreThreadNiceness = 5;
 
 TcpOptions tcp_options(const BrokerConfig& config, const MemoryBudget& memory,
                        Conditions& conditions) {
@@ -92,6 +94,7 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
   if (status.ok() && (!config.sasl.listeners.empty() || config.metrics_tls.has_value())) {
     status = logins_.start(config.sasl, *audit_);
   }
+  if (status.ok() && config.tier.enabled()) status = open_store(config.tier);
   if (status.ok()) status = open_port(config);
   if (!status.ok()) {
     metadata_.loop().post([this, status] { events_.ended(status); });
@@ -110,6 +113,8 @@ BrokerProcess::~BrokerProcess() {
   for (auto& thread : io_) thread->stop();
   worker_.stop();
   for (auto& thread : readers_) thread->stop();
+  if (store_ != nullptr) store_->cancel();
+  for (auto& thread : store_threads_) thread->stop();
   metadata_.stop();
   files_.stop();
   upkeep_.stop();
@@ -123,6 +128,24 @@ std::vector<Executor*> BrokerProcess::loops() {
   std::vector<Executor*> out = {&metadata_.loop()};
   for (auto& thread : io_) out.push_back(&thread->loop());
   return out;
+}
+
+absl::Status BrokerProcess::open_store(const TierSettings& settings) {
+  absl::StatusOr<std::unique_ptr<tier::OpenedStore>> store =
+      tier::OpenedStore::open(settings, system_clock(), *random_);
+  if (!store.ok()) return annotate(store.status(), "remote.storage.url");
+  store_ = *std::move(store);
+  tier_.objects = &store_->objects();
+  const auto add_threads = [this](const std::string& name, int count, std::vector<Executor*>& to) {
+    for (int i = 0; i < count; ++i) {
+      store_threads_.push_back(std::make_unique<LoopThread>(name + std::to_string(i)));
+      to.push_back(&store_threads_.back()->loop());
+      to.back()->post([] { ::setpriority(PRIO_PROCESS, 0, kStoreThreadNiceness); });
+    }
+  };
+  add_threads("tier-copy-", settings.copier_threads, tier_.copy_loops);
+  add_threads("tier-read-", settings.reader_threads, tier_.read_loops);
+  return absl::OkStatus();
 }
 
 // Runs before the broker starts, so that the port can report the progress of a slow startup.
@@ -182,6 +205,7 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   seams.conditions = conditions_;
   seams.worker_loop = &worker_.loop();
   seams.memory = memory_;
+  seams.tier = tier_;
   // Flush rounds begin and end on the network threads.
   seams.was_busy = [loops = std::make_shared<BusyLoops>(io_loops)] { return loops->check(); };
   auto started = Broker::start(std::move(config), std::move(seams), std::move(events), host);

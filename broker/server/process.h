@@ -20,6 +20,7 @@
 #include "broker/server/broker.h"
 #include "broker/server/broker_tls.h"
 #include "broker/server/observation.h"
+#include "broker/tier/open/opened_store.h"
 #include "common/grpc/real_transport.h"
 #include "common/http/operations_port.h"
 #include "common/metrics/conditions.h"
@@ -67,6 +68,7 @@ class BrokerProcess {
  private:
   void start(BrokerConfig config, const std::string& host);
   absl::Status open_port(const BrokerConfig& config);
+  absl::Status open_store(const TierSettings& settings);
 
   Events events_;
   const std::shared_ptr<Conditions> conditions_ = std::make_shared<Conditions>();
@@ -81,12 +83,15 @@ class BrokerProcess {
   storage::PosixDisk disk_;
   std::vector<std::unique_ptr<LoopThread>> io_;
   std::vector<std::unique_ptr<storage::WriteRing>> rings_;  // one per io_ thread, if supported
+  std::unique_ptr<tier::OpenedStore> store_;                // null without tiered storage
+  tier::TierSeams tier_;
   std::unique_ptr<Broker> broker_;  // on the metadata loop, until all loops have stopped
   LoopThread background_;
   LoopThread files_{"files"};
   LoopThread upkeep_{"upkeep"};
   LoopThread worker_{"worker"};
   std::vector<std::unique_ptr<LoopThread>> readers_;
+  std::vector<std::unique_ptr<LoopThread>> store_threads_;
   LoopThread metadata_;
   std::shared_ptr<BrokerObservation> observation_;
   std::unique_ptr<http::OperationsPort> port_;

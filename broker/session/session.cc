@@ -13,6 +13,7 @@
 #include "common/utf8.h"
 #include "metadata/feature_levels.h"
 #include "metadata/recovery.h"
+#include "metadata/tiered_store.h"
 
 namespace barnabas::broker {
 namespace {
@@ -88,6 +89,13 @@ void Session::post(Task task) {
 
 void Session::send(const proto::BrokerMessage& message) {
   if (active_ != nullptr) active_->send(message);
+}
+
+void Session::change_tiers(proto::ChangeTiers changes) {
+  proto::BrokerMessage message;
+  changes.set_epoch(epoch_.value());
+  *message.mutable_change_tiers() = std::move(changes);
+  send(message);
 }
 
 // ---- Searching ----
@@ -221,6 +229,9 @@ proto::BrokerMessage Session::introduction() const {
   range.set_min(metadata::kOldestMetadataVersion);
   range.set_max(metadata::kNewestMetadataVersion);
   (*registration.mutable_features())[metadata::kMetadataVersion] = range;
+  if (options_.has_tiered_store) {
+    (*registration.mutable_features())[metadata::kTieredStorageFeature].set_max(1);
+  }
   return message;
 }
 

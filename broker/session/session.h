@@ -49,6 +49,7 @@ struct SessionOptions {
   BrokerEpoch last_epoch = kNoBrokerEpoch;  // the last one that used this directory (S10)
   bool clean_stop = false;
   std::string software;
+  bool has_tiered_store = false;
 
   Duration heartbeat{std::chrono::milliseconds(400)};
   // The interval while the broker waits for a state change, such as unfencing or shutdown.
@@ -126,6 +127,8 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   const metadata::Image& image() const { return follower_.image(); }
   BrokerEpoch epoch() const { return epoch_; }
   bool attached() const { return active_ != nullptr; }
+  // Dropped unless the session is attached.
+  void change_tiers(proto::ChangeTiers changes);
   size_t admin_requests() const { return admin_.size(); }  // still unanswered
 
   // ---- ControllerSession ----

@@ -7,9 +7,9 @@ constexpr std::string_view kNoPolicy =
     "NOT ENFORCED: Barnabas cannot load Java plugins, so this policy rejects no request";
 constexpr std::string_view kNoQuotas =
     "NOT ENFORCED: set limits with barnabas quota set, and tune them with quota.window.*";
-constexpr std::string_view kNoTiering =
-    "NOT ENFORCED: Barnabas has no tiered storage. All records stay on the local disk until "
-    "log.retention.ms or log.retention.bytes deletes them";
+constexpr std::string_view kTieringIsBuiltIn =
+    "has no effect: tiered storage is built in and needs no plugin. See "
+    "docs/guide/tiered-storage.md for its settings";
 constexpr std::string_view kAllGroupProtocols =
     "has no effect: the classic, consumer and share protocols are always enabled";
 constexpr std::string_view kNoReporters =
@@ -56,7 +56,7 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"eligible.leader.replicas.enable", "has no effect: eligible leader replicas are always on"},
     {"errors.deadletterqueue.auto.create.topics.enable",
      "has no effect: create dead letter topics with `barnabas topic create`"},
-    {"follower.fetch.last.tiered.offset.enable", kNoTiering},
+    {"follower.fetch.last.tiered.offset.enable", kTieringIsBuiltIn},
     {"group.consumer.*", kNotTunable},
     {"group.coordinator.append.*", kNotTunable},
     {"group.coordinator.new.enable", kAllGroupProtocols},
@@ -78,8 +78,6 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"log.flush.start.offset.checkpoint.interval.ms", kNotTunable},
     {"log.index.size.max.bytes", "has no effect: indexes grow as needed"},
     {"log.initial.task.delay.ms", kNotTunable},
-    {"log.local.retention.bytes", kNoTiering},
-    {"log.local.retention.ms", kNoTiering},
     {"log.message.downconversion.enable", "has no effect: only message format 2 is supported"},
     {"log.message.format.version", "has no effect: only message format 2 is supported"},
     {"log.message.timestamp.difference.max.ms",
@@ -98,9 +96,11 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
      "has no effect: Barnabas applies producer.id.expiration.ms on its own schedule"},
     {"queued.max.requests", "NOT ENFORCED: set queued.max.request.bytes to limit memory instead"},
     {"quota.*", kNoQuotas},
-    {"remote.fetch.*", kNoTiering},
-    {"remote.list.*", kNoTiering},
-    {"remote.log*", kNoTiering},
+    {"remote.fetch.*", kTieringIsBuiltIn},
+    {"remote.list.*", kTieringIsBuiltIn},
+    {"remote.log.manager.fetch.max.bytes.per.second",
+     "NOT ENFORCED: limit consumers with barnabas quota set"},
+    {"remote.log*", kTieringIsBuiltIn},
     {"replica.alter.log.dirs.io.max.bytes.per.second", kNoQuotas},
     {"replica.fetch.backoff.ms", kNotTunable},
     {"replica.fetch.min.bytes", kNotTunable},
@@ -111,8 +111,8 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"replication.quota.window.*", kNoQuotas},
     {"request.timeout.ms", kNotTunable},
     {"reserved.broker.max.id", "has no effect: set node.id on every node"},
-    {"rlmm.config.*", kNoTiering},
-    {"rsm.config.*", kNoTiering},
+    {"rlmm.config.*", kTieringIsBuiltIn},
+    {"rsm.config.*", kTieringIsBuiltIn},
     {"server.max.startup.time.ms", kNotTunable},
     {"share.coordinator*", kNotTunable},
     {"share.fetch.*", kNotTunable},

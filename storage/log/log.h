@@ -5,8 +5,8 @@
 //
 //   start             the log start offset: retention or DeleteRecords has deleted all below it. It
 //                     may pass durable_end, because records can be deleted before they are synced.
-//   local_start       the first offset that this replica's segments can serve. It equals start
-//                     while no records are stored elsewhere.
+//                     A tiered partition has earlier records in the object store (decision 0053).
+//   local_start       the first offset that this replica's segments can serve.
 //   durable_end       end of the contiguous prefix that is known to be on disk: raised only by
 //                     complete_flush(), lowered at once by truncation (S17). After an unclean
 //                     start it covers only data that was read past the page cache and synced (S18).

@@ -5,80 +5,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/mutex.h"
 #include "common/status.h"
-#include "kafka/records/compression.h"
-#include "kafka/records/record.h"
+#include "storage/log/batch_search.h"
 #include "storage/log/log.h"
 
 namespace barnabas::storage {
-namespace {
-
-struct RecordAt {
-  Offset offset;
-  int64_t timestamp;
-};
-
-// Under relaxed validation a compressed batch may hold anything. That is not damage if the checksum
-// matches, so the header's offset and timestamp stand in for unreadable records.
-RecordAt by_header(const kafka::BatchView& batch, Offset from) {
-  return {std::max(batch.base_offset(), from), batch.max_timestamp()};
-}
-
-// Many threads search by time, but only one at a time may decompress more than this.
-constexpr size_t kMaxSharedInflateBytes = size_t{8} << 20;
-
-Mutex& large_batch_mutex() {
-  static Mutex mutex;
-  return mutex;
-}
-
-// Calls `visit` for each record at or after `from`, until it returns false.
-template <class Visit>
-void visit_records(const kafka::BatchView& batch, Offset from, Visit visit) {
-  std::optional<MutexLock> alone;
-  absl::StatusOr<std::string> opened;
-  std::string_view records = batch.payload();
-  if (batch.compressed()) {
-    opened = kafka::decompress(batch.codec(), records, {kMaxSharedInflateBytes});
-    if (absl::IsResourceExhausted(opened.status())) {
-      alone.emplace(large_batch_mutex());
-      opened = kafka::decompress(batch.codec(), records);
-    }
-    if (!opened.ok()) return void(visit(by_header(batch, from)));
-    records = *opened;
-  }
-  kafka::RecordReader reader(batch, records);
-  while (const std::optional<kafka::RecordView> record = reader.next()) {
-    if (record->offset < batch.base_offset() || record->offset > batch.last_offset()) {
-      return void(visit(by_header(batch, from)));
-    }
-    if (record->offset >= from && !visit(RecordAt{record->offset, record->timestamp})) return;
-  }
-  if (!reader.status().ok()) visit(by_header(batch, from));
-}
-
-// The first record of `batch` at or after both bounds.
-std::optional<RecordAt> find_record(const kafka::BatchView& batch, int64_t timestamp, Offset from) {
-  std::optional<RecordAt> found;
-  visit_records(batch, from, [&](const RecordAt& record) {
-    if (record.timestamp >= timestamp) found = record;
-    return !found.has_value();
-  });
-  return found;
-}
-
-// The first record with the largest timestamp, of those at or after `from`.
-std::optional<RecordAt> newest_record(const kafka::BatchView& batch, Offset from) {
-  std::optional<RecordAt> found;
-  visit_records(batch, from, [&](const RecordAt& record) {
-    if (!found.has_value() || record.timestamp > found->timestamp) found = record;
-    return true;
-  });
-  return found;
-}
-
-}  // namespace
 
 absl::StatusOr<Buffer> Log::read(Offset from, size_t max_bytes, Offset below, bool at_least_one,
                                  ColdBytes* cold) const {

@@ -19,13 +19,13 @@ struct Fuzzer {
 };
 
 extern const Fuzzer kRequests, kHandlers, kBatches, kDecompression, kJournal, kSegments, kIndexes,
-    kProducerSnapshots, kRaftFiles, kProperties, kLogins, kCertificates, kHttp, kS3;
+    kProducerSnapshots, kRaftFiles, kProperties, kLogins, kCertificates, kHttp, kS3, kTier;
 
 inline constexpr const Fuzzer* kFuzzers[] = {
     &kRequests,  &kHandlers,   &kBatches, &kDecompression,
     &kJournal,   &kSegments,   &kIndexes, &kProducerSnapshots,
     &kRaftFiles, &kProperties, &kLogins,  &kCertificates,
-    &kHttp,      &kS3,
+    &kHttp,      &kS3,         &kTier,
 };
 
 }  // namespace barnabas::fuzz

@@ -49,6 +49,9 @@ _FOLDERS = {
         "config",
         "peer",
         "replication",
+        "tier/objects",
+        "tier/open",
+        "tier/read",
         "partition/core",
         "partition/producers",
         "partition/replica",
@@ -70,6 +73,7 @@ _FOLDERS = {
         "group",
         "transaction",
         "api",
+        "tier",
         "transaction/service",
         "share/service",
         "api/cluster",
@@ -116,6 +120,7 @@ _FOLDERS = {
         "commands/user",
         "commands/tls",
         "commands/log",
+        "commands/tier",
         "commands/acl",
         "commands/console",
         "commands/dev",
@@ -135,7 +140,7 @@ _USERS = {
     "common": ["security", "kafka", "storage", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "security": ["common/http", "common/grpc", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "security/tls": ["common/net"],
-    "security/web": ["storage/remote"],
+    "security/web": ["storage/remote", "broker/tier/open"],
     "proto": ["raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "kafka": ["controller/rpc", "broker", "client", "cli", "console"],
     "controller/recovery": ["cli"],
@@ -155,6 +160,9 @@ _USERS = {
     # `barnabas dev` runs both daemons, and `barnabas config check` reads their files.
     "broker/config": ["cli"],
     "broker/server": ["cli"],
+    # `barnabas tier` reads the object store itself.
+    "broker/tier/objects": ["cli"],
+    "broker/tier/open": ["cli"],
     "controller/server": ["cli"],
 }
 

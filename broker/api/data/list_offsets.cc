@@ -58,6 +58,10 @@ ListOffsetsKind kind_of(int64_t timestamp) {
       return ListOffsetsKind::kMaxTimestamp;
     case kEarliestLocal:
       return ListOffsetsKind::kEarliestLocal;
+    case kLatestTiered:
+      return ListOffsetsKind::kLatestTiered;
+    case kEarliestPendingUpload:
+      return ListOffsetsKind::kEarliestPendingUpload;
     default:
       return timestamp >= 0 ? ListOffsetsKind::kTimestamp : ListOffsetsKind::kLatest;
   }
@@ -94,12 +98,6 @@ ListOffsetsAnswer ask(ReplicaLookup& at, const ListOffsetsRequest& request,
   args.replica = request.replica_id != kConsumer;
   args.any_replica = request.replica_id == kDebugger;
   answer = at.replica->list_offsets(args);
-  // There is no tiered storage, so these queries are valid but find no offset.
-  if (asked.timestamp == kLatestTiered || asked.timestamp == kEarliestPendingUpload) {
-    answer.offset = kNoOffset;
-    answer.timestamp_ms = -1;
-    answer.leader_epoch = kNoLeaderEpoch;
-  }
   if (answer.error == ErrorCode::kOffsetNotAvailable && version < 5) {
     answer.error = ErrorCode::kLeaderNotAvailable;
   }
@@ -116,13 +114,19 @@ bool reads_log(const ListOffsetsRequest& message) {
   return false;
 }
 
+// A search in tiered records is repeated until its objects have been read, or the time is up.
+constexpr Duration kAskTierAgain = std::chrono::milliseconds(20);
+constexpr Duration kMaxTierWait = std::chrono::seconds(25);
+
 struct OffsetsLookup {
   Request request;  // the message and the response borrow from it
   Responder responder;
   ListOffsetsRequest message{};
   ListOffsetsResponse response{};
+  std::set<Place> awaited{};  // the partitions that wait for the object store
 
-  void run(Services& services);  // on any thread
+  // On any thread. A later call asks only the awaited partitions.
+  void run(Services& services);
   void respond() { responder.send(response, first_error_of(response.topics)); }
 };
 
@@ -137,17 +141,22 @@ void OffsetsLookup::run(Services& services) {
     }
   });
   const std::set<Place> twice = named_twice(message);
+  const std::set<Place> again = std::exchange(awaited, {});
+  response.topics.resize(message.topics.size());
   for (size_t t = 0; t < message.topics.size(); ++t) {
-    auto& topic = response.topics.emplace_back();
+    auto& topic = response.topics[t];
     topic.name = message.topics[t].name;
+    topic.partitions.resize(message.topics[t].partitions.size());
     for (size_t p = 0; p < message.topics[t].partitions.size(); ++p) {
       const auto& asked = message.topics[t].partitions[p];
+      if (!again.empty() && !again.contains({topic.name, asked.partition_index})) continue;
       find_replica(services, lookups[t][p]);
       if (twice.contains({topic.name, asked.partition_index})) {
         lookups[t][p].error = ErrorCode::kInvalidRequest;
       }
       const ListOffsetsAnswer answer = ask(lookups[t][p], message, asked, request.version);
-      auto& out = topic.partitions.emplace_back();
+      if (answer.awaits_store) awaited.emplace(topic.name, asked.partition_index);
+      auto& out = topic.partitions[p];
       out.partition_index = asked.partition_index;
       out.error_code = code(answer.error);
       if (answer.error != ErrorCode::kNone) continue;
@@ -158,22 +167,39 @@ void OffsetsLookup::run(Services& services) {
   }
 }
 
+void look_up_offsets(Services& services, const std::shared_ptr<OffsetsLookup>& lookup) {
+  // The second task owns the lookup, so that it is destroyed on the connection's loop.
+  Task then = [&services, lookup] {
+    Executor& loop = *lookup->request.connection->loop;
+    const int32_t timeout_ms = lookup->message.timeout_ms;
+    Duration limit = kMaxTierWait;
+    if (timeout_ms > 0) limit = std::min<Duration>(limit, std::chrono::milliseconds(timeout_ms));
+    if (lookup->awaited.empty() || lookup->responder.abandoned() ||
+        loop.now() + kAskTierAgain >= lookup->request.received + limit) {
+      return lookup->respond();
+    }
+    lookup->responder.keep(lookup);
+    loop.after(kAskTierAgain, [&services, weak = std::weak_ptr(lookup)] {
+      if (const auto alive = weak.lock()) look_up_offsets(services, alive);
+    });
+  };
+  if (services.readers == nullptr || !reads_log(lookup->message)) {
+    lookup->run(services);
+    return then();
+  }
+  Task read = [&services, &lookup = *lookup] {
+    if (!lookup.responder.abandoned()) lookup.run(services);
+  };
+  services.readers->run(std::move(read), *lookup->request.connection->loop, std::move(then));
+}
+
 }  // namespace
 
 void handle_list_offsets(Services& services, Request request, Responder responder) {
   const auto lookup =
       std::make_shared<OffsetsLookup>(OffsetsLookup{std::move(request), std::move(responder)});
-  if (!decode(lookup->request, lookup->message, lookup->responder)) return;
-  if (services.readers == nullptr || !reads_log(lookup->message)) {
-    lookup->run(services);
-    return lookup->respond();
-  }
-  // The second task owns the lookup, so that it is destroyed on the connection's loop.
-  Task read = [&services, &lookup = *lookup] {
-    if (!lookup.responder.abandoned()) lookup.run(services);
-  };
-  services.readers->run(std::move(read), *lookup->request.connection->loop,
-                        [lookup] { lookup->respond(); });
+  if (decode(lookup->request, lookup->message, lookup->responder))
+    look_up_offsets(services, lookup);
 }
 
 }  // namespace barnabas::api

@@ -84,6 +84,11 @@ void PartitionCore::lead(const LogView& log, Effects& effects) {
     role_ = Role::kIdle;
     return;
   }
+  // The import decides where the log continues, and starts a new epoch.
+  if (state_.tier && state_.tier->awaits_import()) {
+    role_ = Role::kIdle;
+    return;
+  }
   role_ = Role::kLeading;
   epoch_start_ = log.end;
   high_watermark_lineage_ = state_.lineage;

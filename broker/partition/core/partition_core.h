@@ -91,6 +91,8 @@ class PartitionCore {
   void flushed(const LogView& log, Instant now, Effects& effects);
 
   // ---- Leader ----
+  // The log was started again at `end`, below which the object store has committed records.
+  void continues_tier_at(Offset end) { high_watermark_.learn(end, end); }
   // Validates a follower's identity and leader epoch. Returns kNone, or the error for the response.
   kafka::ErrorCode check_replica(const ReplicaIdentity& from, LeaderEpoch epoch) const;
   // `agrees`: the log up to `offset` has been found equal to ours, by epoch and end offset.

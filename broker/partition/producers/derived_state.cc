@@ -41,6 +41,7 @@ void DerivedState::clear() {
   aborted_.clear();
   skipped_.clear();
   given_up_.clear();
+  known_from_ = Offset{0};
 }
 
 bool DerivedState::expects_repair(const storage::Log& log) const {
@@ -126,7 +127,8 @@ Offset DerivedState::restore_newest(const storage::Log& log, Offset not_after, W
     not_after = Offset(at.value() - 1);
   }
   clear();
-  return log.local_start();
+  known_from_ = log.local_start();
+  return known_from_;
 }
 
 absl::Status DerivedState::read_repaired(const storage::Log& log, WallTime now) {

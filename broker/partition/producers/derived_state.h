@@ -39,6 +39,9 @@ class DerivedState {
              std::optional<LeaderEpoch> stamped = std::nullopt);
   void log_start_moved(Offset start);
   void clear();
+  // The state has seen no batch below this offset, because no snapshot was found; 0 otherwise.
+  Offset known_from() const { return known_from_; }
+  void set_known_from(Offset offset) { known_from_ = offset; }
   // Below the result, every readable transactional batch has a marker below `committed`.
   Offset last_stable(const storage::Log& log, Offset committed) const;
 
@@ -74,6 +77,7 @@ class DerivedState {
 
   ProducerState producers_;
   AbortedIndex aborted_;
+  Offset known_from_{0};
   std::vector<Skipped> skipped_;   // ascending
   std::vector<Skipped> given_up_;  // not in snapshots
 };

@@ -201,6 +201,29 @@ void ProducerState::keep_from(const ProducerState& earlier, bool open_transactio
   }
 }
 
+void ProducerState::inherit(const ProducerState& whole, Offset below) {
+  for (const auto& [id, known] : whole.producers_) {
+    const auto later = std::ranges::find_if(
+        known.history, [&](const ProducedBatch& batch) { return batch.last_offset >= below; });
+    if (later == known.history.begin() && !known.history.empty()) continue;
+    const auto [place, is_new] = producers_.try_emplace(id);
+    Producer& producer = place->second;
+    if (is_new) {
+      producer.epoch = known.epoch;
+      producer.seen = known.seen;
+      producer.coordinator_epoch = known.coordinator_epoch;
+      producer.timestamp_ms = known.timestamp_ms;
+      if (later != known.history.begin()) producer.newest = (later - 1)->last_offset;
+    }
+    if (producer.epoch != known.epoch) continue;
+    const auto own = std::exchange(producer.history, {known.history.begin(), later});
+    for (const ProducedBatch& batch : own) {
+      if (batch.last_offset > producer.last_offset()) remember(producer, batch);
+    }
+  }
+  if (producers_.size() > max_producers_) forget_silent_ones();
+}
+
 bool ProducerState::has_transactional_producer() const {
   return std::any_of(producers_.begin(), producers_.end(), [](const auto& entry) {
     return entry.second.in_transaction() || entry.second.coordinator_epoch >= 0;

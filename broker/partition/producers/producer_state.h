@@ -95,6 +95,10 @@ class ProducerState {
   // `earlier`.
   void keep_from(const ProducerState& earlier, bool open_transactions);
 
+  // For a state read from a log that starts at `below`. Adds the batches below that offset from
+  // `whole`, the state of a replica that has seen them. It takes no transactions.
+  void inherit(const ProducerState& whole, Offset below);
+
   // ---- Transactions (transaction_checks.cc) ----
   // The caller must add the guard's leader epoch and log end.
   TransactionGuard guard(ProducerId id, ProducerEpoch epoch) const;

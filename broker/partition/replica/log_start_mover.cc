@@ -62,7 +62,9 @@ void LogStartMover::settle(Outcome& outcome) {
   if (outcome.effects.role_changed) {
     // A new leader decides for itself, and a follower follows the new leader.
     wanted_start_ = asked_start_ = Offset{0};
+    tier_.reset();
   }
+  if (replica_.tier() && core_.leading()) want(tier_.local_start());
   answer_deletes(outcome);
   if (!replica_.is_out_of_service()) ask_for_start(outcome);
 }
@@ -81,7 +83,11 @@ void LogStartMover::look_at_retention(Outcome& outcome) {
     replica_.log_failed(status, "closing a segment that is not written to", outcome);
   }
   outcome.dirty = true;
-  if (core_.leading() && replica_.settings().deletes) {
+  if (core_.leading() && replica_.tier()) {
+    status = tier_.look();
+    if (!status.ok()) replica_.read_failed(status, "looking for old records", outcome);
+    outcome.tier_start_due = true;
+  } else if (core_.leading() && replica_.settings().deletes && !replica_.settings().tiered) {
     const absl::StatusOr<Offset> to = log().retention_start(
         {replica_.settings().retention_ms, replica_.settings().retention_bytes},
         replica_.committed_end(), replica_.clock().wall());
@@ -100,7 +106,8 @@ void LogStartMover::look_at_retention(Outcome& outcome) {
 
 std::optional<DeleteRecordsAnswer> LogStartMover::delete_records(Offset to, Instant deadline,
                                                                  Executor& loop,
-                                                                 DeleteRecordsDone done) {
+                                                                 DeleteRecordsDone done,
+                                                                 Outcome& outcome) {
   DeleteRecordsAnswer answer;
   answer.error = replica_.check_epoch(kNoLeaderEpoch);
   if (answer.error == ErrorCode::kNone && replica_.settings().compacted &&
@@ -113,9 +120,19 @@ std::optional<DeleteRecordsAnswer> LogStartMover::delete_records(Offset to, Inst
     answer.error = ErrorCode::kOffsetOutOfRange;
     return answer;
   }
-  want(to);
+  if (replica_.tier()) {
+    tier_.want_start(to);
+    outcome.tier_start_due = true;
+  } else {
+    want(to);
+  }
   deletes_.park({to, deadline, &loop, std::move(done)});
   return std::nullopt;
+}
+
+Offset LogStartMover::low_watermark() const {
+  const Offset local = core_.lowest_start(log().start());
+  return replica_.tier() ? std::min(local, replica_.tier()->start) : local;
 }
 
 void LogStartMover::answer_deletes(Outcome& outcome) {
@@ -123,12 +140,12 @@ void LogStartMover::answer_deletes(Outcome& outcome) {
   if (!replica_.has_log() || !core_.leading()) {
     deletes_.fail_all(ErrorCode::kNotLeaderOrFollower, outcome.tasks);
   } else {
-    deletes_.release(core_.lowest_start(log().start()), outcome.tasks);
+    deletes_.release(low_watermark(), outcome.tasks);
   }
 }
 
 void LogStartMover::fail_due(Instant now, Outcome& outcome) {
-  deletes_.fail_due(now, core_.lowest_start(log().start()), outcome.tasks);
+  deletes_.fail_due(now, low_watermark(), outcome.tasks);
 }
 
 }  // namespace barnabas::partition

@@ -3,6 +3,8 @@
 //
 //   want() --min(.., Replica::committed_end())--> due() --checkpoint--> move()
 //
+// In a tiered partition this is the local start. The log start offset is committed first (S41).
+//
 // Not thread-safe: the caller holds the partition lock.
 
 #pragma once
@@ -16,6 +18,7 @@
 #include "broker/partition/replica/producer_tracker.h"
 #include "broker/partition/replica/recovery_point.h"
 #include "broker/partition/replica/replica.h"
+#include "broker/partition/replica/tier_retention.h"
 
 namespace barnabas::partition {
 
@@ -27,7 +30,8 @@ class LogStartMover {
         core_(replica.core()),
         producers_(producers),
         recovery_point_(recovery_point),
-        waiters_(waiters) {}
+        waiters_(waiters),
+        tier_(replica, producers) {}
 
   void want(Offset start) { wanted_start_ = std::max(wanted_start_, start); }
   // Adopts a follower's higher log start offset, taken from a fetch that this leader has served.
@@ -35,7 +39,9 @@ class LogStartMover {
   void look_at_retention(Outcome& outcome);
   // As Partition::delete_records(). After nullopt, call fail_due() at the deadline.
   std::optional<DeleteRecordsAnswer> delete_records(Offset to, Instant deadline, Executor& loop,
-                                                    DeleteRecordsDone done);
+                                                    DeleteRecordsDone done, Outcome& outcome);
+
+  const TierRetention& tier() const { return tier_; }
 
   // The offset to checkpoint, if the log start can advance.
   std::optional<Offset> due() const;
@@ -52,12 +58,14 @@ class LogStartMover {
   Offset wanted_start() const;
   void ask_for_start(Outcome& outcome);
   void answer_deletes(Outcome& outcome);
+  Offset low_watermark() const;
 
   Replica& replica_;
   const PartitionCore& core_;
   ProducerTracker& producers_;
   RecoveryPoint& recovery_point_;
   FetchWaiters& waiters_;
+  TierRetention tier_;
 
   // The target log start offset, set by retention, DeleteRecords or the leader.
   Offset wanted_start_{0};

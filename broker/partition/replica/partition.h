@@ -44,6 +44,10 @@
 #include "storage/log/log.h"
 #include "storage/log/segment/txn_index.h"
 
+namespace barnabas::tier {
+class Loader;
+}
+
 namespace barnabas::partition {
 
 // The current leader, for responses that carry a hint (KIP-951). {-1, -1}: unknown.
@@ -116,6 +120,9 @@ struct FetchAnswer {
   Buffer records;  // owns its bytes
   // For read_committed: the aborted transactions that have batches in `records`.
   std::vector<storage::AbortedTransaction> aborted;
+  // The offset is in this tier, and not in the local log. Until its block has been read, the answer
+  // is that of a log without new records, and watch() waits for the block.
+  metadata::Tier tier;
 };
 
 // A request that waits for records. wake() may be called from any thread, under no lock, and more
@@ -126,7 +133,15 @@ class Waiter {
   virtual void wake() = 0;
 };
 
-enum class ListOffsetsKind { kLatest, kEarliest, kMaxTimestamp, kEarliestLocal, kTimestamp };
+enum class ListOffsetsKind {
+  kLatest,
+  kEarliest,
+  kMaxTimestamp,
+  kEarliestLocal,
+  kLatestTiered,
+  kEarliestPendingUpload,
+  kTimestamp
+};
 struct ListOffsetsArgs {
   ListOffsetsKind kind = ListOffsetsKind::kLatest;
   int64_t timestamp_ms = -1;
@@ -140,6 +155,7 @@ struct ListOffsetsAnswer {
   Offset offset = kNoOffset;
   int64_t timestamp_ms = -1;
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
+  bool awaits_store = false;  // with a retriable error: objects are being read, so ask again
 };
 
 struct DeleteRecordsAnswer {
@@ -169,7 +185,7 @@ class Proposer {
 struct PartitionView {  // for tools and metrics
   bool leading = false;
   LeaderEpoch leader_epoch;
-  Offset log_start, high_watermark, durable_end, log_end;
+  Offset log_start, high_watermark, durable_end, log_end;  // of the local log
   uint64_t size_bytes = 0;
   std::string trouble;  // why the replica is offline or fenced; empty: it is not
   TrafficView traffic;
@@ -182,6 +198,29 @@ struct PartitionView {  // for tools and metrics
   // As `log_end` and `last_epoch`, for the records before the first gap.
   Offset intact_end{0};
   LeaderEpoch intact_epoch = kNoLeaderEpoch;
+  metadata::Tier tier = {};
+  Offset tiered_start = kNoOffset;  // with `tier`: the log start offset
+
+  // The log start offset, as clients see it.
+  Offset earliest() const { return tier ? tiered_start : log_start; }
+};
+
+// What a tiered replica needs from the object store and the controller (broker/tier).
+struct TierWork {
+  LeaderEpoch leading_in = kNoLeaderEpoch;
+  // The rest is for a leader. Nothing is due where these are at or below the committed values.
+  Offset start = kNoOffset;       // the log start offset to commit
+  Offset upload_end = kNoOffset;  // committed, stable and on disk (S39)
+  uint64_t backlog_bytes = 0;     // about the size of the records that are due for upload
+  Duration delete_delay{};        // file.delete.delay.ms
+  // In any role: the replica waits for the producer state below this offset (S42).
+  Offset lacks_producers_below = kNoOffset;
+};
+
+// What an object holds besides its batches.
+struct TierFacts {
+  std::vector<storage::AbortedTransaction> aborted;
+  std::string producers;  // a snapshot; empty: there are none
 };
 
 // The checkpointed recovery points (DataDirectory). A log must never be rewritten below its
@@ -255,6 +294,9 @@ struct PartitionEnvironment {
   // For the copies of truncated records (S31). nullptr: none are kept.
   storage::Disk* disk = nullptr;
   std::atomic<bool>* tail_kept = nullptr;  // set after each copy
+  // Both are needed for tiered topics. The second is told when a new start is to be committed.
+  tier::Loader* tier_loader = nullptr;
+  LogStarts* tier_starts = nullptr;
 };
 
 class Partition : public storage::FlushClient, public std::enable_shared_from_this<Partition> {
@@ -352,6 +394,22 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
 
   // ---- Replication ----
   virtual DurableReportAnswer report(const ReplicaIdentity& from, const DurableReport& report) = 0;
+
+  // ---- Tiered storage ----
+  virtual TierWork tier_work() { return {}; }
+  // For the records [from, to), after they were read. Fails unless this replica has led in `epoch`
+  // all the time, and still holds them.
+  virtual absl::StatusOr<TierFacts> tier_facts(LeaderEpoch /*epoch*/, Offset /*from*/,
+                                               Offset /*to*/) {
+    return absl::FailedPreconditionError("the partition is not tiered");
+  }
+  // Answers TierWork::lacks_producers_below with the snapshot of an object that ends there or
+  // later.
+  virtual absl::Status inherit_producers(Offset /*below*/, std::string_view /*snapshot*/) {
+    return absl::OkStatus();
+  }
+  // Something has been read from the store for this partition.
+  virtual void wake_consumers() {}
 
   // ---- Scrubbing and repair ----
   // Both run `use` under the partition's lock, unless the replica is out of service.

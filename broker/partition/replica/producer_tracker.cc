@@ -104,6 +104,29 @@ absl::Status ProducerTracker::tick() {
   return large ? log().roll_now() : absl::OkStatus();
 }
 
+// ---- Tiered partitions ----
+
+Offset ProducerTracker::lacks_batches_below() const {
+  const Offset known_from = derived_.known_from();
+  const bool lacks = known_from > Offset{0} && replica_.tier() &&
+                     replica_.earliest() < known_from &&
+                     !planted("tier: a new replica forgets the tiered producers");
+  return lacks ? known_from : kNoOffset;
+}
+
+absl::Status ProducerTracker::inherit(std::string_view snapshot) {
+  RETURN_IF_ERROR(ensure_rebuilt());
+  if (!snapshot.empty()) {
+    ProducerState whole(SIZE_MAX);
+    RETURN_IF_ERROR(whole.restore(snapshot, replica_.clock().wall()));
+    derived_.producers().inherit(whole, derived_.known_from());
+    reached("tier: a replica inherited producers");
+  }
+  derived_.set_known_from(Offset{0});
+  this->snapshot(log().end());
+  return absl::OkStatus();
+}
+
 // ---- Transactions ----
 
 Offset ProducerTracker::last_stable(Offset committed) const {
@@ -126,6 +149,11 @@ absl::StatusOr<storage::AbortedLookup> ProducerTracker::aborted(Offset from, Off
 }
 
 void ProducerTracker::settle() {
+  // Records that are deleted in both tiers need not be known, as in any other log.
+  if (derived_.known_from() > Offset{0} && replica_.has_log() &&
+      replica_.core().leader_epoch() != kNoLeaderEpoch && lacks_batches_below() == kNoOffset) {
+    derived_.set_known_from(Offset{0});
+  }
   OpenTransactions& transactions = derived_.producers().transactions();
   if (transactions.ended().empty() || !replica_.has_log()) return;
   transactions.forget_committed(replica_.committed_end());
@@ -171,6 +199,7 @@ uint64_t ProducerTracker::appended(std::string_view batches, Offset first, bool 
 
 void ProducerTracker::log_restarted() {
   derived_.clear();
+  derived_.set_known_from(log().start());
   rebuild_pending_ = false;
   newest_snapshot_ = Offset{0};
   snapshot_base_ = log().active_segment_base();
@@ -178,7 +207,8 @@ void ProducerTracker::log_restarted() {
 
 void ProducerTracker::before_log_start_moves(Offset to) {
   // Otherwise a restart would lose the producers whose records are all deleted.
-  if (state().size() > 0 && to > newest_snapshot_) snapshot(log().end());
+  // A tiered replica without a snapshot would need the store for its next start.
+  if ((state().size() > 0 || replica_.tier()) && to > newest_snapshot_) snapshot(log().end());
 }
 
 void ProducerTracker::before_close() {
@@ -194,7 +224,11 @@ void ProducerTracker::at_checkpoint(uint64_t appended_bytes) {
 }
 
 void ProducerTracker::snapshot(Offset at) {
-  if (rebuild_pending_) return;
+  // Before its first metadata, a replica does not know whether it is tiered.
+  const bool may_lack = replica_.core().leader_epoch() == kNoLeaderEpoch
+                            ? derived_.known_from() > Offset{0}
+                            : lacks_batches_below() != kNoOffset;
+  if (rebuild_pending_ || may_lack) return;
   snapshot_base_ = log().active_segment_base();
   snapshot_at_ = newest_snapshot_ = at;
   // A snapshot only speeds up the next start, so a failure is only logged.

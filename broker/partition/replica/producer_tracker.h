@@ -48,6 +48,13 @@ class ProducerTracker {
   // Expires idle producers, and rolls a segment with very many aborted transactions.
   absl::Status tick();
 
+  // ---- Tiered partitions ----
+  // S42: the partition has tiered batches below this offset that the state has not seen; -1: none.
+  // No snapshot is written until inherit(), so a restart finds the same need.
+  Offset lacks_batches_below() const;
+  // `snapshot` is as in Partition::inherit_producers().
+  absl::Status inherit(std::string_view snapshot);
+
   // ---- Transactions ----
   // Below the result, every transaction has a marker below `committed`.
   Offset last_stable(Offset committed) const;

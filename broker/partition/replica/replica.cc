@@ -30,6 +30,13 @@ Replica::Replica(const PartitionContext& context, std::unique_ptr<storage::Log> 
   set_log_options();
 }
 
+Offset Replica::earliest() const {
+  // A log that was trimmed before it was tiered may start after the tier's end. A follower cannot
+  // tell that from a commit that it has not seen yet.
+  if (!tier() || (core_.leading() && tier()->end < log_->start())) return log_->start();
+  return tier()->start;
+}
+
 Offset Replica::committed_end() const {
   const Offset committed = std::min(core_.high_watermark(), log_->end());
   return core_.durable() ? std::min(committed, log_->durable_end()) : committed;
@@ -127,6 +134,8 @@ PartitionView Replica::view() const {
   out.trouble = core_.trouble();
   if (log_ == nullptr) return out;
   out.log_start = log_->start();
+  out.tier = tier();
+  out.tiered_start = earliest();
   out.durable_end = log_->durable_end();
   out.log_end = log_->end();
   out.last_epoch = log_->epoch_before(log_->end());

@@ -68,6 +68,9 @@ class Replica {
   LogView log_view() const {
     return {log_->start(), log_->end(), log_->durable_end(), log_->last_epoch()};
   }
+  const metadata::Tier& tier() const { return core_.state().tier; }
+  // The log start offset, as clients see it. In a tiered partition, log().start() is only local.
+  Offset earliest() const;
   // Retention and compaction stay below this offset: records there are committed and, in durable
   // mode, on this disk.
   Offset committed_end() const;

@@ -23,8 +23,12 @@ absl::Status list_aborted_transactions(ProducerTracker& producers, FetchAnswer& 
   ASSIGN_OR_RETURN(const storage::AbortedLookup aborted, producers.aborted(from, to, cold));
   // Rebuilding the index may have met damage that holds the last stable offset back.
   if (producers.last_stable() < to) answer.records = Buffer();
-  if (aborted.empty()) return absl::OkStatus();
+  list_aborted_transactions(aborted, answer);
+  return absl::OkStatus();
+}
 
+void list_aborted_transactions(const storage::AbortedLookup& aborted, FetchAnswer& answer) {
+  if (aborted.empty()) return;
   // By producer: the transaction that the consumer is dropping at this point.
   absl::flat_hash_map<int64_t, const storage::AbortedTransaction*> dropping;
   size_t size = 0;
@@ -48,7 +52,6 @@ absl::Status list_aborted_transactions(ProducerTracker& producers, FetchAnswer& 
     }
     size += batch->size();
   }
-  return absl::OkStatus();
 }
 
 }  // namespace barnabas::partition

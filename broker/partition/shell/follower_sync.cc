@@ -107,6 +107,7 @@ std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const
   if (!follows(leader)) return std::nullopt;
   // S20: a write to a full page cache would block the loop. The flush wakes the fetcher again.
   if (flush_.unflushed_bytes() > replica_.environment().unflushed_bytes_max) return std::nullopt;
+  if (producers_.lacks_batches_below() != kNoOffset) return std::nullopt;  // S42
   FetchPosition position{
       core_.leader_epoch(),   log().end(),       log().epoch_before(log().end()), log().start(),
       core_.high_watermark(), core_.has_agreed()};
@@ -335,6 +336,7 @@ absl::Status FollowerSync::restart_log_at(Offset at, Outcome& outcome) {
   discard_pending_ = false;
   reported_.reset();
   flush_.log_restarted(outcome);
+  outcome.tier_start_due = static_cast<bool>(replica_.tier());
   return absl::OkStatus();
 }
 
@@ -362,6 +364,7 @@ void FollowerSync::tick(Outcome& outcome) const {
 
 std::optional<DurableReport> FollowerSync::report_due(BrokerId leader) const {
   if (!follows(leader) || !core_.has_agreed() || flush_.restart_pending()) return std::nullopt;
+  if (producers_.lacks_batches_below() != kNoOffset) return std::nullopt;
   // In `replicated` mode the leader needs no durable end, but may wait for the log start offset.
   const Offset told_start = reported_.has_value() ? reported_->log_start : Offset{0};
   if (!core_.reports_durable_end() && log().start() == told_start && !has_compaction_news())

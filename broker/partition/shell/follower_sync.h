@@ -52,6 +52,8 @@ class FollowerSync {
 
   // Fences the replica instead if that would drop committed records.
   absl::Status truncate(Offset to, Outcome& outcome);
+  // Discards the log. Also for a new leader whose log does not continue the tier (S44).
+  absl::Status restart_log_at(Offset at, Outcome& outcome);
   // Makes a report due if compaction has advanced.
   void tick(Outcome& outcome) const;
   // According to the leader, every replica has compacted its log up to this offset.
@@ -77,7 +79,6 @@ class FollowerSync {
   AfterFetch out_of_range(const FetchPosition& asked, Offset leader_start, Outcome& outcome);
   AfterFetch discard(Offset leader_start, const char* why, Outcome& outcome);
   AfterFetch discard_now(Offset leader_start, const char* why, Outcome& outcome);
-  absl::Status restart_log_at(Offset at, Outcome& outcome);
   absl::Status begin_with(std::string_view records, Outcome& outcome);
 
   Replica& replica_;

@@ -52,6 +52,10 @@ ErrorCode LeaderAppender::refusal(int16_t acks, std::string& message) const {
                            replica_.environment().unflushed_bytes_max);
     return ErrorCode::kKafkaStorageError;
   }
+  if (producers_.lacks_batches_below() != kNoOffset) {
+    message = "the state of earlier producers is being read from the object store";
+    return ErrorCode::kKafkaStorageError;
+  }
   return ErrorCode::kNone;
 }
 
@@ -89,7 +93,7 @@ std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
   Offset end;
   if (duplicate.has_value()) {
     reached("partition: a duplicate was recognised");
-    answer.log_start = log().start();
+    answer.log_start = replica_.earliest();
     answer.base_offset = duplicate->first_offset();
     answer.log_append_time_ms = duplicate->timestamp_ms;
     end = duplicate->last_offset.next();
@@ -223,7 +227,7 @@ ProduceAnswer LeaderAppender::write(std::string_view batch, Offset& end, Outcome
   flush_.appended(bytes, outcome);
   end = appended->next;
   ProduceAnswer answer;
-  answer.log_start = log().start();
+  answer.log_start = replica_.earliest();
   answer.base_offset = appended->first;
   return answer;
 }

@@ -81,6 +81,7 @@ void PartitionShell::carry_out(Outcome outcome) {
     outcome.news->flushed(std::static_pointer_cast<PartitionShell>(self));
   }
   if (outcome.timer_loop != nullptr) set_deadline_timer(*outcome.timer_loop, outcome.timer_at);
+  if (outcome.tier_start_due) context_.environment.tier_starts->wanted(context_.id);
   if (!outcome.start_due) return;
   if (context_.environment.log_starts != nullptr) {
     context_.environment.log_starts->wanted(context_.id);
@@ -95,7 +96,15 @@ void PartitionShell::update(const metadata::PartitionImage& state, BrokerEpoch o
                             const std::map<BrokerId, BrokerEpoch>& epochs) {
   Step step(*this);
   if (!replica_.has_log()) return;
+  const bool restarted = restart_at_tier(state, step.outcome);
+  const metadata::Tier before = replica_.tier();
   replica_.update(state, own_epoch, epochs, traffic_, step.outcome);
+  if (restarted) replica_.core().continues_tier_at(state.tier->end);
+  if (replica_.tier() != before) {
+    // Consumers may wait for deleted records, and a follower for the producers among them.
+    waiters_.wake_consumers(step.outcome);
+    step.outcome.follower_news = true;
+  }
   // A follower that has left the ISR must send a new request before it may rejoin.
   if (state.in_sync.size() < state.replicas.size()) waiters_.wake_replicas(step.outcome);
   if (planted("partition: truncates to the high watermark") && step.outcome.effects.role_changed &&
@@ -218,6 +227,7 @@ void PartitionShell::deadline_passed(Executor& loop, Instant at) {
 FetchAnswer PartitionShell::fetch(const FetchArgs& args) {
   const auto read = [&](storage::ColdBytes* cold) { return look_up(args, cold); };
   FetchAnswer answer = args.cold != nullptr ? read(args.cold) : storage::read_around_lock(read);
+  if (answer.tier) TieredReads(context_, answer.tier).fetch(args, answer);
   if (!answer.records.empty()) traffic_.bytes_read.add(static_cast<int64_t>(answer.records.size()));
   return answer;
 }
@@ -245,23 +255,40 @@ FetchAnswer PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* c
 
 bool PartitionShell::watch(const FetchArgs& args, const std::weak_ptr<Waiter>& waiter) {
   MutexLock lock(mutex_);
-  if (fetch_is_ready(replica_, producers_, args)) return true;
+  // A load ends with wake_consumers(), which needs this lock, so none is missed.
+  const bool is_local = args.replica.has_value() || args.with_emptied ||
+                        replica_.check_epoch(args.leader_epoch) != ErrorCode::kNone;
+  const std::optional<TieredReads> tiered = is_local ? std::nullopt : TieredReads::of(replica_);
+  if (tiered.has_value() && tiered->holds(args.offset)
+          ? tiered->is_ready(args.offset)
+          : fetch_is_ready(replica_, producers_, args)) {
+    return true;
+  }
   waiters_.add(waiter, args.replica.has_value());
   return false;
 }
 
 ListOffsetsAnswer PartitionShell::list_offsets(const ListOffsetsArgs& args) {
-  return storage::read_around_lock([&](storage::ColdBytes* cold) {
+  std::optional<TieredReads> tiered;
+  ListOffsetsAnswer answer = storage::read_around_lock([&](storage::ColdBytes* cold) {
     Step step(*this);
-    ListOffsetsAnswer answer = serve_list_offsets(replica_, producers_, args, cold, step.outcome);
+    ListOffsetsAnswer local = serve_list_offsets(replica_, producers_, args, cold, step.outcome);
+    tiered = TieredReads::of(replica_);
     settle(step.outcome);
-    return answer;
+    return local;
   });
+  if (tiered.has_value() && answer.error == ErrorCode::kNone) tiered->list_offsets(args, answer);
+  return answer;
 }
 
 EpochEndAnswer PartitionShell::epoch_end(LeaderEpoch asked, LeaderEpoch current) {
   MutexLock lock(mutex_);
-  return serve_epoch_end(replica_, asked, current);
+  const EpochEndAnswer local = serve_epoch_end(replica_, asked, current);
+  if (local.error != ErrorCode::kNone || asked == kNoLeaderEpoch) return local;
+  const std::optional<TieredReads> tiered = TieredReads::of(replica_);
+  if (!tiered.has_value()) return local;
+  if (asked >= replica_.log().first_epoch()) return local;
+  return tiered->epoch_end(asked);
 }
 
 DurableReportAnswer PartitionShell::report(const ReplicaIdentity& from,
@@ -274,6 +301,9 @@ DurableReportAnswer PartitionShell::report(const ReplicaIdentity& from,
 }
 
 absl::StatusOr<Buffer> PartitionShell::read_log(Offset from, size_t max_bytes, Offset below) {
+  if (const auto tiered = tiered_reads(); tiered.has_value() && tiered->holds(from)) {
+    return tiered->read(from, max_bytes, below);
+  }
   return storage::read_around_lock([&](storage::ColdBytes* cold) -> absl::StatusOr<Buffer> {
     Step step(*this);
     if (!replica_.has_log()) return absl::NotFoundError("deleted");
@@ -285,6 +315,9 @@ absl::StatusOr<Buffer> PartitionShell::read_log(Offset from, size_t max_bytes, O
 }
 
 std::optional<int64_t> PartitionShell::timestamp_near(Offset offset) {
+  if (const auto tiered = tiered_reads(); tiered.has_value() && tiered->holds(offset)) {
+    return tiered->timestamp_near(offset);
+  }
   const absl::StatusOr<Buffer> bytes = read_log(offset, 1, Offset{INT64_MAX});
   if (!bytes.ok()) return std::nullopt;
   const absl::StatusOr<kafka::BatchView> batch = kafka::BatchView::parse(bytes->view());

@@ -16,7 +16,8 @@
 //   FollowerSync     replication from the leader
 //   Activity         whether the replica needs its ticks
 //
-// produce_validation.h, replica_reads.h and compaction_job.h keep no state between calls.
+// produce_validation.h, replica_reads.h, tiered_reads.h and compaction_job.h keep no state between
+// calls.
 
 #pragma once
 
@@ -37,6 +38,7 @@
 #include "broker/partition/replica/replica.h"
 #include "broker/partition/shell/follower_sync.h"
 #include "broker/partition/shell/leader_appender.h"
+#include "broker/partition/shell/tiered_reads.h"
 #include "broker/replication/follower.h"
 #include "common/mutex.h"
 #include "storage/disk/disk.h"
@@ -93,6 +95,10 @@ class PartitionShell final : public Partition, public Follower {
   EpochEndAnswer epoch_end(LeaderEpoch asked, LeaderEpoch current) override;
   absl::StatusOr<Buffer> read_log(Offset from, size_t max_bytes, Offset below) override;
   DurableReportAnswer report(const ReplicaIdentity& from, const DurableReport& report) override;
+  TierWork tier_work() override;
+  absl::StatusOr<TierFacts> tier_facts(LeaderEpoch epoch, Offset from, Offset to) override;
+  absl::Status inherit_producers(Offset below, std::string_view snapshot) override;
+  void wake_consumers() override;
   void with_log(absl::FunctionRef<void(storage::Log&)> use) override;
   void change_log(absl::FunctionRef<absl::Status(storage::Log&)> use) override;
   void patch_log(bool transactional, absl::FunctionRef<absl::Status(storage::Log&)> use) override;
@@ -179,6 +185,10 @@ class PartitionShell final : public Partition, public Follower {
   void set_deadline_timer(Executor& loop, Instant at);
   void deadline_passed(Executor& loop, Instant at) EXCLUDES(mutex_);
   void delete_deadline_passed() EXCLUDES(mutex_);
+
+  // Before `state` makes this replica lead. True: the log now starts at the tiered end.
+  bool restart_at_tier(const metadata::PartitionImage& state, Outcome& outcome) REQUIRES(mutex_);
+  std::optional<TieredReads> tiered_reads() const EXCLUDES(mutex_);
 
   // Lets the producer state catch up with damaged batches that have been repaired.
   void read_repaired(Outcome& outcome) REQUIRES(mutex_);

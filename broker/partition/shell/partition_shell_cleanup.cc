@@ -102,7 +102,9 @@ std::optional<DeleteRecordsAnswer> PartitionShell::delete_records(Offset to, Ins
                                                                   DeleteRecordsDone done) {
   {
     Step step(*this);
-    if (auto error = log_start_.delete_records(to, deadline, loop, std::move(done))) return error;
+    if (auto error = log_start_.delete_records(to, deadline, loop, std::move(done), step.outcome)) {
+      return error;
+    }
     settle(step.outcome);
   }
   std::weak_ptr<Partition> weak = weak_from_this();

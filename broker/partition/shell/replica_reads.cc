@@ -6,12 +6,9 @@
 #include <optional>
 
 #include "broker/partition/shell/aborted_reads.h"
+#include "broker/partition/shell/nonempty_batches.h"
 #include "common/probe.h"
 #include "common/status.h"
-#include "kafka/records/batch.h"
-#include "kafka/records/builder.h"
-#include "kafka/records/compression.h"
-#include "kafka/records/record.h"
 
 namespace barnabas::partition {
 
@@ -19,10 +16,15 @@ using kafka::ErrorCode;
 
 namespace {
 
-FetchAnswer failed_fetch(const Replica& replica, ErrorCode error) {
+// Followers and repairs see only the local log.
+Offset start_for(const Replica& replica, const FetchArgs& args) {
+  return args.replica.has_value() || args.with_emptied ? replica.log().start() : replica.earliest();
+}
+
+FetchAnswer failed_fetch(const Replica& replica, const FetchArgs& args, ErrorCode error) {
   FetchAnswer answer;
   answer.error = error;
-  if (replica.has_log()) answer.log_start = replica.log().start();
+  if (replica.has_log()) answer.log_start = start_for(replica, args);
   if (error == ErrorCode::kNotLeaderOrFollower || error == ErrorCode::kFencedLeaderEpoch) {
     answer.leader = replica.hint();
   }
@@ -75,46 +77,7 @@ bool must_start_again(const Replica& replica, const FetchArgs& args) {
          !planted("partition: a follower continues a log that cannot be compared");
 }
 
-// Compaction keeps a batch's last offset even if it removes the last records. A client that fetches
-// from there gets nothing new from the batch, and kafka-go then repeats the fetch forever.
-bool has_record_from(const kafka::BatchView& batch, Offset from) {
-  if (batch.record_count() <= 0) return false;
-  const bool complete = batch.record_count() > batch.last_offset_delta();
-  if (complete || from <= batch.base_offset()) return true;
-  const absl::StatusOr<std::string> records = kafka::decompress(batch.codec(), batch.payload());
-  if (!records.ok()) return true;
-  kafka::RecordReader reader(batch, *records);
-  while (const auto record = reader.next()) {
-    if (record->offset >= from) return true;
-  }
-  return !reader.status().ok();
-}
-
-// The batches with records at or after `from`. Copies only if they are not contiguous.
-Buffer with_records(const Buffer& bytes, Offset from) {
-  BufferChain runs;
-  size_t at = 0;
-  size_t run = 0;  // where the last kept batch ends
-  kafka::BatchStream batches(bytes.view());
-  while (const auto batch = batches.next()) {
-    const size_t size = batch->size();
-    if (has_record_from(*batch, from)) {
-      if (runs.empty() || run != at) {
-        runs.push_back(bytes.slice(at, size));
-      } else {
-        runs.back() = bytes.slice(at - runs.back().size(), runs.back().size() + size);
-      }
-      run = at + size;
-    }
-    at += size;
-  }
-  if (runs.empty()) return {};
-  return runs.size() == 1 ? runs.front() : Buffer::own(flatten(runs));
-}
-
-// Skips batches without records, which clients handle badly: librdkafka assumes its limits are too
-// small, kafkajs repeats the fetch, and kafka-go gives up at two in a row. If nothing else follows,
-// returns the last empty batch, so that the consumer reaches the end.
+// As Log::read(), without the batches that have no records (nonempty_batches.h).
 absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, Offset from, size_t max_bytes,
                                              Offset below, bool at_least_one,
                                              storage::ColdBytes* cold) {
@@ -125,14 +88,7 @@ absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, Offset fro
     ASSIGN_OR_RETURN(const Buffer bytes, log.read(from, max_bytes, below, at_least_one, cold));
     if (bytes.empty()) break;
     if (Buffer filled = with_records(bytes, from); !filled.empty()) return filled;
-    kafka::BatchStream batches(bytes.view());
-    while (const auto batch = batches.next()) {
-      last =
-          batch->record_count() == 0
-              ? Buffer(bytes.owner(), batch->bytes())
-              : Buffer::own(kafka::empty_batch(from, batch->next_offset(), batch->leader_epoch()));
-      from = batch->next_offset();
-    }
+    last = last_empty_batch(bytes, from);
   }
   return last;
 }
@@ -152,6 +108,13 @@ absl::Status look_into_log(const storage::Log& log, const FetchArgs& args, Offse
   return absl::OkStatus();
 }
 
+// The epoch of a tiered offset is added later, if it is known.
+ListOffsetsAnswer offset_with_epoch(const Replica& replica, Offset offset) {
+  const storage::Log& log = replica.log();
+  return {.offset = offset,
+          .leader_epoch = offset < log.end() ? log.epoch_before(offset.next()) : log.last_epoch()};
+}
+
 bool starts_in_gap(const storage::Log& log, Offset offset) {
   const std::optional<storage::Gap> gap = log.next_gap(offset);
   return gap.has_value() && gap->begin.offset <= offset;
@@ -162,7 +125,7 @@ bool starts_in_gap(const storage::Log& log, Offset offset) {
 bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& args,
                  storage::ColdBytes* cold, FetchAnswer& answer, Outcome& outcome) {
   const auto reject = [&](ErrorCode error) {
-    answer = failed_fetch(replica, error);
+    answer = failed_fetch(replica, args, error);
     return false;
   };
   PartitionCore& core = replica.core();
@@ -177,16 +140,24 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   answer.high_watermark = core.high_watermark();
   answer.last_stable_offset = producers.last_stable();
   CHECK_LE(answer.last_stable_offset, answer.high_watermark);
-  answer.log_start = log.start();
+  answer.log_start = start_for(replica, args);
   // A follower that ends in the deleted range has nothing to truncate that matters.
-  const bool in_deleted = follower && replica.verified_data() && args.offset <= log.start();
+  const bool in_deleted = (follower ? replica.verified_data() : answer.log_start < log.start()) &&
+                          args.offset <= log.start();
   if (const auto diverging = in_deleted ? std::nullopt : divergence(log, args)) {
     if (diverging->end == kNoOffset) return reject(ErrorCode::kOffsetOutOfRange);
     answer.diverging = diverging;
     return false;
   }
-  if (args.offset < log.start() || args.offset > log.end()) {
+  if (args.offset < answer.log_start || args.offset > log.end()) {
     return reject(ErrorCode::kOffsetOutOfRange);
+  }
+  if (args.offset < log.start()) {
+    // A follower's metadata may not have the manifest yet.
+    if (!core.leading()) return reject(ErrorCode::kNotLeaderOrFollower);
+    answer.readable_end = args.read_committed ? answer.last_stable_offset : answer.high_watermark;
+    answer.tier = replica.tier();
+    return false;
   }
   if (follower) {
     if (must_start_again(replica, args)) {
@@ -219,9 +190,9 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
     if (follower && absl::IsDataLoss(status) && args.offset >= core.high_watermark() &&
         may_be_elected(core, args.replica->broker) && starts_in_gap(log, args.offset)) {
       replica.log_failed(status, "reading", outcome);
-      answer = failed_fetch(replica, ErrorCode::kKafkaStorageError);
+      answer = failed_fetch(replica, args, ErrorCode::kKafkaStorageError);
     } else {
-      answer = failed_fetch(replica, replica.read_failed(status, "reading", outcome));
+      answer = failed_fetch(replica, args, replica.read_failed(status, "reading", outcome));
     }
   }
   if (follower && answer.error == ErrorCode::kNone) {
@@ -247,7 +218,7 @@ bool fetch_is_ready(const Replica& replica, const ProducerTracker& producers,
   if (replica.check_epoch(args.leader_epoch, args.any_replica) != ErrorCode::kNone) return true;
   Offset visible = args.read_committed ? producers.last_stable() : replica.core().high_watermark();
   if (args.replica.has_value()) visible = replica.log().end();
-  return args.offset < visible || args.offset < replica.log().start();
+  return args.offset < visible || args.offset < start_for(replica, args);
 }
 
 bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableReport& report,
@@ -298,11 +269,17 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& pr
       answer.leader_epoch = core.leader_epoch();
       return answer;
     case ListOffsetsKind::kEarliest:
+      return offset_with_epoch(replica, replica.earliest());
     case ListOffsetsKind::kEarliestLocal:
-      answer.offset = args.kind == ListOffsetsKind::kEarliest ? log.start() : log.local_start();
-      answer.leader_epoch =
-          answer.offset < log.end() ? log.epoch_before(answer.offset.next()) : log.last_epoch();
+      return offset_with_epoch(replica, std::max(log.local_start(), replica.earliest()));
+    case ListOffsetsKind::kLatestTiered:
+      if (!replica.tier() || replica.tier()->end <= replica.earliest()) return answer;
+      answer.offset = advance(replica.tier()->end, int64_t{-1});
+      answer.leader_epoch = replica.tier()->last_epoch;
       return answer;
+    case ListOffsetsKind::kEarliestPendingUpload:
+      if (!replica.tier() || replica.tier()->end <= replica.earliest()) return answer;
+      return offset_with_epoch(replica, replica.tier()->end);
     case ListOffsetsKind::kMaxTimestamp:
       // The largest timestamp may be in committed records above the high watermark.
       if (!known) {

@@ -37,6 +37,7 @@ class AbortedLookup {
   explicit AbortedLookup(std::vector<AbortedTransaction> aborted);
 
   bool empty() const { return aborted_.empty(); }
+  const std::vector<AbortedTransaction>& all() const { return aborted_; }
   // nullptr: the producer's batch at `offset` is not aborted.
   const AbortedTransaction* find(ProducerId producer, Offset offset) const;
 

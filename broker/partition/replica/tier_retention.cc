@@ -1,0 +1,118 @@
+#include "broker/partition/replica/tier_retention.h"
+
+#include <glog/logging.h>
+
+#include "broker/tier/read/loader.h"
+#include "common/probe.h"
+#include "common/status.h"
+
+namespace barnabas::partition {
+
+absl::Status TierRetention::look() {
+  const metadata::TopicSettings& settings = replica_.settings();
+  storage::RetentionRules total;
+  if (settings.deletes) total = {settings.retention_ms, settings.retention_bytes};
+  ASSIGN_OR_RETURN(const Offset start, total_retention_start(total));
+  LOG_IF(INFO, start > std::max(wanted_start_, replica_.earliest()))
+      << replica_.context() << ": tiered records " << replica_.earliest() << " to " << start
+      << " are no longer kept (retention.ms=" << total.keep_ms
+      << ", retention.bytes=" << total.keep_bytes << ")";
+  want_start(start);
+  const auto local = [](int64_t own, int64_t of_total) {
+    return own == metadata::kAsTotalRetention ? of_total : own;
+  };
+  ASSIGN_OR_RETURN(local_start_,
+                   log().retention_start({local(settings.local_retention_ms, total.keep_ms),
+                                          local(settings.local_retention_bytes, total.keep_bytes)},
+                                         replica_.committed_end(), replica_.clock().wall()));
+  settings_version_ = replica_.settings_version();
+  return absl::OkStatus();
+}
+
+// Counts no part of the segment that holds `offset`, unless it is all after it or is in memory.
+uint64_t TierRetention::bytes_after(Offset offset) const {
+  storage::ColdBytes cold;
+  const absl::StatusOr<uint64_t> exact = log().bytes_between(offset, log().end(), &cold);
+  if (exact.ok()) return *exact;
+  uint64_t bytes = 0;
+  for (size_t i = log().segments().size(); i-- > 0 && log().segments()[i].base() >= offset;) {
+    bytes += log().segments()[i].size();
+  }
+  return bytes;
+}
+
+absl::StatusOr<Offset> TierRetention::total_retention_start(
+    const storage::RetentionRules& rules) const {
+  const metadata::TierState& tier = *replica_.tier();
+  const WallTime now = replica_.clock().wall();
+  Offset start = replica_.earliest();
+  if (start < tier.end) {
+    storage::Retention retention(rules, start, tier.end,
+                                 static_cast<uint64_t>(tier.bytes) + bytes_after(tier.end), now);
+    const absl::StatusOr<tier::ManifestPtr> manifest =
+        replica_.environment().tier_loader->manifest(replica_.context().id, tier);
+    if (!manifest.ok()) {
+      // Without the store, the tier can expire only as a whole.
+      const storage::SegmentFacts all{start, tier.end, static_cast<uint64_t>(tier.bytes),
+                                      tier.newest_ms};
+      if (!retention.may_delete(all)) return start;
+    } else {
+      for (const proto::TierObject& object : (*manifest)->objects()) {
+        const Offset end{object.end()};
+        if (!retention.may_delete(
+                {Offset{object.first()}, end, object.size(), tier::newest_ms(object)})) {
+          return start;
+        }
+        start = std::max(start, end);
+      }
+    }
+    start = tier.end;
+  }
+  ASSIGN_OR_RETURN(const Offset local, log().retention_start(rules, replica_.committed_end(), now));
+  return std::max(start, local);
+}
+
+Offset TierRetention::wanted_local_start() const {
+  return settings_version_ == replica_.settings_version() ? local_start_ : Offset{0};
+}
+
+Offset TierRetention::local_start() const {
+  const metadata::TierState& tier = *replica_.tier();
+  if (planted("tier: local retention ignores the upload")) return wanted_local_start();
+  return std::max(tier.start, std::min(wanted_local_start(), tier.end));
+}
+
+void TierRetention::add_to(TierWork& work) const {
+  const metadata::TierState& tier = *replica_.tier();
+  const metadata::TopicSettings& settings = replica_.settings();
+  work.leading_in = replica_.core().leader_epoch();
+  work.start = std::max(wanted_start_, replica_.earliest());
+  constexpr int64_t kLongestDelayMs = int64_t{24} * 3600 * 1000;
+  work.delete_delay =
+      std::chrono::milliseconds(std::min(settings.file_delete_delay_ms, kLongestDelayMs));
+  if (settings.copy_disabled) return;
+  const Offset durable = std::min(replica_.committed_end(), log().durable_end());
+  Offset safe = producers_.last_stable(durable);
+  if (planted("tier: uploads open transactions")) safe = durable;
+  if (planted("tier: uploads uncommitted records")) safe = log().durable_end();
+  // Whole segments only, and the active one once local retention no longer keeps it.
+  const auto whole_segments_below = [&](Offset offset) {
+    if (offset == wanted_local_start() || offset <= log().start()) return offset;
+    return log().segments().holding(offset).base();
+  };
+  work.upload_end = whole_segments_below(safe);
+  const Offset due = whole_segments_below(log().end());
+  if (due > tier.end) {
+    const uint64_t all = bytes_after(tier.end);
+    work.backlog_bytes = all - std::min(all, bytes_after(due));
+  }
+}
+
+bool continues_tier(const storage::Log& log, const metadata::TierState& tier) {
+  if (log.end() < tier.end) return false;
+  if (tier.last_epoch == kNoLeaderEpoch || log.start() > tier.end) return true;
+  if (log.start() < tier.end) return log.epoch_before(tier.end) == tier.last_epoch;
+  return log.end() == tier.end || log.epoch_before(tier.end.next()) >= tier.last_epoch;
+}
+
+}  // namespace barnabas::partition

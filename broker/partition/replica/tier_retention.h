@@ -1,0 +1,51 @@
+// The leader's decisions for a tiered partition: what to upload, where the partition starts, and
+// how much of it stays on the local disks.
+//
+//   log start <= local start <= tiered end <= upload end <= last stable offset
+//
+// Not thread-safe: the caller holds the partition lock, and the partition is tiered.
+
+#pragma once
+
+#include <algorithm>
+
+#include "broker/partition/replica/producer_tracker.h"
+#include "broker/partition/replica/replica.h"
+
+namespace barnabas::partition {
+
+class TierRetention {
+ public:
+  TierRetention(const Replica& replica, const ProducerTracker& producers)
+      : replica_(replica), producers_(producers) {}
+
+  // Applies the total and the local retention settings.
+  absl::Status look();
+  void want_start(Offset start) { wanted_start_ = std::max(wanted_start_, start); }
+  // Forgets all decisions. Call it when the role changes, tiered or not.
+  void reset() { wanted_start_ = local_start_ = Offset{0}; }
+
+  // How far the local log may be trimmed (S41).
+  Offset local_start() const;
+  // Fills the leader's part.
+  void add_to(TierWork& work) const;
+
+ private:
+  storage::Log& log() const { return replica_.log(); }
+  // As Log::retention_start(), over both tiers.
+  absl::StatusOr<Offset> total_retention_start(const storage::RetentionRules& rules) const;
+  uint64_t bytes_after(Offset offset) const;
+  // The start that the current local retention settings call for.
+  Offset wanted_local_start() const;
+
+  const Replica& replica_;
+  const ProducerTracker& producers_;
+  Offset wanted_start_{0};
+  Offset local_start_{0};
+  uint32_t settings_version_ = 0;  // that `local_start_` comes from
+};
+
+// S44: whether the log holds the same records as the tier, up to the tier's end.
+bool continues_tier(const storage::Log& log, const metadata::TierState& tier);
+
+}  // namespace barnabas::partition

@@ -1,0 +1,124 @@
+#include "broker/partition/shell/tiered_reads.h"
+
+#include <limits>
+#include <utility>
+
+#include "broker/partition/shell/aborted_reads.h"
+#include "broker/partition/shell/nonempty_batches.h"
+#include "broker/tier/read/reader.h"
+#include "common/probe.h"
+#include "common/status.h"
+
+namespace barnabas::partition {
+
+using kafka::ErrorCode;
+
+namespace {
+
+tier::Reader reader_of(const PartitionContext& context, const metadata::Tier& tier) {
+  return {*context.environment.tier_loader, context.id, *tier};
+}
+
+absl::StatusOr<tier::ManifestPtr> manifest_of(const PartitionContext& context,
+                                              const metadata::Tier& tier) {
+  return context.environment.tier_loader->manifest(context.id, *tier);
+}
+
+// S45. Clients retry KAFKA_STORAGE_ERROR silently, and report CORRUPT_MESSAGE.
+ErrorCode error_of_tier(const absl::Status& status) {
+  return absl::IsDataLoss(status) ? ErrorCode::kCorruptMessage : ErrorCode::kKafkaStorageError;
+}
+
+}  // namespace
+
+std::optional<TieredReads> TieredReads::of(const Replica& replica) {
+  if (!replica.tier() || !replica.has_log() || replica.earliest() >= replica.log().start()) {
+    return std::nullopt;
+  }
+  TieredReads out(replica.context(), replica.tier());
+  out.local_start_ = replica.log().start();
+  out.leading_ = replica.core().leading();
+  return out;
+}
+
+void TieredReads::fetch(const FetchArgs& args, FetchAnswer& answer) const {
+  tier::Reader reader = reader_of(*context_, tier_);
+  absl::Status status;
+  if (args.count_from != kNoOffset) {
+    status = reader.prepare(args.offset);
+    if (status.ok()) answer.counted_bytes = std::numeric_limits<int32_t>::max();
+  } else {
+    absl::StatusOr<tier::Reader::Records> read =
+        reader.read(args.offset, args.max_bytes, answer.readable_end, args.at_least_one);
+    status = read.status();
+    if (read.ok()) {
+      Offset from = args.offset;
+      answer.records = with_records(read->batches, from);
+      if (answer.records.empty()) answer.records = last_empty_batch(read->batches, from);
+      if (args.read_committed && !planted("tier: a fetch names no aborted transactions")) {
+        list_aborted_transactions(storage::AbortedLookup(std::move(read->aborted)), answer);
+      }
+    }
+  }
+  answer.in_older_segment = status.ok();
+  if (status.ok()) return;
+  if (absl::IsDataLoss(status)) answer.error = ErrorCode::kCorruptMessage;
+  if (planted("tier: a miss is out of range")) answer.error = ErrorCode::kOffsetOutOfRange;
+  answer.readable_end = args.offset;
+}
+
+bool TieredReads::is_ready(Offset offset) const {
+  return !leading_ || !absl::IsUnavailable(reader_of(*context_, tier_).prepare(offset));
+}
+
+absl::StatusOr<Buffer> TieredReads::read(Offset from, size_t max_bytes, Offset below) const {
+  if (!leading_) return absl::UnavailableError("only the leader reads tiered records");
+  ASSIGN_OR_RETURN(tier::Reader::Records read,
+                   reader_of(*context_, tier_).read(from, max_bytes, below, /*at_least_one=*/true));
+  return std::move(read.batches);
+}
+
+void TieredReads::list_offsets(const ListOffsetsArgs& args, ListOffsetsAnswer& answer) const {
+  const bool by_time = args.kind == ListOffsetsKind::kTimestamp;
+  if (!by_time && args.kind != ListOffsetsKind::kMaxTimestamp) {
+    if (!holds(answer.offset) || !leading_) return;
+    // The offset is right without its epoch, so it does not wait for the store.
+    const absl::StatusOr<tier::ManifestPtr> manifest = manifest_of(*context_, tier_);
+    if (manifest.ok()) answer.leader_epoch = tier::epoch_at(**manifest, answer.offset);
+    return;
+  }
+  if (!leading_) {
+    answer = {.error = ErrorCode::kNotLeaderOrFollower};
+    return;
+  }
+  // Everything below the local start is committed and stable.
+  tier::Reader reader = reader_of(*context_, tier_);
+  const tier::Reader::Hit hit =
+      by_time ? reader.find_timestamp(args.timestamp_ms, local_start_)
+              : reader.max_timestamp(std::max<int64_t>(answer.timestamp_ms, 0), local_start_);
+  if (!hit.ok()) {
+    answer = {.error = error_of_tier(hit.status()),
+              .awaits_store = !absl::IsDataLoss(hit.status())};
+  } else if (hit->has_value()) {
+    answer = {.offset = (*hit)->offset,
+              .timestamp_ms = (*hit)->timestamp_ms,
+              .leader_epoch = (*hit)->epoch};
+  }
+}
+
+EpochEndAnswer TieredReads::epoch_end(LeaderEpoch asked) const {
+  const absl::StatusOr<tier::ManifestPtr> manifest = manifest_of(*context_, tier_);
+  if (!manifest.ok()) return {error_of_tier(manifest.status()), {}};
+  return {ErrorCode::kNone, tier::epoch_end(**manifest, asked, local_start_)};
+}
+
+std::optional<int64_t> TieredReads::timestamp_near(Offset offset) const {
+  if (!leading_) return std::nullopt;
+  const absl::StatusOr<tier::ManifestPtr> manifest = manifest_of(*context_, tier_);
+  if (!manifest.ok()) return std::nullopt;
+  const int object = tier::object_at(**manifest, offset);
+  if (object == (*manifest)->objects_size()) return std::nullopt;
+  return (*manifest)->objects(object).first_timestamp();
+}
+
+}  // namespace barnabas::partition

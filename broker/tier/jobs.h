@@ -1,0 +1,52 @@
+// The work that waits for the store. Each function gets values from one image and changes nothing
+// but objects, so it may run late, or after its broker has lost the partition.
+
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "broker/config/tier_settings.h"
+#include "broker/partition/replica/partition.h"
+#include "broker/tier/objects/manifest.h"
+
+namespace barnabas::tier {
+
+// Named limit: one commit adds at most this many objects.
+inline constexpr int kMaxObjectsPerCommit = 8;
+
+// The manifest that a leader is about to write.
+struct NextManifest {
+  std::string folder;  // the partition's
+  int64_t version = 0;
+  LeaderEpoch epoch;
+  Manifest head;      // the fields that describe the topic, the time and the start
+  uint64_t seed = 0;  // for the random part of names
+};
+
+struct Written {
+  ManifestPtr manifest;
+  size_t manifest_bytes = 0;
+};
+
+// Uploads records after `previous` and below `end`, if there are any, and writes the manifest.
+absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& settings,
+                               partition::Partition& replica, const Manifest& previous,
+                               const NextManifest& next, Offset end);
+
+// Writes a manifest with the objects of the newest one in the folder `from`, or an empty one.
+absl::StatusOr<Written> import(Store& store, const std::string& from, const NextManifest& next);
+
+// Gives the replica the producer state that it lacks below `below`.
+absl::Status inherit_producers(Store& store, const metadata::TierState& state,
+                               partition::Partition& replica, Offset below);
+
+// Deletes the objects in `folder` that no later version can refer to (S43). `manifest` is the one
+// of `version`, and `epoch` is the leader epoch in the same image.
+absl::Status sweep(Store& store, const std::string& folder, const Manifest& manifest,
+                   int64_t version, LeaderEpoch epoch);
+
+// Deletes everything in `folder`. True: it was empty already.
+absl::StatusOr<bool> empty_folder(Store& store, const std::string& folder);
+
+}  // namespace barnabas::tier

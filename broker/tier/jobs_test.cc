@@ -1,0 +1,164 @@
+#include "broker/tier/testing/tiered_nodes.h"
+
+namespace barnabas::tier {
+namespace {
+
+using kafka::ErrorCode;
+using TierJobs = TieredNodes;
+
+TEST_F(TierJobs, S41_LocalRetentionWaitsForTheCommit) {
+  produce_records(20);
+  const absl::StatusOr<Written> written = write_objects(a);
+  ASSERT_TRUE(written.ok());
+  run();
+  EXPECT_EQ(a.partition->view().log_start, Offset{0});
+  commit_manifest(*written);
+  EXPECT_EQ(a.partition->view().log_start, Offset{20});
+}
+
+TEST_F(TierJobs, S39_OnlyCommittedRecordsAreDue) {
+  image.in_sync = {partition::kSelf, partition::kOther};
+  commit();
+  produce_records(20);
+  a.partition->look_at_retention();
+  EXPECT_EQ(a.partition->tier_work().upload_end, Offset{0});
+  EXPECT_GT(a.partition->tier_work().backlog_bytes, 0);
+}
+
+TEST_F(TierJobs, S40_AnUploadFailsWithItsStoreOrItsLeadership) {
+  produce_records(20);
+  bucket.failure = absl::UnavailableError("down");
+  EXPECT_FALSE(write_objects(a).ok());
+  bucket.failure = absl::OkStatus();
+  const NextManifest next = next_manifest();
+  lead(partition::kSelf);
+  EXPECT_TRUE(
+      absl::IsAborted(upload(store, limits, *a.partition, *manifest, next, Offset{20}).status()));
+  EXPECT_EQ(bucket.objects.size(), 1) << "only the owner's marker";
+}
+
+TEST_F(TierJobs, S41_DeleteRecordsWaitsForTheCommittedStart) {
+  produce_records(20);
+  tier_all(a);
+  std::optional<partition::DeleteRecordsAnswer> answer;
+  a.partition->delete_records(Offset{7}, a.loop.now() + std::chrono::seconds(9), a.loop,
+                              [&](partition::DeleteRecordsAnswer late) { answer = late; });
+  run();
+  EXPECT_FALSE(answer.has_value());
+  commit_start(a.partition->tier_work().start);
+  ASSERT_TRUE(answer.has_value());
+  EXPECT_EQ(answer->low_watermark, Offset{7});
+  EXPECT_EQ(consume_all(a, 7).values(), "7890123456789");
+}
+
+TEST_F(TierJobs, TotalRetentionCountsBothTiersAndNeedsNoStoreForAWholeTier) {
+  produce_records(30);
+  tier_all(a);
+  consume_all(a);
+  topic.retention_bytes = image.tier->bytes - static_cast<int64_t>(manifest->objects(0).size());
+  configure(topic);
+  a.partition->look_at_retention();
+  EXPECT_EQ(a.partition->tier_work().start.value(), manifest->objects(0).end());
+
+  loader.forget({});
+  bucket.failure = absl::UnavailableError("down");
+  topic.retention_ms = 1;
+  configure(topic);
+  a.partition->look_at_retention();
+  EXPECT_EQ(a.partition->tier_work().start, Offset{30});
+}
+
+TEST_F(TierJobs, S42_ANewReplicaRecognisesARetryOfATieredBatch) {
+  const partition::Batch first{.producer = 7, .sequence = 0};
+  ASSERT_EQ(a.produce(first, 1)->base_offset, Offset{0});
+  produce_records(15);
+  tier_all(a);
+  ASSERT_EQ(a.produce({.producer = 7, .sequence = 1}, 1)->base_offset, Offset{16});
+  replicate(a, b);
+  EXPECT_EQ(b.partition->view().log_end, Offset{16}) << "it must wait for the producers";
+  restart(b, /*clean=*/true, *random);
+  lead(partition::kSelf);
+  ASSERT_EQ(b.partition->tier_work().lacks_producers_below, Offset{16});
+  ASSERT_TRUE(inherit_producers(store, *image.tier, *b.partition, Offset{16}).ok());
+  replicate(a, b);
+  restart(b, /*clean=*/false, *random);
+  image.in_sync = {partition::kOther};
+  lead(partition::kOther);
+  run();
+  EXPECT_EQ(b.produce(first, 1)->base_offset, Offset{0});
+  EXPECT_EQ(b.partition->view().log_end, Offset{17});
+}
+
+TEST_F(TierJobs, S44_AnEmptyLeaderContinuesAfterTheTier) {
+  produce_records(12);
+  tier_all(a);
+  image.in_sync = {partition::kOther};
+  image.lineage = image.lineage.next();
+  lead(partition::kOther);
+  EXPECT_EQ(b.produce({}, 1)->error, ErrorCode::kKafkaStorageError);
+  ASSERT_TRUE(inherit_producers(store, *image.tier, *b.partition, Offset{12}).ok());
+  EXPECT_EQ(b.produce({.value = "n"}, 1)->base_offset, Offset{12});
+  run();
+  EXPECT_EQ(consume_all(b).values(), "012345678901n");
+}
+
+TEST_F(TierJobs, S43_ASweepKeepsWhatMayStillCommit) {
+  produce_records(10);
+  const absl::StatusOr<Written> lost = write_objects(a);
+  tier_all(a);
+  produce_records(10);
+  const absl::StatusOr<Written> pending = write_objects(a);
+  const std::string last = key_of(*pending->manifest, *pending->manifest->objects().rbegin());
+  ASSERT_TRUE(sweep(store, folder, *manifest, image.tier->version, image.leader_epoch).ok());
+  EXPECT_FALSE(bucket.objects.contains(lost->manifest->key()));
+  EXPECT_FALSE(bucket.objects.contains(key_of(*lost->manifest, lost->manifest->objects(0))));
+  EXPECT_TRUE(bucket.objects.contains(last) && bucket.objects.contains(pending->manifest->key()));
+
+  ASSERT_TRUE(sweep(store, folder, *manifest, image.tier->version, image.leader_epoch.next()).ok());
+  EXPECT_EQ(std::ssize(bucket.objects), manifest->objects_size() + 2);
+  EXPECT_EQ(consume_all(a).records.size(), 20);
+}
+
+TEST_F(TierJobs, S46_ARestoreKeepsOffsetsAndTakesNoProducerIds) {
+  ASSERT_EQ(a.produce({.producer = 0, .sequence = 0, .value = "0"}, 1)->error, ErrorCode::kNone);
+  produce_records(11);
+  tier_all(a);
+  produce_records(8);
+  const absl::StatusOr<Written> torn = write_objects(a);
+  bucket.objects.erase(key_of(*torn->manifest, *torn->manifest->objects().rbegin()));
+  const std::map<std::string, std::string> original = bucket.objects;
+
+  const std::string from = folder;
+  claim();
+  image.tier = metadata::Tier(TierState{.import_from = from});
+  image.in_sync = {partition::kOther};
+  lead(partition::kOther);
+  EXPECT_EQ(b.produce({}, 1)->error, ErrorCode::kNotLeaderOrFollower);
+  const absl::StatusOr<Written> imported = import(store, from, next_manifest());
+  ASSERT_TRUE(imported.ok());
+  image.leader_epoch = image.leader_epoch.next();
+  commit_manifest(*imported);
+  EXPECT_EQ(image.tier->foreign_end, Offset{12});
+  ASSERT_TRUE(inherit_producers(store, *image.tier, *b.partition, Offset{12}).ok());
+  EXPECT_EQ(b.produce({.producer = 0, .sequence = 0, .value = "n"}, 1)->base_offset, Offset{12});
+  run();
+  tier_all(b);
+  EXPECT_EQ(consume_all(b).values(), "012345678901n");
+
+  commit_start(Offset{13});
+  tier_all(b);
+  ASSERT_TRUE(sweep(store, folder, *manifest, image.tier->version, image.leader_epoch).ok());
+  EXPECT_TRUE(std::ranges::includes(bucket.objects, original));
+}
+
+TEST_F(TierJobs, AStoreWithoutTheMarkerIsNeitherEmptyNorDamaged) {
+  produce_records(10);
+  tier_all(a);
+  bucket.objects.clear();
+  EXPECT_TRUE(absl::IsFailedPrecondition(import(store, folder, next_manifest()).status()));
+  EXPECT_TRUE(absl::IsFailedPrecondition(empty_folder(store, folder).status()));
+  EXPECT_EQ(consume_all(a).error, ErrorCode::kNone);
+}
+
+}  // namespace
+}  // namespace barnabas::tier

@@ -1,0 +1,68 @@
+// The object store as tiered storage uses it. Each call goes through the marker of the owner that
+// its key names (storage::OwnedStore), and is counted. Calls block and are thread-safe.
+
+#pragma once
+
+#include <absl/functional/function_ref.h>
+#include <absl/status/statusor.h>
+
+#include <array>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "common/clock.h"
+#include "common/mutex.h"
+#include "common/uuid.h"
+#include "storage/remote/object_store.h"
+
+namespace barnabas::tier {
+
+class Store {
+ public:
+  enum Call : uint8_t { kPut, kGet, kList, kRemove, kCheck };
+  static constexpr std::array kCallNames = {"put", "get", "list", "delete", "check"};
+  struct Counts {
+    uint64_t calls = 0;
+    uint64_t errors = 0;
+    uint64_t bytes = 0;
+    absl::Status last;  // the result of the last call
+    Instant last_at;
+  };
+  struct Health {
+    std::array<Counts, kCallNames.size()> counts;
+    Duration longest_running{};  // of the calls that have not returned
+  };
+
+  Store(storage::ObjectStore& objects, const Clock& clock) : objects_(objects), clock_(clock) {}
+
+  // As in storage::OwnedStore.
+  absl::Status claim(const Uuid& owner);
+  absl::Status check(const Uuid& owner);
+  absl::Status put(const std::string& key, const std::string& bytes);
+  // kDataLoss: the object is missing or too short. Other errors say nothing about the object.
+  absl::StatusOr<std::string> get(const std::string& key, uint64_t at, size_t size);
+  // Calls `each` for every page of the objects under `folder`, which must name an owner.
+  absl::Status list(const std::string& folder,
+                    absl::FunctionRef<absl::Status(std::vector<storage::ObjectEntry>)> each);
+  // Any number of keys of one owner, in their order.
+  absl::Status remove(const std::vector<std::string>& keys);
+  // The owners that have a marker.
+  absl::StatusOr<std::vector<Uuid>> owners();
+
+  std::string url() const { return objects_.url(); }
+  Health health() const EXCLUDES(mutex_);
+
+ private:
+  absl::Status counted(Call call, size_t bytes, absl::FunctionRef<absl::Status()> run)
+      EXCLUDES(mutex_);
+
+  storage::ObjectStore& objects_;
+  const Clock& clock_;
+  mutable Mutex mutex_;
+  std::array<Counts, kCallNames.size()> counts_ GUARDED_BY(mutex_);
+  std::map<uint64_t, Instant> running_ GUARDED_BY(mutex_);  // oldest first
+  uint64_t started_ GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace barnabas::tier

@@ -1,0 +1,148 @@
+#include "broker/tier/service.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <utility>
+
+#include "metadata/feature_levels.h"
+
+namespace barnabas::tier {
+namespace {
+
+constexpr int kMaxChangesPerMessage = 1000;
+
+}  // namespace
+
+Service::Service(Parts parts, Random& random)
+    : parts_(std::move(parts)),
+      random_(random.fork("tier")),
+      store_(parts_.seams.objects == nullptr
+                 ? nullptr
+                 : std::make_unique<Store>(*parts_.seams.objects, parts_.loop.clock())),
+      loader_({store_.get(), parts_.loop,
+               [this](Task read, Task then) {
+                 readers_->run(std::move(read), parts_.loop, std::move(then));
+               },
+               [this](const TopicPartition& id) {
+                 if (!is_running()) return;
+                 if (const auto replica = partitions_->find(id)) replica->wake_consumers();
+               },
+               parts_.settings.cache_bytes}),
+      copiers_(parts_.seams.copy_loops, parts_.loop, [this] { use_free_threads(); }),
+      context_{
+          parts_.self,         parts_.settings, parts_.cluster_id,
+          store_.get(),        loader_,         copiers_,
+          parts_.loop.clock(), *random_,        [this](const TopicPartition& id) { wanted(id); }},
+      health_(store_.get(), loader_, parts_.conditions, parts_.disk, parts_.loop.clock()) {
+  if (store_ == nullptr) return;
+  readers_.emplace(parts_.seams.read_loops);
+  keeper_.emplace(parts_.self, parts_.settings, *store_, copiers_, parts_.loop.clock(), *random_);
+}
+
+void Service::stop() {
+  image_ = nullptr;
+  copiers_.stop();
+}
+
+void Service::wanted(const TopicPartition& id) {
+  parts_.loop.post([this, alive = std::weak_ptr<char>(alive_), id] {
+    if (alive.expired() || !is_running()) return;
+    look(id);
+    send();
+  });
+}
+
+void Service::image_changed(partition::Partitions& partitions, const metadata::Image& image,
+                            const metadata::Delta& delta) {
+  if (!metadata::is_finalized(image, metadata::Level::kTieredStorage)) return;
+  const bool all = std::exchange(image_, &image) == nullptr || delta.whole;
+  partitions_ = &partitions;
+  std::vector<TopicPartition> changed;
+  if (all) changed = image.partitions_of(parts_.self);
+  for (const TopicPartition& id : delta.partitions) update(id);
+  if (all || !delta.removed_topics.empty()) {
+    for (const auto& [id, tier] : tiers_) changed.push_back(id);
+  }
+  for (const TopicPartition& id : changed) update(id);
+  if (all) use_free_threads();
+  send();
+}
+
+void Service::update(const TopicPartition& id) {
+  const metadata::PartitionImage* state = image_->partition(id);
+  if (state == nullptr || !state->tier || !state->has_replica(parts_.self)) {
+    if (tiers_.erase(id) > 0) loader_.forget(id);
+    return;
+  }
+  std::shared_ptr<PartitionTier>& tier = tiers_[id];
+  if (tier == nullptr) tier = std::make_shared<PartitionTier>(context_, id);
+  look(id);
+}
+
+void Service::look(const TopicPartition& id) {
+  const auto found = tiers_.find(id);
+  if (found == tiers_.end()) return;
+  const std::shared_ptr<partition::Partition> replica = partitions_->find(id);
+  if (replica == nullptr) return;
+  if (found->second->look(*image_, replica, message_) && is_waiting_.insert(id).second) {
+    waiting_.push_back(id);
+  }
+  if (message_.partitions_size() >= kMaxChangesPerMessage) send();
+}
+
+void Service::use_free_threads() {
+  if (keeper_.has_value()) {
+    keeper_->look(*image_);
+    keeper_->add_to(*image_, message_);
+  }
+  while (copiers_.has_room() && !waiting_.empty()) {
+    const TopicPartition id = waiting_.front();
+    waiting_.pop_front();
+    is_waiting_.erase(id);
+    look(id);
+  }
+  send();
+}
+
+void Service::send() {
+  if (message_.partitions().empty() && message_.owner().empty() && message_.emptied().empty())
+    return;
+  parts_.send(std::exchange(message_, {}));
+}
+
+void Service::tick() {
+  if (!is_running()) return;
+  if (store_ != nullptr) loader_.tick();
+  use_free_threads();
+  for (const auto& [id, tier] : tiers_) look(id);
+  send();
+  report();
+}
+
+void Service::report() {
+  const auto name_of = [&](const TopicPartition& id) {
+    const metadata::TopicImage* topic = image_->topic(id.topic);
+    return absl::StrCat(topic == nullptr ? id.topic.text() : topic->name, "-", id.index.value());
+  };
+  Health::Report report;
+  for (const auto& [id, tier] : tiers_) {
+    report.backlog_bytes += tier->backlog_bytes();
+    if (!report.trouble.empty()) continue;
+    const std::string trouble = tier->trouble();
+    if (!trouble.empty()) report.trouble = absl::StrCat(name_of(id), ": ", trouble);
+  }
+  if (keeper_.has_value()) {
+    report.mismatch = keeper_->mismatch();
+  } else if (!tiers_.empty()) {
+    report.mismatch = absl::StrCat(name_of(tiers_.begin()->first),
+                                   " is tiered, but this broker has no remote.storage.url, or "
+                                   "remote.log.storage.system.enable is not true");
+  }
+  if (const auto damage = loader_.damage(); !damage.empty()) {
+    report.damage = absl::StrCat(name_of(damage.begin()->first), ": ", damage.begin()->second);
+    if (damage.size() > 1) absl::StrAppend(&report.damage, " (", damage.size(), " partitions)");
+  }
+  health_.update(report);
+}
+
+}  // namespace barnabas::tier

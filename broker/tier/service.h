@@ -1,0 +1,85 @@
+// Tiered storage on one broker (decision 0053). Runs on the metadata loop, and hands everything
+// that waits for the store to other threads. Without a store it has no threads.
+
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "broker/partition/partitions.h"
+#include "broker/tier/health.h"
+#include "broker/tier/partition_tier.h"
+#include "broker/tier/store_keeper.h"
+
+namespace barnabas::tier {
+
+struct TierSeams {
+  storage::ObjectStore* objects = nullptr;  // nullptr: tiered storage is disabled
+  // With `objects`, neither is empty.
+  std::vector<Executor*> copy_loops{};
+  std::vector<Executor*> read_loops{};
+};
+
+class Service final : public partition::LogStarts {
+ public:
+  struct Parts {
+    BrokerId self;
+    const broker::TierSettings& settings;
+    const std::string& cluster_id;
+    TierSeams seams;
+    Executor& loop;
+    Conditions& conditions;
+    const partition::DiskState& disk;
+    // Sends the message, or drops it while there is no controller.
+    std::function<void(proto::ChangeTiers)> send;
+  };
+
+  Service(Parts parts, Random& random);
+
+  Loader& loader() { return loader_; }
+  // Thread-safe.
+  void wanted(const TopicPartition& id) override;
+  const Health& health() const { return health_; }
+
+  // Call after Partitions::apply(), once the image has this broker's registration. `image` must
+  // stay in place.
+  void image_changed(partition::Partitions& partitions, const metadata::Image& image,
+                     const metadata::Delta& delta);
+  // Once a second.
+  void tick();
+  void stop();
+
+ private:
+  bool is_running() const { return image_ != nullptr; }
+  void update(const TopicPartition& id);
+  void look(const TopicPartition& id);
+  void use_free_threads();
+  void send();
+  void report();
+
+  const Parts parts_;
+  const std::unique_ptr<Random> random_;
+  const std::unique_ptr<Store> store_;  // may be null
+  std::optional<api::ReaderPool> readers_;
+  Loader loader_;
+  Copiers copiers_;
+  std::optional<StoreKeeper> keeper_;
+  TierContext context_;
+  Health health_;
+
+  partition::Partitions* partitions_ = nullptr;
+  const metadata::Image* image_ = nullptr;
+  std::map<TopicPartition, std::shared_ptr<PartitionTier>> tiers_;
+  std::deque<TopicPartition> waiting_;  // for a thread, in turn
+  std::set<TopicPartition> is_waiting_;
+  proto::ChangeTiers message_;
+  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+};
+
+}  // namespace barnabas::tier

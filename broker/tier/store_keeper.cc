@@ -1,0 +1,112 @@
+#include "broker/tier/store_keeper.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+
+#include "broker/tier/jobs.h"
+#include "common/probe.h"
+#include "metadata/tiered_store.h"
+
+namespace barnabas::tier {
+namespace {
+
+constexpr Duration kRecheckMismatch = std::chrono::seconds(2);
+constexpr int kMaxEmptiedPerMessage = 1000;
+
+bool empties_deleted_tiers(const metadata::Image& image, BrokerId self) {
+  for (const auto& [id, broker] : image.brokers()) {
+    if (!broker.fenced && metadata::has_tiered_store(broker)) return id == self;
+  }
+  return false;
+}
+
+}  // namespace
+
+void StoreKeeper::look(const metadata::Image& image) {
+  const std::string owner = metadata::tier_owner(image);
+  if (claimed_in_place_of_ != owner) claimed_in_place_of_.reset();
+  if (owner != checked_) mismatch_.clear();
+  if (busy_ || !copiers_.has_room() || !retry_.is_due(clock_.now())) return;
+  if (owner.empty()) {
+    if (claimed_.empty()) claim(owner);
+  } else if (owner != checked_ || clock_.now() >= check_at_) {
+    check(owner);
+  } else if (mismatch_.empty()) {
+    empty_next(image);
+  } else if (claimed_.empty() && !metadata::has_any_manifest(image)) {
+    claim(owner);
+  }
+}
+
+void StoreKeeper::add_to(const metadata::Image& image, proto::ChangeTiers& message) {
+  const bool is_open = claimed_in_place_of_ == metadata::tier_owner(image);
+  if (is_open && metadata::has_any_manifest(image)) claimed_in_place_of_.reset();
+  if (is_open && claimed_in_place_of_.has_value()) {
+    message.set_owner(claimed_);
+    message.set_previous_owner(*claimed_in_place_of_);
+  }
+  const metadata::ConfigMap& listed = metadata::deleted_tiers(image);
+  std::erase_if(deleted_, [&](const auto& entry) { return !listed.contains(entry.first); });
+  for (const auto& [folder, deleted] : deleted_) {
+    if (deleted.is_empty && message.emptied_size() < kMaxEmptiedPerMessage) {
+      message.add_emptied(folder);
+    }
+  }
+}
+
+void StoreKeeper::finished(const absl::Status& status) {
+  busy_ = false;
+  status.ok() ? retry_.succeeded() : retry_.failed(clock_.now(), random_);
+}
+
+void StoreKeeper::claim(const std::string& previous) {
+  busy_ = true;
+  const Uuid owner = Uuid::make(random_);
+  copiers_.run([&store = store_, owner] { return store.claim(owner); },
+               [this, owner, previous](const absl::Status& status) {
+                 finished(status);
+                 if (!status.ok()) return;
+                 claimed_ = owner.text();
+                 claimed_in_place_of_ = previous;
+               });
+}
+
+void StoreKeeper::check(const std::string& owner) {
+  busy_ = true;
+  copiers_.run([&store = store_, id = *Uuid::parse(owner)] { return store.check(id); },
+               [this, owner](const absl::Status& status) {
+                 const bool differs = absl::IsFailedPrecondition(status);
+                 finished(differs ? absl::OkStatus() : status);
+                 if (!status.ok() && !differs) return;
+                 LOG_IF(INFO, status.ok() && (checked_ != owner || !mismatch_.empty()))
+                     << "tiered topics are stored in " << store_.url() << owner << "/";
+                 checked_ = owner;
+                 mismatch_ = std::string(status.message());
+                 check_at_ = clock_.now() + (differs ? kRecheckMismatch : kCheckEvery);
+               });
+}
+
+void StoreKeeper::empty_next(const metadata::Image& image) {
+  if (!empties_deleted_tiers(image, self_)) return deleted_.clear();
+  const Instant now = clock_.now();
+  for (const auto& [folder, unused] : metadata::deleted_tiers(image)) {
+    Deleted& deleted =
+        deleted_.try_emplace(folder, Deleted{now + settings_.late_put_limit, now}).first->second;
+    // An earlier owner's folder is in another store.
+    deleted.is_empty |= !folder.starts_with(checked_ + "/");
+    if (deleted.is_empty || now < deleted.due) continue;
+    const bool is_final = now >= deleted.final_at || planted("tier: a deleted tier is swept once");
+    busy_ = true;
+    return copiers_.run([&store = store_, folder = folder] { return empty_folder(store, folder); },
+                        [this, folder = folder, is_final](const absl::StatusOr<bool>& was_empty) {
+                          finished(was_empty.status());
+                          const auto found = deleted_.find(folder);
+                          if (!was_empty.ok() || found == deleted_.end()) return;
+                          found->second.is_empty = is_final && *was_empty;
+                          if (!is_final) found->second.due = found->second.final_at;
+                        });
+  }
+}
+
+}  // namespace barnabas::tier
