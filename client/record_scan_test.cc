@@ -104,6 +104,26 @@ class RecordScanTest : public testing::Test {
   std::map<int64_t, std::pair<int64_t, int64_t>> aborted;  // producer and first offset, by marker
 };
 
+TEST_F(RecordScanTest, AFetchOfTieredRecordsIsRepeatedAndNeverPassesForTheEnd) {
+  append(0, 1);
+  // Only the third fetch finds the records loaded.
+  broker.on<kafka::FetchRequest>(
+      12, [bytes = batches.begin()->second, fetches = std::make_shared<int>()](
+              const kafka::FetchRequest&, int16_t version, kafka::MessageWriter& out) {
+        kafka::FetchResponse response;
+        auto& partition = response.responses.emplace_back().partitions.emplace_back();
+        partition.high_watermark = 1;
+        if (++*fetches == 3) partition.records = Buffer::borrow(bytes);
+        ASSERT_TRUE(response.write(out, version).ok());
+      });
+  const auto fetch = [&](int64_t offset) {
+    return fetch_from_leader(cluster.pool(), board, offset, kSmallFetchBytes, "read").value();
+  };
+  EXPECT_EQ(fetch(0).batches, batches.begin()->second);
+  EXPECT_EQ(fetch(0).code, kRecordsNotReady);
+  EXPECT_EQ(fetch(1).code, 0);
+}
+
 TEST_F(RecordScanTest, NothingIsUnreadBeforeAMarkerAndAbortedRecords) {
   append(1, 2);
   finish(1, true);

@@ -49,6 +49,21 @@ TEST_F(VerifyTest, RetentionAndCompactionAtDifferentTimesAreNoDifference) {
   EXPECT_EQ(out.str(), "1 partition, 20 offsets, 0 problems, 0 replicas not checked\n");
 }
 
+TEST_F(VerifyTest, OnlyTheLocalRecordsOfATieredTopicAreCompared) {
+  given(Kind::kDescribeTopics, R"(describe_topics { topics { name: "t"
+      partitions { leader: 2 replicas: [ 1, 2 ] in_sync: [ 1, 2 ] tier { end: 30 } } } })");
+  int64_t& local_start = brokers.logs[{"t", 0}].local_start;
+  local_start = 10;
+  brokers.replica = [&](int32_t node, int64_t offset) -> client::ReplicaRecords {
+    EXPECT_GE(offset, 10);
+    if (offset == 20) local_start = 30;
+    if (node == 1 && offset < local_start) return {6, 0, -1, ""};
+    return {0, 0, 40, ten_records(offset)};
+  };
+  EXPECT_EQ(run({"verify"}), 0);
+  EXPECT_EQ(out.str(), "1 partition, 20 offsets, 0 problems, 0 replicas not checked\n");
+}
+
 TEST_F(VerifyTest, ADifferentRecordIsNamedByBrokerAndOffset) {
   brokers.replica = [](int32_t node, int64_t offset) -> client::ReplicaRecords {
     return {0, 0, 30, ten_records(offset, node == 1 ? 17 : -1)};

@@ -69,6 +69,9 @@ void define_profile_use(Command& command);
 void define_profile_show(Command& command);
 void define_profile_delete(Command& command);
 void define_tls_init(Command& command);
+void define_tier_status(Command& command);
+void define_tier_verify(Command& command);
+void define_tier_restore(Command& command);
 void define_verify(Command& command);
 void define_log_dump(Command& command);
 void define_log_verify(Command& command);
@@ -167,6 +170,12 @@ inline constexpr CommandEntry kCommands[] = {
      define_partition_move},
     {"partition moves", "List queued and running moves", define_partition_moves},
     {"balance", "Even out bytes, replicas and leaders across the brokers", define_balance},
+    {"tier", "Inspect tiered storage, and restore topics from it"},
+    {"tier status", "Show the records in each tier, the upload lag and the store's failures",
+     define_tier_status},
+    {"tier verify", "Check the objects of tiered topics in the object store", define_tier_verify},
+    {"tier restore", "Create topics from another cluster's objects in the store",
+     define_tier_restore},
     {"upgrade", "Finish an upgrade"},
     {"upgrade status", "Show the finalized level and the levels that each node supports",
      define_upgrade_status},

@@ -17,6 +17,7 @@ using client::GroupListing;
 using client::GroupMember;
 using client::GroupView;
 using client::kAtEnd;
+using client::kAtLocalStart;
 using client::kAtStart;
 using client::LogDirs;
 using client::Milliseconds;

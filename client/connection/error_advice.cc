@@ -286,7 +286,7 @@ constexpr ErrorAdvice kAdvice[] = {
      "the in-sync set was not changed, because somebody else leads the partition now", "nothing"},
     {kOffsetMovedToTieredStorage, ExitCode::kFailed,
      "the records have been moved to tiered storage",
-     "nothing here: Barnabas has no tiered storage"},
+     "nothing here: Barnabas never sends it, and a new replica begins at the local start"},
     {kFencedMemberEpoch, ExitCode::kFailed, "the member's epoch is over: it was fenced or has left",
      "nothing where it joins again by itself"},
     {kUnreleasedInstanceId, ExitCode::kPrecondition,

@@ -91,6 +91,7 @@ struct OffsetAnswer {
 
 inline constexpr int64_t kAtEnd = -1;  // as ListOffsets numbers them
 inline constexpr int64_t kAtStart = -2;
+inline constexpr int64_t kAtLocalStart = -4;  // of the leader's own log, in a tiered topic
 
 struct ReplicaOnDisk {
   TopicPartition partition;

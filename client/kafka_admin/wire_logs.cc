@@ -84,20 +84,32 @@ int64_t resolve_times(const FetchedBatches& fetched, std::set<int64_t>& wanted,
   });
 }
 
+// Shared by the partitions of one call.
+struct TimeReads {
+  int fetches = 0;
+  bool waits_for_store = true;  // an outage of the object store delays only one partition
+};
+
 // Reads one partition until `wanted` is empty. False if the leader has moved.
 absl::StatusOr<bool> read_times(BrokerPool& pool, Connection& leader,
                                 const TopicPartition& partition, std::set<int64_t>& wanted,
-                                PartitionTimes& found, int& fetches) {
+                                PartitionTimes& found, TimeReads& reads) {
   Isolation isolation = Isolation::kReadCommitted;
   int64_t skipped_bytes = 0;  // read since the last record was found
   for (int64_t from = 0; !wanted.empty();) {
     from = std::max(from, *wanted.begin());
     const bool nearby = wanted.size() > 1 && *std::next(wanted.begin()) - from < kNearbyRecords;
     const int32_t size = nearby || skipped_bytes > 0 ? kLargeFetchBytes : kSmallFetchBytes;
-    const auto fetched = fetch_partition(leader, partition, from, size, pool.deadline(), isolation);
+    const auto fetched = fetch_partition(leader, partition, from, size, pool.deadline(), isolation,
+                                         reads.waits_for_store);
     if (!fetched.ok()) return fetched.status();
     if (passes(fetched->code)) return false;
-    if (++fetches % kFetchesPerTimeout == 0) pool.restart_timeout();
+    if (fetched->code == kRecordsNotReady) {
+      reads.waits_for_store = false;
+      wanted.erase(wanted.begin(), wanted.upper_bound(from));
+      continue;
+    }
+    if (++reads.fetches % kFetchesPerTimeout == 0) pool.restart_timeout();
     const size_t before = wanted.size();
     const int64_t end = resolve_times(*fetched, wanted, found);
     skipped_bytes = wanted.size() < before ? 0 : skipped_bytes + std::ssize(fetched->batches);
@@ -163,14 +175,14 @@ Result<std::map<TopicPartition, OffsetAnswer>> WireCluster::offsets(
 
 Result<RecordTimes> WireCluster::record_times(std::map<TopicPartition, std::set<int64_t>> at) {
   RecordTimes found;
-  int fetches = 0;
+  TimeReads reads;
   const auto problem = pool_.ask_leaders(
       keys_of(at), "read the time of records",
       [&](Connection& link,
           const std::set<TopicPartition>& chosen) -> absl::StatusOr<std::set<TopicPartition>> {
         std::set<TopicPartition> again;
         for (const TopicPartition& one : chosen) {
-          const auto done = read_times(pool_, link, one, at[one], found[one], fetches);
+          const auto done = read_times(pool_, link, one, at[one], found[one], reads);
           if (!done.ok()) return done.status();
           if (!*done) again.insert(one);
         }

@@ -118,8 +118,13 @@ std::vector<std::string> GroupFacts::unknown_partitions() const {
 
 int64_t GroupFacts::lag_ms() const {
   int64_t largest = kUnknown;
-  for (const PartitionLag& one : partitions) largest = std::max(largest, one.lag_ms);
-  return largest;
+  bool lags = false;
+  for (const PartitionLag& one : partitions) {
+    largest = std::max(largest, one.lag_ms);
+    lags |= one.lag > 0 && one.lag_ms == kUnknown;
+  }
+  // Unread records without a known age, as when the object store is down, must not show as 0.
+  return largest == 0 && lags ? kUnknown : largest;
 }
 
 Result<std::vector<GroupFacts>> gather_offsets(ClusterPort& brokers,

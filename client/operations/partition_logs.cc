@@ -11,7 +11,8 @@ int64_t PartitionLog::bytes_on(int32_t node) const {
   return -1;
 }
 
-PartitionLogs look_at_logs(ClusterPort& brokers, const std::set<TopicPartition>& partitions) {
+PartitionLogs look_at_logs(ClusterPort& brokers, const std::set<TopicPartition>& partitions,
+                           const std::set<TopicPartition>& tiered) {
   PartitionLogs found;
   std::set<std::string> topics;
   for (const TopicPartition& one : partitions) {
@@ -33,6 +34,7 @@ PartitionLogs look_at_logs(ClusterPort& brokers, const std::set<TopicPartition>&
   take(first, &PartitionLog::start);
   if (!first.ok()) return found;  // nobody answers: no use in asking on
   take(brokers.offsets_at(partitions, kAtEnd), &PartitionLog::end);
+  if (!tiered.empty()) take(brokers.offsets_at(tiered, kAtLocalStart), &PartitionLog::local_start);
   auto disks = brokers.log_dirs(topics);
   if (!disks.ok()) {
     found.missing = disks.problem().came_back;
@@ -56,11 +58,13 @@ Json logs_json(const PartitionLogs& logs) {
     for (const ReplicaLog& replica : log.replicas) {
       replicas.push_back({{"node", replica.node}, {"bytes", replica.bytes}, {"lag", replica.lag}});
     }
-    rows.push_back(packed({{"topic", one.topic},
-                           {"partition", one.partition},
-                           {"start", log.start},
-                           {"end", log.end},
-                           {"replicas", std::move(replicas)}}));
+    Json row{{"topic", one.topic},
+             {"partition", one.partition},
+             {"start", log.start},
+             {"end", log.end},
+             {"replicas", std::move(replicas)}};
+    if (log.local_start >= 0) row["local_start"] = log.local_start;
+    rows.push_back(packed(row));
   }
   return rows;
 }

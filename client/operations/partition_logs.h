@@ -23,6 +23,7 @@ struct PartitionLog {
   int64_t start = -1;  // -1: not known
   int64_t end = -1;
   std::vector<ReplicaLog> replicas;  // by node
+  int64_t local_start = -1;          // of a tiered partition
   // Of the replica on `node`; -1: not known.
   int64_t bytes_on(int32_t node) const;
 };
@@ -32,8 +33,9 @@ struct PartitionLogs {
   std::string missing;  // why something is not known; empty: all is
 };
 
-// As much as can be had.
-PartitionLogs look_at_logs(ClusterPort& brokers, const std::set<TopicPartition>& partitions);
+// As much as can be had. `tiered` names those of `partitions` whose local start is wanted.
+PartitionLogs look_at_logs(ClusterPort& brokers, const std::set<TopicPartition>& partitions,
+                           const std::set<TopicPartition>& tiered = {});
 
 // One object for each partition.
 Json logs_json(const PartitionLogs& logs);

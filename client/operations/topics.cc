@@ -95,6 +95,22 @@ Result<AddedPartitions> add_partitions(AdminClient& client, const AddPartitionsO
   return AddedPartitions{answer.value().create_partitions(), before, total};
 }
 
+std::optional<Problem> for_each_topic(AdminClient& client, bool partitions,
+                                      absl::FunctionRef<void(const proto::TopicView&)> visit) {
+  constexpr int32_t kTopicsPerPage = 1000;
+  proto::AdminRequest request;
+  proto::DescribeTopicsRequest& next = *request.mutable_describe_topics();
+  next.set_page_size(kTopicsPerPage);
+  next.set_partitions(partitions);
+  do {
+    const auto answer = client.call(request, "list topics");
+    if (!answer.ok()) return answer.problem();
+    for (const proto::TopicView& topic : answer.value().describe_topics().topics()) visit(topic);
+    next.set_page_token(answer.value().describe_topics().next_page_token());
+  } while (!next.page_token().empty());
+  return std::nullopt;
+}
+
 std::optional<Problem> topic_problem(const proto::CreatedTopic& topic) {
   return problem_with("create topic ", topic);
 }

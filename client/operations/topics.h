@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,6 +42,10 @@ Result<proto::DeleteTopicsAnswer> delete_topics(AdminClient& client,
                                                 const std::vector<std::string>& names);
 std::optional<Problem> check_partition_count(const AddPartitionsOptions& options);
 Result<AddedPartitions> add_partitions(AdminClient& client, const AddPartitionsOptions& options);
+
+// Describes all topics, a page at a time.
+std::optional<Problem> for_each_topic(AdminClient& client, bool partitions,
+                                      absl::FunctionRef<void(const proto::TopicView&)> visit);
 
 std::optional<Problem> topic_problem(const proto::CreatedTopic& topic);
 std::optional<Problem> topic_problem(const proto::DeletedTopic& topic);

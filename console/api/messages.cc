@@ -178,7 +178,10 @@ client::Result<std::string> read_messages(Call& call) {
     auto fetched = client::fetch_from_leader(call.brokers.pool(), {query.topic, partition}, offset,
                                              bytes, tried, query.isolation);
     if (fetched.ok() && fetched.value().code != 0) {
-      fetched = client::problem_of(fetched.value().code, "", tried, query.topic);
+      const int code = fetched.value().code;
+      const char* const why =
+          code == client::kRecordsNotReady ? "the broker waits for its object store" : "";
+      fetched = client::problem_of(code, why, tried, query.topic);
     }
     return fetched;
   });

@@ -7,6 +7,7 @@
 
 #include "client/operations/group_facts.h"
 #include "client/operations/partition_logs.h"
+#include "client/operations/tiers.h"
 #include "client/text/message_json.h"
 #include "console/api/log_totals.h"
 #include "console/api/paging.h"
@@ -79,11 +80,13 @@ Json partition_row(const proto::PartitionView& partition, const client::Partitio
   for (const client::ReplicaLog& replica : log.replicas) {
     replicas.push_back(Json{{"node", replica.node}, {"lag", replica.lag}});
   }
-  return {{"state", client::message_json(partition)},
-          {"start", client::number_or_null(log.start)},
-          {"end", client::number_or_null(log.end)},
-          {"bytes", client::number_or_null(log.bytes_on(partition.leader()))},
-          {"replicas", replicas}};
+  Json row{{"state", client::message_json(partition)},
+           {"start", client::number_or_null(log.start)},
+           {"end", client::number_or_null(log.end)},
+           {"bytes", client::number_or_null(log.bytes_on(partition.leader()))},
+           {"replicas", replicas}};
+  if (partition.has_tier()) row["local_start"] = client::number_or_null(log.local_start);
+  return row;
 }
 
 }  // namespace
@@ -130,7 +133,9 @@ client::Result<std::string> list_topics(Call& call) {
 client::Result<std::string> describe_topic(Call& call) {
   const auto topic = named_topic(call, /*with_partitions=*/false);
   if (!topic.ok()) return topic.problem();
-  return client::json_text(topic_json(topic.value()));
+  Json json = topic_json(topic.value());
+  if (client::is_tiered(topic.value())) json["tiered"] = true;
+  return client::json_text(json);
 }
 
 client::Result<std::string> list_partitions(Call& call) {
@@ -154,9 +159,11 @@ client::Result<std::string> list_partitions(Call& call) {
   }
   std::set<client::TopicPartition> led;
   for (const auto* partition : by_logs ? std::span(partitions) : paging.select(partitions)) {
-    if (partition->leader() >= 0) led.insert({name, partition->index()});
+    if (client::is_served(*partition)) led.insert({name, partition->index()});
   }
-  client::PartitionLogs logs = client::look_at_logs(call.reachable, led);
+  const bool tiered = client::is_tiered(topic.value());
+  client::PartitionLogs logs =
+      client::look_at_logs(call.reachable, led, tiered ? led : std::set<client::TopicPartition>());
   if (by_logs) {
     std::unordered_map<int32_t, LogTotals> totals;
     for (const auto* partition : partitions) {

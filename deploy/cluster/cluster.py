@@ -6,6 +6,7 @@
     DIR/log/broker-1.out     what it printed
     DIR/bin/                 the binaries that the cluster runs, unless --bin named others
     DIR/tls/, DIR/clients/   of a secured cluster (security.py)
+    DIR/tiered-store/        the object store of a tiered cluster
     DIR/lock                 empty; held by whoever changes the cluster
     DIR/ledger.txt           of the quickstart: what it sent (tests/tools/ledger_file.h)
 
@@ -31,8 +32,10 @@ from security import PROTOCOL, Security, SetupError
 
 DAEMONS = {"controller": "barnabas-controller", "broker": "barnabas-broker"}
 POLL = 0.005
+TIERED_RETENTION_CHECK_MS = 1000
 # All that is written into the directory, by the quickstart too. What else lies there is the user's.
-MADE = re.compile(r"cluster\.json\.new|ledger\.txt|(broker|controller)-\d+(\.properties)?|"
+MADE = re.compile(r"cluster\.json\.new|ledger\.txt|tiered-store|"
+                  r"(broker|controller)-\d+(\.properties)?|"
                   r"log/(broker|controller)-\d+\.out|"
                   r"tls/(ca\.(pem|key)|(broker|controller)-\d+\.pem|client\.properties)|"
                   r"clients/(kcat\.conf|(client|barnabas)\.properties)(\.new)?|"
@@ -85,6 +88,7 @@ class Cluster:
         self.bin = os.path.join(self.directory, "bin")
         self.secure = False
         self.strict = False  # security.strict
+        self.tiered = False
         self.patience = 30.0  # seconds for anything to come up
         # How to come by other ports or numbers where there is data.
         self.afresh = f"another --dir, or after deploy/cluster.sh down --wipe --dir {self.directory}"
@@ -128,13 +132,14 @@ class Cluster:
         self.metrics_port = state.get("metrics_port", 0)
         self.secure = state.get("secure", False)
         self.strict = state.get("strict", False)
+        self.tiered = state.get("tiered", False)
         return self
 
     def save(self):
         state = {"nodes": [vars(node) for node in self.nodes], "settings": self.settings,
                  "controller_settings": self.controller_settings, "bin": self.bin,
                  "patience": self.patience, "metrics_port": self.metrics_port, "secure": self.secure,
-                 "strict": self.strict}
+                 "strict": self.strict, "tiered": self.tiered}
         with open(self.file + ".new", "w", encoding="utf-8") as file:
             json.dump(state, file, indent=1)
         os.replace(self.file + ".new", self.file)
@@ -190,6 +195,10 @@ class Cluster:
         return Security(self.directory, self.bin)
 
     @property
+    def store(self):
+        return os.path.join(self.directory, "tiered-store")
+
+    @property
     def protocol(self):
         return PROTOCOL if self.secure else "PLAINTEXT"
 
@@ -219,6 +228,10 @@ class Cluster:
             if brokers < 3:
                 lines["offsets.topic.replication.factor"] = brokers
                 lines["transaction.state.log.replication.factor"] = brokers
+            if self.tiered:
+                lines["remote.log.storage.system.enable"] = "true"
+                lines["remote.storage.url"] = f"file://{self.store}"
+                lines["log.retention.check.interval.ms"] = TIERED_RETENTION_CHECK_MS
             lines.update(self.settings)
         else:
             lines.update(self.controller_settings)

@@ -20,6 +20,7 @@ HELP = """a local Barnabas cluster, as processes on loopback
   up       start it, or what does not run of it; returns when it takes writes, and prints
            BOOTSTRAP=... and CONTROLLERS=... (so: eval "$(deploy/cluster.sh up --dir D)")
            --secure: also KCAT_CONFIG=..., COMMAND_CONFIG=... (Java) and BARNABAS_CONFIG=...
+           --tiered: also STORE_URL=...
   down     end it: SIGTERM, and SIGKILL for what does not go within 20 s; data stays (--wipe: goes)
   status   role, id, pid, port, state, memory and processor time of each process
   kill     SIGKILL: kill broker 2, kill controller 1, kill all
@@ -54,6 +55,9 @@ def arguments():
     up.add_argument("--secure", action="store_true",
                     help="require TLS and a login, enforce ACLs, and write settings for clients; "
                     "the cluster stays secured")
+    up.add_argument("--tiered", action="store_true",
+                    help="enable tiered storage, with DIR/tiered-store as the object store; "
+                    "it stays enabled")
     up.add_argument("--build", choices=["opt", "asan", "tsan"],
                     help="build with this configuration first (opt, where nothing runs yet)")
     up.add_argument("--bin", help="a directory with the binaries: build nothing")
@@ -82,7 +86,8 @@ def arguments():
 def told(cluster):
     """What a process of each role is started with, apart from what tells it from its neighbours."""
     common = (cluster.bin, cluster.metrics_port)
-    return {"broker": (common, cluster.settings), "controller": (common, cluster.controller_settings)}
+    return {"broker": (common, cluster.settings, cluster.tiered),
+            "controller": (common, cluster.controller_settings)}
 
 
 def up(cluster, args):
@@ -107,6 +112,9 @@ def up(cluster, args):
                            f"deploy/cluster.sh down --dir {cluster.directory}, then the same again")
     newly_secured = args.secure and not cluster.secure
     cluster.secure |= args.secure
+    if args.tiered and not cluster.tiered:
+        os.makedirs(cluster.store, exist_ok=True)
+        cluster.tiered = True
     cluster.check_ports()
     if args.bin:
         cluster.bin = os.path.abspath(args.bin)
@@ -122,6 +130,9 @@ def up(cluster, args):
               f"deploy/cluster.sh restart all --dir {cluster.directory}", file=sys.stderr)
     print(f"BOOTSTRAP={cluster.bootstrap}")
     print(f"CONTROLLERS={cluster.controllers}")
+    if cluster.tiered:
+        url = cluster.properties_of(cluster.of("broker")[0])["remote.storage.url"]
+        print(f"STORE_URL={shlex.quote(url)}")
     if cluster.secure:
         for variable, path in cluster.security.client_files().items():
             print(f"{variable}={shlex.quote(path)}")

@@ -25,7 +25,8 @@ uint64_t retention_of(const std::string& value) {
 
 bool can_lose_records(const std::string& key) {
   const std::string name = as_topic_key(key);
-  return name == "cleanup.policy" || name == "retention.ms" || name == "retention.bytes";
+  return name == "cleanup.policy" || name == "retention.ms" || name == "retention.bytes" ||
+         name == "remote.storage.enable";
 }
 
 std::vector<std::string> record_losses(const std::vector<Setting>& before,
@@ -40,7 +41,8 @@ std::vector<std::string> record_losses(const std::vector<Setting>& before,
     const auto adds = [&](const char* policy) {
       return absl::StrContains(now->value, policy) && !absl::StrContains(old.value, policy);
     };
-    if (adds("delete") || adds("compact") ||
+    const bool ends_tiering = old.value == "true" && !absl::EqualsIgnoreCase(now->value, "true");
+    if (ends_tiering || adds("delete") || adds("compact") ||
         (deletes && retention_of(now->value) < retention_of(old.value))) {
       out.push_back(absl::StrCat(old.key, ": ", old.value, " -> ", now->value));
     }

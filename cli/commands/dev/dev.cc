@@ -109,6 +109,7 @@ class DevRun {
                  {"data", plan_.directory}};
       if (operations.has_value()) about["metrics"] = operations_url(plan_, *operations);
       if (console_ != nullptr) about["console"] = console_->url();
+      if (plan_.tiered) about["store"] = plan_.store_url;
       if (plan_.secure) {
         for (const auto& [name, path] : dev_client_variables(plan_))
           about[absl::AsciiStrToLower(name)] = path;
@@ -120,7 +121,8 @@ class DevRun {
       if (!output_.quiet) {
         out << "barnabas dev: ready in " << seconds << " s, "
             << counted(plan_.nodes, "node", "nodes") << ", BARNABAS_BROKERS=" << plan_.bootstrap()
-            << (console_ == nullptr ? "" : ", console " + console_->url()) << std::endl;
+            << (console_ == nullptr ? "" : ", console " + console_->url())
+            << (plan_.tiered ? ", store " + plan_.store_url : "") << std::endl;
       }
       return;
     }
@@ -134,6 +136,9 @@ class DevRun {
     out << " console  " << console_->url()
         << (plan_.secure ? "   log in as admin, with the password in BARNABAS_CONFIG's file\n"
                          : "\n");
+    if (plan_.tiered) {
+      out << " store    " << plan_.store_url << "   for topics with remote.storage.enable=true\n";
+    }
     if (plan_.secure) {
       out << " secure   TLS, SASL and ACLs; these files log in as the super user admin:\n";
       for (const auto& [name, path] : dev_client_variables(plan_)) {
@@ -247,6 +252,8 @@ void define_dev(Command& command) {
   command.option("--dir", options.directory, "Data directory (default: ./barnabas-data)");
   command.option("--secure", options.secure,
                  "Require TLS and a login, enforce ACLs, and write settings for clients");
+  command.option("--tiered", options.tiered,
+                 "Enable tiered storage, with a folder of the data directory as the object store");
   command.option("--fresh", options.fresh, "Delete the data of earlier runs");
   command.option("--kafka-port", options.kafka_port, "Port of the first broker (default: 9092)")
       .range(1, 65'500);

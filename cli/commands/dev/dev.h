@@ -22,6 +22,7 @@ struct DevOptions {
   bool fresh = false;
   bool any_port = false;
   bool secure = false;
+  bool tiered = false;
   std::optional<std::string> command;                         // --exec
   std::vector<std::pair<std::string, std::string>> settings;  // -X: of each broker's file
 };

@@ -29,6 +29,8 @@ namespace fs = std::filesystem;
 
 constexpr int kNodesMax = 9;
 constexpr char kAbout[] = "dev.properties";
+constexpr char kStoreFolder[] = "tiered-store";
+constexpr char kTieredRetentionCheckMs[] = "1000";
 constexpr int kControllersInBlock = 10;  // brokers have the ports before
 
 Problem problem(ExitCode exit, std::string came_back, std::string cause, std::string next) {
@@ -87,18 +89,19 @@ Result<Fd> lock_directory(const std::string& directory) {
   return lock;
 }
 
-// `mode` is "secure" or "strict".
+// `mode` is "secure", "strict" or "tiered".
 bool had_mode(const std::string& directory, const char* mode) {
   const auto about = Properties::read_file(absl::StrCat(directory, "/", kAbout));
   return about.ok() && about->find(mode) != nullptr;
 }
 
-bool is_ours(const std::string& name, bool secure) {
+bool is_ours(const std::string& name, bool secure, bool tiered) {
   const size_t dash = name.find('-');
   const std::string kind = name.substr(0, dash);
   const bool numbered = dash != std::string::npos && dash + 1 < name.size() &&
                         name.find_first_not_of("0123456789", dash + 1) == std::string::npos;
   return name == "logs" || name == kAbout || (secure && (name == "tls" || name == "clients")) ||
+         (tiered && name == kStoreFolder) ||
          (numbered && (kind == "controller" || kind == "broker"));
 }
 
@@ -107,9 +110,10 @@ std::error_code empty(const std::string& directory) {
   std::error_code error;
   std::vector<fs::path> found;
   const bool secure = had_mode(directory, "secure");
+  const bool tiered = had_mode(directory, "tiered");
   for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
        entry.increment(error)) {
-    if (is_ours(entry->path().filename().string(), secure)) found.push_back(entry->path());
+    if (is_ours(entry->path().filename().string(), secure, tiered)) found.push_back(entry->path());
   }
   // By the last one it is known that the others are ours.
   std::stable_partition(found.begin(), found.end(),
@@ -142,6 +146,10 @@ Result<int> nodes_of_data(const std::string& directory) {
         absl::StrCat("write nodes=N into it (N: how many broker-* there are), or --fresh"));
   }
   return nodes;
+}
+
+std::string store_directory(const DevPlan& plan) {
+  return (fs::path(plan.directory) / kStoreFolder).string();
 }
 
 // The files that nobody has to write.
@@ -179,8 +187,14 @@ absl::Status make_configs(const DevOptions& options, DevPlan& plan) {
     broker.set("transaction.state.log.replication.factor", copies);
     broker.set("group.initial.rebalance.delay.ms", "0");
     if (plan.secure) add_dev_security(plan, "broker-" + number, broker);
+    if (plan.tiered) {
+      broker.set("remote.log.storage.system.enable", "true");
+      broker.set("remote.storage.url", absl::StrCat("file://", store_directory(plan)));
+      broker.set("log.retention.check.interval.ms", kTieredRetentionCheckMs);
+    }
     for (const auto& [key, value] : options.settings) broker.set(key, value);
     ASSIGN_OR_RETURN(auto broker_config, broker::parse_config(broker, /*cores=*/1));
+    plan.store_url = broker_config.tier.url;
     plan.brokers.push_back(std::move(broker_config));
   }
   return absl::OkStatus();
@@ -229,6 +243,7 @@ std::optional<Problem> look_at_data(const DevOptions& options, DevPlan& plan) {
   const bool was_secure = had_mode(plan.directory, "secure");
   plan.secure = options.secure || was_secure;
   plan.strict = was_secure ? had_mode(plan.directory, "strict") : options.secure;
+  plan.tiered = options.tiered || had_mode(plan.directory, "tiered");
   plan.nodes = options.nodes.value_or(plan.had_data ? there.value() : 1);
   if (plan.nodes < 1 || plan.nodes > kNodesMax) {
     return problem(ExitCode::kUsage, absl::StrCat("--nodes ", plan.nodes),
@@ -271,9 +286,16 @@ std::optional<Problem> fill(const DevOptions& options, DevPlan& plan) {
     return problem(ExitCode::kUsage, std::string(status.message()),
                    "a setting given with -X is wrong", "barnabas config explain KEY");
   }
+  std::error_code error;
+  if (plan.tiered) fs::create_directory(store_directory(plan), error);
+  if (error) {
+    return problem(ExitCode::kFailed, absl::StrCat(store_directory(plan), ": ", error.message()),
+                   "a file has this name, or the disk is full", "barnabas dev --dir DIRECTORY");
+  }
   std::ofstream about(absl::StrCat(plan.directory, "/", kAbout));
   about << "# Made by `barnabas dev`.\nnodes=" << plan.nodes << '\n'
-        << (plan.secure ? "secure=true\n" : "") << (plan.strict ? "strict=true\n" : "");
+        << (plan.secure ? "secure=true\n" : "") << (plan.strict ? "strict=true\n" : "")
+        << (plan.tiered ? "tiered=true\n" : "");
   if (!about.flush()) {
     return problem(ExitCode::kFailed, absl::StrCat("cannot write ", plan.directory, "/", kAbout),
                    "the disk is full", "df ., or barnabas dev --dir DIRECTORY");

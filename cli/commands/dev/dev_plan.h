@@ -23,6 +23,8 @@ struct DevPlan {
   bool had_data = false;
   bool secure = false;  // asked for now, or by the run that made the data
   bool strict = false;  // security.strict; off if an earlier release secured the data
+  bool tiered = false;  // asked for now, or by an earlier run on this data
+  std::string store_url;
   uint16_t kafka_port = 0;
   uint16_t controller_port = 0;
   std::vector<controller::ControllerConfig> controllers;

@@ -406,6 +406,7 @@ class Doctor {
       report_.warn("replicas", advice);
     }
     for (const Advice& advice : advise_readiness(admin, cluster)) report_.warn("readiness", advice);
+    if (const auto advice = advise_local_retention(admin)) report_.warn("readiness", *advice);
   }
 
   const DoctorOptions& options_;

@@ -11,12 +11,13 @@
 #include "cli/output/output.h"
 #include "client/health/conditions.h"
 #include "client/operations/settings.h"
+#include "client/operations/tiers.h"
+#include "client/operations/topics.h"
 
 namespace barnabas::cli {
 namespace {
 
 constexpr int32_t kSafeReplicas = 3;
-constexpr int32_t kReviewedTopicsPerPage = 1000;
 
 // "topics a, b, c and 4 more"
 std::string some_topics(const std::vector<std::string>& names) {
@@ -73,21 +74,6 @@ std::string default_min_in_sync(client::AdminClient& client) {
   return found == settings.value().end() ? "" : found->value;
 }
 
-void review_topics(client::AdminClient& client, TopicReview& review) {
-  proto::AdminRequest request;
-  proto::DescribeTopicsRequest& next = *request.mutable_describe_topics();
-  next.set_page_size(kReviewedTopicsPerPage);
-  next.set_partitions(!review.racks.empty());
-  do {
-    const auto answer = client.call(request, "list topics");
-    if (!answer.ok()) return;
-    for (const proto::TopicView& topic : answer.value().describe_topics().topics()) {
-      review.add(topic);
-    }
-    next.set_page_token(answer.value().describe_topics().next_page_token());
-  } while (!next.page_token().empty());
-}
-
 }  // namespace
 
 std::vector<Advice> advise_degraded(const proto::DescribeClusterAnswer& cluster,
@@ -138,7 +124,8 @@ std::vector<Advice> advise_readiness(client::AdminClient& client,
                    "set broker.rack on every broker"});
   }
   if (racks.size() == 1 || racks.contains("")) review.racks.clear();
-  review_topics(client, review);
+  client::for_each_topic(client, /*partitions=*/!review.racks.empty(),
+                         [&](const proto::TopicView& topic) { review.add(topic); });
 
   const auto add = [&](const std::vector<std::string>& topics, const std::string& what,
                        const char* cause, const std::string& fix) {
@@ -158,6 +145,23 @@ std::vector<Advice> advise_readiness(client::AdminClient& client,
   add(review.one_rack, ": a partition has all its replicas in one rack",
       "it was placed before the brokers had these racks", "barnabas balance");
   return out;
+}
+
+std::optional<Advice> advise_local_retention(client::AdminClient& client) {
+  const auto defaults = client::default_retention(client);
+  if (!defaults.ok()) return std::nullopt;
+  std::vector<std::string> topics;
+  client::for_each_topic(client, /*partitions=*/false, [&](const proto::TopicView& topic) {
+    if (!client::is_tiered(topic)) return;
+    const client::Retention retention = defaults.value().with(topic.configs());
+    if (!retention.copy_disabled && !retention.frees_local_disk()) topics.push_back(topic.name());
+  });
+  if (topics.empty()) return std::nullopt;
+  return Advice{
+      some_topics(topics) + ": tiered, but the local retention equals the total retention",
+      "brokers keep every record on their disks as well, so tiering frees no space",
+      "barnabas topic alter TOPIC -c local.retention.ms=3600000, or set "
+      "local.retention.bytes"};
 }
 
 }  // namespace barnabas::cli

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "cli/commands/doctor/doctor_advice.h"
@@ -18,5 +19,8 @@ std::vector<Advice> advise_degraded(const proto::DescribeClusterAnswer& cluster,
 // Replication factors, min.insync.replicas, and racks.
 std::vector<Advice> advise_readiness(client::AdminClient& client,
                                      const proto::DescribeClusterAnswer& cluster);
+
+// Tiered topics that keep all their records on the brokers' disks.
+std::optional<Advice> advise_local_retention(client::AdminClient& client);
 
 }  // namespace barnabas::cli

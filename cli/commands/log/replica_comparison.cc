@@ -11,6 +11,7 @@
 
 #include "cli/commands/log/batch_records.h"
 #include "client/kafka_admin/broker_pool.h"
+#include "client/kafka_admin/fetch_partition.h"
 #include "common/probe.h"
 #include "kafka/records/marker.h"
 
@@ -82,10 +83,12 @@ class MissingRecords {
 
 class Comparer {
  public:
-  Comparer(ClusterPort& brokers, const TopicPartition& partition, std::vector<int32_t> replicas)
-      : brokers_(brokers), partition_(partition), replicas_(std::move(replicas)) {}
+  Comparer(ClusterPort& brokers, const TopicPartition& partition, std::vector<int32_t> replicas,
+           bool tiered)
+      : brokers_(brokers), partition_(partition), replicas_(std::move(replicas)), tiered_(tiered) {}
 
   ReplicaComparison run() {
+    skip_to_local_start();
     while (at_ < end_ && !replicas_.empty() && out_.findings.size() < kMaxFindingsPerPartition) {
       step();
     }
@@ -97,6 +100,17 @@ class Comparer {
   }
 
  private:
+  // False if `at_` stays. A follower's local start is never above its leader's.
+  bool skip_to_local_start() {
+    if (!tiered_) return false;
+    auto starts = brokers_.offsets_at({partition_}, kAtLocalStart);
+    if (!starts.ok()) return false;
+    const OffsetAnswer& start = starts.value()[partition_];
+    if (start.code != 0 || start.offset <= at_) return false;
+    at_ = start.offset;
+    return true;
+  }
+
   // Advances `at_`, lowers `end_` to it, or drops a replica.
   void step() {
     std::vector<Window> windows;
@@ -113,8 +127,10 @@ class Comparer {
         return;
       }
       if (code != 0) {
+        if (skip_to_local_start()) return;
         drop(broker, absl::StrCat("the read failed: ", client::code_text(code)),
-             code != kStorageErrorCode && (client::passes(code) || code == kOffsetOutOfRangeCode));
+             code != kStorageErrorCode && (client::passes(code) || code == kOffsetOutOfRangeCode ||
+                                           (tiered_ && code == client::kRecordsNotReady)));
         continue;
       }
       windows.push_back({broker, std::move(read.value())});
@@ -265,6 +281,7 @@ class Comparer {
   ClusterPort& brokers_;
   const TopicPartition& partition_;
   std::vector<int32_t> replicas_;
+  const bool tiered_;
   int64_t at_ = 0;
   int64_t end_ = INT64_MAX;
   MissingRecords missing_;
@@ -274,8 +291,8 @@ class Comparer {
 }  // namespace
 
 ReplicaComparison compare_replicas(ClusterPort& brokers, const TopicPartition& partition,
-                                   std::vector<int32_t> replicas) {
-  return Comparer(brokers, partition, std::move(replicas)).run();
+                                   std::vector<int32_t> replicas, bool tiered) {
+  return Comparer(brokers, partition, std::move(replicas), tiered).run();
 }
 
 }  // namespace barnabas::cli

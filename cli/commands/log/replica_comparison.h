@@ -29,8 +29,9 @@ struct ReplicaComparison {
   std::vector<ReplicaFinding> findings;
 };
 
-// The others are compared with the first of `replicas` that can be read.
+// The others are compared with the first of `replicas` that can be read. Of a `tiered`
+// partition, only the records in the leader's local log are compared.
 ReplicaComparison compare_replicas(ClusterPort& brokers, const TopicPartition& partition,
-                                   std::vector<int32_t> replicas);
+                                   std::vector<int32_t> replicas, bool tiered);
 
 }  // namespace barnabas::cli

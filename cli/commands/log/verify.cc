@@ -69,7 +69,7 @@ ReplicaComparison compare_isr(ClusterPort& brokers, const TopicPartition& where,
                               const proto::PartitionView& view) {
   std::vector<int32_t> isr(view.in_sync().begin(), view.in_sync().end());
   std::stable_partition(isr.begin(), isr.end(), [&](int32_t id) { return id == view.leader(); });
-  ReplicaComparison compared = compare_replicas(brokers, where, isr);
+  ReplicaComparison compared = compare_replicas(brokers, where, isr, view.has_tier());
   for (const int32_t replica : view.replicas()) {
     if (std::find(isr.begin(), isr.end(), replica) != isr.end()) continue;
     compared.findings.push_back({replica, 0, -1, "not in the ISR", /*unchecked=*/true});

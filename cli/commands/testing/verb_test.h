@@ -37,6 +37,7 @@ class FakeBrokers final : public ClusterPort {
     std::map<int64_t, int64_t> times;  // of records, by offset
     int code = 0;
     client::HiddenOffsets hidden = {};
+    int64_t local_start = 0;
   };
 
   client::TransactionPort& transactions() override { return coordinators; }
@@ -125,6 +126,8 @@ class FakeBrokers final : public ClusterPort {
         out[one].code = log->second.code;
       } else if (time == kAtStart) {
         out[one].offset = log->second.start;
+      } else if (time == kAtLocalStart) {
+        out[one].offset = log->second.local_start;
       } else if (time == kAtEnd) {
         out[one].offset = log->second.end;
       } else {

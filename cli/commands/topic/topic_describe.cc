@@ -11,6 +11,7 @@
 #include "cli/output/tally.h"
 #include "client/operations/partition_logs.h"
 #include "client/operations/settings.h"
+#include "client/operations/tiers.h"
 #include "client/text/message_json.h"
 #include "common/uuid.h"
 
@@ -82,6 +83,9 @@ void describe(const Output& output, const proto::TopicView& topic,
                {"start", Align::kRight},
                {"end", Align::kRight},
                {"size", Align::kRight},
+               {"local start", Align::kRight},
+               {"tiered end", Align::kRight},
+               {"tiered size", Align::kRight},
                {"followers' lag"},
                {"durability"},
                {"note"}});
@@ -89,6 +93,8 @@ void describe(const Output& output, const proto::TopicView& topic,
     std::string note;
     if (partition.leader() < 0) {
       note = partition.unconfirmed().empty() ? "no leader" : "no leader: waits for a second log";
+    } else if (client::awaits_import(partition)) {
+      note = "waiting for import";
     } else if (partition.in_sync_size() < partition.replicas_size() - partition.adding_size()) {
       note = "under-replicated";
     } else if (partition.adding_size() + partition.removing_size() > 0) {
@@ -101,21 +107,26 @@ void describe(const Output& output, const proto::TopicView& topic,
                absl::StrCat(partition.leader_epoch()), absl::StrJoin(partition.replicas(), ","),
                absl::StrJoin(partition.in_sync(), ","), absl::StrJoin(partition.eligible(), ","),
                offset_text(log.start), offset_text(log.end),
-               bytes_text(output, log.bytes_on(partition.leader())),
+               bytes_text(output, log.bytes_on(partition.leader())), offset_text(log.local_start),
+               offset_text(partition.has_tier() ? partition.tier().end() : -1),
+               bytes_text(output, partition.has_tier() ? partition.tier().bytes() : -1),
                followers_text(log, partition.leader()), partition.durability(), note});
   }
   output.print(table);
 }
 
-// Of a partition without a leader nobody can tell.
-std::set<TopicPartition> led(const proto::DescribeTopicsAnswer& answer) {
-  std::set<TopicPartition> out;
+client::PartitionLogs logs_of_topics(ClusterPort& brokers,
+                                     const proto::DescribeTopicsAnswer& answer) {
+  std::set<TopicPartition> served;
+  std::set<TopicPartition> tiered;
   for (const proto::TopicView& topic : answer.topics()) {
     for (const proto::PartitionView& partition : topic.partitions()) {
-      if (partition.leader() >= 0) out.insert({topic.name(), partition.index()});
+      if (!client::is_served(partition)) continue;
+      served.insert({topic.name(), partition.index()});
+      if (partition.has_tier()) tiered.insert({topic.name(), partition.index()});
     }
   }
-  return out;
+  return client::look_at_logs(brokers, served, tiered);
 }
 
 }  // namespace
@@ -129,7 +140,7 @@ int topic_describe(AdminClient& client, ClusterPort* brokers, const Output& outp
   if (!answer.ok()) return output.fail(answer.problem());
   const auto& topics = answer.value().topics();
   client::PartitionLogs logs;
-  if (brokers != nullptr) logs = client::look_at_logs(*brokers, led(answer.value()));
+  if (brokers != nullptr) logs = logs_of_topics(*brokers, answer.value());
   if (output.data()) {
     Json json = client::message_json(answer.value());
     if (brokers != nullptr) json["logs"] = client::logs_json(logs);

@@ -9,13 +9,15 @@ import { moveDialog } from "./moves.js";
 /** @import {Page} from "../lib/api.js" */
 /** @import {Amount} from "../lib/format.js" */
 /** @import {Int64} from "../lib/json.js" */
+/** @typedef {{end: Int64, bytes: Int64, import_from: string}} Tier */
 /**
  * @typedef {object} Partition
- * @property {{index: number, leader: number, leader_epoch: number, replicas: number[], in_sync: number[], adding: number[]}} state
+ * @property {{index: number, leader: number, leader_epoch: number, replicas: number[], in_sync: number[], adding: number[], tier?: Tier}} state
  * @property {{node: number, lag: Int64}[]} replicas
  * @property {Amount} start
  * @property {Amount} end
  * @property {Amount} bytes
+ * @property {Amount} [local_start]
  */
 
 const PARTITIONS_POLL_MS = 2000;
@@ -31,6 +33,24 @@ function replicaBadges({ state, replicas }) {
       : badge(`${node} · out of sync${behind}`, "bad");
   });
   return h("span", { class: "spaced tight" }, badges);
+}
+
+/**
+ * @param {Partition[]} rows
+ * @returns {import("../lib/table.js").Column<Partition>[]}
+ */
+function tierColumns(rows) {
+  if (!rows.some(({ state }) => state.tier)) return [];
+  return [
+    ["Local start", ({ local_start }) => offset(local_start), "number"],
+    [
+      "Tiered end",
+      ({ state }) =>
+        state.tier?.import_from ? badge("waiting for import", "warn") : offset(state.tier?.end),
+      "number",
+    ],
+    ["Tiered size", ({ state }) => size(state.tier?.bytes), "number"],
+  ];
 }
 
 /**
@@ -103,6 +123,7 @@ export function partitionsTab(view, topic, changed) {
         ["Start offset", ({ start }) => offset(start), "number"],
         ["End offset", ({ end }) => offset(end), "number"],
         ["Size", ({ bytes }) => size(bytes), "number"],
+        ...tierColumns(rows),
         view.canWrite && ["", moveButton, "row-actions"],
       ]),
     empty: () => emptyState("All partitions are in sync"),

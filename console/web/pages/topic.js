@@ -54,13 +54,13 @@ export function topicPage(view) {
   const current = names.includes(view.path[2]) ? view.path[2] : names[0];
   const summary = view.live(
     () => view.call("topic", { topic }),
-    (/** @type {Topic} */ about) =>
+    (/** @type {Topic & {tiered?: boolean}} */ about) =>
       h(
         "p",
         { class: "spaced" },
         topicHealth(about),
         muted(
-          `${plural(about.partitions, "partition")}, replication factor ${about.replication_factor}`,
+          `${plural(about.partitions, "partition")}, replication factor ${about.replication_factor}${about.tiered ? ", tiered" : ""}`,
         ),
       ),
   );

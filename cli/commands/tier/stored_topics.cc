@@ -1,0 +1,157 @@
+#include "cli/commands/tier/stored_topics.h"
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "broker/tier/objects/manifest.h"
+#include "broker/tier/objects/names.h"
+#include "cli/commands/tier/store_access.h"
+#include "common/status.h"
+#include "metadata/tiered_store.h"
+
+namespace barnabas::cli {
+namespace {
+
+// The owner may still be running, and delete a manifest or an object between two of our requests.
+constexpr int kMaxFolderReads = 2;
+
+using NewestManifest = absl::StatusOr<std::optional<tier::FoundManifest>>;
+
+// The partitions that have a manifest, by topic folder.
+absl::StatusOr<std::map<std::string, std::set<int32_t>>> list_topic_folders(
+    tier::Store& store, const std::string& owner) {
+  std::map<std::string, std::set<int32_t>> out;
+  size_t partitions = 0;
+  RETURN_IF_ERROR(store.list(owner + "/", [&](const std::vector<storage::ObjectEntry>& page) {
+    for (const storage::ObjectEntry& entry : page) {
+      const std::string folder = topic_folder_of(entry.key);
+      if (!entry.key.ends_with(tier::kManifestSuffix) || !metadata::is_topic_tier_folder(folder)) {
+        continue;
+      }
+      const std::string rest = tier::folder_of(entry.key).substr(folder.size());
+      int32_t index = 0;
+      if (absl::SimpleAtoi(rest.substr(0, rest.find('/')), &index) && index >= 0 &&
+          index < INT32_MAX && rest == absl::StrCat(index, "/")) {
+        partitions += out[folder].insert(index).second ? 1 : 0;
+      }
+    }
+    if (partitions <= kMaxStoredPartitions) return absl::OkStatus();
+    return absl::ResourceExhaustedError(
+        absl::StrCat("owner ", owner, " has over ", kMaxStoredPartitions, " partitions"));
+  }));
+  return out;
+}
+
+NewestManifest read_newest_manifest(tier::Store& store, const std::string& folder) {
+  for (int reads = 1;; ++reads) {
+    ASSIGN_OR_RETURN(const auto listing, list_objects(store, folder));
+    NewestManifest found = tier::find_newest_manifest(store, listing);
+    const bool suspect = found.ok() ? found->has_value() && !(*found)->missing.empty()
+                                    : absl::IsDataLoss(found.status());
+    if (!suspect || reads == kMaxFolderReads) return found;
+  }
+}
+
+// find_newest_manifest() does not look for the objects that the owner itself had imported.
+absl::Status add_missing_imports(tier::Store& store, tier::FoundManifest& found) {
+  const tier::Manifest& manifest = found.manifest;
+  const std::string own = tier::folder_of(manifest.key());
+  std::string listed;
+  ObjectSizes sizes;
+  for (int i = 0; i < manifest.objects_size(); ++i) {
+    const std::string key = tier::key_of(manifest, manifest.objects(i));
+    if (key.starts_with(own)) continue;
+    if (const std::string folder = tier::folder_of(key); folder != listed) {
+      absl::StatusOr<ObjectSizes> listing = list_object_sizes(store, folder);
+      // Without its owner's marker, no broker reads a folder.
+      if (absl::IsFailedPrecondition(listing.status())) listing = ObjectSizes();
+      ASSIGN_OR_RETURN(sizes, std::move(listing));
+      listed = folder;
+    }
+    const auto size = sizes.find(key);
+    if (size == sizes.end() || size->second != manifest.objects(i).size()) {
+      found.missing.push_back(i);
+    }
+  }
+  std::ranges::sort(found.missing);
+  return absl::OkStatus();
+}
+
+void add_stored_partition(int32_t index, const tier::FoundManifest& found, StoredTopic& topic) {
+  const tier::Manifest& manifest = found.manifest;
+  if (topic.name.empty() || manifest.written_ms() > topic.written_ms) {
+    topic.name = manifest.topic();
+    topic.cluster_id = manifest.cluster_id();
+    topic.replication_factor = manifest.replication_factor();
+    topic.written_ms = manifest.written_ms();
+    topic.configs.clear();
+    for (const auto& config : manifest.configs()) topic.configs[config.key()] = config.value();
+  }
+  topic.partitions = std::max(topic.partitions, manifest.partitions());
+  topic.missing_objects += std::ssize(found.missing);
+  for (const int i : found.missing) {
+    if (topic.missing.size() == kMaxListedMissingObjects) break;
+    const proto::TierObject& object = manifest.objects(i);
+    topic.missing.push_back({index, std::max(object.first(), manifest.start()), object.end(),
+                             tier::key_of(manifest, object)});
+  }
+  if (manifest.objects().empty()) return;
+  const metadata::TierState state = tier::state_of(manifest, /*manifest_bytes=*/0);
+  topic.offsets += std::min(state.end.value() - state.start.value(), INT64_MAX - topic.offsets);
+  topic.bytes += std::min(state.bytes, INT64_MAX - topic.bytes);
+  for (const std::string& folder : manifest.folders()) {
+    topic.object_folders.insert(topic_folder_of(folder));
+  }
+  const proto::TierObject& first = manifest.objects(0);
+  topic.oldest_object_ms = std::min(topic.oldest_object_ms, tier::newest_ms(first));
+  topic.bytes_after_first_object =
+      std::max(topic.bytes_after_first_object, state.bytes - static_cast<int64_t>(first.size()));
+}
+
+// False if the topic is not wanted, or has just been deleted.
+absl::StatusOr<bool> read_stored_topic(tier::Store& store, const std::set<int32_t>& partitions,
+                                       absl::FunctionRef<bool(const std::string&)> is_wanted,
+                                       StoredTopic& topic) {
+  for (const int32_t index : partitions) {
+    NewestManifest found = read_newest_manifest(store, absl::StrCat(topic.folder, index, "/"));
+    if (absl::IsDataLoss(found.status())) {
+      topic.damaged.push_back(index);
+    } else {
+      RETURN_IF_ERROR(found.status());
+      if (!found->has_value()) continue;
+      if (!is_wanted((*found)->manifest.topic())) return false;
+      RETURN_IF_ERROR(add_missing_imports(store, **found));
+      add_stored_partition(index, **found, topic);
+    }
+    topic.with_manifest.insert(index);
+    topic.partitions = std::max(topic.partitions, index + 1);
+  }
+  return !topic.with_manifest.empty();
+}
+
+}  // namespace
+
+std::string topic_folder_of(const std::string& key) {
+  return key.substr(0, key.find('/', key.find('/') + 1) + 1);
+}
+
+absl::StatusOr<std::vector<StoredTopic>> find_stored_topics(
+    tier::Store& store, const std::string& owner,
+    absl::FunctionRef<bool(const std::string& name)> is_wanted) {
+  ASSIGN_OR_RETURN(const auto folders, list_topic_folders(store, owner));
+  std::vector<StoredTopic> out;
+  for (const auto& [folder, partitions] : folders) {
+    StoredTopic topic;
+    topic.owner = owner;
+    topic.folder = folder;
+    ASSIGN_OR_RETURN(const bool wanted, read_stored_topic(store, partitions, is_wanted, topic));
+    if (wanted) out.push_back(std::move(topic));
+  }
+  return out;
+}
+
+}  // namespace barnabas::cli
