@@ -5,6 +5,7 @@
 #include <google/protobuf/arena.h>
 
 #include "common/transport.h"
+#include "metadata/records.h"
 #include "proto/session.pb.h"
 
 namespace barnabas::broker {
@@ -29,7 +30,7 @@ class ControllerLink final : public LinkSink {
 
   const Endpoint& endpoint() const { return to_; }
   void send(const proto::BrokerMessage& message) {
-    link_->send({Buffer::own(message.SerializeAsString())});
+    link_->send({Buffer::own(metadata::serialize(message))});
   }
   void close() { link_->close(); }
   // Stops all further events to the owner.

@@ -45,7 +45,7 @@ TEST_F(SessionAnswers, S10_ARegistrationSaysWhoseDirectoriesTheseAreAndHowTheyWe
   EXPECT_EQ(said.last_epoch(), 41);
   EXPECT_TRUE(said.clean_stop());
   EXPECT_EQ(said.software(), "barnabas 1");
-  EXPECT_EQ(said.features().at("metadata.version").max(), 8);
+  EXPECT_EQ(said.features().at("metadata.version").max(), 9);
 }
 
 TEST_F(SessionAnswers, S10_AnEpochThatCannotBeKeptIsNotServed) {

@@ -12,6 +12,7 @@
 #include "common/probe.h"
 #include "common/random.h"
 #include "common/status.h"
+#include "kafka/records/builder.h"
 
 namespace barnabas::tier {
 namespace {
@@ -52,7 +53,12 @@ absl::Status add_batches(partition::Partition& replica, Offset from, Offset end,
     RETURN_IF_ERROR(bytes.status());
     if (bytes->empty()) break;
     for (kafka::BatchStream batches(bytes->view()); const auto batch = batches.next();) {
-      RETURN_IF_ERROR(builder.add(*batch));
+      // If the topic was once compacted, the previous leader may have had smaller empty batches.
+      std::string rest;
+      if (batch->base_offset() < from && batch->record_count() == 0) {
+        rest = kafka::empty_batch(from, batch->next_offset(), batch->leader_epoch());
+      }
+      RETURN_IF_ERROR(builder.add(rest.empty() ? *batch : *kafka::BatchView::parse(rest)));
     }
     from = builder.end();
   }
@@ -107,10 +113,11 @@ absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& setting
     const ObjectName name{next.version, next.epoch, from};
     const std::string key = next.folder + name.text(random->next(), kRecordsSuffix);
     // The store checks the bytes as they arrive. The read shows that they can be found again.
-    const absl::Status put = store.put(key, object.bytes);
-    if (!planted("tier: commits an upload that failed")) {
-      RETURN_IF_ERROR(put);
-      RETURN_IF_ERROR(read_footer(store, key, object.entry).status());
+    absl::Status stored = store.put(key, object.bytes);
+    if (stored.ok()) stored = read_footer(store, key, object.entry).status();
+    if (!stored.ok() && !planted("tier: commits an upload that failed")) {
+      if (i > 0) break;  // the earlier objects can still be committed
+      return stored;
     }
     append(manifest, key, object, now);
   }

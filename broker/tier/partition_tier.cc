@@ -41,10 +41,11 @@ bool PartitionTier::look(const metadata::Image& image,
   follow_image(now);
   add_change(now, message);
   if (busy_ || context_.store == nullptr) return false;
+  is_throttled_ = false;
   const std::function<void()> start = next_job(now);
   if (start == nullptr) {
     error_.clear();
-    return false;
+    return is_throttled_;
   }
   if (!retry_.is_due(context_.clock.now())) return false;
   if (!context_.copiers.has_room()) return true;
@@ -123,21 +124,11 @@ std::function<void()> PartitionTier::next_job_of_leader(const Now& now, const st
   if (!manifest.ok()) return nullptr;
   if (!replaces) plan_sweep(now, folder, *manifest);
   if (sweep_.has_value() && context_.clock.now() >= sweep_->due) {
-    return [this, store] {
-      context_.copiers.run(
-          [store, due = *std::exchange(sweep_, std::nullopt)] {
-            return sweep(*store, due.folder, *due.manifest, due.version, due.epoch);
-          },
-          [self = shared_from_this()](const absl::Status& status) {
-            // A store that refuses deletions must not stop the uploads.
-            if (!status.ok())
-              self->sweep_again_at_ = self->context_.clock.now() + Retry::kLongestPause;
-            self->finished("deleting objects", absl::OkStatus());
-          });
-    };
+    return [this] { start_sweep(); };
   }
-  const bool uploads =
-      now.work.upload_end > now.tier.end && context_.clock.now() >= context_.next_upload_at;
+  const bool has_records = now.work.upload_end > now.tier.end;
+  is_throttled_ = has_records && context_.clock.now() < context_.next_upload_at;
+  const bool uploads = has_records && !is_throttled_;
   const bool is_outdated =
       replaces || (*manifest)->start() < now.tier.start.value() ||
       (now.tier.version > 0 && !describes(**manifest, now.image, *now.image.topic(id_.topic)));
@@ -170,6 +161,20 @@ void PartitionTier::plan_sweep(const Now& now, const std::string& folder,
   sweep_ = {time + delay, folder, manifest, now.tier.version, epoch_};
   sweep_again_at_ = sweep_->due + (is_repeat ? context_.settings.sweep_interval
                                              : context_.settings.late_put_limit);
+}
+
+void PartitionTier::start_sweep() {
+  context_.copiers.run(
+      [store = context_.store, due = *sweep_] {
+        return sweep(*store, due.folder, *due.manifest, due.version, due.epoch);
+      },
+      [this, self = shared_from_this(), epoch = epoch_](const absl::Status& status) {
+        if (epoch == epoch_ && status.ok()) sweep_.reset();
+        if (epoch == epoch_ && !status.ok())
+          sweep_->due = context_.clock.now() + Retry::kLongestPause;
+        // Health reports the error. A store that refuses deletions must not stop the uploads.
+        finished("deleting objects", absl::OkStatus());
+      });
 }
 
 NextManifest PartitionTier::next_manifest(const Now& now, const std::string& folder) const {

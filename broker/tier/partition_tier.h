@@ -39,7 +39,8 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
 
   PartitionTier(TierContext& context, const TopicPartition& id) : context_(context), id_(id) {}
 
-  // Starts the job that is due, and adds to `message`. True: a job waits for a thread.
+  // Starts the job that is due, and adds to `message`. True: a job waits for a thread, or for the
+  // limit on the rate.
   bool look(const metadata::Image& image, const std::shared_ptr<partition::Partition>& replica,
             proto::ChangeTiers& message);
 
@@ -70,6 +71,7 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
   std::function<void()> next_job(const Now& now);
   std::function<void()> next_job_of_leader(const Now& now, const std::string& folder);
   void plan_sweep(const Now& now, const std::string& folder, const ManifestPtr& manifest);
+  void start_sweep();
   NextManifest next_manifest(const Now& now, const std::string& folder) const;
   template <class Job>
   void write(const NextManifest& next, Job job);
@@ -80,6 +82,7 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
 
   LeaderEpoch epoch_ = kNoLeaderEpoch;  // in which this broker leads
   bool busy_ = false;
+  bool is_throttled_ = false;
   Retry retry_;
   std::string error_;
   uint64_t backlog_bytes_ = 0;

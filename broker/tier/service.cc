@@ -83,7 +83,9 @@ void Service::look(const TopicPartition& id) {
   const auto found = tiers_.find(id);
   if (found == tiers_.end()) return;
   const std::shared_ptr<partition::Partition> replica = partitions_->find(id);
-  if (replica == nullptr) return;
+  // The image may change unannounced while the broker registers again.
+  const metadata::PartitionImage* state = image_->partition(id);
+  if (replica == nullptr || state == nullptr || !state->tier) return;
   if (found->second->look(*image_, replica, message_) && is_waiting_.insert(id).second) {
     waiting_.push_back(id);
   }
@@ -95,7 +97,7 @@ void Service::use_free_threads() {
     keeper_->look(*image_);
     keeper_->add_to(*image_, message_);
   }
-  while (copiers_.has_room() && !waiting_.empty()) {
+  while (copiers_.has_room() && !waiting_.empty() && parts_.loop.now() >= context_.next_upload_at) {
     const TopicPartition id = waiting_.front();
     waiting_.pop_front();
     is_waiting_.erase(id);

@@ -17,7 +17,10 @@ absl::Status OwnedStore::claim() {
   const absl::StatusOr<std::string> read = store_.get(probe, 1, owner_.size() - 1);
   if (!read.ok() && !absl::IsNotFound(read.status())) return read.status();
   if (!read.ok() || *read != owner_.substr(1)) return broken("does not return what was written");
-  ASSIGN_OR_RETURN(const ObjectPage page, store_.list(folder));
+  ObjectPage page;
+  do {
+    ASSIGN_OR_RETURN(page, store_.list(folder, page.next));
+  } while (page.objects.empty() && !page.next.empty());
   if (page.objects.empty()) return broken("does not list what was written");
   RETURN_IF_ERROR(store_.remove({probe}));
   absl::Status removed = store_.get(probe, 0, 1).status();

@@ -85,7 +85,11 @@ bool FollowerSync::missed_unclean_election() const {
 bool FollowerSync::must_discard() const {
   if (core_.has_agreed() || may_be_elected()) return false;
   const bool empty = log().start() == log().end();
-  if (empty && log().last_epoch() == kNoLeaderEpoch && producers_.state().size() == 0) return false;
+  // A log that has just started again has only the producers that it inherited from the tier.
+  if (empty && log().last_epoch() == kNoLeaderEpoch &&
+      (producers_.state().size() == 0 || restarted_in_ == core_.state().lineage)) {
+    return false;
+  }
   const bool compacted = replica_.settings().compacted || log().compacted_to() > log().start();
   // An empty log has no record to compare, but it still has producers and transactions.
   const bool lost_history =
@@ -333,6 +337,7 @@ absl::Status FollowerSync::restart_log_at(Offset at, Outcome& outcome) {
   RETURN_IF_ERROR(log().restart_at(at));
   core_.truncated(at);
   producers_.log_restarted();
+  restarted_in_ = core_.state().lineage;
   discard_pending_ = false;
   reported_.reset();
   flush_.log_restarted(outcome);

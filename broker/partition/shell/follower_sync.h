@@ -96,6 +96,7 @@ class FollowerSync {
   std::weak_ptr<FollowerListener> news_;
 
   std::optional<PartitionEpoch> seen_epoch_;
+  std::optional<Lineage> restarted_in_;  // when the log was last discarded
   // Until the next agreement: compaction, here or on the leader, may have removed records that the
   // other log needs. The leader epochs do not show that.
   bool compaction_in_doubt_ = false;

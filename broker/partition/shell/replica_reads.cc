@@ -278,8 +278,8 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& pr
       answer.leader_epoch = replica.tier()->last_epoch;
       return answer;
     case ListOffsetsKind::kEarliestPendingUpload:
-      if (!replica.tier() || replica.tier()->end <= replica.earliest()) return answer;
-      return offset_with_epoch(replica, replica.tier()->end);
+      if (!replica.tier() || replica.earliest() == log.end()) return answer;
+      return offset_with_epoch(replica, std::max(replica.tier()->end, replica.earliest()));
     case ListOffsetsKind::kMaxTimestamp:
       // The largest timestamp may be in committed records above the high watermark.
       if (!known) {
