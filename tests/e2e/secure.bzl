@@ -10,6 +10,7 @@ SECURED_IN_CI = [
     "moving_group_test",
     "recovery_test",
     "share_admin_test",
+    "tiered_reads_test",
 ]
 
 # Paths under tests/, by their beginning.

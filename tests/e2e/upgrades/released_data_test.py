@@ -112,7 +112,7 @@ class ReleasedData(unittest.TestCase):
             ("broker", "meta.properties", replace_in, b"version=1", b"version=3", "version 3"),
             ("controller", "vote", replace_in, b"BNBVOTE\1", b"BNBVOTE\2", "format 2"),
             ("controller", "log/*.log", edit_first_batch_with, b"metadata.version\x10\x01",
-             b"metadata.version\x10\x09", "metadata.version 9"),
+             b"metadata.version\x10\x63", "metadata.version 99"),
         ]
         for role, pattern, edit, old, new, said in cases:
             with self.subTest(said):

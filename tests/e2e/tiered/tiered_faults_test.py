@@ -1,0 +1,106 @@
+"""A store that is down, damaged or not shared loses no record, and shows in `status` and `doctor`."""
+
+import harness
+from confluent_kafka import KafkaError
+from datapath import EARLIEST, EARLIEST_LOCAL, LATEST
+from harness import wait_until
+from tiercase import LATEST_TIERED, SECONDS, TierTest, first_offset, new_directory, time_of
+
+
+class Outage(TierTest):
+    def test_reads_wait_and_the_broker_keeps_its_segments(self):
+        topic = self.topic("orders")
+        local = topic.fill_and_tier(0, 100)
+        empty = new_directory()
+        self.point_store_at(empty / "missing")
+        self.restart_brokers()
+        topic.wait_served()
+        waiting = topic.consumer(0)
+        topic.fill(100, 200)
+        self.assertRegex(self.wait_status("tiered_store_failing"), "failing for .* wait for upload; the disk is")
+        self.assertIn("tiered_store_failing", self.cluster.barnabas("doctor", self.cluster.bootstrap,
+                                                                    check=False).stdout)
+
+        # The second is a mount point without its file system.
+        for place in (empty / "missing", empty):
+            self.point_store_at(place)
+            fetched = topic.raw().fetch(0, min_bytes=1, wait_ms=1500)
+            self.assertEqual((fetched.error, fetched.records, fetched.log_start), (0, [], 0))
+            self.assertEqual(topic.offsets(EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, LATEST), [0, local, local - 1, 200])
+        self.assertEqual(list(empty.iterdir()), [])
+        self.assertIsNone(waiting.poll(0))
+        self.assertEqual(topic.segments(1)[0], local)
+        topic.assert_holds(local, 200, topic.consumer(local))
+        self.assertEqual(topic.delete_below(10), 10)
+        waiting = topic.consumer(10)
+
+        self.point_store_at(self.store)
+        topic.assert_holds(10, 200, waiting)
+        self.assertEqual(topic.offset(time_of(20)), 20)
+        self.assertGreater(topic.wait_tiered(), 150)
+        self.wait_no_tier_condition()
+
+
+class Damage(TierTest):
+    def test_a_missing_or_damaged_object_is_reported_and_never_skipped(self):
+        topic = self.topic("orders")
+        for first in range(0, 200, 50):
+            topic.fill_and_tier(first, first + 50)
+        self.verify_store()
+        _, missing, flipped, intact, *_ = self.objects(topic.folders(), ".log")
+        contents = {path: path.read_bytes() for path in (missing, flipped)}
+        missing.unlink()
+        flipped.write_bytes(contents[flipped].replace(b"....", b"..!.", 1))
+
+        for path in contents:
+            self.assertEqual(topic.raw().fetch(first_offset(path), min_bytes=1, wait_ms=15_000).error,
+                             KafkaError.INVALID_MSG)  # librdkafka's name for CORRUPT_MESSAGE
+        consumer, messages = topic.consumer(0), []
+        wait_until("the consumer gets an error", lambda: messages.extend(consumer.consume(1, 0.1)) or
+                   messages[-1].error(), SECONDS)
+        self.assertEqual(messages.pop().error().code(), KafkaError.INVALID_MSG)
+        self.assertEqual([message.offset() for message in messages], list(range(first_offset(missing))))
+        consumer.unassign()
+        topic.assert_holds(first_offset(intact), 200, topic.consumer(first_offset(intact)))
+        self.wait_status("tiered_object_damaged")
+        said = self.verify_store(exit_code=1)
+        self.assertEqual([path.name in said for path in (missing, flipped, intact)], [True, True, False], said)
+
+        # The condition names two remedies.
+        flipped.write_bytes(contents[flipped])
+        topic.delete_below(first_offset(flipped))
+        wait_until("the object is read again", lambda: topic.raw().fetch(first_offset(flipped)).records, SECONDS)
+        topic.assert_holds(first_offset(flipped), 200)
+        self.wait_no_tier_condition()
+        self.verify_store()
+
+
+class PrivateDirectories(TierTest):
+    brokers = 2
+
+    def restart_second(self, directory):
+        self.cluster.settings["remote.storage.url"] = f"file://{directory}"
+        self.cluster.stop([self.cluster.node("broker", 2)])
+        self.cluster.up()
+
+    def test_no_segment_is_deleted_until_the_replicas_share_a_store(self):
+        self.restart_second(new_directory())
+        topics = [self.topic("first", (1, 2)), self.topic("second", (2, 1))]
+        for topic in topics:
+            topic.fill(0, 100)
+        self.wait_status("tiered_store_mismatch")
+        # Raised after 5 s, by the leader that cannot upload.
+        self.wait_status("tiered_store_failing")
+        for topic in topics:
+            self.assertEqual((topic.offset(LATEST_TIERED), topic.segments(1)[0], topic.segments(2)[0]), (-1, 0, 0))
+
+        self.restart_second(self.link)
+        for topic in topics:
+            topic.wait_served()
+            topic.wait_tiered()
+            topic.assert_holds(0, 100)
+        self.wait_no_tier_condition()
+
+
+if __name__ == "__main__":
+    harness.main()

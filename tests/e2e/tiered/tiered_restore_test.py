@@ -1,0 +1,74 @@
+"""`tier restore` in a second cluster, and `quorum recover` from a backup that is older than the objects."""
+
+import harness
+from datapath import EARLIEST, LATEST
+from harness import wait_until
+from tiercase import SECONDS, TierTest, Topic, time_of
+
+
+class Restore(TierTest):
+    def test_a_second_cluster_continues_the_offsets_and_leaves_the_original_alone(self):
+        original = self.topic("orders")
+        original.fill_and_tier(0, 100)
+        original.delete_below(3)
+        folders = original.folders()
+        # A manifest without the deleted records replaces the earlier ones.
+        manifests = self.objects(folders, ".manifest")
+        end = original.fill_and_tier(100, 150)
+        wait_until("one new manifest remains", lambda: len(found := self.objects(folders, ".manifest")) == 1
+                   and found[0] not in manifests, SECONDS)
+        before = {path: path.read_bytes() for path in self.objects(folders)}
+
+        second = harness.Barnabas(1, 1, self.cluster.settings)
+        self.addCleanup(lambda: [second.kill(node) for node in second.nodes])
+        second.up()
+        second.barnabas("tier", "restore", "--url", f"file://{self.store}")
+        copy = Topic(self, second, "orders")
+        copy.wait_served()
+        self.assertEqual(copy.offsets(EARLIEST, LATEST, time_of(50)), [3, end, 50])
+        # This producer gets the id and the sequence numbers of the original's first one.
+        copy.fill(end, end + 100)
+        self.assertGreater(copy.wait_tiered(), end)
+        copy.assert_holds(3, end + 100)
+        second.barnabas("tier", "verify", "--full", "--url", f"file://{self.store}")
+
+        own = copy.folders()
+        self.assertTrue(self.objects(own, ".log"))
+        copy.delete_below(end + 100)
+        wait_until("the copy's objects are deleted", lambda: not self.objects(own, ".log"), SECONDS)
+        second.barnabas("topic", "delete", "orders")
+        wait_until("the copy's folder is empty", lambda: not self.objects(own), SECONDS)
+        self.assertEqual({path: path.read_bytes() for path in self.objects(folders)}, before)
+        original.fill_and_tier(150, 200)
+        original.assert_holds(3, 200)
+
+
+class Recovery(TierTest):
+    brokers = 2
+
+    def test_an_old_backup_finds_the_newer_objects(self):
+        cluster = self.cluster
+        topic = self.topic("orders", (1, 2))
+        topic.fill_and_tier(0, 50)
+        backup = f"{cluster.directory}/metadata.backup"
+        self.run_cli("quorum", "backup", backup)
+        self.assertGreater(topic.fill_and_tier(50, 200), 150)
+        cluster.down()
+
+        self.run_cli("quorum", "recover", "-c", f"{cluster.directory}/controller-1.properties", "--from", backup,
+                     "--yes")
+        for node in cluster.nodes:
+            cluster.start(node)
+        wait_until("the brokers have reported",
+                   lambda: self.asked("quorum", "resume", "--dry-run")["reported"] == [1, 2], SECONDS)
+        self.run_cli("quorum", "resume", "--yes", "--timeout", "30s")
+        self.heal()
+        topic.wait_served()
+        topic.assert_holds(0, 200)
+        self.assertGreater(topic.fill_and_tier(200, 300), 250)
+        topic.assert_holds(0, 300)
+        self.verify_store()
+
+
+if __name__ == "__main__":
+    harness.main()
