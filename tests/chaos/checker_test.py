@@ -372,6 +372,18 @@ class Transactions(HistoryTest):
         self.finish([0, 1, None, 2, 3])
         self.expect({"offset apart from output": 1})
 
+    def test_a_paused_coordinator_may_miss_only_the_transactions_since_the_pause(self):
+        self.transaction(0, acked_at=0, offset_after=2)
+        self.transaction(2, acked_at=3, offset_after=4)
+        self.transaction(4, commit_sent=False, offset_after=4)
+        paused = next(self.clock)
+        self.transaction(6, acked_at=6, offset_after=4)
+        self.transaction(8, acked_at=9, offset_after=2)
+        self.transaction(10, commit_sent=False, offset_after=12)
+        self.event("fault", name="pause-coordinator", text="paused", began=paused, confirmed=True, evidence="paused")
+        self.finish([0, 1, None, 2, 3, None, 6, 7, None, 8, 9])
+        self.expect({"offset apart from output": 2})
+
     def test_a_last_stable_offset_below_the_high_watermark_is_stuck(self):
         self.transaction(0, offset_after=2)
         self.add("settler", STABLE, 9, 1)

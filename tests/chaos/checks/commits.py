@@ -30,13 +30,18 @@ class Request:
     ended: int = NEVER
 
 
+def isolations_of(history: History) -> list[tuple[int, int]]:
+    """The periods in which a replaced coordinator may answer."""
+    return [(fault["began"], fault["time"] + REJOIN_NANOSECONDS) for fault in history.events("fault")
+            if fault["name"].startswith(ISOLATING_FAULTS)]
+
+
 def check(history: History, topic: str, findings: Findings) -> None:
     if not history.topics[topic].group:
         return
     commits: dict[int, dict[tuple[str, int], Request]] = collections.defaultdict(dict)
     fetches: dict[int, list[Request]] = collections.defaultdict(list)
-    isolations = [(fault["began"], fault["time"] + REJOIN_NANOSECONDS) for fault in history.events("fault")
-                  if fault["name"].startswith(ISOLATING_FAULTS)]
+    isolations = isolations_of(history)
     for client, path in history.clients(topic).items():
         for kind, partition, _, at, began, offset in operations(path):
             if kind == COMMIT_SENT:

@@ -5,11 +5,13 @@ records reports an acknowledged commit that is missing there.
 """
 
 import bisect
+import collections
 import dataclasses
 
 from history import FINAL, READ, STABLE, TXN_BEGIN, TXN_COMMIT_SENT, TXN_OFFSET, History, operations, value_name
 
 from checks.column import ABSENT, Column
+from checks.commits import isolations_of
 from checks.findings import Example, Findings
 
 NEVER = 1 << 63
@@ -22,6 +24,8 @@ class Transaction:
     commit_sent: int = NEVER
     stored: int = 0
     offset_after: int | None = None  # the group's stable offset, fetched before the producer's next transaction
+    fetched: int = NEVER  # when offset_after arrived
+    ended: int = NEVER  # when the producer's next transaction began
 
     @property
     def offset(self) -> int:
@@ -38,11 +42,13 @@ def load(history: History, topic: str) -> tuple[list[Transaction], dict[int, tup
         current = None
         for kind, partition, detail, at, value, offset in operations(path):
             if kind == TXN_BEGIN:
+                if current:
+                    current.ended = at
                 transactions.append(current := Transaction(value, detail))
             elif kind == TXN_COMMIT_SENT and current:
                 current.commit_sent = at
             elif kind == TXN_OFFSET and current:
-                current.offset_after = offset
+                current.offset_after, current.fetched = offset, at
             elif kind == STABLE:
                 marks[partition] = at, value, offset
     return sorted(transactions, key=lambda transaction: transaction.first), marks
@@ -67,8 +73,17 @@ def check_reads(history: History, topic: str, transactions: list[Transaction], f
                 transaction.stored += 1
 
 
-def check_outcomes(topic: str, transactions: list[Transaction], findings: Findings) -> None:
-    expected: dict[int, int] = {}  # by producer: the offset of its last committed transaction
+def is_from_replaced_coordinator(transaction: Transaction, committed: list[Transaction],
+                                 isolations: list[tuple[int, int]]) -> bool:
+    """Whether its offset_after is an earlier commit, and may have been the latest when an isolation began."""
+    began = min((start for start, end in isolations if start <= transaction.fetched <= end), default=NEVER)
+    offsets = [-1, *(earlier.offset for earlier in committed)]
+    return began != NEVER and transaction.offset_after in offsets[sum(each.ended < began for each in committed):]
+
+
+def check_outcomes(history: History, topic: str, transactions: list[Transaction], findings: Findings) -> None:
+    isolations = isolations_of(history)
+    committed: dict[int, list[Transaction]] = collections.defaultdict(list)  # by producer
     for transaction in transactions:
         producer = transaction.first >> 32
         if 0 < transaction.stored < transaction.records:
@@ -76,11 +91,13 @@ def check_outcomes(topic: str, transactions: list[Transaction], findings: Findin
                 f"{topic}: the final log has {transaction.stored} of the {transaction.records} records of "
                 f"{transaction}", topic, (transaction.first,)))
         if transaction.stored:
-            expected[producer] = transaction.offset
-        if transaction.offset_after not in (None, expected.get(producer, -1)):
+            committed[producer].append(transaction)
+        expected = committed[producer][-1].offset if committed[producer] else -1
+        if transaction.offset_after not in (None, expected) and not is_from_replaced_coordinator(
+                transaction, committed[producer], isolations):
             findings.add("offset apart from output", Example(
                 f"{topic}: after {transaction}, the group's offset was {transaction.offset_after}, but the committed "
-                f"records end at {expected.get(producer, -1)}", topic, (transaction.first,)))
+                f"records end at {expected}", topic, (transaction.first,)))
 
 
 def check(history: History, topic: str, ends: dict[int, int], findings: Findings) -> None:
@@ -95,4 +112,4 @@ def check(history: History, topic: str, ends: dict[int, int], findings: Findings
             f"{topic}-{partition}: the last stable offset stays at {stable}, below the high watermark {high}",
             steps=[(at, "every transaction's timeout had passed")]))
     if not stuck and len(ends) == guarantee.partitions:  # otherwise the final read is incomplete
-        check_outcomes(topic, transactions, findings)
+        check_outcomes(history, topic, transactions, findings)
