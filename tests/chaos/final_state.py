@@ -12,7 +12,7 @@ import logfiles
 from confluent_kafka import OFFSET_BEGINNING, KafkaError, TopicPartition
 from kafka.record.default_records import DefaultRecordBatch
 from kafka_clients import Context, position, record_read
-from testbed import Testbed
+from testbed import RECOVERY_SECONDS, Stuck, Testbed
 
 BATCH_PREFIX = struct.Struct(">qi")  # base offset, length of the rest
 INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state", "__share_group_state"]
@@ -20,6 +20,31 @@ INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state", "__share_group_s
 
 def context_of(bed: Testbed, topic: str) -> Context:
     return Context(bed.history, bed.bootstrap, topic, bed.topics[topic])
+
+
+def has_records(segment: Path) -> bool:
+    try:
+        with open(segment, "rb") as file:
+            return any(file.read(BATCH_PREFIX.size))
+    except FileNotFoundError:
+        return False
+
+
+def leave_records_only_in_store(bed: Testbed) -> None:
+    """Makes every replica of the tiered topics delete all its records, so that the final read gets none from a disk."""
+    topics = [topic for topic, guarantee in bed.topics.items() if guarantee.tiered]
+    if not topics:
+        return
+
+    def local_segments() -> list[str]:
+        return [str(path.relative_to(bed.path)) for node in bed.of("broker") for topic in topics
+                for partition in range(bed.topics[topic].partitions)
+                for path in (bed.path / node.name / f"{topic}-{partition}").glob("*.log") if has_records(path)]
+
+    if "error" in (response := bed.query("topic", "alter", *topics, "-clocal.retention.bytes=0", seconds=30)):
+        raise Stuck("local retention could not be lowered", response["error"])
+    if not bed.poll_until(lambda: not local_segments(), RECOVERY_SECONDS, every=0.1):
+        raise Stuck("the brokers did not upload and delete all tiered records", ", ".join(local_segments()))
 
 
 def read_topic(bed: Testbed, topic: str, idle_seconds: float) -> None:

@@ -94,6 +94,13 @@ class Moves(SuiteTest):
                     "^CLEAN: .* 0 unconfirmed")
 
 
+class Tiered(SuiteTest):
+    def test_store_outages_kills_and_wiped_disks_lose_nothing(self):
+        output = self.expect("--seed 1 --minutes 0.4 --faults store-outage,kill-leader,wipe-disk "
+                             "--workloads tiered,tiered-transactions", 0, "^CLEAN: .* 0 unconfirmed")
+        self.assertIn("status named the outage", output)
+
+
 class Secured(SuiteTest):
     def test_logins_acls_and_quotas_survive_kills(self):
         output = self.expect("--seed 1 --minutes 0.5 --secure --faults kill-all,kill-leader,throttle "

@@ -46,6 +46,10 @@ class Runner:
         records = plan.seconds * plan.rate * len(plan.workloads)
         self.bed.prepare({fault.needs for fault in plan.faults} - {""},
                          DISK_BASE_BYTES + int(records * DISK_BYTES_PER_RECORD))
+        if any(workload.guarantee and workload.guarantee.tiered for workload in plan.workloads):
+            self.bed.prepare_store()
+        else:
+            self.bed.unavailable["store"] = "no chosen workload has a tiered topic"
         self.clients = Clients(self.bed)
         self.bed.on_poll = self.clients.note_exits
         self.faults = [fault for fault in plan.faults if self.can_inject(fault)]
@@ -186,6 +190,11 @@ class Runner:
         for workload in self.workloads:
             if workload.settle and not self.stuck:
                 workload.settle(final_state.context_of(bed, workload.name))
+        try:
+            if not self.stuck:
+                final_state.leave_records_only_in_store(bed)
+        except Stuck as stuck:
+            self.record_stuck(stuck)
         for topic in bed.topics:
             final_state.read_topic(bed, topic, self.patience(IDLE_READ_SECONDS))
         try:

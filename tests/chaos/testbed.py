@@ -77,6 +77,7 @@ class Testbed(harness.Barnabas):
         Cluster.__init__(self, directory)
         self.path, self.bin, self.cleanup = directory, str(binaries), cleanup
         self.history = directory / "history"
+        self.objects = directory / "store" / "objects"
         self.settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,
                          "auto.create.topics.enable": "false", "offsets.topic.num.partitions": 6,
                          "share.coordinator.state.topic.num.partitions": 6,
@@ -88,7 +89,7 @@ class Testbed(harness.Barnabas):
                                     "metadata.log.max.record.bytes.between.snapshots": 65536}
         self.network: Network | None = None
         self.logins: NodeLogins | None = None
-        self.unavailable: dict[str, str] = {}  # why "network", "disk" or "clock" faults cannot be injected
+        self.unavailable: dict[str, str] = {}  # why "network", "disk", "clock" or "store" faults cannot be injected
         self.topics: dict[str, history.Guarantee] = {}
         self.leaders: dict[tuple[str, int], int] = {}
         self.roles: dict[str, list[Server]] = {}
@@ -118,6 +119,18 @@ class Testbed(harness.Barnabas):
             except (CannotRun, OSError) as error:
                 self.unavailable[need] = str(error)
         self.cleanup.callback(self.kill_nodes, self.nodes)  # runs before the unmounts
+
+    def prepare_store(self) -> None:
+        """The brokers reach the object store through a link, which a fault can point elsewhere in one step."""
+        self.objects.mkdir(parents=True)
+        self.point_store_at(self.objects)
+        self.settings |= {"remote.log.storage.system.enable": "true", "log.retention.check.interval.ms": 500,
+                          "remote.storage.url": f"file://{self.path}/store/link"}
+
+    def point_store_at(self, directory: Path) -> None:
+        new = self.path / "store" / "new"
+        new.symlink_to(directory)
+        new.replace(new.with_name("link"))
 
     def prepare_network(self, namespaces: Namespaces) -> None:
         self.network = Network(namespaces, self.path, self.cleanup)
