@@ -89,7 +89,7 @@ bool is_topic_tier_folder(const std::string& folder) {
          folder == tier_folder(owner->text(), *topic, generation);
 }
 
-absl::Status check_tier_settings(const Image& image, const ConfigMap& before,
+absl::Status check_tier_settings(const Image& image, bool is_internal, const ConfigMap& before,
                                  const ConfigMap& after) {
   constexpr char kEnable[] = "remote.storage.enable";
   if (!before.contains(kEnable) && !after.contains(kEnable)) return absl::OkStatus();
@@ -103,6 +103,8 @@ absl::Status check_tier_settings(const Image& image, const ConfigMap& before,
         "that, also set remote.log.delete.on.disable=true. To keep them and stop uploading, set "
         "remote.storage.enable=true and remote.log.copy.disable=true.");
   }
+  // Coordinators load only the local log.
+  if (is_internal) return absl::InvalidArgumentError("An internal topic cannot be tiered.");
   if (!was_tiered) RETURN_IF_ERROR(check_tiering_is_possible(image));
   ConfigMap untiered = after;
   untiered.erase(kEnable);

@@ -42,7 +42,7 @@ std::optional<Uuid> owner_of_tier_key(std::string_view key);
 bool is_topic_tier_folder(const std::string& folder);
 
 // Checks a change of the settings that a topic has itself. `before` is empty for a new topic.
-absl::Status check_tier_settings(const Image& image, const ConfigMap& before,
+absl::Status check_tier_settings(const Image& image, bool is_internal, const ConfigMap& before,
                                  const ConfigMap& after);
 
 }  // namespace barnabas::metadata

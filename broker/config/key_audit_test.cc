@@ -46,8 +46,8 @@ bool has_no_meaning_here(const std::string& key) {
 }
 
 // Whether one of some valid values of the key changes the result.
-bool changes_something(const std::string& key) {
-  const BrokerConfig plain = audit("").config;
+bool changes_something(const std::string& key, const std::string& beside = "") {
+  const BrokerConfig plain = audit(beside).config;
   const auto values = {"1",
                        "7",
                        "2000",
@@ -69,11 +69,27 @@ bool changes_something(const std::string& key) {
                        "1@127.0.0.1:1",
                        "127.0.0.1:2,127.0.0.2:3",
                        "PLAINTEXT://127.0.0.1:1",
-                       "* -> k:1"};
+                       "* -> k:1",
+                       "s3://other",
+                       "AES256",
+                       "http://127.0.0.1:1"};
   return std::any_of(values.begin(), values.end(), [&](const char* value) {
-    const Audited with_key = audit(absl::StrCat(key, "=", value, "\n"));
+    const Audited with_key = audit(absl::StrCat(beside, key, "=", value, "\n"));
     return !with_key.refused && !(with_key.config == plain);
   });
+}
+
+// The lines that tiered storage needs besides `key`.
+std::string tiering_without(const std::string& key) {
+  std::map<std::string, std::string> lines = {{"remote.log.storage.system.enable", "true"},
+                                              {"remote.storage.url", "s3://bucket"},
+                                              {"remote.storage.s3.access.key.id", "id"},
+                                              {"remote.storage.s3.secret.access.key", "secret"}};
+  if (key == "remote.storage.s3.kms.key.id") lines["remote.storage.s3.encryption"] = "aws:kms";
+  lines.erase(key);
+  std::string out;
+  for (const auto& [name, value] : lines) absl::StrAppend(&out, name, "=", value, "\n");
+  return out;
 }
 
 TEST(KeyAudit, EveryAcceptedKeyWorksHasNoMeaningOrWarns) {
@@ -94,6 +110,9 @@ TEST(KeyAudit, EveryAcceptedKeyWorksHasNoMeaningOrWarns) {
       const Audited with_key = audit(key + "=1\n");
       EXPECT_FALSE(with_key.refused) << key;
       EXPECT_THAT(with_key.warnings, testing::StartsWith("f:4: " + key + ": "));
+    } else if (key.starts_with("remote.")) {
+      EXPECT_THAT(audit(key + "=true\n").warnings, testing::StartsWith("f:4: " + key + ": "));
+      EXPECT_TRUE(changes_something(key, tiering_without(key))) << key;
     } else {
       EXPECT_TRUE(changes_something(key)) << key;
     }

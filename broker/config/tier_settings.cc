@@ -1,5 +1,9 @@
 #include "broker/config/tier_settings.h"
 
+#include <absl/strings/ascii.h>
+
+#include "metadata/config_keys.h"
+
 namespace barnabas::broker {
 namespace {
 
@@ -24,9 +28,38 @@ void read_s3_settings(ConfigReader& reader, TierSettings& out) {
   out.access_key = text(kAccessKey);
   out.secret_key = text(kSecretKey);
   if (!text(kPathStyle).empty()) out.path_style = reader.boolean(kPathStyle, false);
+  const bool is_http = out.endpoint.starts_with("http://") || out.endpoint.starts_with("https://");
+  if (!out.endpoint.empty() && (!is_http || out.endpoint.find('@') != std::string::npos)) {
+    reader.fail_hidden("remote.storage.s3.endpoint",
+                       "https://HOST[:PORT] or http://HOST[:PORT] is expected, without a user");
+  }
+  const bool uses_kms = out.encryption == "aws:kms" || out.encryption == "aws:kms:dsse";
+  if (!out.encryption.empty() && out.encryption != "AES256" && !uses_kms) {
+    reader.fail("remote.storage.s3.encryption", "AES256, aws:kms or aws:kms:dsse is expected");
+  }
+  if (!out.kms_key.empty() && !uses_kms) {
+    reader.fail("remote.storage.s3.kms.key.id", "it needs remote.storage.s3.encryption=aws:kms");
+  }
   if (out.access_key.empty() != out.secret_key.empty()) {
     reader.fail_hidden(out.access_key.empty() ? kSecretKey : kAccessKey,
                        "set both the access key id and the secret access key, or neither");
+  }
+}
+
+// The values are not checked, because a file from Kafka may have any.
+void warn_tiering_is_disabled(ConfigReader& reader, bool lacks_only_url) {
+  if (lacks_only_url) {
+    reader.warn(kTierEnableKey,
+                "NOT ENFORCED: remote.storage.url is not set, so all records stay on the local "
+                "disk. Set it to s3://BUCKET/PREFIX or file:///DIR");
+  }
+  for (const metadata::ConfigKey& key : metadata::static_broker_keys()) {
+    if (!key.name.starts_with("remote.") || key.name == kTierEnableKey || !reader.has(key.name)) {
+      continue;
+    }
+    reader.warn(key.name,
+                "has no effect without remote.log.storage.system.enable=true and "
+                "remote.storage.url");
   }
 }
 
@@ -34,14 +67,13 @@ void read_s3_settings(ConfigReader& reader, TierSettings& out) {
 
 TierSettings read_tier_settings(ConfigReader& reader) {
   TierSettings out;
-  const bool enabled = reader.boolean(kTierEnableKey, false);
   out.url = reader.text(kTierUrlKey, "");
-  if (out.url.empty()) {
-    if (enabled) {
-      reader.warn(kTierEnableKey,
-                  "NOT ENFORCED: remote.storage.url is not set, so all records stay on the local "
-                  "disk. Set it to s3://BUCKET/PREFIX or file:///DIR");
-    }
+  // Without a URL, any value is only a warning, as in the first releases.
+  const bool enabled = out.url.empty()
+                           ? absl::AsciiStrToLower(reader.text(kTierEnableKey, "false")) != "false"
+                           : reader.boolean(kTierEnableKey, false);
+  if (!enabled || out.url.empty()) {
+    warn_tiering_is_disabled(reader, enabled);
     return {};
   }
   if (out.url.starts_with("s3://") ? out.url.find('@') != std::string::npos
@@ -55,9 +87,7 @@ TierSettings read_tier_settings(ConfigReader& reader) {
                      INT64_MAX);
   reader.read_number("remote.storage.read.cache.bytes", out.cache_bytes, 16 << 20,
                      int64_t{1} << 40);
-  if (enabled) return out;
-  reader.warn(kTierUrlKey, "has no effect without remote.log.storage.system.enable=true");
-  return {};
+  return out;
 }
 
 }  // namespace barnabas::broker

@@ -33,7 +33,7 @@ struct TierSettings {
   size_t object_bytes = size_t{32} << 20;  // each copier thread holds one object in memory
   size_t block_bytes = size_t{4} << 20;    // the unit of reads and checksums
   // A PUT that has failed may take effect this much later.
-  Duration late_put_limit{std::chrono::minutes(10)};
+  Duration late_put_limit = std::chrono::minutes(10);
   Duration sweep_interval{std::chrono::hours(6)};  // of a partition that does not change
 
   bool enabled() const { return !url.empty(); }

@@ -133,7 +133,7 @@ std::vector<Executor*> BrokerProcess::loops() {
 absl::Status BrokerProcess::open_store(const TierSettings& settings) {
   absl::StatusOr<std::unique_ptr<tier::OpenedStore>> store =
       tier::OpenedStore::open(settings, system_clock(), *random_);
-  if (!store.ok()) return annotate(store.status(), "remote.storage.url");
+  if (!store.ok()) return annotate(store.status(), "the remote.storage.* settings");
   store_ = *std::move(store);
   tier_.objects = &store_->objects();
   const auto add_threads = [this](const std::string& name, int count, std::vector<Executor*>& to) {

@@ -13,11 +13,13 @@
 #include "common/random.h"
 #include "common/status.h"
 #include "kafka/records/builder.h"
+#include "metadata/tiered_store.h"
 
 namespace barnabas::tier {
 namespace {
 
 constexpr size_t kUploadReadBytes = size_t{1} << 20;
+constexpr int kMaxDamagedSnapshots = 8;  // then a replica goes on without earlier producers
 
 void take_objects(const Manifest& from, Manifest& into) {
   const Offset start{into.start()};
@@ -25,6 +27,7 @@ void take_objects(const Manifest& from, Manifest& into) {
   *into.mutable_folders() = from.folders();
   *into.mutable_objects() = from.objects();
   *into.mutable_epochs() = from.epochs();
+  into.set_lost_end(from.lost_end());
   trim(into, start);
 }
 
@@ -63,6 +66,57 @@ absl::Status add_batches(partition::Partition& replica, Offset from, Offset end,
     from = builder.end();
   }
   return absl::OkStatus();
+}
+
+using Found = std::optional<FoundManifest>;
+
+absl::StatusOr<Found> find_in_folder(Store& store, const std::string& folder, Offset reach) {
+  std::vector<storage::ObjectEntry> listing;
+  RETURN_IF_ERROR(store.list(folder, [&](const std::vector<storage::ObjectEntry>& page) {
+    listing.insert(listing.end(), page.begin(), page.end());
+    return absl::OkStatus();
+  }));
+  return find_newest_manifest(store, listing, reach);
+}
+
+// The local log shows that uploads were committed up to `local_start`. If `from` ends earlier, the
+// metadata is older than an earlier recovery, or than the first owner. Another owner has them then.
+absl::StatusOr<Found> find_import(Store& store, const std::string& from, Offset local_start) {
+  Found found;
+  if (!metadata::owner_of_tier_key(from).value_or(Uuid()).is_none()) {
+    ASSIGN_OR_RETURN(found, find_in_folder(store, from, local_start));
+  }
+  const auto reaches = [&](const Found& one) {
+    return (one.has_value() ? end_of(one->manifest) : Offset{0}) >= local_start;
+  };
+  if (reaches(found)) return found;
+  ASSIGN_OR_RETURN(const std::vector<Uuid> owners, store.owners());
+  for (const Uuid& owner : owners) {
+    absl::StatusOr<Found> other =
+        find_in_folder(store, owner.text() + from.substr(from.find('/')), local_start);
+    if (absl::IsDataLoss(other.status())) continue;
+    RETURN_IF_ERROR(other.status());
+    if (reaches(*other) &&
+        (!reaches(found) || (*other)->manifest.written_ms() > found->manifest.written_ms())) {
+      found = *std::move(other);
+    }
+  }
+  return found;
+}
+
+// Lists an object that does not exist, so that reads of these offsets fail (S45).
+void append_lost(Manifest& manifest, const NextManifest& next, Offset end, Random& random) {
+  ObjectBuilder builder(/*block_bytes=*/1, /*expected_bytes=*/0);
+  const Offset first = end_of(manifest);
+  const std::string batch = kafka::empty_batch(first, first.next(), kNoLeaderEpoch);
+  CHECK(builder.add(*kafka::BatchView::parse(batch)).ok());
+  ObjectBuilder::Built lost = std::move(builder).finish({}, "");
+  lost.entry.set_end(end.value());
+  lost.entry.set_max_timestamp(manifest.written_ms());
+  const ObjectName name{next.version, next.epoch, first};
+  append(manifest, next.folder + name.text(random.next(), kRecordsSuffix), lost,
+         WallTime{std::chrono::milliseconds(manifest.written_ms())});
+  manifest.set_lost_end(end.value());
 }
 
 // Manifests go first, so that a restore finds none whose objects are gone.
@@ -124,42 +178,50 @@ absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& setting
   return write_manifest(store, next, std::move(manifest), *random);
 }
 
-absl::StatusOr<Written> import(Store& store, const std::string& from, const NextManifest& next) {
-  std::vector<storage::ObjectEntry> listing;
-  RETURN_IF_ERROR(store.list(from, [&](const std::vector<storage::ObjectEntry>& page) {
-    listing.insert(listing.end(), page.begin(), page.end());
-    return absl::OkStatus();
-  }));
-  ASSIGN_OR_RETURN(const std::optional<FoundManifest> found, find_newest_manifest(store, listing));
+absl::StatusOr<Written> import(Store& store, const std::string& from, const NextManifest& next,
+                               Offset local_start) {
+  ASSIGN_OR_RETURN(const std::optional<FoundManifest> found, find_import(store, from, local_start));
+  const std::unique_ptr<Random> random = seeded_random(next.seed);
   Manifest manifest = next.head;
   if (found.has_value()) {
-    LOG(INFO) << "importing " << store.url() << found->manifest.key() << "; "
-              << found->missing.size() << " of its objects are missing";
+    LOG(INFO) << "importing " << store.url() << found->manifest.key();
     take_objects(found->manifest, manifest);
+    if (!found->missing.empty()) {
+      manifest.set_lost_end(
+          std::max(manifest.lost_end(), found->manifest.objects(found->missing.back()).end()));
+    }
     if (found->manifest.topic_id() != manifest.topic_id()) {
       for (proto::TierObject& object : *manifest.mutable_objects()) {
         object.set_foreign_producers(!planted("tier: a restore keeps the producer ids"));
       }
     }
   }
-  return write_manifest(store, next, std::move(manifest), *seeded_random(next.seed));
+  if (const Offset end = end_of(manifest); end < local_start) {
+    LOG(WARNING) << manifest.topic() << "-" << manifest.partition() << ": offsets " << end << " to "
+                 << local_start << " are in neither the store nor the local log";
+    // Otherwise they would count as deleted, and with them all earlier records.
+    if (!manifest.objects().empty()) append_lost(manifest, next, local_start, *random);
+  }
+  return write_manifest(store, next, std::move(manifest), *random);
 }
 
 absl::Status inherit_producers(Store& store, const metadata::TierState& state,
                                partition::Partition& replica, Offset below) {
-  const auto load = [&]() -> absl::StatusOr<std::string> {
-    ASSIGN_OR_RETURN(
-        const Manifest manifest,
-        read_manifest(store, state.manifest, static_cast<uint64_t>(state.manifest_bytes)));
-    if (manifest.objects().empty()) return "";
-    const proto::TierObject& newest = *manifest.objects().rbegin();
-    if (newest.foreign_producers()) return "";
-    const std::string key = key_of(manifest, newest);
-    ASSIGN_OR_RETURN(const proto::TierFooter footer, read_footer(store, key, newest));
-    return read_producers(store, key, footer);
-  };
-  ASSIGN_OR_RETURN(const std::string snapshot, load());
-  return replica.inherit_producers(below, snapshot);
+  ASSIGN_OR_RETURN(
+      const Manifest manifest,
+      read_manifest(store, state.manifest, static_cast<uint64_t>(state.manifest_bytes)));
+  for (int i = manifest.objects_size(); i-- > 0 && !manifest.objects(i).foreign_producers();) {
+    const std::string key = key_of(manifest, manifest.objects(i));
+    const absl::StatusOr<proto::TierFooter> footer = read_footer(store, key, manifest.objects(i));
+    const absl::StatusOr<std::string> snapshot =
+        footer.ok() ? read_producers(store, key, *footer) : footer.status();
+    if (snapshot.ok()) return replica.inherit_producers(below, *snapshot);
+    if (!absl::IsDataLoss(snapshot.status())) return snapshot.status();
+    // Waiting would stop the partition for good.
+    LOG(WARNING) << snapshot.status().message() << "; a retry of its batches may be stored twice";
+    if (manifest.objects_size() - i == kMaxDamagedSnapshots) break;
+  }
+  return replica.inherit_producers(below, "");
 }
 
 absl::Status sweep(Store& store, const std::string& folder, const Manifest& manifest,

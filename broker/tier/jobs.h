@@ -35,7 +35,9 @@ absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& setting
                                const NextManifest& next, Offset end);
 
 // Writes a manifest with the objects of the newest one in the folder `from`, or an empty one.
-absl::StatusOr<Written> import(Store& store, const std::string& from, const NextManifest& next);
+// `local_start` is that of the leader's log.
+absl::StatusOr<Written> import(Store& store, const std::string& from, const NextManifest& next,
+                               Offset local_start = Offset{0});
 
 // Gives the replica the producer state that it lacks below `below`.
 absl::Status inherit_producers(Store& store, const metadata::TierState& state,

@@ -55,7 +55,8 @@ TEST_F(TierJobs, TotalRetentionCountsBothTiersAndNeedsNoStoreForAWholeTier) {
   produce_records(30);
   tier_all(a);
   consume_all(a);
-  topic.retention_bytes = image.tier->bytes - static_cast<int64_t>(manifest->objects(0).size());
+  topic.retention_bytes =
+      image.tier->bytes - static_cast<int64_t>(manifest->objects(0).record_bytes());
   configure(topic);
   a.partition->look_at_retention();
   EXPECT_EQ(a.partition->tier_work().start.value(), manifest->objects(0).end());
@@ -149,6 +150,64 @@ TEST_F(TierJobs, S46_ARestoreKeepsOffsetsAndTakesNoProducerIds) {
   tier_all(b);
   ASSERT_TRUE(sweep(store, folder, *manifest, image.tier->version, image.leader_epoch).ok());
   EXPECT_TRUE(std::ranges::includes(bucket.objects, original));
+}
+
+TEST_F(TierJobs, S46_ASecondRecoveryFindsTheUploadsOfTheFirst) {
+  produce_records(10);
+  tier_all(a);
+  const std::string first = folder;
+  const auto recover = [&] {
+    claim(/*same_topic=*/true);
+    const absl::StatusOr<Written> imported =
+        import(store, first, next_manifest(), a.partition->view().log_start);
+    ASSERT_TRUE(imported.ok()) << imported.status();
+    image.leader_epoch = image.leader_epoch.next();
+    commit_manifest(*imported);
+  };
+  recover();
+  produce_records(10);
+  tier_all(a);
+  recover();
+  EXPECT_EQ(consume_all(a).values(), "01234567890123456789");
+  EXPECT_TRUE(loader.damage().empty());
+
+  std::erase_if(bucket.objects, [&](const auto& object) {
+    return !object.first.starts_with(first) && !object.first.starts_with("owners/");
+  });
+  recover();
+  const Consumed consumed = consume_all(a);
+  EXPECT_EQ(consumed.values(), "0123456789");
+  EXPECT_EQ(consumed.error, ErrorCode::kCorruptMessage);
+  EXPECT_EQ(manifest->lost_end(), 20);
+}
+
+TEST_F(TierJobs, RetentionDoesNotCountTheProducerSnapshots) {
+  for (int64_t id = 0; id < 30; ++id, run()) a.produce({.producer = id, .sequence = 0}, 1);
+  topic.retention_bytes = static_cast<int64_t>(a.partition->view().size_bytes);
+  configure(topic);
+  tier_all(a);
+  consume_all(a);
+  a.partition->look_at_retention();
+  EXPECT_EQ(image.tier->bytes, topic.retention_bytes);
+  EXPECT_EQ(a.partition->tier_work().start, Offset{0});
+}
+
+TEST_F(TierJobs, S42_AMissingNewestObjectDoesNotStopANewLeader) {
+  const partition::Batch first{.producer = 7, .sequence = 0};
+  a.produce(first, 1);
+  produce_records(20);
+  tier_all(a);
+  bucket.objects.erase(key_of_object(manifest->objects_size() - 1));
+  image.in_sync = {partition::kOther};
+  image.lineage = image.lineage.next();
+  lead(partition::kOther);
+  ASSERT_TRUE(inherit_producers(store, *image.tier, *b.partition, Offset{21}).ok());
+  EXPECT_EQ(b.produce(first, 1)->base_offset, Offset{0});
+
+  // A consumer that had read everything validates its position without the store.
+  bucket.failure = absl::UnavailableError("down");
+  EXPECT_EQ(b.partition->epoch_end(image.tier->last_epoch, kNoLeaderEpoch).end,
+            (storage::EpochEnd{image.tier->last_epoch, Offset{21}}));
 }
 
 TEST_F(TierJobs, AStoreWithoutTheMarkerIsNeitherEmptyNorDamaged) {

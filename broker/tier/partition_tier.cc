@@ -15,6 +15,7 @@ namespace {
 
 // A sweep lists the whole folder, so a partition with many objects is swept less often.
 constexpr Duration kSweepPausePerObject = std::chrono::milliseconds(10);
+constexpr int32_t kImportEpochGap = 1000;  // other replicas may have begun a few more epochs
 constexpr Duration kSlowCommit = std::chrono::seconds(30);
 
 const metadata::ConfigMap& own_configs(const metadata::Image& image, const std::string& topic) {
@@ -42,9 +43,10 @@ bool PartitionTier::look(const metadata::Image& image,
   add_change(now, message);
   if (busy_ || context_.store == nullptr) return false;
   is_throttled_ = false;
+  blocked_ = "";
   const std::function<void()> start = next_job(now);
   if (start == nullptr) {
-    error_.clear();
+    error_ = blocked_;
     return is_throttled_;
   }
   if (!retry_.is_due(context_.clock.now())) return false;
@@ -111,8 +113,14 @@ std::function<void()> PartitionTier::next_job_of_leader(const Now& now, const st
   Store* const store = context_.store;
   if (now.tier.awaits_import()) {
     return [=, this, &now] {
-      write(next_manifest(now, folder), [store, from = now.tier.import_from](const auto& next) {
-        return import(*store, from, next);
+      Offset local_start{0};
+      now.replica->with_log([&](const storage::Log& log) {
+        local_start = log.start();
+        // A recovery jumps past the epochs that have records. An empty log may have begun others.
+        if (log.last_epoch() >= epoch_) least_epoch_ = log.last_epoch().value() + kImportEpochGap;
+      });
+      write(next_manifest(now, folder), [=, from = now.tier.import_from](const auto& next) {
+        return import(*store, from, next, local_start);
       });
     };
   }
@@ -121,6 +129,10 @@ std::function<void()> PartitionTier::next_job_of_leader(const Now& now, const st
   // Once all its records are deleted, a damaged manifest is replaced.
   const bool replaces = absl::IsDataLoss(manifest.status()) && now.tier.is_empty();
   if (replaces) manifest = std::make_shared<const Manifest>();
+  if (absl::IsDataLoss(manifest.status())) {
+    blocked_ =
+        "nothing is uploaded until the damaged manifest is put back, or its records are deleted";
+  }
   if (!manifest.ok()) return nullptr;
   if (!replaces) plan_sweep(now, folder, *manifest);
   if (sweep_.has_value() && context_.clock.now() >= sweep_->due) {
@@ -199,21 +211,22 @@ NextManifest PartitionTier::next_manifest(const Now& now, const std::string& fol
 
 template <class Job>
 void PartitionTier::write(const NextManifest& next, Job job) {
-  context_.copiers.run([next, job = std::move(job)] { return job(next); },
-                       [this, self = shared_from_this(), epoch = next.epoch,
-                        version = next.version](const absl::StatusOr<Written>& written) {
-                         if (written.ok() && epoch == epoch_) {
-                           const Manifest& manifest = *written->manifest;
-                           TierState state = state_of(manifest, written->manifest_bytes);
-                           state.version = version;
-                           *written_.emplace().mutable_next() = metadata::tier_record(state);
-                           written_->set_imported_epoch(state.last_epoch.value());
-                           written_at_ = context_.clock.now();
-                           repeat_at_ = Instant::min();
-                           context_.loader.add_manifest(id_, written->manifest);
-                         }
-                         finished("uploading", written.status());
-                       });
+  context_.copiers.run(
+      [next, job = std::move(job)] { return job(next); },
+      [this, self = shared_from_this(), epoch = next.epoch,
+       version = next.version](const absl::StatusOr<Written>& written) {
+        if (written.ok() && epoch == epoch_) {
+          const Manifest& manifest = *written->manifest;
+          TierState state = state_of(manifest, written->manifest_bytes);
+          state.version = version;
+          *written_.emplace().mutable_next() = metadata::tier_record(state);
+          written_->set_imported_epoch(std::max(state.last_epoch.value(), least_epoch_));
+          written_at_ = context_.clock.now();
+          repeat_at_ = Instant::min();
+          context_.loader.add_manifest(id_, written->manifest);
+        }
+        finished("uploading", written.status());
+      });
 }
 
 void PartitionTier::finished(const char* doing, const absl::Status& status) {

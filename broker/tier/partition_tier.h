@@ -85,6 +85,8 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
   bool is_throttled_ = false;
   Retry retry_;
   std::string error_;
+  const char* blocked_ = "";  // why no job can start
+  int32_t least_epoch_ = 0;   // an import must start a later one
   uint64_t backlog_bytes_ = 0;
 
   std::optional<proto::ChangeTiers::Partition> written_;  // a manifest that is not committed yet

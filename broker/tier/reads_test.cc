@@ -168,7 +168,7 @@ TEST_F(TierReads, SearchesByTimeMatchAScanOfAllRecords) {
   }
 }
 
-TEST(PieceCacheTest, ReadersTakeTurnsWithinTheLimit) {
+TEST(PieceCacheTest, UnreadBlocksStayWithinTheLimit) {
   constexpr size_t kBlock = 100'000;
   PieceCache cache(4 * kBlock + 10'000);
   const PieceCache::Piece bytes = std::make_shared<const int>(0);

@@ -145,6 +145,9 @@ TEST_F(TiersTest, SettingsAreRefusedAsInKafka) {
   EXPECT_THAT(alter({{"remote.storage.enable", "false"}}), HasSubstr("delete.on.disable"));
   EXPECT_EQ(alter({{"local.retention.bytes", "1"}}), "");
   EXPECT_THAT(alter({{"remote.log.copy.disable", "true"}}), HasSubstr("must be -2"));
+  cluster.create("__consumer_offsets", {{1}});
+  EXPECT_THAT(alter({{"remote.storage.enable", "true"}}, "__consumer_offsets"),
+              HasSubstr("internal"));
   cluster.create("plain", {{1}});
   start(3, /*has_store=*/false);
   EXPECT_THAT(alter({{"remote.storage.enable", "true"}}, "plain"), HasSubstr("on broker 3"));

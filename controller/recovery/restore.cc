@@ -47,8 +47,10 @@ metadata::Tier tier_for_recovery(const metadata::TierState& old, const metadata:
                                  const std::string& owner) {
   metadata::TierState next{.generation = old.generation, .start = old.start, .end = old.start};
   next.import_from = old.import_from;
-  if (!old.awaits_import() && !owner.empty()) {
-    next.import_from = metadata::tier_folder(owner, id, old.generation);
+  if (!old.awaits_import()) {
+    // Without an owner, the leader searches all of them.
+    next.import_from =
+        metadata::tier_folder(owner.empty() ? Uuid().text() : owner, id, old.generation);
   }
   return metadata::Tier(std::move(next));
 }

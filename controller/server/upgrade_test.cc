@@ -4,6 +4,7 @@
 
 #include "controller/testing/controller_fixture.h"
 #include "controller/testing/sim_quorum.h"
+#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 #include "raft/store/newer_files.h"
 
@@ -106,7 +107,8 @@ class NewerMetadata : public ControllerTest {};
 TEST_F(NewerMetadata, ANewerLevelOrRecordStopsTheControllerBeforeItIsApplied) {
   proto::Image level;
   level.add_records()->mutable_feature_level()->set_name(metadata::kMetadataVersion);
-  level.mutable_records(0)->mutable_feature_level()->set_level(9);
+  level.mutable_records(0)->mutable_feature_level()->set_level(metadata::kNewestMetadataVersion +
+                                                               1);
   proto::Image unknown;
   unknown.add_records();
   for (const proto::Image& newer : {level, unknown}) {

@@ -2,6 +2,7 @@
 
 #include "kafka/messages/list_offsets.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <set>
@@ -115,7 +116,9 @@ bool reads_log(const ListOffsetsRequest& message) {
 }
 
 // A search in tiered records is repeated until its objects have been read, or the time is up.
-constexpr Duration kAskTierAgain = std::chrono::milliseconds(20);
+// The pause grows with the wait.
+constexpr Duration kMinTierPause = std::chrono::milliseconds(20);
+constexpr Duration kMaxTierPause = std::chrono::seconds(1);
 constexpr Duration kMaxTierWait = std::chrono::seconds(25);
 
 struct OffsetsLookup {
@@ -140,8 +143,8 @@ void OffsetsLookup::run(Services& services) {
       }
     }
   });
-  const std::set<Place> twice = named_twice(message);
   const std::set<Place> again = std::exchange(awaited, {});
+  const std::set<Place> twice = again.empty() ? named_twice(message) : std::set<Place>();
   response.topics.resize(message.topics.size());
   for (size_t t = 0; t < message.topics.size(); ++t) {
     auto& topic = response.topics[t];
@@ -174,12 +177,13 @@ void look_up_offsets(Services& services, const std::shared_ptr<OffsetsLookup>& l
     const int32_t timeout_ms = lookup->message.timeout_ms;
     Duration limit = kMaxTierWait;
     if (timeout_ms > 0) limit = std::min<Duration>(limit, std::chrono::milliseconds(timeout_ms));
-    if (lookup->awaited.empty() || lookup->responder.abandoned() ||
-        loop.now() + kAskTierAgain >= lookup->request.received + limit) {
+    const Duration waited = loop.now() - lookup->request.received;
+    const Duration pause = std::clamp(waited / 3, kMinTierPause, kMaxTierPause);
+    if (lookup->awaited.empty() || lookup->responder.abandoned() || waited + pause >= limit) {
       return lookup->respond();
     }
     lookup->responder.keep(lookup);
-    loop.after(kAskTierAgain, [&services, weak = std::weak_ptr(lookup)] {
+    loop.after(pause, [&services, weak = std::weak_ptr(lookup)] {
       if (const auto alive = weak.lock()) look_up_offsets(services, alive);
     });
   };

@@ -60,7 +60,7 @@ absl::StatusOr<Offset> TierRetention::total_retention_start(
       for (const proto::TierObject& object : (*manifest)->objects()) {
         const Offset end{object.end()};
         if (!retention.may_delete(
-                {Offset{object.first()}, end, object.size(), tier::newest_ms(object)})) {
+                {Offset{object.first()}, end, object.record_bytes(), tier::newest_ms(object)})) {
           return start;
         }
         start = std::max(start, end);

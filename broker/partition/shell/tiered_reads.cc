@@ -107,6 +107,10 @@ void TieredReads::list_offsets(const ListOffsetsArgs& args, ListOffsetsAnswer& a
 }
 
 EpochEndAnswer TieredReads::epoch_end(LeaderEpoch asked) const {
+  // A consumer that has read all tiered records must not wait for the store.
+  if (tier_->last_epoch != kNoLeaderEpoch && asked >= tier_->last_epoch) {
+    return {ErrorCode::kNone, {tier_->last_epoch, local_start_}};
+  }
   const absl::StatusOr<tier::ManifestPtr> manifest = manifest_of(*context_, tier_);
   if (!manifest.ok()) return {error_of_tier(manifest.status()), {}};
   return {ErrorCode::kNone, tier::epoch_end(**manifest, asked, local_start_)};

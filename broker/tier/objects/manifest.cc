@@ -25,7 +25,7 @@ bool is_sound(const Manifest& manifest, const proto::TierObject& object) {
   return storage::is_object_key(key) && metadata::owner_of_tier_key(key).has_value() &&
          0 <= object.first() && object.first() < object.end() && object.end() < kMaxTieredOffset &&
          object.footer_size() >= kEnvelopeBytes && object.footer_size() < object.size() &&
-         object.size() <= storage::kMaxObjectBytes;
+         object.record_bytes() < object.size() && object.size() <= storage::kMaxObjectBytes;
 }
 
 bool is_sound(const Manifest& manifest) {
@@ -107,7 +107,7 @@ metadata::TierState state_of(const Manifest& manifest, size_t manifest_bytes) {
   state.last_epoch = epoch_at(manifest, advance(state.end, int64_t{-1}));
   const std::string own = folder_of(manifest.key());
   for (const proto::TierObject& object : manifest.objects()) {
-    state.bytes += static_cast<int64_t>(object.size());
+    state.bytes += static_cast<int64_t>(object.record_bytes());
     state.newest_ms = std::max(state.newest_ms, newest_ms(object));
     if (manifest.folders(static_cast<int>(object.folder())) != own) {
       state.foreign_end = Offset{object.end()};
@@ -172,7 +172,7 @@ absl::StatusOr<Manifest> read_manifest(Store& store, const std::string& key, uin
 }
 
 absl::StatusOr<std::optional<FoundManifest>> find_newest_manifest(
-    Store& store, const std::vector<storage::ObjectEntry>& listing) {
+    Store& store, const std::vector<storage::ObjectEntry>& listing, Offset reach) {
   std::map<std::string, uint64_t> sizes;
   std::vector<std::pair<ObjectName, std::string>> manifests;
   for (const storage::ObjectEntry& entry : listing) {
@@ -186,6 +186,7 @@ absl::StatusOr<std::optional<FoundManifest>> find_newest_manifest(
   std::optional<FoundManifest> newest;
   absl::Status damage;
   for (const auto& [name, key] : manifests) {
+    if (newest.has_value() && name.offset < reach) break;
     absl::StatusOr<Manifest> manifest = read_manifest(store, key, sizes.at(key));
     if (absl::IsDataLoss(manifest.status())) {
       damage.Update(manifest.status());

@@ -54,9 +54,9 @@ struct FoundManifest {
   std::vector<int> missing;  // its objects that the listing lacks, or shows with another size
 };
 // Chooses from the listing of one partition's folder, without knowing which manifests were
-// committed: the newest one whose objects all exist, or else the newest readable one. nullopt: the
-// folder has no manifest. kDataLoss: all are damaged.
+// committed: the newest one whose objects all exist and end at or after `reach`, or else the newest
+// readable one. nullopt: the folder has no manifest. kDataLoss: all are damaged.
 absl::StatusOr<std::optional<FoundManifest>> find_newest_manifest(
-    Store& store, const std::vector<storage::ObjectEntry>& listing);
+    Store& store, const std::vector<storage::ObjectEntry>& listing, Offset reach = Offset{0});
 
 }  // namespace barnabas::tier

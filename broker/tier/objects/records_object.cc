@@ -81,6 +81,7 @@ ObjectBuilder::Built ObjectBuilder::finish(const std::vector<storage::AbortedTra
   footer_.set_producers_size(static_cast<uint32_t>(producers.size()));
   footer_.set_producers_crc(crc32c(producers));
   const std::string footer = seal(footer_, kRecordsFormat);
+  entry_.set_record_bytes(bytes_.size());
   bytes_ += producers;
   bytes_ += footer;
   entry_.set_size(bytes_.size());

@@ -1,5 +1,6 @@
 #include "broker/tier/read/loader.h"
 
+#include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
 #include <utility>
@@ -214,6 +215,9 @@ std::map<TopicPartition, std::string> Loader::damage() const {
     for (const auto& [key, held] : manifests) {
       const absl::Status& status = held.manifest.status();
       if (absl::IsDataLoss(status)) out[id] = std::string(status.message());
+      if (!status.ok() || (*held.manifest)->lost_end() <= (*held.manifest)->start()) continue;
+      out.try_emplace(id, absl::StrCat("the import found no object for some records below offset ",
+                                       (*held.manifest)->lost_end()));
     }
   }
   return out;

@@ -44,9 +44,13 @@ bool PieceCache::begin_load(const Key& key, size_t bytes, bool ahead, Instant no
     for (const auto& [other, entry] : entries_) needed += entry.safe_until > now ? entry.bytes : 0;
     if (needed > limit) return false;
   }
-  for (auto next = by_use_.begin(); next != by_use_.end() && bytes_ + bytes > max_bytes_;) {
+  // A finished block is rarely read again, so those never fill more than half of the cache.
+  for (auto next = by_use_.begin(); next != by_use_.end() && bytes_ + bytes > max_bytes_ / 2;) {
     const auto entry = entries_.find(*next++);
-    if (entry->second.safe_until <= now) erase(entry);
+    const Instant safe_until = entry->second.safe_until;
+    if (safe_until == Instant::min() || (safe_until <= now && bytes_ + bytes > max_bytes_)) {
+      erase(entry);
+    }
   }
   CHECK(entries_.emplace(key, Entry{.bytes = bytes, .place = by_use_.insert(by_use_.end(), key)})
             .second);

@@ -1,7 +1,7 @@
 // The footers and blocks that have been read from the store, within a limit of bytes.
 //
 // A piece that a reader still needs is not evicted for a while. Other reads then wait for room, so
-// that many readers take turns, and do not evict each other's blocks unread.
+// that many readers do not evict each other's blocks unread.
 //
 // Plain data: no lock, no clock.
 

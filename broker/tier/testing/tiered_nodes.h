@@ -75,10 +75,10 @@ class TieredNodes : public partition::TransactionalNodes, public partition::LogS
 
   void wanted(const TopicPartition& /*id*/) override {}
   // Continues as another cluster would, in a folder of its own.
-  void claim() {
+  void claim(bool same_topic = false) {
     const Uuid owner = Uuid::make(*random);
     EXPECT_TRUE(store.claim(owner).ok());
-    topic_id = Uuid::make(*random);
+    if (!same_topic) topic_id = Uuid::make(*random);
     folder = metadata::tier_folder(owner.text(), {topic_id, PartitionIndex{0}}, 0);
   }
   void produce_records(int count) {

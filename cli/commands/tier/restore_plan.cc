@@ -76,7 +76,8 @@ Result<FoldersByName> find_folders(tier::Store& store, const TargetCluster& clus
     });
     if (!found.ok()) return store_problem(store, found.status());
     for (StoredTopic& topic : *found) {
-      if (cluster.has_topic_of(topic)) continue;
+      // After a recovery, such a folder may have records that the topic lacks.
+      if (options.prefix.empty() && cluster.has_topic_of(topic)) continue;
       if (topic.name.empty()) {
         plan.warnings.push_back(topic.folder + " is skipped: all its manifests are damaged");
       } else {
@@ -248,11 +249,13 @@ Result<RestorePlan> plan_restore(const Context& context, tier::Store& store,
   auto found = find_folders(store, cluster, options, plan);
   if (!found.ok()) return found.problem();
   const auto not_found = [&](const std::string& what) {
-    return Problem{ExitCode::kNotFound, kRestoreTried,
-                   absl::StrCat(store.url(), " has no ", what, " of another cluster",
-                                plan.warnings.empty() ? "" : "; " + plan.warnings.front()),
-                   "nothing had been uploaded, or this is another store",
-                   "compare it with remote.storage.url in the other cluster's files"};
+    return Problem{
+        ExitCode::kNotFound, kRestoreTried,
+        absl::StrCat(store.url(), " has no ", what, " of another cluster",
+                     plan.warnings.empty() ? "" : "; " + plan.warnings.front()),
+        "nothing had been uploaded, this is another store, or this cluster has the topic",
+        "compare it with remote.storage.url in the other cluster's files; for the "
+        "records from before a quorum recovery, add --prefix"};
   };
   for (const std::string& name : options.topics) {
     if (!found.value().contains(name)) return not_found("topic " + name);

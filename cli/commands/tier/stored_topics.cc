@@ -108,8 +108,8 @@ void add_stored_partition(int32_t index, const tier::FoundManifest& found, Store
   }
   const proto::TierObject& first = manifest.objects(0);
   topic.oldest_object_ms = std::min(topic.oldest_object_ms, tier::newest_ms(first));
-  topic.bytes_after_first_object =
-      std::max(topic.bytes_after_first_object, state.bytes - static_cast<int64_t>(first.size()));
+  topic.bytes_after_first_object = std::max(
+      topic.bytes_after_first_object, state.bytes - static_cast<int64_t>(first.record_bytes()));
 }
 
 // False if the topic is not wanted, or has just been deleted.

@@ -12,6 +12,7 @@
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/topics/group_configs.h"
 #include "controller/decide/topics/tiers.h"
+#include "controller/decide/topics/topic_name.h"
 #include "metadata/advertised.h"
 #include "metadata/config_keys.h"
 #include "metadata/dead_letter_settings.h"
@@ -210,7 +211,8 @@ Failure check_setting_conflicts(const Image& image, const Resource& resource,
       metadata::check_setting_conflicts(settings(current(image, resource)), settings(values));
   if (status.ok() && of_topic) {
     status = metadata::check_dead_letters_of_topic(image, resource.second, values);
-    status.Update(metadata::check_tier_settings(image, current(image, resource), values));
+    status.Update(metadata::check_tier_settings(image, is_internal_topic(resource.second),
+                                                current(image, resource), values));
   } else if (status.ok() && resource == Resource{ResourceType::kBroker, ""}) {
     status = check_inherited_by_dead_letters(image, defaults_after(image, {{resource, values}}));
   }

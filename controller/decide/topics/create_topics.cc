@@ -97,7 +97,8 @@ Failure check_configs(const Image& image, const proto::NewTopic& asked, ConfigMa
   absl::Status status = metadata::check_setting_conflicts(metadata::topic_settings({}, defaults),
                                                           metadata::topic_settings(out, defaults));
   if (status.ok()) status = metadata::check_dead_letters_of_topic(image, asked.name(), out);
-  if (status.ok()) status = metadata::check_tier_settings(image, {}, out);
+  if (status.ok())
+    status = metadata::check_tier_settings(image, is_internal_topic(asked.name()), {}, out);
   if (!status.ok()) return {ErrorCode::kInvalidConfig, std::string(status.message())};
   return {};
 }
