@@ -265,6 +265,14 @@ groups:
           summary: "{{ $labels.instance }} keeps {{ $value }} logs from before a recovery or an election"
           description: Read its *-kept directories with barnabas log dump, then delete them.
 
+      - alert: TierUploadsBehind
+        expr: min_over_time(barnabas_tier_backlog_bytes[30m]) > 0 and delta(barnabas_tier_backlog_bytes[30m]) > 1e9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uploads tiered segments more slowly than they are written"
+          description: Run barnabas tier status. Look for an open transaction, or raise remote.log.manager.copier.thread.pool.size.
+
       - alert: MetadataBackupOld
         expr: time() - max(barnabas_quorum_last_backup_timestamp_seconds > 0) > 2 * 86400
         for: 1h

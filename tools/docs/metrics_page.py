@@ -58,12 +58,13 @@ def scrape(address: str, path: str) -> Metrics:
 
 
 def exercise(binaries: Path, controllers: str) -> None:
-    """Creates a topic, a lagging group and a failed request, so that every metric has a sample."""
+    """Creates topics, a lagging group and a failed request, so that every metric has a sample."""
     def run(command: str, stdin: str = "", check: bool = True) -> None:
         barnabas(binaries, *command.split(), "--controllers", controllers, "--timeout", "60s", stdin=stdin,
                  check=check)
 
     run("topic create sample -c max.message.bytes=1000")
+    run("topic create tiered -c remote.storage.enable=true")
     run("produce sample", "record\n")
     run("produce sample", "x" * 2000 + "\n", check=False)
     run("group seek readers --topic sample --to start --execute")
@@ -75,6 +76,8 @@ def collect(binaries: Path, directory: str) -> tuple[Metrics, Metrics, Metrics]:
     port = next(port for port in candidates if ports.is_free(port) and ports.is_free(port + 1))
     cluster = Cluster(directory)
     cluster.bin = str(binaries)
+    cluster.tiered = True
+    Path(cluster.store).mkdir()
     cluster.define(1, 1, port, port + 1)
     try:
         cluster.up()

@@ -206,7 +206,8 @@ class Metrics(Watched):
             "JwksUnavailable", "KeptReplicas", "LagGrowing", "LastStableOffsetBlocked", "LoginsFailing",
             "MetadataBackupOld", "MovesBlocked", "MovesStalled", "NoController", "NodeDegraded",
             "NodeWarning", "Offline", "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "ReplicationDenied",
-            "ShareDeadLettersBlocked", "ShareLimitReached", "ShareStateUnavailable", "TransactionHanging",
+            "ShareDeadLettersBlocked", "ShareLimitReached", "ShareStateUnavailable", "TierUploadsBehind",
+            "TransactionHanging",
             "TransactionLimitReached", "TransactionMarkersStuck", "UnderMinIsr", "UnderReplicated",
             "UpgradeNotFinalized"])
         for rule in rules:

@@ -383,6 +383,22 @@ tests:
               summary: "late keeps 2 logs from before a recovery or an election"
               description: Read its *-kept directories with barnabas log dump, then delete them.
 
+  - name: one broker's uploads fall behind, and another's catch up after each segment
+    interval: 5m
+    input_series:
+      - series: barnabas_tier_backlog_bytes{instance="slow"}
+        values: 1000000000+500000000x12
+      - series: barnabas_tier_backlog_bytes{instance="fast"}
+        values: 0 2e9 0 2e9 0 2e9 0 2e9 0 2e9 0 2e9 4e9
+    alert_rule_test:
+      - eval_time: 60m
+        alertname: TierUploadsBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: slow }
+            exp_annotations:
+              summary: "slow uploads tiered segments more slowly than they are written"
+              description: Run barnabas tier status. Look for an open transaction, or raise remote.log.manager.copier.thread.pool.size.
+
   - name: the backup job stops after one hour
     interval: 5m
     input_series:
