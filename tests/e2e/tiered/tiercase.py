@@ -19,6 +19,7 @@ from datapath import EARLIEST, EARLIEST_LOCAL, LATEST
 from harness import wait_until
 
 LATEST_TIERED, EARLIEST_PENDING_UPLOAD = -5, -6
+NEW_LEADER_ERRORS = (KafkaError.NOT_LEADER_FOR_PARTITION, KafkaError.OFFSET_NOT_AVAILABLE)
 SECONDS = 60
 BATCH_RECORDS = 5
 # A segment holds three batches.
@@ -162,8 +163,13 @@ class Topic:
         return datapath.Partition(self.cluster.leader_node(self.name).port, self.name)
 
     def offsets(self, *timestamps):
-        port = self.raw().port
-        found = [list_offset(port, self.name, timestamp) for timestamp in timestamps]
+        """Follows the leader as a client does, because a partition may be returning to its preferred one."""
+        def ask_leader():
+            port = self.raw().port
+            found = [list_offset(port, self.name, timestamp) for timestamp in timestamps]
+            return all(error not in NEW_LEADER_ERRORS for error, *_ in found) and found
+
+        found = wait_until(f"the leader of {self.name} responds", ask_leader, SECONDS, every=0.05)
         self.case.assertEqual([error for error, *_ in found], [0] * len(found))
         return [offset for _, _, offset, _ in found]
 
