@@ -43,6 +43,7 @@ void Consumer::fetch_later() {
 }
 
 void Consumer::fetch() {
+  if (position_ >= options_.end) return;
   const auto leader = client_.leader(topic_, partition_);
   if (!leader.has_value()) {
     trouble_ = "no leader known";
@@ -122,6 +123,7 @@ void Consumer::answered(int32_t epoch, const kafka::FetchResponse& response) {
     if (of.error_code == static_cast<int16_t>(ErrorCode::kOffsetOutOfRange)) {
       return out_of_range(Offset(of.log_start_offset));
     }
+    reader_.refused(static_cast<ErrorCode>(of.error_code), LeaderEpoch{epoch});
     client_.refresh();
     return fetch_later();
   }

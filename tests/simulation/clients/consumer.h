@@ -31,6 +31,8 @@ class Reader {
                               Offset high_watermark) = 0;
   // The log no longer has `position`, where this consumer stood; it goes on at `start`.
   virtual void skipped(const Uuid& topic, int32_t partition, Offset position, Offset start) = 0;
+  // A fetch from the leader of `epoch` has failed with another error than OFFSET_OUT_OF_RANGE.
+  virtual void refused(kafka::ErrorCode /*error*/, LeaderEpoch /*epoch*/) {}
 
  protected:
   ~Reader() = default;
@@ -40,6 +42,7 @@ struct ConsumerOptions {
   bool session = false;  // incremental fetches (KIP-227)
   bool read_committed = false;
   bool compacted = false;  // batches may be missing
+  Offset end{INT64_MAX};   // it stops fetching there
 };
 
 class Consumer {

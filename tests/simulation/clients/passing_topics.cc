@@ -78,6 +78,10 @@ void PassingTopics::create() {
   wanted.partitions = kPartitions;
   wanted.replication_factor =
       static_cast<int16_t>(std::min<size_t>(3, cluster_.broker_names().size()));
+  // Its few records are uploaded only once the active segment expires.
+  if (cluster_.options().tier.enabled) {
+    wanted.configs = cluster_.options().tier.added_to({{"local.retention.ms", "1"}});
+  }
   admin_.create(std::move(wanted), [this](Uuid id, bool unsure) { created(id, unsure); });
 }
 
@@ -158,6 +162,7 @@ void PassingTopics::read() {
     topic.topic_id = id;
     auto& partition = topic.partitions.emplace_back();
     partition.partition = topic_.partition;
+    if (id == topic_.id) partition.fetch_offset = topic_.read;
     partition.partition_max_bytes = 1 << 18;
   }
   const auto leader = client_->leader(topic_.name, topic_.partition);
@@ -185,6 +190,8 @@ bool PassingTopics::is_read(const kafka::FetchResponse& response) {
   namesakes_.answered(answers);
   const Namesakes::Answer& own = answers[topic_.id];
   last_read_ = absl::StrCat(own.values.size(), " records, error ", static_cast<int>(own.error));
+  // A response does not span two objects, or both tiers.
+  if (cluster_.options().tier.enabled) topic_.read += std::ssize(own.values);
   if (std::count(own.values.begin(), own.values.end(), topic_.expected) == 0) return false;
   if (!topic_.before.is_none()) ++told_apart_;
   return true;

@@ -54,6 +54,7 @@ class PassingTopics {
     bool unsure = false;  // a namesake or a commit may come to be at any later time
     bool with_offsets = false;
     int32_t partition = 0;
+    int64_t read = 0;      // the next offset to fetch
     std::string expected;  // the record that has to be there; empty: none yet
   };
 

@@ -5,10 +5,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/status.h"
 #include "kafka/records/batch.h"
 #include "kafka/records/builder.h"
 #include "kafka/records/record.h"
 #include "tests/simulation/checks/log/replica_contents.h"
+#include "tests/simulation/checks/log/tiered_batches.h"
 
 namespace barnabas::simulation {
 namespace {
@@ -23,6 +25,19 @@ Lineage lineage_in(const metadata::Image& image, int32_t partition) {
     return Lineage{0};
   }
   return topic->partitions[static_cast<size_t>(partition)].lineage;
+}
+
+absl::StatusOr<std::string> read_both_tiers(Cluster& cluster, const std::string& leader,
+                                            const std::string& partition,
+                                            const partition::PartitionView& view) {
+  ASSIGN_OR_RETURN(const std::string local,
+                   read_batches(cluster.disk(leader), "/broker/" + partition, view.high_watermark,
+                                view.log_start));
+  if (!view.tier) return local;
+  ASSIGN_OR_RETURN(const std::string tiered,
+                   read_tiered_batches(cluster.objects().objects(), *view.tier, view.earliest(),
+                                       view.log_start));
+  return tiered + local;
 }
 
 }  // namespace
@@ -63,6 +78,7 @@ void RiskyRecords::start() {
                           {"min.cleanable.dirty.ratio", "0.2"},
                           {"delete.retention.ms", "500"}});
   }
+  topic.configs = cluster_.options().tier.added_to(std::move(topic.configs));
   admin_->create(std::move(topic), [this](Uuid id, bool) {
     ready_ = true;
     topics_known_.created(kTopic, id);
@@ -238,9 +254,8 @@ void RiskyRecords::judge() {
     const auto replica = cluster_.broker(leader)->partitions().find({topic->id, PartitionIndex(i)});
     if (replica == nullptr) continue;
     const Offset end = replica->view().high_watermark;
-    Offset next = replica->view().log_start;
-    const auto bytes =
-        read_batches(cluster_.disk(leader), absl::StrCat("/broker/", name(i)), end, next);
+    Offset next = replica->view().earliest();
+    const auto bytes = read_both_tiers(cluster_, leader, name(i), replica->view());
     if (!served_.readable(name(i), bytes.status())) return;
     std::vector<std::string> values;
     kafka::BatchStream batches(*bytes);

@@ -165,6 +165,7 @@ void Workload::start() {
       topic.configs["segment.ms"] = std::to_string(retention.count() / 4 + 1);
       deleted_.keeps(topic.name, options_.trims.retention);
     }
+    topic.configs = cluster_.options().tier.added_to(std::move(topic.configs));
     admin_->create(std::move(topic), [this, i](Uuid id, bool) { created(i, id); });
   }
 }

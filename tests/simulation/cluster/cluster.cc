@@ -5,6 +5,7 @@
 #include <absl/strings/str_format.h>
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "tests/simulation/cluster/security.h"
@@ -20,12 +21,21 @@ int number(const std::string& name) { return std::stoi(name.substr(1)); }
 
 }  // namespace
 
+TierOptions::Configs TierOptions::added_to(Configs own) const {
+  if (!enabled || own.contains("cleanup.policy")) return own;
+  own.insert(topic_configs.begin(), topic_configs.end());
+  own["remote.storage.enable"] = "true";
+  return own;
+}
+
 Cluster::Cluster(uint64_t seed, ClusterOptions options)
     : options_(std::move(options)),
       simulation_(seed),
       network_(simulation_, options_.network),
       random_(seeded_random(seed)->fork("cluster")),
-      crashes_(random_->fork("crashes")) {
+      crashes_(random_->fork("crashes")),
+      objects_(simulation_, random_->fork("objects"), options_.tier.faults,
+               options_.broker.tier.late_put_limit) {
   const int controllers = options_.controllers + options_.spare_controllers;
   for (int i = 1; i <= controllers; ++i) names_.push_back(controller_name(i));
   for (int i = 1; i <= options_.brokers; ++i) names_.push_back(broker_name(i));
@@ -80,6 +90,10 @@ broker::BrokerConfig Cluster::broker_config(const std::string& name) const {
     make_secure(config);
     config.topic_defaults.insert(options_.broker_defaults.begin(), options_.broker_defaults.end());
   }
+  if (options_.tier.enabled) {
+    config.retention_check =
+        std::min<Duration>(config.retention_check, options_.tier.retention_check);
+  }
   config.controllers.clear();
   // Those that vote only later, too: who changes the voters keeps the brokers' files in step, or a
   // broker that starts later finds nobody that it knows.
@@ -117,6 +131,7 @@ void Cluster::start(const std::string& name) {
   absl::Status failed;
   if (is_broker(name)) {
     auto process = BrokerProcess::start(broker_config(name), network_, loop, *machine.disk,
+                                        options_.tier.enabled ? &objects_ : nullptr,
                                         std::move(random), std::move(over));
     if (process.ok()) {
       machine.broker = *std::move(process);

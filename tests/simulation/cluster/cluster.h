@@ -19,9 +19,27 @@
 #include "common/sim/simulation.h"
 #include "storage/testing/memory_disk.h"
 #include "storage/testing/memory_store.h"
+#include "tests/simulation/cluster/object_store.h"
 #include "tests/simulation/cluster/processes.h"
 
 namespace barnabas::simulation {
+
+// Tiered storage. The sizes of objects, blocks and the cache are in BrokerConfig::tier.
+struct TierOptions {
+  using Configs = std::map<std::string, std::string>;
+
+  bool enabled = false;  // without it, the rest has no effect
+  Configs topic_configs = {
+      {"segment.bytes", "3000"}, {"local.retention.bytes", "0"}, {"file.delete.delay.ms", "500"}};
+  Duration retention_check = std::chrono::milliseconds(500);  // at most
+  StoreFaults faults;
+  Duration between_outages{0};  // about; 0: none
+  Duration outage_max = std::chrono::seconds(3);
+  Duration switch_every{0};  // about, of one topic's tiering; 0: there is no such topic
+
+  // The settings of a topic that is tiered if it can be. Its own settings take precedence.
+  Configs added_to(Configs own) const;
+};
 
 struct ClusterOptions {
   int controllers = 3;
@@ -44,6 +62,7 @@ struct ClusterOptions {
   bool secure = false;  // security.h
   bool relay = false;   // some admin requests go through brokers (admin_calls.h)
   int32_t level = 0;    // metadata.version; 0: the newest
+  TierOptions tier;
 };
 
 class Cluster {
@@ -53,6 +72,7 @@ class Cluster {
 
   Simulation& simulation() { return simulation_; }
   SimNetwork& network() { return network_; }
+  SharedObjects& objects() { return objects_; }
   // A stream that depends on the seed and `name` alone.
   std::unique_ptr<Random> fork(std::string_view name) { return random_->fork(name); }
   const ClusterOptions& options() const { return options_; }
@@ -136,6 +156,7 @@ class Cluster {
   SimNetwork network_;
   std::unique_ptr<Random> random_;
   std::unique_ptr<Random> crashes_;
+  SharedObjects objects_;
   std::vector<std::string> names_;
   std::map<std::string, Machine> machines_;
   std::vector<Exit> exits_;

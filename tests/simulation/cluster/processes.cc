@@ -116,7 +116,7 @@ BrokerProcess::BrokerProcess(SimNetwork& network, SimExecutor& loop,
 
 absl::StatusOr<std::unique_ptr<BrokerProcess>> BrokerProcess::start(
     broker::BrokerConfig config, SimNetwork& network, SimExecutor& loop, storage::MemoryDisk& disk,
-    std::unique_ptr<Random> random, Exited exited) {
+    SharedObjects* objects, std::unique_ptr<Random> random, Exited exited) {
   std::unique_ptr<BrokerProcess> process(
       new BrokerProcess(network, loop, disk, std::move(random), std::move(exited)));
   broker::BrokerEvents events;
@@ -134,6 +134,15 @@ absl::StatusOr<std::unique_ptr<BrokerProcess>> BrokerProcess::start(
                             &process->upkeep_,
                             {&process->reader_}};
   seams.worker_loop = &loop;
+  if (objects != nullptr) {
+    process->objects_ = objects->connect(loop.name());
+    seams.tier.objects = process->objects_.get();
+    const auto add_threads = [&](int count, std::vector<Executor*>& to) {
+      while (count-- > 0) to.push_back(&process->store_threads_.emplace_back(loop, *objects));
+    };
+    add_threads(config.tier.copier_threads, seams.tier.copy_loops);
+    add_threads(config.tier.reader_threads, seams.tier.read_loops);
+  }
   seams.memory = std::make_shared<MemoryBudget>(size_t{1} << 30, kBrokerUserBytes);
   process->authorizer_ = acl::Authorizer::make(config.authorizer, no_audit_log());
   seams.authorizer = process->authorizer_.get();

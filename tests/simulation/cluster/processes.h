@@ -8,6 +8,7 @@
 #include <absl/functional/any_invocable.h>
 #include <absl/status/statusor.h>
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -23,6 +24,7 @@
 #include "storage/kv/metadata_store.h"
 #include "storage/testing/disk_thread.h"
 #include "tests/simulation/cluster/admin_service.h"
+#include "tests/simulation/cluster/store_thread.h"
 
 namespace barnabas::simulation {
 
@@ -77,9 +79,11 @@ class ControllerProcess {
 
 class BrokerProcess {
  public:
+  // `objects` is null without tiered storage.
   static absl::StatusOr<std::unique_ptr<BrokerProcess>> start(
       broker::BrokerConfig config, SimNetwork& network, SimExecutor& loop,
-      storage::MemoryDisk& disk, std::unique_ptr<Random> random, Exited exited);
+      storage::MemoryDisk& disk, SharedObjects* objects, std::unique_ptr<Random> random,
+      Exited exited);
 
   broker::Broker& broker() { return *broker_; }
   const acl::Authorizer* authorizer() const { return authorizer_.get(); }
@@ -96,7 +100,9 @@ class BrokerProcess {
   storage::DiskThread reader_;
   std::unique_ptr<acl::Authorizer> authorizer_;
   std::unique_ptr<sasl::Authenticator> authenticator_;
+  std::unique_ptr<storage::ObjectStore> objects_;
   std::unique_ptr<broker::Broker> broker_;
+  std::deque<StoreThread> store_threads_;
 };
 
 }  // namespace barnabas::simulation

@@ -1,6 +1,7 @@
 #include "tests/simulation/faults/swarm.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 
@@ -177,6 +178,58 @@ void draw_calm(Random& random, SwarmOptions& out) {
   out.calm_pause_between_batches = between(random, milliseconds(300), seconds(3));
 }
 
+// Sizes grow with the load, so that a run has hundreds of objects and not tens of thousands.
+void draw_tiering(Random& random, SwarmOptions& out) {
+  const bool is_long = out.calm_phase > Duration(0);
+  TierOptions& tiering = out.cluster.tier;
+  tiering.enabled = random.chance(is_long ? 15 : 70);
+  constexpr int64_t kBatchBytes = 250;
+  const auto load = static_cast<size_t>(kBatchBytes * out.workload.producers *
+                                        (out.safety_phase / out.workload.pause_between_batches +
+                                         out.calm_phase / out.calm_pause_between_batches));
+  broker::TierSettings& settings = out.cluster.broker.tier;
+  settings.block_bytes = std::max(200 + random.below(2000), load / 400);
+  settings.object_bytes = settings.block_bytes * (1 + random.below(5));
+  settings.cache_bytes = (settings.block_bytes + 1024) * (16 << random.below(4));
+  settings.copier_threads = 1 + static_cast<int>(random.below(3));
+  settings.reader_threads = 1 + static_cast<int>(random.below(3));
+  settings.late_put_limit = between(random, seconds(1), seconds(6));
+  settings.sweep_interval = is_long ? seconds(20) : seconds(4);
+  const size_t segment_bytes = std::max(1500 + random.below(4000), load / 200);
+  tiering.topic_configs = {
+      {"segment.bytes", std::to_string(segment_bytes)},
+      {"local.retention.bytes", std::to_string(segment_bytes * random.below(3))},
+      {"file.delete.delay.ms", std::to_string(random.below(3000))}};
+  // This also closes the active segment, which in a long run would make an object of each batch.
+  if (random.chance(50) && !is_long) {
+    tiering.topic_configs["local.retention.ms"] = std::to_string(1 + random.below(2000));
+  }
+  tiering.retention_check = between(random, milliseconds(200), seconds(is_long ? 5 : 2));
+  if (random.chance(60)) tiering.faults.errors_per_mille = static_cast<uint32_t>(random.below(30));
+  if (random.chance(50))
+    tiering.faults.put_errors_percent = static_cast<uint32_t>(random.below(15));
+  if (random.chance(70))
+    tiering.faults.job_delay_max = between(random, milliseconds(10), seconds(1));
+  if (random.chance(70)) tiering.faults.page_size = 2 + random.below(20);
+  if (random.chance(60)) tiering.between_outages = between(random, seconds(2), seconds(8));
+  tiering.outage_max = between(random, milliseconds(300), seconds(5));
+  if (random.chance(40)) tiering.switch_every = between(random, seconds(1), seconds(5));
+}
+
+std::string describe_tiering(const ClusterOptions& cluster) {
+  const TierOptions& tiering = cluster.tier;
+  if (!tiering.enabled) return "";
+  const broker::TierSettings& settings = cluster.broker.tier;
+  return absl::StrCat(
+      "; tiered with ", absl::StrJoin(tiering.topic_configs, " ", absl::PairFormatter("=")),
+      ", objects of ", settings.object_bytes, " bytes, blocks of ", settings.block_bytes,
+      ", cache ", settings.cache_bytes, ", PUTs late by ", in_ms(settings.late_put_limit),
+      " ms, store errors ", tiering.faults.errors_per_mille, " per mille, PUT errors ",
+      tiering.faults.put_errors_percent, " %, jobs late by ", in_ms(tiering.faults.job_delay_max),
+      " ms, an outage every ", in_ms(tiering.between_outages), " ms, switched every ",
+      in_ms(tiering.switch_every), " ms");
+}
+
 }  // namespace
 
 const char* to_string(Fault fault) {
@@ -253,6 +306,7 @@ SwarmOptions draw(uint64_t seed) {
   draw_damage(*seeded_random(seed)->fork("damage"), out);
   cluster.secure = seeded_random(seed)->fork("security")->chance(30);
   cluster.relay = seeded_random(seed)->fork("admin relay")->chance(40);
+  draw_tiering(*seeded_random(seed)->fork("tiering"), out);
   // Whoever moves the leadership asks until it has moved; to a voter that is gone it never does,
   // and the same operator would have to replace that one first.
   if (std::count(out.faults.begin(), out.faults.end(), Fault::kWipeController) > 0) {
@@ -274,6 +328,7 @@ SwarmOptions draw_beyond_the_atlas(uint64_t seed) {
   const auto random = seeded_random(seed)->fork("beyond the atlas");
   out.calm_phase = Duration(0);
   out.majority_first = false;  // nothing has to get done
+  out.cluster.tier.enabled = false;
   WorkloadOptions& work = out.workload;
   work.beyond_the_atlas = true;
   work.topics = 0;
@@ -338,11 +393,11 @@ std::string to_string(const SwarmOptions& options) {
       in_ms(options.workload.groups.session_timeout), " ms, operators every ",
       in_ms(options.workload.operators.every), " ms:", operations, ", moves every ",
       in_ms(options.workload.moves.every), " ms",
-      options.workload.moves.decommissions ? " with decommissions" : "", "; a fault every ",
-      in_ms(options.between_faults), " ms, up to ", in_ms(options.fault_length_max), " ms, for ",
-      in_ms(options.safety_phase), " ms, then every ", in_ms(options.calm_between_faults),
-      " ms for ", in_ms(options.calm_phase), " ms:", faults,
-      options.majority_first ? "; a majority is healed first" : "",
+      options.workload.moves.decommissions ? " with decommissions" : "",
+      describe_tiering(options.cluster), "; a fault every ", in_ms(options.between_faults),
+      " ms, up to ", in_ms(options.fault_length_max), " ms, for ", in_ms(options.safety_phase),
+      " ms, then every ", in_ms(options.calm_between_faults), " ms for ", in_ms(options.calm_phase),
+      " ms:", faults, options.majority_first ? "; a majority is healed first" : "",
       options.damaged_voter > 0
           ? absl::StrCat("; the disk of controller ", options.damaged_voter, " is damaged too")
           : "");

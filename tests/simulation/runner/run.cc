@@ -4,6 +4,7 @@
 #include <absl/strings/str_format.h>
 
 #include <algorithm>
+#include <functional>
 #include <numeric>
 #include <set>
 #include <utility>
@@ -19,6 +20,7 @@ namespace {
 
 constexpr Duration kFormingLimit = std::chrono::seconds(10);
 constexpr Duration kBeyondTheAtlas = std::chrono::seconds(15);
+constexpr Duration kBetweenStoreChecks = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -40,6 +42,8 @@ void Happenings::operator+=(const Happenings& other) {
   majorities += other.majorities;
   transactions += other.transactions;
   share_acks += other.share_acks;
+  tier_commits += other.tier_commits;
+  tier_reads += other.tier_reads;
   simulated += other.simulated;
 }
 
@@ -52,10 +56,10 @@ std::string to_string(const Happenings& h) {
       "%d runs, %.0f simulated seconds, %d events, %d faults, %d exits, %d records acknowledged, "
       "%d consumed, %d leaderships, %d images compared, %d topics created and %d deleted, %d times "
       "records deleted, %d majorities at work, %d transactions committed, "
-      "%d share acknowledgements",
+      "%d share acknowledgements, %d manifests committed, %d reads of tiered records",
       h.runs, static_cast<double>(h.simulated.count()) / 1e6, h.events, h.all_faults(), h.exits,
       h.acknowledged, h.consumed, h.leaderships, h.images, h.topics_created, h.topics_deleted,
-      h.records_deleted, h.majorities, h.transactions, h.share_acks);
+      h.records_deleted, h.majorities, h.transactions, h.share_acks, h.tier_commits, h.tier_reads);
 }
 
 Run::Run(SwarmOptions options)
@@ -72,6 +76,8 @@ Run::Run(SwarmOptions options)
                 return workload_.is_behind(broker, topic, partition);
               }),
       faults_(cluster_, options_),
+      tiering_(cluster_, findings_, std::bind_front(&Workload::is_behind, &workload_),
+               [this] { return faults_.has_damaged(); }),
       leaderships_(findings_),
       images_(findings_),
       history_(findings_),
@@ -89,8 +95,10 @@ std::string Run::execute() {
       transactions_.slow_down(options_.calm_pause_between_batches);
       risky_writer_.slow_down(options_.calm_pause_between_batches);
       shares_.slow_down(options_.calm_pause_between_batches);
+      tiering_.slow_down();
     }
     if (!findings_.any()) until([] { return false; }, options_.calm_phase, "");
+    tiering_.heal();
     if (options_.majority_first) work_as_a_majority();
     faults_.heal();
     if (options_.workload.beyond_the_atlas) {
@@ -120,6 +128,7 @@ bool Run::form() {
   transactions_.start();
   risky_writer_.start();
   shares_.start();
+  tiering_.start();
   return until([this] { return workload_.topics_ready(); }, kFormingLimit,
                "the first topics are created");
 }
@@ -149,10 +158,11 @@ bool Run::until(absl::AnyInvocable<bool()> done, Duration limit, const char* wha
       },
       simulation.now() + limit);
   if (!in_time && *what != 0) {
-    findings_.report("I25 after healing everything works again within a bound",
-                     absl::StrCat("not in time: ", what, ". ", workload_.unfinished(),
-                                  transactions_.unfinished(), risky_writer_.unfinished(),
-                                  shares_.unfinished(), not_whole(), describe_quorum()));
+    findings_.report(
+        "I25 after healing everything works again within a bound",
+        absl::StrCat("not in time: ", what, ". ", workload_.unfinished(),
+                     transactions_.unfinished(), risky_writer_.unfinished(), shares_.unfinished(),
+                     tiering_.unfinished(), not_whole(), describe_quorum()));
   }
   return !findings_.any();
 }
@@ -162,6 +172,7 @@ bool Run::finish() {
   transactions_.finish();
   risky_writer_.finish();
   shares_.finish();
+  tiering_.finish();
   const auto transactions_done = [this] { return transactions_.unfinished().empty(); };
   if (!until(
           [&] {
@@ -172,6 +183,7 @@ bool Run::finish() {
     return false;
   }
   cluster_.note("everything is acknowledged, read and replicated");
+  if (!settle_tiers()) return false;
   workload_.read_again();
   transactions_.read_again();
   if (!until([&] { return workload_.read_everything_again() && transactions_done(); },
@@ -182,6 +194,7 @@ bool Run::finish() {
   workload_.judge_records();
   transactions_.judge();
   shares_.judge();
+  tiering_.ledger().judge();
   for (const std::string& name : cluster_.names()) {
     look_at(name);
     if (broker::Broker* const broker = cluster_.broker(name)) {
@@ -189,6 +202,20 @@ bool Run::finish() {
     }
   }
   return !findings_.any();
+}
+
+// The second readers then get most records from the store.
+bool Run::settle_tiers() {
+  if (!options_.cluster.tier.enabled) return true;
+  Instant next;
+  return until(
+      [&] {
+        if (cluster_.simulation().now() < next) return false;
+        next = cluster_.simulation().now() + kBetweenStoreChecks;
+        return tiering_.unfinished().empty() && whole();
+      },
+      options_.liveness_limit + options_.cluster.broker.tier.sweep_interval,
+      "uploads catch up and garbage is deleted");
 }
 
 // What was lost may leave a partition without a leader for ever, or fenced: nobody is lied to by
@@ -232,13 +259,14 @@ void Run::look_at_links() {
 void Run::look_at(const std::string& name) {
   Shown& shown = shown_[name];
   if (const int start = cluster_.starts(name); shown.start != start) {
-    shown = {start, absl::StrCat(name, "#", start), {}};
+    shown = {start, absl::StrCat(name, "#", start), {}, {}};
   }
   const std::string& process = shown.process;
   if (ControllerProcess* const controller = cluster_.controller(name)) {
     const metadata::Image& image = controller->controller().committed_image();
     if (images_.holds(process, image)) workload_.judge_topics(process, image);
     history_.committed(image);
+    tiering_.ledger().committed(image);
     queues_.holds("sessions at a controller", controller->controller().sessions(),
                   controller::Sessions::kMaxSessions);
   }
@@ -250,18 +278,22 @@ void Run::look_at(const std::string& name) {
   if (images_.holds(process, image)) workload_.judge_topics(process, image);
   const auto partitions = broker->partitions().all();
   shown.replicas.resize(partitions.size());
+  shown.earliest.resize(partitions.size());
   for (size_t i = 0; i < partitions.size(); ++i) {
     const partition::PartitionView view = partitions[i]->view();
     const Place place{partitions[i]->id().topic, partitions[i]->id().index.value()};
     const ReplicaBounds::Replica replica{view.leading,     view.leader_epoch.value(),
                                          view.log_start,   view.high_watermark,
                                          view.durable_end, view.log_end};
-    if (shown.replicas[i] == std::pair(place, replica)) continue;
+    const bool start_moved = std::exchange(shown.earliest[i], view.earliest()) != view.earliest();
+    if (shown.replicas[i] == std::pair(place, replica) && !start_moved) continue;
     const ReplicaBounds::Replica before = std::exchange(shown.replicas[i], {place, replica}).second;
-    if (view.leading && (!before.leading || before.log_start != view.log_start) &&
+    if (view.leading && (!before.leading || start_moved) &&
         partitions[i]->topic() == RiskyRecords::kTopic) {
-      workload_.risky().judge_log_start(name, partitions[i]->id().index.value(), view.log_start);
+      workload_.risky().judge_log_start(name, partitions[i]->id().index.value(), view.earliest());
     }
+    tiering_.ledger().shows(name, partitions[i]->id(), view,
+                            view.leading && (!before.leading || before.epoch != replica.epoch));
     bounds_.shows(process, place, replica);
     if (view.leading) leaderships_.leads(place, view.leader_epoch.value(), process);
   }
@@ -386,6 +418,8 @@ void Run::count() {
   happened_.consumed = workload_.consumed();
   happened_.transactions = transactions_.ledger().acknowledged();
   happened_.share_acks = shares_.ledger().confirmations();
+  happened_.tier_commits = tiering_.ledger().commits();
+  happened_.tier_reads = tiering_.reads().records + tiering_.reads().lookups;
   happened_.leaderships = leaderships_.count();
   happened_.images = images_.count();
   happened_.exits = cluster_.exits().size();

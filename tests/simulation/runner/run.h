@@ -24,6 +24,7 @@
 #include "tests/simulation/cluster/admin_calls.h"
 #include "tests/simulation/faults/fault_driver.h"
 #include "tests/simulation/faults/swarm.h"
+#include "tests/simulation/tier/tiering.h"
 #include "tests/simulation/transactions/risky_writer.h"
 
 namespace barnabas::simulation {
@@ -48,6 +49,8 @@ struct Happenings {
   uint64_t transactions = 0;      // whose commit was acknowledged
   uint64_t share_acks = 0;        // that were confirmed
   uint64_t majorities = 0;        // that worked while the others were away
+  uint64_t tier_commits = 0;      // of manifests
+  uint64_t tier_reads = 0;        // records and timestamps that were compared with the tier
   Duration simulated{0};
   uint64_t all_faults() const;
   void operator+=(const Happenings& other);
@@ -68,6 +71,7 @@ class Run {
 
   Cluster& cluster() { return cluster_; }
   Workload& workload() { return workload_; }
+  Tiering& tiering() { return tiering_; }
   Findings& findings() { return findings_; }
   const MetadataHistory& history() const { return history_; }
   // The parts of execute(), for scenarios that bring their own faults. False: a finding.
@@ -89,6 +93,7 @@ class Run {
   std::string badly_led() const;
   std::string not_whole() const;
   std::string describe_quorum();
+  bool settle_tiers();
   bool compare_replicas();
   void compare_what_is_sound();
   void count();
@@ -99,6 +104,7 @@ class Run {
     int start = 0;
     std::string process;  // names this start of it
     std::vector<std::pair<Place, ReplicaBounds::Replica>> replicas;
+    std::vector<Offset> earliest;  // of each replica
   };
 
   const SwarmOptions options_;
@@ -110,6 +116,7 @@ class Run {
   RiskyWriter risky_writer_;
   Shares shares_;
   FaultDriver faults_;
+  Tiering tiering_;
   Leaderships leaderships_;
   EqualImages images_;
   MetadataHistory history_;

@@ -4,12 +4,14 @@
 
 #include <algorithm>
 
+#include "common/status.h"
 #include "kafka/records/batch.h"
 #include "kafka/records/record.h"
 #include "metadata/config_keys.h"
 #include "storage/log/segment/txn_index.h"
 #include "tests/simulation/checks/log/equal_replicas.h"
 #include "tests/simulation/checks/log/replica_contents.h"
+#include "tests/simulation/checks/log/tiered_batches.h"
 #include "tests/simulation/runner/run.h"
 
 namespace barnabas::simulation {
@@ -37,7 +39,22 @@ void add_committed(const partition::FetchAnswer& answer, Offset& position, Repli
   }
 }
 
-absl::StatusOr<ReplicaState> read_replica(partition::Partition& replica, bool compacted) {
+// S42: every replica must also know the producers whose batches are only in the store.
+absl::Status add_tiered_writers(const StoredObjects& objects, const partition::PartitionView& view,
+                                ReplicaState& state) {
+  ASSIGN_OR_RETURN(
+      const std::string bytes,
+      read_tiered_batches(objects, *view.tier, std::max(view.earliest(), view.tier->foreign_end),
+                          view.log_start));
+  for (kafka::BatchStream batches(bytes); const auto batch = batches.next();) {
+    if (!batch->control()) state.writers.insert(batch->producer_id().value());
+  }
+  return absl::OkStatus();
+}
+
+// The state of the local log.
+absl::StatusOr<ReplicaState> read_replica(partition::Partition& replica, bool compacted,
+                                          const StoredObjects& objects) {
   const partition::PartitionView view = replica.view();
   ReplicaState state{view.log_start, view.log_end, view.last_stable_offset};
   for (const partition::ActiveProducer& producer : replica.describe_producers().producers) {
@@ -56,6 +73,7 @@ absl::StatusOr<ReplicaState> read_replica(partition::Partition& replica, bool co
     }
     add_committed(answer, args.offset, state);
   }
+  if (view.tier && view.leading) RETURN_IF_ERROR(add_tiered_writers(objects, view, state));
   if (compacted) state.keep_latest_of_each_key();
   return state;
 }
@@ -100,7 +118,8 @@ class ReplicaSet {
     std::optional<ReplicaState> leader;
     for (const auto& [broker, replica] : replicas_) {
       const std::string name = absl::StrCat(name_, " at ", broker);
-      const absl::StatusOr<ReplicaState> state = read_replica(*replica, compacted);
+      const absl::StatusOr<ReplicaState> state =
+          read_replica(*replica, compacted, cluster_.objects().objects());
       if (!state.ok()) {
         return findings_.report(kReplicasAreReadable, name + ": " + state.status().ToString());
       }

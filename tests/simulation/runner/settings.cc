@@ -82,6 +82,23 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) { o.cluster.secure = v != 0; })},
       {"relay", "1: operators also send their requests through brokers",
        number([](int64_t v, SwarmOptions& o) { o.cluster.relay = v != 0; })},
+      {"tier", "1: topics are tiered, unless they are compacted",
+       number([](int64_t v, SwarmOptions& o) { o.cluster.tier.enabled = v != 0; })},
+      {"tier_switch_ms", "between switches of one topic's tiering, about; 0: none",
+       number([](int64_t v, SwarmOptions& o) { o.cluster.tier.switch_every = milliseconds(v); })},
+      {"store_outage_ms", "between outages of the object store, about; 0: none",
+       number(
+           [](int64_t v, SwarmOptions& o) { o.cluster.tier.between_outages = milliseconds(v); })},
+      {"store_errors", "per thousand calls", number([](int64_t v, SwarmOptions& o) {
+         o.cluster.tier.faults.errors_per_mille = static_cast<uint32_t>(v);
+       })},
+      {"store_put_errors", "per hundred PUTs", number([](int64_t v, SwarmOptions& o) {
+         o.cluster.tier.faults.put_errors_percent = static_cast<uint32_t>(v);
+       })},
+      {"store_delay_ms", "of a job that uses the store, at most",
+       number([](int64_t v, SwarmOptions& o) {
+         o.cluster.tier.faults.job_delay_max = milliseconds(v);
+       })},
       {"topics", "how many stay",
        number([](int64_t v, SwarmOptions& o) { o.workload.topics = static_cast<int>(v); })},
       {"partitions", "of each topic",

@@ -72,12 +72,12 @@ class Shrinker {
 
   void cut_sizes() {
     static const std::vector<std::pair<const char*, const char*>> kSmaller = {
-        {"groups", "0"},          {"churn", "0"},        {"topics", "1"},
-        {"operations", "none"},   {"risky", "0"},        {"drift_ppm", "0"},
-        {"clock_offset_ms", "0"}, {"producers", "1"},    {"breaks", "0"},
-        {"slow_percent", "0"},    {"brokers", "3"},      {"controllers", "1"},
-        {"partitions", "1"},      {"trims", "0"},        {"spares", "0"},
-        {"majority", "0"},        {"damaged_voter", "0"}};
+        {"groups", "0"},          {"churn", "0"},         {"topics", "1"},
+        {"operations", "none"},   {"risky", "0"},         {"drift_ppm", "0"},
+        {"clock_offset_ms", "0"}, {"producers", "1"},     {"breaks", "0"},
+        {"slow_percent", "0"},    {"brokers", "3"},       {"controllers", "1"},
+        {"partitions", "1"},      {"trims", "0"},         {"spares", "0"},
+        {"majority", "0"},        {"damaged_voter", "0"}, {"tier", "0"}};
     for (const auto& [name, value] : kSmaller) {
       const auto set = chosen_.find(name);
       if (set == chosen_.end()) also_with(name, value);

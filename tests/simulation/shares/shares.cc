@@ -94,7 +94,9 @@ void Shares::configure(size_t step) {
 
 void Shares::begin_work() {
   const auto replicas = static_cast<int16_t>(std::min<size_t>(3, cluster_.broker_names().size()));
-  admin_->create({ShareMember::kTopic, options_.partitions, replicas, {}}, [this](Uuid, bool) {
+  const TopicWanted jobs{ShareMember::kTopic, options_.partitions, replicas,
+                         cluster_.options().tier.added_to({})};
+  admin_->create(jobs, [this](Uuid, bool) {
     producer_client_ = new_client();
     producer_ = std::make_unique<Producer>(
         *producer_client_, Producer::Options(), findings_, [](const ProducedBatch&, Offset) {},

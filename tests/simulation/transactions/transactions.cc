@@ -102,6 +102,7 @@ void Transactions::start() {
   for (TopicWanted& topic : transaction_topics()) {
     topic.replication_factor =
         static_cast<int16_t>(std::min<size_t>(3, cluster_.broker_names().size()));
+    topic.configs = cluster_.options().tier.added_to(std::move(topic.configs));
     admin_client_->follow(topic.name);
     admin_->create(std::move(topic), [](Uuid, bool) {});
   }

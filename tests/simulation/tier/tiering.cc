@@ -1,0 +1,116 @@
+#include "tests/simulation/tier/tiering.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <utility>
+#include <vector>
+
+#include "metadata/tiered_store.h"
+
+namespace barnabas::simulation {
+namespace {
+
+constexpr char kTierNode[] = "tier clients";
+
+}  // namespace
+
+Tiering::Tiering(Cluster& cluster, Findings& findings, TierReaders::IsBehind is_behind,
+                 std::function<bool()> files_are_damaged)
+    : cluster_(cluster),
+      findings_(findings),
+      is_behind_(std::move(is_behind)),
+      files_are_damaged_(std::move(files_are_damaged)),
+      random_(cluster.fork("store outages")),
+      ledger_(cluster, findings, files_are_damaged_),
+      between_outages_(cluster.options().tier.between_outages) {}
+
+Tiering::~Tiering() {
+  if (loop_ != nullptr) cluster_.simulation().kill(kTierNode);
+}
+
+void Tiering::start() {
+  const TierOptions& options = cluster_.options().tier;
+  if (!options.enabled) return;
+  loop_ = &cluster_.simulation().start_node(kTierNode);
+  readers_ =
+      std::make_unique<TierReaders>(cluster_, *loop_, ledger_, findings_, is_behind_,
+                                    [this] { return store_is_damaged_ || files_are_damaged_(); });
+  if (options.switch_every > Duration(0)) {
+    switcher_ = std::make_unique<TierSwitcher>(cluster_, *loop_, options.switch_every, findings_);
+  }
+  if (between_outages_ > Duration(0)) plan_outage();
+}
+
+void Tiering::plan_outage() {
+  const auto up_to = [this](Duration most) {
+    return Duration(1 + random_->below(static_cast<uint64_t>(most.count())));
+  };
+  const Duration length = up_to(cluster_.options().tier.outage_max);
+  loop_->after(up_to(2 * between_outages_), [this, length] {
+    if (healed_) return;
+    std::vector<std::string> brokers = cluster_.broker_names();
+    if (random_->chance(50)) brokers = {brokers[random_->below(brokers.size())]};
+    cluster_.note(absl::StrCat("store outage for ", absl::StrJoin(brokers, " "), ", ",
+                               length.count() / 1000, " ms"));
+    for (const std::string& broker : brokers) {
+      cluster_.objects().cut_off(broker);
+      loop_->after(length, [this, broker] { cluster_.objects().restore(broker); });
+    }
+    plan_outage();
+  });
+}
+
+void Tiering::slow_down() {
+  between_outages_ *= 20;
+  if (readers_ != nullptr) readers_->slow_down();
+  if (switcher_ != nullptr) switcher_->slow_down();
+}
+
+void Tiering::heal() {
+  healed_ = true;
+  cluster_.objects().heal();
+}
+
+void Tiering::finish() {
+  heal();
+  if (readers_ != nullptr) readers_->finish();
+  if (switcher_ != nullptr) switcher_->finish();
+}
+
+// Every segment that ends at or below the last stable offset is due.
+std::string Tiering::upload_lag(const TierLedger::Partition& known) {
+  const std::string name = absl::StrCat(known.topic, "-", known.id.index.value());
+  for (const std::string& broker : cluster_.broker_names()) {
+    broker::Broker* const process = cluster_.broker(broker);
+    const auto replica = process == nullptr ? nullptr : process->partitions().find(known.id);
+    if (replica == nullptr || !replica->view().leading) continue;
+    const std::string directory = absl::StrCat("/broker/", name, "/");
+    for (const std::string& file : cluster_.log_files(broker)) {
+      if (!file.starts_with(directory)) continue;
+      const Offset base{std::stoll(file.substr(directory.size()))};
+      if (base <= known.state.end || base > replica->view().last_stable_offset) continue;
+      return absl::StrCat(name, " is uploaded up to ", known.state.end.value(), " of ",
+                          base.value(), " on ", broker, "; ");
+    }
+    return "";
+  }
+  return name + " has no leader; ";
+}
+
+std::string Tiering::unfinished() {
+  if (loop_ == nullptr) return "";
+  if (switcher_ != nullptr && !switcher_->finished()) return "tiering is being switched; ";
+  if (cluster_.objects().late_writes() > 0) return "writes to the store are under way; ";
+  ControllerProcess* const active = cluster_.active_controller();
+  if (active == nullptr ||
+      !metadata::deleted_tiers(active->controller().committed_image()).empty()) {
+    return "the folders of deleted tiers are being emptied; ";
+  }
+  for (const auto& [folder, known] : ledger_.partitions()) {
+    if (std::string lag = upload_lag(known); !lag.empty()) return lag;
+  }
+  return ledger_.garbage();
+}
+
+}  // namespace barnabas::simulation
