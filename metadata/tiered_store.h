@@ -25,7 +25,8 @@ inline bool has_tiered_store(const BrokerImage& broker) {
 // The kTieredStore resources, which no admin request can change.
 inline constexpr char kTierOwnerResource[] = "owner";
 inline constexpr char kTierOwnerKey[] = "id";
-inline constexpr char kDeletedTiersResource[] = "deleted";  // keys: folders that are to be emptied
+// The folders that are to be emptied, each with its topic's file.delete.delay.ms.
+inline constexpr char kDeletedTiersResource[] = "deleted";
 
 // Empty until a broker has claimed its store.
 std::string tier_owner(const Image& image);

@@ -134,6 +134,10 @@ std::function<void()> PartitionTier::next_job_of_leader(const Now& now, const st
         "nothing is uploaded until the damaged manifest is put back, or its records are deleted";
   }
   if (!manifest.ok()) return nullptr;
+  if (sweep_.has_value() && sweep_->folder != folder) {  // the store has a new owner
+    sweep_.reset();
+    swept_version_ = -1;
+  }
   if (!replaces) plan_sweep(now, folder, *manifest);
   if (sweep_.has_value() && context_.clock.now() >= sweep_->due) {
     return [this] { start_sweep(); };

@@ -1,5 +1,6 @@
 #include "broker/tier/store_keeper.h"
 
+#include <absl/strings/numbers.h>
 #include <glog/logging.h>
 
 #include <algorithm>
@@ -12,6 +13,7 @@ namespace barnabas::tier {
 namespace {
 
 constexpr Duration kRecheckMismatch = std::chrono::seconds(2);
+constexpr int64_t kMaxDeleteDelayMs = int64_t{24} * 3600 * 1000;
 constexpr int kMaxEmptiedPerMessage = 1000;
 
 bool empties_deleted_tiers(const metadata::Image& image, BrokerId self) {
@@ -90,9 +92,13 @@ void StoreKeeper::check(const std::string& owner) {
 void StoreKeeper::empty_next(const metadata::Image& image) {
   if (!empties_deleted_tiers(image, self_)) return deleted_.clear();
   const Instant now = clock_.now();
-  for (const auto& [folder, unused] : metadata::deleted_tiers(image)) {
-    Deleted& deleted =
-        deleted_.try_emplace(folder, Deleted{now + settings_.late_put_limit, now}).first->second;
+  for (const auto& [folder, delay_ms] : metadata::deleted_tiers(image)) {
+    // A leader that has not seen the deletion yet would report the objects as missing.
+    int64_t delay = 0;
+    static_cast<void>(absl::SimpleAtoi(delay_ms, &delay));
+    const Instant due = now + std::chrono::milliseconds(std::min(delay, kMaxDeleteDelayMs));
+    const Deleted fresh{std::max(due, now + settings_.late_put_limit), due};
+    Deleted& deleted = deleted_.try_emplace(folder, fresh).first->second;
     // An earlier owner's folder is in another store.
     deleted.is_empty |= !folder.starts_with(checked_ + "/");
     if (deleted.is_empty || now < deleted.due) continue;

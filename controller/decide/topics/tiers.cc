@@ -7,6 +7,7 @@
 
 #include "common/probe.h"
 #include "controller/decide/topics/create_topics.h"
+#include "metadata/config_keys.h"
 #include "metadata/records.h"
 #include "metadata/tiered_store.h"
 
@@ -66,7 +67,7 @@ void add_deleted_tier(const metadata::Image& image, const metadata::TopicImage& 
   if (owner.empty()) return;
   add_config(decision, proto::RESOURCE_TIERED_STORE, metadata::kDeletedTiersResource,
              metadata::tier_folder(owner, topic.id, tier->generation))
-      .set_value("");
+      .set_value(absl::StrCat(metadata::topic_settings(image, topic.name).file_delete_delay_ms));
 }
 
 DecidedOrRefused<proto::CreateTopicsAnswer> decide_restore_topics(
