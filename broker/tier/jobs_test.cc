@@ -90,6 +90,43 @@ TEST_F(TierJobs, S42_ANewReplicaRecognisesARetryOfATieredBatch) {
   EXPECT_EQ(b.partition->view().log_end, Offset{17});
 }
 
+TEST_F(TierJobs, AFollowerThatStartsAgainReportsDespiteALateResponse) {
+  struct Listener : replication::FollowerListener {
+    void flushed(const std::shared_ptr<replication::Follower>&) override { ++calls; }
+    int calls = 0;
+  };
+  produce_records(3);
+  copy(a, b);
+  run();
+  const partition::DurableReport late = b.partition->report_due(partition::kSelf).value();
+  produce_records(10);
+  tier_all(a);
+  copy(a, b);
+  ASSERT_EQ(b.partition->view().log_start, Offset{13});
+  b.partition->report_answered(partition::kSelf, late,
+                               {ErrorCode::kNone, Offset{3}, image.leader_epoch});
+  run();
+  ASSERT_TRUE(inherit_producers(store, *image.tier, *b.partition, Offset{13}).ok());
+  run();
+  const auto listener = std::make_shared<Listener>();
+  b.partition->set_flush_listener(listener);
+  copy(a, b);
+  EXPECT_GT(listener->calls, 0);
+  EXPECT_EQ(b.partition->report_due(partition::kSelf).value().durable_end, Offset{13});
+}
+
+TEST_F(TierJobs, WithCopiesDisabledTheTierStaysAndNothingElseLeavesTheDisk) {
+  produce_records(10);
+  tier_all(a);
+  topic.copy_disabled = true;
+  configure(topic);
+  produce_records(10);
+  a.partition->look_at_retention();
+  EXPECT_EQ(a.partition->tier_work().upload_end, kNoOffset);
+  EXPECT_EQ(consume_all(a).records.size(), 20);
+  EXPECT_EQ(a.partition->view().log_start, Offset{10});
+}
+
 TEST_F(TierJobs, S44_AnEmptyLeaderContinuesAfterTheTier) {
   produce_records(12);
   tier_all(a);

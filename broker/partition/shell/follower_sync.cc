@@ -281,10 +281,12 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
   if (asked.on_disk) {
     reported_ = DurableReport{asked.leader_epoch, asked.offset, asked.last_epoch, asked.log_start};
   }
+  const bool is_first = !core_.has_agreed();
   core_.agreed(replica_.log_view(), data.high_watermark, outcome.effects);
   // A new leader knows no durable ends, so the first agreement in an epoch makes a report due even
-  // if nothing is left to flush.
-  if (!reported_.has_value() && core_.reports_durable_end()) outcome.follower_news = true;
+  // if nothing is left to flush. After a log restart, `reported_` may come from a late response.
+  if ((is_first || !reported_.has_value()) && core_.reports_durable_end())
+    outcome.follower_news = true;
   if (no_room) return AfterFetch::kWait;
   return core_.durable() && is_single_small_batch(data.records) ? AfterFetch::kContinueAfterFlush
                                                                 : AfterFetch::kGoOn;
