@@ -30,9 +30,8 @@ Lineage lineage_in(const metadata::Image& image, int32_t partition) {
 absl::StatusOr<std::string> read_both_tiers(Cluster& cluster, const std::string& leader,
                                             const std::string& partition,
                                             const partition::PartitionView& view) {
-  ASSIGN_OR_RETURN(const std::string local,
-                   read_batches(cluster.disk(leader), "/broker/" + partition, view.high_watermark,
-                                view.log_start));
+  ASSIGN_OR_RETURN(std::string local, read_batches(cluster.disk(leader), "/broker/" + partition,
+                                                   view.high_watermark, view.log_start));
   if (!view.tier) return local;
   ASSIGN_OR_RETURN(const std::string tiered,
                    read_tiered_batches(cluster.objects().objects(), *view.tier, view.earliest(),
