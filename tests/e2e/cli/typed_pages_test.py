@@ -20,7 +20,7 @@ from pages import read, typed
 TYPED = ["docs/guide/grow-and-shrink.md",
          "docs/guide/authentication.md",
          "docs/guide/acls.md", "docs/guide/quotas.md",
-         "docs/guide/transactions.md", "docs/guide/queues.md",
+         "docs/guide/transactions.md", "docs/guide/queues.md", "docs/guide/tiered-storage.md",
          "docs/guide/cli.md", "docs/guide/coming-from-kafka.md", "docs/guide/troubleshooting.md"]
 UNTIL_INTERRUPTED = re.compile(r"--watch|barnabas console|barnabas start|barnabas dev(?!.*--exec)")
 
@@ -191,6 +191,29 @@ class Queues(Page):
 
     def test_page(self):
         self.type_page("docs/guide/queues.md")
+
+
+class TieredStorage(Page):
+    controllers, brokers = 1, 1
+
+    @classmethod
+    def setUpClass(cls):
+        cls.settings = {"remote.log.storage.system.enable": "true", "log.retention.check.interval.ms": 100,
+                        "remote.storage.url": "file://" + tempfile.mkdtemp(dir=harness.temporary())}
+        super().setUpClass()
+
+    def test_page(self):
+        original = harness.Barnabas(1, 1, self.settings)
+        self.addCleanup(lambda: [original.kill(node) for node in original.nodes])
+        original.up()
+        original.barnabas("topic", "create", "old", "-c", "remote.storage.enable=true", "-c", "local.retention.ms=1")
+        original.barnabas("produce", "old", stdin="kept\n")
+        wait_until("it is uploaded", lambda: original.asked("tier", "status")["topics"][0]["tiered_records"] == 1, 60)
+        self.filled["broker.properties"] = os.path.join(self.cluster.directory, "broker-1.properties")
+        if not os.environ.get("BARNABAS_OWN_NETWORK"):
+            self.filled["barnabas dev"] = "barnabas dev --any-port"
+        self.type_page("docs/guide/tiered-storage.md")
+        self.assertEqual(self.cluster.asked("tier", "status", "-t", "old")["topics"][0]["tiered_records"], 1)
 
 
 class Quotas(Page):

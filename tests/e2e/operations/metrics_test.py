@@ -7,6 +7,7 @@ import re
 import signal
 import socket
 import subprocess
+import tempfile
 import unittest
 
 import kafka
@@ -78,6 +79,14 @@ class Watched(harness.ClusterTest):
 
 class Metrics(Watched):
     settings = {"group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 3}
+
+    @classmethod
+    def setUpClass(cls):
+        store = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(store.cleanup)
+        cls.settings = cls.settings | {"remote.log.storage.system.enable": "true",
+                                       "remote.storage.url": f"file://{store.name}"}
+        super().setUpClass()
 
     def lines(self, topic, count):
         self.cluster.barnabas("produce", topic, stdin="".join(f"{i}\n" for i in range(count)))
@@ -177,6 +186,7 @@ class Metrics(Watched):
 
     def test_every_name_on_the_dashboard_in_the_alerts_and_in_the_docs_is_served(self):
         self.cluster.create("named")
+        self.cluster.barnabas("topic", "create", "tiered", "-c", "remote.storage.enable=true")
         self.lines("named", 10)
         self.consume("named", "namers", 10)
 
@@ -185,6 +195,7 @@ class Metrics(Watched):
 
         wait_until("a group is shown", lambda: "kafka_consumergroup_lag_sum" in served(
             "/metrics/full"), 60)
+        wait_until("a tier is shown", lambda: "barnabas_log_tiered_bytes" in served("/metrics/full"), 60)
         small, full = served("/metrics"), served("/metrics/full")
 
         def read(*path):
