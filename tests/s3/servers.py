@@ -67,22 +67,24 @@ class Server:
         except urllib.error.HTTPError as error:
             return error.code
 
-    def request(self, method, path, query=()):
-        """Sends a request without a body, signed with Signature Version 4. Returns the open response."""
+    def request(self, method, path, query=(), body=None):
+        """Sends a request, signed with Signature Version 4. Returns the open response."""
         now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         scope = f"{now[:8]}/us-east-1/s3/aws4_request"
         path, query = urllib.parse.quote(path), urllib.parse.urlencode(sorted(query), quote_via=urllib.parse.quote)
-        empty = hashlib.sha256().hexdigest()
-        headers = {"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": empty, "x-amz-date": now}
+        digest = hashlib.sha256(body or b"").hexdigest()
+        headers = {"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": digest, "x-amz-date": now}
         canonical = "\n".join([method, path, query, *(f"{key}:{value}" for key, value in headers.items()), "",
-                               ";".join(headers), empty])
+                               ";".join(headers), digest])
         signed = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"
         signature = f"AWS4{SECRET_KEY}".encode()
         for part in [*scope.split("/"), signed]:
             signature = hmac.digest(signature, part.encode(), "sha256")
         headers["authorization"] = (f"AWS4-HMAC-SHA256 Credential={ACCESS_KEY}/{scope}, "
                                     f"SignedHeaders={';'.join(headers)}, Signature={signature.hex()}")
-        return WITHOUT_PROXY.open(urllib.request.Request(f"{self.endpoint}{path}?{query}", method=method,
+        if body is not None:
+            headers["content-type"] = "application/octet-stream"
+        return WITHOUT_PROXY.open(urllib.request.Request(f"{self.endpoint}{path}?{query}", data=body, method=method,
                                                          headers=headers), timeout=60)
 
     def create_bucket(self, bucket):
@@ -105,6 +107,11 @@ class Server:
 
 class SeaweedFs(Server):
     name = "weed"
+
+    def start(self):
+        super().start()
+        # The first write through the S3 port can take longer than a client's stall limit.
+        self.request("PUT", "/ready/object", body=bytes(100_000)).close()
 
     def arguments(self):
         ports = [f"-{name}.port{kind}" for name in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]
