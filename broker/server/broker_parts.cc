@@ -93,6 +93,7 @@ void Broker::make_parts() {
       seams_.conditions->add_to(*out.mutable_conditions());
       log_reporter_.add_to(out, session_->image(), *partitions_);
     }
+    out.set_tier_owner(tier_->found_owner());
     for (std::string& host : unreached->unreached(kMaxUnreachedPerHeartbeat, clock->now())) {
       out.add_unreached(std::move(host));
     }

@@ -45,6 +45,8 @@ class Service final : public partition::LogStarts {
   Loader& loader() { return loader_; }
   // Thread-safe.
   void wanted(const TopicPartition& id) override;
+  // For heartbeats: no upload commits until each running replica's broker reports the owner.
+  std::string found_owner() const { return keeper_.has_value() ? keeper_->found_owner() : ""; }
   const Health& health() const { return health_; }
 
   // Call after Partitions::apply(), once the image has this broker's registration. `image` must

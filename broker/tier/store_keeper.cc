@@ -84,6 +84,7 @@ void StoreKeeper::check(const std::string& owner) {
                  LOG_IF(INFO, status.ok() && (checked_ != owner || !mismatch_.empty()))
                      << "tiered topics are stored in " << store_.url() << owner << "/";
                  checked_ = owner;
+                 found_ = differs ? "" : owner;
                  mismatch_ = std::string(status.message());
                  check_at_ = clock_.now() + (differs ? kRecheckMismatch : kCheckEvery);
                });

@@ -34,6 +34,8 @@ class StoreKeeper {
   void add_to(const metadata::Image& image, proto::ChangeTiers& message);
   // Not empty: the store responds, and is not the cluster's.
   const std::string& mismatch() const { return mismatch_; }
+  // The owner whose marker the store had at its last response; empty: none.
+  const std::string& found_owner() const { return found_; }
 
  private:
   struct Deleted {
@@ -60,6 +62,7 @@ class StoreKeeper {
   std::string claimed_;
   std::optional<std::string> claimed_in_place_of_;
   std::string checked_;  // the owner
+  std::string found_;
   Instant check_at_;
   std::string mismatch_;
   std::map<std::string, Deleted> deleted_;  // by folder

@@ -77,6 +77,7 @@ class Brokers {
     int32_t kept_replicas = 0;
     int32_t kept_tails = 0;
     std::vector<proto::NodeCondition> conditions;
+    std::string tier_owner;
   };
   struct View {
     Duration since_heartbeat;

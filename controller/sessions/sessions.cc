@@ -6,13 +6,13 @@
 #include <vector>
 
 #include "common/log_limit.h"
-#include "common/metrics/conditions.h"
 #include "controller/decide/alter_partition.h"
 #include "controller/decide/change_tiers.h"
 #include "controller/decide/producer_ids.h"
 #include "controller/sessions/large_answers.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
+#include "metadata/tiered_store.h"
 #include "security/acl/authorizer.h"
 
 namespace barnabas::controller {
@@ -361,11 +361,10 @@ void Sessions::allocate_producer_ids(Session& session, const proto::AllocateProd
 }
 
 void Sessions::change_tiers(const Session& session, const proto::ChangeTiers& command) {
+  // A broker that has not checked the current owner yet may have another store too.
   const auto has_other_store = [this](const metadata::BrokerImage& broker) {
     const std::optional<Brokers::View> view = brokers_.view({broker.id, broker.epoch});
-    return view.has_value() && std::ranges::any_of(view->about.conditions, [](const auto& raised) {
-             return raised.name() == type_of(Condition::kTieredStoreMismatch).name;
-           });
+    return !view.has_value() || view->about.tier_owner != metadata::tier_owner(ledger_.working());
   };
   const proto::Decision decision = decide_change_tiers(ledger_.working(), session.who->broker,
                                                        command, has_other_store, limits_);
