@@ -3,6 +3,7 @@
     DIR/cluster.json         what the cluster is, and the identity of each process
     DIR/broker-1.properties  as given to the daemon; rewritten at each start
     DIR/broker-1/            its data (and, below, its own log files)
+    DIR/broker-1-disk2/      its second log directory, with --disks
     DIR/log/broker-1.out     what it printed
     DIR/bin/                 the binaries that the cluster runs, unless --bin named others
     DIR/tls/, DIR/clients/   of a secured cluster (security.py)
@@ -35,7 +36,7 @@ POLL = 0.005
 TIERED_RETENTION_CHECK_MS = 1000
 # All that is written into the directory, by the quickstart too. What else lies there is the user's.
 MADE = re.compile(r"cluster\.json\.new|ledger\.txt|tiered-store|"
-                  r"(broker|controller)-\d+(\.properties)?|"
+                  r"(broker|controller)-\d+(\.properties)?|broker-\d+-disk\d+|"
                   r"log/(broker|controller)-\d+\.out|"
                   r"tls/(ca\.(pem|key)|(broker|controller)-\d+\.pem|client\.properties)|"
                   r"clients/(kcat\.conf|(client|barnabas)\.properties)(\.new)?|"
@@ -89,6 +90,7 @@ class Cluster:
         self.secure = False
         self.strict = False  # security.strict
         self.tiered = False
+        self.disks = 1  # log directories of each broker
         self.patience = 30.0  # seconds for anything to come up
         # How to come by other ports or numbers where there is data.
         self.afresh = f"another --dir, or after deploy/cluster.sh down --wipe --dir {self.directory}"
@@ -100,7 +102,7 @@ class Cluster:
 
     def has_data(self):
         """Whether a node has ever written anything. Until then it may become another cluster."""
-        places = [os.path.join(self.directory, node.name) for node in self.nodes]
+        places = [place for node in self.nodes for place in self.log_dirs(node)]
         return any(os.path.isdir(place) and os.listdir(place) for place in places)
 
     def check_same(self, args):
@@ -133,13 +135,14 @@ class Cluster:
         self.secure = state.get("secure", False)
         self.strict = state.get("strict", False)
         self.tiered = state.get("tiered", False)
+        self.disks = state.get("disks", 1)
         return self
 
     def save(self):
         state = {"nodes": [vars(node) for node in self.nodes], "settings": self.settings,
                  "controller_settings": self.controller_settings, "bin": self.bin,
                  "patience": self.patience, "metrics_port": self.metrics_port, "secure": self.secure,
-                 "strict": self.strict, "tiered": self.tiered}
+                 "strict": self.strict, "tiered": self.tiered, "disks": self.disks}
         with open(self.file + ".new", "w", encoding="utf-8") as file:
             json.dump(state, file, indent=1)
         os.replace(self.file + ".new", self.file)
@@ -182,6 +185,11 @@ class Cluster:
         known = ", ".join(node.name.replace("-", " ") for node in self.nodes)
         raise ClusterError(f"find {role} {number}", f"this cluster has {known}")
 
+    def log_dirs(self, node: Node) -> list[str]:
+        first = os.path.join(self.directory, node.name)
+        disks = self.disks if node.role == "broker" else 1
+        return [first, *(f"{first}-disk{number}" for number in range(2, disks + 1))]
+
     @property
     def bootstrap(self):
         return ",".join(f"127.0.0.1:{node.port}" for node in self.of("broker"))
@@ -215,7 +223,7 @@ class Cluster:
     def properties_of(self, node):
         voters = ",".join(f"{c.number}@127.0.0.1:{c.port}" for c in self.of("controller"))
         lines = {"node.id": node.number, "controller.quorum.voters": voters,
-                 "log.dirs": os.path.join(self.directory, node.name),
+                 "log.dirs": ",".join(self.log_dirs(node)),
                  "metrics.address": f"127.0.0.1:{self.metrics_port_of(node)}"}
         if self.secure:
             lines.update(self.security.node_settings(node.name))

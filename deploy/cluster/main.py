@@ -38,6 +38,12 @@ def pair(text):
     return key, value
 
 
+def positive(text: str) -> int:
+    if not text.isdecimal() or int(text) < 1:
+        raise argparse.ArgumentTypeError(f"'{text}' is not a positive number")
+    return int(text)
+
+
 def arguments():
     parser = argparse.ArgumentParser(prog="cluster.sh", description=HELP,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -47,6 +53,9 @@ def arguments():
     up = verbs.add_parser("up", parents=[common])
     up.add_argument("--controllers", type=int, help="how many (3)")
     up.add_argument("--brokers", type=int, help="how many (3)")
+    up.add_argument("--disks", type=positive, metavar="N",
+                    help="log directories of each broker: DIR/broker-1, DIR/broker-1-disk2 and so on "
+                    "(1, or as at the last start)")
     up.add_argument("--kafka-port", type=int, help="of broker 1, the next has the next (9092)")
     up.add_argument("--controller-port", type=int, help="of controller 1 (9640)")
     up.add_argument("--metrics-port", type=int,
@@ -86,7 +95,7 @@ def arguments():
 def told(cluster):
     """What a process of each role is started with, apart from what tells it from its neighbours."""
     common = (cluster.bin, cluster.metrics_port)
-    return {"broker": (common, cluster.settings, cluster.tiered),
+    return {"broker": (common, cluster.settings, cluster.tiered, cluster.disks),
             "controller": (common, cluster.controller_settings)}
 
 
@@ -104,6 +113,8 @@ def up(cluster, args):
         cluster.settings = dict(args.set)
     if args.set_controller:
         cluster.controller_settings = dict(args.set_controller)
+    if args.disks:
+        cluster.disks = args.disks
     if args.metrics_port is not None:
         cluster.metrics_port = args.metrics_port
     running = [node for node in cluster.nodes if node.alive()]

@@ -92,9 +92,10 @@ def wait_until(what, condition, seconds=30.0, every=0.01):
 class Barnabas(Cluster):
     """A cluster and the ways to talk to it."""
 
-    def __init__(self, controllers=3, brokers=3, settings=None, controller_settings=None):
+    def __init__(self, controllers=3, brokers=3, settings=None, controller_settings=None, disks=1):
         super().__init__(tempfile.mkdtemp(prefix="cluster-", dir=temporary()))
         self.bin = binaries()
+        self.disks = disks
         self.settings = dict(settings or {})
         self.controller_settings = dict(controller_settings or {})
         first = free_ports(controllers + brokers)
@@ -243,12 +244,13 @@ class ClusterTest(unittest.TestCase):
     """One cluster for all cases of a class; each case makes topics of its own."""
 
     controllers, brokers = 3, 3
+    disks = 1  # log directories of each broker
     settings, controller_settings = {}, {}
     cluster = None
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Barnabas(cls.controllers, cls.brokers, cls.settings, cls.controller_settings)
+        cls.cluster = Barnabas(cls.controllers, cls.brokers, cls.settings, cls.controller_settings, cls.disks)
         cls.addClassCleanup(cls._end)
         cls.cluster.up()
 

@@ -40,7 +40,9 @@ def batches(directory):
 
 
 def partition_directory(cluster, broker, topic, partition):
-    return os.path.join(cluster.directory, f"broker-{broker}", f"{topic}-{partition}")
+    """In the log directory that holds the replica, or else in the first one."""
+    places = [os.path.join(disk, f"{topic}-{partition}") for disk in cluster.log_dirs(cluster.node("broker", broker))]
+    return next(filter(os.path.isdir, places), places[0])
 
 
 def damage_between(cluster, topic, partitions=1):
